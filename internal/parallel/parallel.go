@@ -33,7 +33,7 @@ func MapLimit[T, R any](items []T, limit int, read func(T) (R, error)) ([]R, err
 	for i, item := range items {
 		calls.Go(func() error {
 			results[i], errs[i] = read(item)
-			return nil // the group would keep only the first error
+			return nil // the error is in errs, because errgroup keeps only the first one
 		})
 	}
 	_ = calls.Wait()

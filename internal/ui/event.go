@@ -51,11 +51,12 @@ func WriteEvent(w io.Writer, e Event) error {
 
 // JSONLines returns a function that calls WriteEvent.
 func JSONLines(w io.Writer) func(Event) {
-	return func(e Event) { _ = WriteEvent(w, e) } // the reader may have closed the output
+	return func(e Event) { _ = WriteEvent(w, e) } // the program that reads w may have closed it
 }
 
-// WaitEvents returns a function that sends each state of a wait as an event. The first state of a wait is an EventRetry, which a Printer
-// writes as a permanent line. Later states are an EventProgress, which is overwritten.
+// WaitEvents returns a function that sends each state of a wait as an event. The first event of a wait is an EventRetry, so that a Printer
+// writes it as a permanent line. The later ones are EventProgress, which a Printer overwrites. A new wait begins when the argument what
+// changes.
 func WaitEvents(send func(Event)) func(what, state string) {
 	last := ""
 	return func(what, state string) {

@@ -34,7 +34,7 @@ type Printer struct {
 // eraseLine moves the cursor of a terminal to the beginning of its line, and erases the line.
 const eraseLine = "\r\x1b[K"
 
-// maxSilence is the longest time without a line if the output is not a terminal. After it, the current state is written.
+// maxSilence applies if the output is not a terminal. If no line was written for this long, the Printer writes the current state.
 const maxSilence = 30 * time.Second
 
 // Refresh updates the time in the last line until ctx ends.
@@ -130,7 +130,7 @@ func (p *Printer) clear() {
 // write ignores errors: progress is not important enough to stop a run.
 func (p *Printer) write(s string) { _, _ = io.WriteString(p.Out, s) }
 
-// line returns the text of an event. A temporary line is of no use after the next event.
+// line returns the text for an event. temporary is true if the text is outdated by the next event, so that it may be overwritten.
 func (p *Printer) line(e Event) (text string, temporary bool) {
 	e = e.plain()
 	who := cmp.Or(strings.TrimSpace(e.Step+" "+e.Node), "cluster")
@@ -192,7 +192,7 @@ func (e Event) plain() Event {
 	return e
 }
 
-// Close removes the line that is overwritten.
+// Close erases the temporary status line and the progress bars from the terminal.
 func (p *Printer) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,13 +15,13 @@ const maxBars = 6
 // A shownMigration is a migration that has not ended.
 type shownMigration struct {
 	migration.Progress
-	warned   bool // trouble was reported; only the first time gets a line, because it can come and go each second
+	warned   bool // Troubled was true before; only the first time gets a line, as it can change each second
 	received time.Time
 	written  time.Time // of the last event that became a permanent line
 }
 
-// printMigration shows the progress of a migration. On a terminal, that is a bar below the last line. In other output, it is a line when
-// the phase changes, at the first trouble, and after maxSilence. The end of a migration is always a permanent line.
+// printMigration shows the progress of a migration. On a terminal, it draws a bar below the last line. Otherwise it writes a line when the
+// phase changes, when the migration is first Troubled, and after maxSilence. The end of a migration always gets a permanent line.
 func (p *Printer) printMigration(e Event) {
 	latest := *e.Migration
 	i := slices.IndexFunc(p.migrations, func(m shownMigration) bool { return m.UPID == latest.UPID })

@@ -81,10 +81,11 @@ func (r *Redactor) CleanEvent(e Event) Event {
 	return e
 }
 
-// Writer returns a writer that removes secrets from text for people. It needs a whole text in each Write. Several goroutines can
-// use it.
+// Writer returns a writer that removes secrets from text for people. Each Write must have a whole text, because a secret that is split
+// across two calls is not found. Several goroutines can use the writer.
 //
-// JSON and XML must be cleaned field by field before they are encoded, because a password can equal a key or a part of a number.
+// Do not write JSON or XML to it: a password can equal a key or a part of a number, and replacing that would break the document. Clean such
+// data field by field before it is encoded, as WriteEvent does.
 func (r *Redactor) Writer(w io.Writer) io.Writer { return &cleanWriter{w: w, redact: r} }
 
 type cleanWriter struct {

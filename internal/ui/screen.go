@@ -54,7 +54,7 @@ const cursorWidth = 3
 func widthOf(s string) int { return utf8.RuneCountInString(invisible.ReplaceAllString(s, "")) }
 
 // Fold wraps lines that are longer than width. In a table, continuation lines are indented to the last column. A line that begins with \r
-// will be overwritten, so it is cut instead.
+// is cut instead of wrapped, because it will be overwritten, which works only for a single line.
 func Fold(text string, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -109,8 +109,8 @@ func fold(b *strings.Builder, line string, width int) {
 	}
 }
 
-// lastColumn returns where the last column of a table row begins. It looks only at the first limit characters. If the column begins with
-// a mark such as + or !, the result is the text after the mark.
+// lastColumn returns the index at which the last column of a table row begins. It looks only at the first limit characters. If the column
+// begins with a mark such as "+ " or "! ", it returns the index after that mark.
 func lastColumn(line string, limit int) (start int) {
 	runes := []rune(line)
 	for i := range runes[:min(len(runes), limit)] {

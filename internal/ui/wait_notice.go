@@ -34,7 +34,8 @@ type pendingCall struct {
 	began time.Time
 }
 
-// NewWaitNotice returns a notice that appears when the command has printed nothing for the duration after. The caller runs Refresh.
+// NewWaitNotice returns a WaitNotice that writes to stderr. after is how long the command may print nothing before the notice appears. The
+// caller must run Refresh.
 func NewWaitNotice(stderr io.Writer, terminal bool, after time.Duration) *WaitNotice {
 	now := time.Now()
 	return &WaitNotice{out: stderr, terminal: terminal, after: after, began: now, due: now.Add(after)}

@@ -1,4 +1,4 @@
-// Package wait waits for conditions and repeats what may succeed the next time.
+// Package wait waits for conditions, and retries calls that have failed with a temporary error.
 //
 // Poll is for a state that takes time, such as quorum after a join. Retry is for errors that disappear by themselves.
 // docs/dev/design.md says which part of the program retries what.
@@ -140,8 +140,8 @@ type Policy struct {
 	Report func(error)
 }
 
-// Retry calls do until it succeeds or the policy ends, and returns the last error. It does not start a pause that would
-// use more than half of the time that ctx has left.
+// Retry calls do until it succeeds, fails with a permanent error, or has used all tries. It returns the last error. It also gives up if the
+// next pause would take more than half of the time that ctx has left.
 func Retry(ctx context.Context, p Policy, do func(context.Context) error) error {
 	if p.Clock == nil {
 		p.Clock = WallClock{}

@@ -75,8 +75,8 @@ func syncDir(dir string) error {
 	return err
 }
 
-// RemoveLeftovers removes all temporary files of this package from a directory, also those that are in use. So call it only at the start
-// of the only process that writes to the directory.
+// RemoveLeftovers removes all temporary files of this package from a directory, even those that are in use. So call it only at the start of
+// a process, and only if no other process writes to the directory.
 func RemoveLeftovers(dir string) { removeUnused(dir, 0) }
 
 // removeUnused removes the temporary files that have not changed for at least age. It ignores errors, because a temporary file that

@@ -55,7 +55,8 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	// layouts with a name are tried first.
 	for _, layout := range []string{minutesLayout + " MST", time.DateTime + " MST"} {
 		t, err := time.ParseInLocation(layout, rest, now.Location())
-		if err == nil && t.Location() == now.Location() { // for an unknown name, Go assumes the offset 0
+		// Accept only a zone name of now's location. For an unknown name, Go would assume the offset 0.
+		if err == nil && t.Location() == now.Location() {
 			return t, nil
 		}
 	}

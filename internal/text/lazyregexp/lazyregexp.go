@@ -1,6 +1,6 @@
-// Package lazyregexp compiles a regular expression at its first use. All commands and the exporter are one program. With
-// regexp.MustCompile in package variables, the two long-running processes of the exporter would hold the expressions of all commands in
-// memory.
+// Package lazyregexp compiles a regular expression at its first use. That saves memory, because all commands and the exporter are one
+// program. With regexp.MustCompile in package variables, the two long-running processes of the exporter would hold the expressions of all
+// commands too.
 package lazyregexp
 
 import (
@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// A Regexp has the methods of [regexp.Regexp] that are in use. Several goroutines can use it at the same time.
+// A Regexp has those methods of [regexp.Regexp] that Quorate uses. Several goroutines can use it at the same time.
 type Regexp struct {
 	compiled func() *regexp.Regexp
 }

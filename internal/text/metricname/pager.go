@@ -6,7 +6,7 @@ const (
 	PagerBootSentTimestamp   = "quorate_pager_boot_sent_timestamp_seconds"   // the message about the reason for a boot
 	PagerAlertSentTimestamp  = "quorate_pager_alert_sent_timestamp_seconds"  // the last start and end of each alert, for each receiver
 	PagerAlertStartTimestamp = "quorate_pager_alert_start_timestamp_seconds" // the start of an alert in Alertmanager
-	PagerAlertSinceTimestamp = "quorate_pager_alert_since_timestamp_seconds" // the time that a message has named
+	PagerAlertSinceTimestamp = "quorate_pager_alert_since_timestamp_seconds" // the start of a fault, as the message stated it
 )
 
 // The files of the pager on the exporter's node.

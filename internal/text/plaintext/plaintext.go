@@ -1,5 +1,5 @@
-// Package plaintext makes text from a cluster, an archive or a file safe to show. A task log can contain escape sequences, which
-// would clear a terminal or hide a line, and a name can contain a line end, which would add a line to a report.
+// Package plaintext makes text from a cluster, an archive or a file safe to show. For example, an escape sequence in a task log could clear
+// the terminal or hide a line. A line end in a name could add a line to a report.
 package plaintext
 
 import (

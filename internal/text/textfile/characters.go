@@ -7,12 +7,14 @@ import (
 	"unicode/utf8"
 )
 
-// Clean is Decode that also removes invisible characters, and non-breaking spaces at the end of a line. Web pages, chats and word
-// processors add them to copied text. Bytes that are not UTF-8 become U+FFFD.
+// Clean decodes a file as Decode does. It also removes invisible characters, and non-breaking spaces at the end of a line, because web
+// pages, chats and word processors add them to copied text. Bytes that are not UTF-8 become U+FFFD.
 func Clean(data []byte) string {
 	text := Decode(data)
 	out := make([]byte, 0, len(text))
-	visibleEnd := 0 // the length of out without a run of spaces at its end that begins with an odd space
+	// A line is cut at visibleEnd. That is the length of out without its trailing spaces, if these begin with an odd space such as a
+	// non-breaking one (see IsOddSpace). Ordinary trailing spaces before that one are kept.
+	visibleEnd := 0
 	var previous rune
 	for _, r := range text {
 		switch {
@@ -51,7 +53,7 @@ func isNeededAfter(previous, r rune) bool {
 	return isJoinerOrDirectionMark || r >= firstTag || unicode.Is(unicode.Variation_Selector, r)
 }
 
-// IsOddSpace returns whether a character looks like a space but is none, such as a non-breaking space.
+// IsOddSpace returns whether a character looks like a space but is not the ASCII space, such as a non-breaking space.
 func IsOddSpace(r rune) bool { return r >= utf8.RuneSelf && unicode.Is(unicode.Zs, r) }
 
 const curlyQuotes = "“”„‟‘’‚‛«»‹›"
@@ -77,10 +79,11 @@ func Unquote(text string) string {
 	return inner
 }
 
-// Damage explains why a text that Clean has returned is unusable in any file format, or returns "". The explanation completes a sentence
-// that begins with "the line". It does not quote the text, which can be a secret.
+// Damage checks a text from Clean for characters that no file format allows: NUL bytes, invalid UTF-8 and control characters. It returns an
+// explanation, or "" if there are none. The explanation completes a sentence that begins with "the line". It does not quote the text, which
+// can be a secret.
 func Damage(text string) string {
-	if strings.Contains(text, "\x00") { // first, because it explains the other odd bytes
+	if strings.Contains(text, "\x00") { // checked first: a file with NUL bytes usually has other invalid bytes too
 		return "contains a NUL byte, so this is not a text file, or a part of it is UTF-16: save the file as UTF-8"
 	}
 	for _, r := range text {

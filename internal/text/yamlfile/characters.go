@@ -28,8 +28,8 @@ func checkText(text string) *Error {
 	return checkLimits(text)
 }
 
-// checkScalars refuses keys and values that are valid YAML, but have characters that make them differ from what they look like. It also
-// removes the curly quotes around a value.
+// checkScalars refuses keys and values that are valid YAML but differ from what they look like, for example because of a non-breaking
+// space. It also removes the curly quotes around a value.
 func checkScalars(n *yaml.Node, isKey bool) *Error {
 	if isBareTemplate(n) {
 		return &Error{Line: n.Line, Text: bareTemplate}
@@ -67,8 +67,8 @@ func checkScalars(n *yaml.Node, isKey bool) *Error {
 	return nil
 }
 
-// hasOddSeparator returns whether a value without quotes has an odd space, such as a non-breaking one, at a place where the writer meant
-// an ordinary space: at either end, after a dash or a colon, or before a comment.
+// hasOddSeparator returns whether a value without quotes has an odd space, such as a non-breaking one, where YAML needs an ordinary
+// space. These places are the ends of the value, after a dash or a colon, and before a comment.
 func hasOddSeparator(value string) bool {
 	for i, r := range value {
 		if !textfile.IsOddSpace(r) {
@@ -101,7 +101,9 @@ func syntaxError(text string, err error) *Error {
 
 	reportedLine, _ := strconv.Atoi(parts[1])
 	reportedLine = max(reportedLine, 1)
-	var elsewhere *Error // a cause far from the reported line, which can be just the first line of the mapping
+	// Prefer a cause next to the reported line. But the library sometimes reports only the first line of the mapping, so keep the first
+	// certain cause in any other line as a fallback.
+	var elsewhere *Error
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
@@ -139,15 +141,15 @@ func causeIn(line string) (cause string, certain bool) {
 	return textfile.Cause(content), textfile.IsOddSpace(first) || first == utf8.RuneError
 }
 
-// NeedsQuotes returns whether a value must be written in double quotes and passed through EscapeHidden. Otherwise Documents would change
-// it when the file is read.
+// NeedsQuotes returns whether Documents would change a value that is written without quotes, for example by removing an invisible
+// character. Such a value must be written in double quotes, and the file must be passed through EscapeHidden.
 func NeedsQuotes(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)
 	return textfile.IsCurlyQuote(first) || strings.ContainsFunc(text, isHidden)
 }
 
 // EscapeHidden replaces invisible characters and odd spaces in a YAML text by escapes such as \u00A0. YAML reads escapes only in double
-// quotes, so the text must have such characters only there and in comments.
+// quotes. So the caller must make sure that such characters occur only in double quotes or in comments.
 func EscapeHidden(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for _, r := range string(text) {

@@ -15,14 +15,15 @@ const (
 	maxDepth = 200
 	// maxValues limits the keys and values of a file. It allows 5,000 guests with several disks each.
 	maxValues = 1_000_000
-	// maxAliased limits the keys and values that aliases stand for. A few lines of nested aliases can stand for billions.
+	// maxAliased limits the keys and values that result from replacing aliases. A few lines of nested aliases can expand to billions.
 	maxAliased = 300_000
-	// maxText limits the bytes in all keys and values, where each alias counts as what it stands for.
+	// maxText limits the bytes in all keys and values, counted after the aliases are replaced.
 	maxText = textfile.MaxCluster
 )
 
-// checkLimits refuses a text that would cost the parser too much time or memory. It estimates the depth by open brackets and by
-// dashes at the beginning of a line, and the number of values by the characters that begin one.
+// checkLimits refuses a text that would cost the parser too much time or memory. It runs before the parser, so it can only estimate. The
+// depth is the number of open brackets, or of dashes at the beginning of a line. Each dash, opening bracket, comma and colon counts as a
+// value.
 func checkLimits(text string) *Error {
 	number := 0 // of the line
 	openBrackets := 0
@@ -60,8 +61,8 @@ func checkLimits(text string) *Error {
 // An expandedSize is the size that a tree would have after its aliases are replaced. It is counted without building that tree.
 type expandedSize struct{ values, aliased, bytes int }
 
-// add counts the tree n, and stops at the first limit that is exceeded. aliasLine is the line of the outermost alias that leads to n, or
-// 0.
+// add adds the size of the tree n, and stops at the first limit that is exceeded. If n was reached through aliases, aliasLine is the line
+// of the outermost one, for the error. Otherwise it is 0.
 func (m *expandedSize) add(n *yaml.Node, depth, aliasLine int) *Error {
 	if n.Kind == yaml.AliasNode {
 		if aliasLine == 0 {

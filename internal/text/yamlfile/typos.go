@@ -18,9 +18,11 @@ var (
 	keyWithTemplate = regexp.MustCompile(`^([ -]*[A-Za-z_]\w*): +\{\{`)
 )
 
-// findTypo looks for a common typing error that the YAML library has reported in another line: KEY:VALUE without a space, or a value that
-// begins with {{. Such a line is valid within a multi-line text. So it counts only if repairing it changes the error, or makes the file
-// valid up to that line.
+// findTypo looks for two common typing errors: KEY:VALUE without a space, and a value that begins with {{. The YAML library often reports
+// them in another line.
+//
+// A line that looks like this can also be a valid part of a multi-line text. So findTypo repairs the line as a test, and reports it only if
+// the repair has an effect: the parser's error changes, or the file becomes valid up to that line.
 func findTypo(text string, reportedLine int, reported error) *Error {
 	const parseBudget = 1 << 20 // bytes; each try parses the whole file
 	tries := max(1, parseBudget/len(text))
@@ -62,7 +64,8 @@ func isBareTemplate(n *yaml.Node) bool {
 	return n.Kind == yaml.MappingNode && n.Style&yaml.FlowStyle != 0 && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode
 }
 
-// MissingSpace returns an error if a node that should be a mapping or a key is the text KEY:VALUE.
+// MissingSpace returns an error if n is a text of the form KEY:VALUE, without a space after the colon. Call it where a mapping or a key is
+// expected.
 func MissingSpace(n *yaml.Node) *Error {
 	if n.Kind == yaml.ScalarNode && n.Style == 0 && keyWithoutSpace.MatchString(n.Value) {
 		return &Error{Line: n.Line, Text: noSpaceAfterColon}

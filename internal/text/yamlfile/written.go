@@ -11,16 +11,18 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// An original is a cursor in two versions of a file: the text as it was written, and the clean text that the parser has read. It finds
-// the written form of a parsed value. The clean text has the same characters in the same order, except that some are removed and that
-// each kind of line end is \n. The cursor only moves forward.
+// An original finds out how a parsed value was written in the file, before textfile.Clean removed characters from it.
+//
+// It is a cursor that moves forward through two texts at once: the written one, and the clean one that the parser has read. That works
+// because the clean text has the same characters in the same order, except that some are removed and all line ends are \n.
 type original struct {
 	written, clean string // the rest of each text, from the cursor on
 	line, column   int    // of the cursor in the clean text
 	secrets        []string
 }
 
-// restore gives values in straight quotes, and the values of secrets, the characters that textfile.Clean has removed.
+// restore puts back the characters that textfile.Clean has removed from the values below n. It does so for values in straight quotes, and
+// for the values of the keys in o.secrets.
 func (o *original) restore(n *yaml.Node) {
 	for i, child := range n.Content {
 		switch {
@@ -52,6 +54,7 @@ func (o *original) restoreQuoted(n *yaml.Node) {
 
 func (o *original) restorePlain(n *yaml.Node) {
 	o.moveTo(n)
+	// A node with an anchor begins at "&NAME ". Move past that, to the value.
 	if n.Anchor != "" {
 		valueColumn := n.Column + len("& ") + len(n.Anchor)
 		for o.line == n.Line && o.clean != "" && o.column < valueColumn {
@@ -76,7 +79,7 @@ func (o *original) restorePlain(n *yaml.Node) {
 	}
 }
 
-// moveTo moves to the beginning of a node, before the characters that were removed there.
+// moveTo moves the cursor to the beginning of a node. If characters were removed at that place, the cursor stops before them.
 func (o *original) moveTo(n *yaml.Node) {
 	for o.clean != "" && o.isBefore(n) {
 		o.step()

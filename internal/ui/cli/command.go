@@ -166,7 +166,7 @@ func (f Flag) spellings() []string {
 	return []string{"--" + f.Name}
 }
 
-// splitFlags returns the flags that are not hidden: those of this command only, and those that are in Program.CommonFlags.
+// splitFlags divides the visible flags of a command into its own flags and those that are in Program.CommonFlags.
 func (c *Command) splitFlags() (own, common []Flag) {
 	for _, f := range c.Flags {
 		switch {
@@ -210,7 +210,7 @@ func (p Program) members(g Group) (all []*Command) {
 	return all
 }
 
-// runnable returns the commands of a group that can be run. A command with subcommands is replaced by these.
+// runnable returns the commands of a group that can be run. For a command with subcommands, it returns the subcommands instead.
 func (p Program) runnable(g Group) (all []*Command) {
 	for _, c := range p.members(g) {
 		all = append(all, c.All()...)

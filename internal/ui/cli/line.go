@@ -19,7 +19,8 @@ type line struct {
 	onlyArgs      bool     // "--" was read, so no further word is a flag
 }
 
-// read parses words up to the first wrong one. Its error quotes no free-form value, because such a value can be a secret.
+// read parses words, and stops at the first wrong one. The error does not quote a value that can be any text, because such a value can be a
+// secret.
 func (p Program) read(words []string) (*line, error) {
 	l := &line{root: p.Root, command: p.Root}
 	for _, word := range words {

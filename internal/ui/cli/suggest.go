@@ -11,8 +11,8 @@ import (
 // maxSuggestions limits the names in "did you mean", because a long list does not help.
 const maxSuggestions = 4
 
-// similar returns the names that a word may mean: the exact name, or else the shortest names that contain the word, or else one name that
-// differs by a typing error.
+// similar returns the names that the user may have meant by word. If word is one of the names, it returns only that. Otherwise it returns
+// the shortest names that contain word. If there are none, it returns the name that differs from word by a typing error.
 func similar(word string, names []string) (found []string) {
 	if slices.Contains(names, word) {
 		return []string{word}
@@ -58,8 +58,8 @@ func (l *line) unknownCommand(word string) error {
 	return fmt.Errorf("unknown command %.40q", word)
 }
 
-// unknownFlag returns the error for a flag that is not valid here, with suggestions. word is the typed word without its value. It differs
-// from flag for short flags: in the word -hots, the unknown flag is -o.
+// unknownFlag returns the error for a flag that is not valid here, with suggestions. word is what the user has typed, without a value. It
+// differs from flag only for combined short flags: for the word -hots, the unknown flag is -o.
 func (l *line) unknownFlag(flag, word string) error {
 	isThisFlag := func(f Flag) bool { return f.hasName(flag) || flag == "-"+f.Short }
 	for _, c := range l.command.All()[1:] {

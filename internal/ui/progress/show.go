@@ -30,6 +30,7 @@ func (r Record) State(now time.Time) State {
 		return Failed
 	case now.Before(r.Back):
 		return Rebooting
+	// A record that is far in the future, as after a change of the clock, does not prove that the operation runs either.
 	case now.Sub(r.Alive).Abs() > Silence:
 		return Silent
 	}
