@@ -30,8 +30,8 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	}
 }
 
-// haLRMs returns the last status of each node's HA local resource manager. Without quorum, these are the statuses from before the loss of
-// quorum.
+// haLRMs returns the last status of each node's HA local resource manager. If this node has lost quorum, the statuses are from before that
+// loss.
 func (s *Scrape) haLRMs() []pve.HALRM {
 	if s.metrics.ha == nil {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// Both the time and the ID of a boot have the boot's reason as labels. After a restart, Prometheus still returns the series of the previous
-// boot for some minutes, and with the labels a rule cannot join an old reason with a new boot.
+// bootTime and bootNumber both have the reason for the boot as labels. For some minutes after a reboot, Prometheus still returns the series
+// of the previous boot. The labels keep a rule from joining the reason of that boot with the new one.
 var (
 	bootTime = NewGauge(metricname.BootTimestamp,
 		"Time of the last boot of the node. reason is orderly, ha_watchdog, panic, hardware_error or unknown. "+
@@ -63,8 +63,8 @@ func (f Facts) ClusterBoots() (all []cluster.Boot) {
 	return all
 }
 
-// ClusterGuestFailures returns the guests of the exporter's node whose start has failed, or that were killed for lack of memory. It leaves
-// out a guest that has been started again since.
+// ClusterGuestFailures returns the guests of the exporter's node whose start has failed, or that were killed for lack of memory. A guest is
+// left out if a task has started it after that failure.
 func (f Facts) ClusterGuestFailures() (all []cluster.GuestFailure) {
 	started := f.By(guestStarted.Name, "id")
 	add := func(s Series, at float64, cause string) {

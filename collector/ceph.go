@@ -34,8 +34,8 @@ func CephSpec() Spec {
 	}
 }
 
-// addCeph adds the metrics from the monitors if they have answered, which needs their quorum. It adds the statistics from the manager if
-// that has answered.
+// addCeph adds the metrics of the daemons that have answered: the health and the maps from the monitors, and the statistics from the
+// manager. The monitors answer only while they have quorum.
 func addCeph(m *Metrics, s ceph.Snapshot) {
 	if s.HasMon {
 		addCephHealth(m, s.Mon)
@@ -113,7 +113,8 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 				continue
 			}
 			addSlow(pve.OSDID(o.ID).String())
-			if !pending { // the check does not name the OSDs, so there is only a series while it is not raised
+			// This health check does not name its OSDs. So while it is raised, the value of an OSD is unknown, and it gets no series.
+			if !pending {
 				m.Add(cephDaemonHealth, 0, cephhealth.PendingPGs, pve.OSDID(o.ID).String())
 			}
 		}

@@ -119,8 +119,8 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	}
 }
 
-// addOtherCephFlags adds the OSD flags that have no metric in Ceph's manager module: the remaining flags of the whole cluster, and those of
-// single OSDs, CRUSH buckets and device classes.
+// addOtherCephFlags adds the OSD flags that have no metric of their own. These are some flags of the whole cluster, and all flags that are
+// set on single OSDs, CRUSH buckets or device classes.
 func addOtherCephFlags(m *Metrics, mon ceph.MonPart) {
 	for _, name := range cephhealth.FlagsInSummary(mon.Status.Health.Checks[cephhealth.ClusterFlags].Summary.Message) {
 		if cephFlags[name] == nil && name != cephhealth.Pause {

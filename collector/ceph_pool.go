@@ -91,6 +91,7 @@ var (
 	cephPoolMetadata = newUntyped(metricname.CephPoolMetadata,
 		"1 for each pool. Label application exists since Ceph 20.",
 		"pool_id", "name", "type", "description", "compression_mode", "application")
+	// cephPoolMetadataOld is cephPoolMetadata without the label application, for Ceph before 20.
 	cephPoolMetadataOld = newUntyped(metricname.CephPoolMetadata, cephPoolMetadata.Help, cephPoolMetadata.Labels[:5]...)
 
 	quoratePoolCopies    = NewGauge(metricname.CephPoolCopies, "Number of copies or shards that the pool keeps: its size.", "pool_id")

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// ClusterState converts the metrics to the state of the cluster. If a collector is off, the state looks as if the cluster did not have its
-// subject, for example no Ceph.
+// ClusterState converts the metrics to the state of the cluster. The subject of a collector that is off looks absent: without the collector
+// ceph, for example, the state shows a cluster without Ceph.
 func (f Facts) ClusterState(at time.Time) cluster.State {
 	r := f.readLossState(at)
 	r.readStoppedGuests()
@@ -30,8 +30,8 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	return r.State
 }
 
-// readLossState reads only the part of the state that State.Losses needs for the forecast of a node's failure. It is cheaper than
-// ClusterState, which matters because it runs in every scrape.
+// readLossState reads only the part of the state that State.Losses needs to forecast the failure of a node. Every scrape calls it, so it
+// leaves out the rest of ClusterState to save time.
 func (f Facts) readLossState(at time.Time) *stateReader {
 	r := &stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), sources: f.By(metricname.SourceUp, "source")}
 	r.State = cluster.State{At: at, Unread: map[cluster.Part]error{}}
@@ -43,7 +43,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	for c := range f.Each(metricname.PVEClusterInfo) {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
 	}
-	// The collector tasks always exports this counter, with the name of this node.
+	// The name of this node comes from the counter of migrations, because the collector tasks always exports that series.
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		r.Reader = c.Label("node")
 	}
@@ -94,9 +94,9 @@ func (r *stateReader) readQuorum() {
 	r.Quorate = new(quorum == 1)
 }
 
-// readNodes combines the views of corosync and the API. A node is online if it is a corosync member and the API also shows it as online,
-// which means that its pmxcfs works. If only one of them knows the node, that one decides. Without quorum the API is ignored, because it
-// then keeps showing the last state of the nodes.
+// readNodes reads the nodes, their votes, and the corosync links that are down. A node is online if it is a corosync member and the API
+// shows it as online, which means that its pmxcfs works. If only corosync or only the API lists the node, that source decides. Without
+// quorum the API is ignored, because it then keeps showing the last state of the nodes.
 func (r *stateReader) readNodes() {
 	online := map[string]bool{}
 	for m, v := range r.Each(metricname.CorosyncMemberUp) {
@@ -140,7 +140,8 @@ func (r *stateReader) readNodes() {
 	}
 }
 
-// isPVEStatdSilent reports whether the API lacks the values that pvestatd sends for a node, although the API was read.
+// isPVEStatdSilent reports whether the pvestatd of a node sends nothing: the API has answered, but shows neither the uptime nor the used
+// memory of that node.
 func (r *stateReader) isPVEStatdSilent(node string) bool {
 	id := "node/" + node
 	if lookUp(r.uptime, id).Known || lookUp(r.memoryUsed, id).Known {
@@ -150,8 +151,9 @@ func (r *stateReader) isPVEStatdSilent(node string) bool {
 	return othersReport || r.listsWithoutStatus(node)
 }
 
-// listsWithoutStatus reports whether the API lists a storage or guest of a node without a status, while no storage or guest in the cluster
-// is up. It is for the case that no node has an uptime: then this is the only way to tell a silent pvestatd from an API that was not read.
+// listsWithoutStatus reports whether the API lists a storage or guest of a node without a status. It is false if any storage or guest in
+// the cluster is up. If no node has an uptime, either pvestatd is silent everywhere or the API was not read. Such an entry shows that the
+// API was read.
 func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
 	for _, metric := range []string{metricname.PVEStorageInfo, metricname.PVEGuestInfo} {
 		for m := range r.Each(metric) {
@@ -241,6 +243,7 @@ func (r *stateReader) readGuests() {
 		case others[id] != "":
 			guest.Status = others[id]
 		case !known, up == 0 && !reports && forgotten[guest.Node]:
+			// Either pve_up is absent, or it is 0 only because Proxmox VE has dropped the values of the guest's node.
 			guest.Status = pve.StatusUnknown
 		case up == 1:
 			guest.Status = pve.StatusRunning
@@ -382,7 +385,8 @@ func (f Facts) ClusterPools() (all []cluster.LocalPool) {
 	return all
 }
 
-// readActiveStorages reads only the storages of each node and whether they are available. readStorages reads all details.
+// readActiveStorages reads the name and the node of each storage, and whether it is available. That is all that the forecast needs. For the
+// type and the usage, see readStorages.
 func (r *stateReader) readActiveStorages() {
 	for s := range r.Each(metricname.PVEStorageInfo) {
 		r.Storages = append(r.Storages, cluster.Storage{Name: s.Label("storage"), Node: s.Label("node"), Available: r.up[s.Label("id")] == 1})
@@ -429,7 +433,9 @@ func (r *stateReader) readCeph() {
 	case has && r.isDown("ceph"):
 		r.Ceph = &cluster.Ceph{Silent: true}
 		return
-	case has || r.isDown("pmxcfs"): // without pmxcfs, ceph.conf is unreadable, so the cluster may have Ceph
+	case has || r.isDown("pmxcfs"):
+		// Either Ceph's health is missing, or pmxcfs is down. Without pmxcfs, ceph.conf cannot be read, so it is unknown whether the
+		// cluster has Ceph.
 		r.Unread[cluster.PartCeph] = errors.New("its state cannot be read on this node")
 		return
 	default:
@@ -498,14 +504,15 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 }
 
 // readPGs reads the pools, and counts the placement groups by their fault. There is one metric for each word of a state such as
-// active+undersized+degraded. So one placement group can count in several metrics, which cannot simply be added.
+// active+undersized+degraded. One placement group can therefore count in several metrics, so their sum would be too high.
 func (r *stateReader) readPGs(c *cluster.Ceph) {
 	c.NoPGs = r.isDown("ceph_mgr") && c.PGs == 0
 	c.UnknownPGs = r.Sum(metricname.CephPGUnknown)
 	notActive := max(c.PGs-r.Sum(metricname.CephPGActive)-c.UnknownPGs, 0)
 	becomingActive := r.Sum(metricname.CephPGPeering) + r.Sum(metricname.CephPGActivating) + r.Sum(metricname.CephPGCreating)
 	c.Peering = min(becomingActive, notActive)
-	// A stale placement group keeps the words of its last state, which can include active.
+	// A stale placement group keeps the words of its last state, so it can count as active although it is not. The metrics do not show how
+	// many stale ones notActive already includes, so take the larger number.
 	c.Inactive = max(notActive, r.Sum(metricname.CephPGStale)+c.Peering)
 
 	// Most undersized placement groups are degraded too, so the larger number counts, not the sum.
@@ -543,7 +550,8 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 	}
 
 	c.Needed = map[string]bool{}
-	c.Unsure = "the Ceph manager does not report the placement groups" // the explanation for a host that is missing in Needed
+	// Unsure is always set, but is used only for a host that has no entry in Needed.
+	c.Unsure = "the Ceph manager does not report the placement groups"
 	for h, needed := range r.Each(metricname.CephHostNeeded) {
 		c.Needed[h.Label("hostname")] = needed == 1
 	}

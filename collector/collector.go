@@ -58,7 +58,7 @@ type Sources struct {
 	HA         func(context.Context) (watch.HAView, error)
 	PVE        *PVESource
 	PVENode    *PVENodeSource
-	Failover   func(context.Context) (*pve.Failover, error) // nil without quorum
+	Failover   func(context.Context) (*pve.Failover, error) // returns nil without quorum
 	Tasks      func(context.Context) (watch.TaskCounts, error)
 	Schedules  func(context.Context) ([]watch.GuestSchedule, error)
 	Backup     func(context.Context) (time.Time, error) // time of the last backup, zero if there is none

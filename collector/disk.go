@@ -100,12 +100,13 @@ func DiskSpec() Spec {
 					continue
 				}
 
-				// A disk can have two paths, for example its own one and one through a RAID controller.
+				// A disk can have two paths, for example its own one and one through a RAID controller. Export its report only once.
 				id := r.Model() + r.Text("serial_number")
 				if seen[id] {
 					continue
 				}
-				seen[id] = r.Text("serial_number") != "" // without a serial number, equal models can be different disks
+				// Mark the disk as seen only if it has a serial number. Without one, two disks of the same model would look like one.
+				seen[id] = r.Text("serial_number") != ""
 
 				count++
 				if count == 1 {
@@ -137,7 +138,8 @@ func (m *Metrics) addDiskState(d hardware.Disk) {
 // addOSDDisks adds, for each disk of an OSD, whether that disk is lost.
 func (m *Metrics) addOSDDisks(disks []hardware.Disk) {
 	type osdDisk struct{ node, disk, osd string }
-	lost := map[osdDisk]bool{} // a map, because a missing disk and its replacement can have the same name
+	// A missing disk and its replacement can have the same name. The map merges them, so that no series exists twice.
+	lost := map[osdDisk]bool{}
 	for _, d := range disks {
 		for use := range strings.SplitSeq(d.Use, ", ") {
 			if osd, err := pve.ParseOSDID(use); err == nil && d.State != hardware.DiskDenied {
@@ -184,7 +186,8 @@ func (m *Metrics) addDisk(d hardware.Disk, r hardware.Report) {
 	if t, _ := r.Number("temperature.current"); t > 0 && !d.Asleep { // a disk without a sensor reports 0
 		add(diskTemperature, t)
 	}
-	if !r.Unreadable("rotation_rate") { // an invalid rotation rate leaves the type of the disk, and so its limit, unknown
+	// The limit depends on the type of the disk, and the type comes from the rotation rate. So add no limit if that rate is invalid.
+	if !r.Unreadable("rotation_rate") {
 		add(diskHot, temperatureLimits[kind])
 	}
 }

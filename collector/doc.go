@@ -21,5 +21,5 @@
 //   - The forecast says whether the cluster can tolerate the loss of a node, and where its HA guests would restart.
 //   - The fault tracker (package faults) remembers what one scrape cannot show, such as when a node left and which guests ran on it.
 //   - The pager is the Prometheus, Alertmanager and relay that Quorate installs on some nodes. The relay sends the notifications.
-//   - The reader is the node on which this exporter runs.
+//   - State.Reader is the name of the node on which this exporter runs.
 package collector

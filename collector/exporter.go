@@ -114,6 +114,7 @@ func (e *Exporter) Check(f Filter) error {
 			continue
 		}
 		exists := slices.ContainsFunc(Specs(), func(s Spec) bool { return s.Name == name })
+		// The collector is not on. That is allowed only if it exists and the filter excludes it.
 		if !exists || !slices.Contains(f.Exclude, name) {
 			return fmt.Errorf("collector %q is unknown or off; these are on: %s", name, strings.Join(names, ", "))
 		}
@@ -214,12 +215,12 @@ type seenCeph struct {
 	at   time.Time
 }
 
-// maxCephAge is how long the state of Ceph from one scrape is used in later ones. Prometheus usually scrapes Ceph in a separate job, so the
-// scrape that makes the forecast does not include Ceph.
+// maxCephAge is how long the state of Ceph from one scrape is used in later scrapes. The forecast needs that state, but its own scrape
+// usually lacks it, because Prometheus scrapes Ceph in a separate job.
 const maxCephAge = 2 * time.Minute
 
-// noteCephAnswer remembers c if Ceph has answered. If Ceph has not, it sets c.LastAnswer to the remembered state, unless that is older than
-// maxCephAge.
+// noteCephAnswer remembers c if Ceph has answered. Otherwise it sets c.LastAnswer to the last answer, if that is newer than maxCephAge. c
+// may be nil.
 func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 	if c.Runs() {
 		e.cephAnswer.Store(&seenCeph{c, now})
@@ -231,7 +232,7 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 }
 
 // State returns the state of the cluster, including what the exporter remembers from earlier scrapes, and the metrics of this scrape. Call
-// it instead of Gather, because each of the two passes the scrape to the fault tracker.
+// either State or Gather on a scrape, not both: each passes the scrape to the fault tracker, which would then see it twice.
 func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	facts := NewFacts(s.gather(demand{}))
 	state := facts.ClusterState(at)
@@ -271,7 +272,8 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		e.guests.Store(new(s.faults.Guests))
 	}
 
-	// A node that omits the cluster-wide metrics makes a forecast only if a guest needs something that only this node can check.
+	// If other nodes export the cluster-wide metrics, they also export the forecast, so skip it here. It is still needed if a guest depends
+	// on a path or a device, because only this exporter can check those on this node.
 	if d.noCopies && !state.MayNeedLocalRead() {
 		return m
 	}
@@ -288,8 +290,9 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	return m
 }
 
-// recentCeph returns the state of Ceph for the derived metrics. If this scrape includes the collector ceph, that is scraped, which is
-// also kept for later scrapes. Otherwise it is the state from an earlier scrape, or nil if that is older than maxCephAge.
+// recentCeph returns the state of Ceph for the derived metrics. If this scrape includes the collector ceph, it returns the argument
+// scraped, and keeps it for later scrapes. Otherwise it returns the state that an earlier scrape has kept, or nil if that is older than
+// maxCephAge.
 func (s *Scrape) recentCeph(scraped *cluster.Ceph, now time.Time) *cluster.Ceph {
 	e := s.exporter
 	if s.filter.selects("ceph") {
@@ -365,7 +368,8 @@ func (r *runner) run(ctx context.Context) *result {
 		r.recent.Store(res)
 	}
 
-	// Do not log a timeout if the client shortened the time limit or left, because the daemon may then be fine.
+	// A timeout is logged only if the collector had its full time. If the client has set a shorter limit or has disconnected, the timeout
+	// does not show a fault of the daemon.
 	hadFullTime := timeout == r.timeout && ctx.Err() == nil
 	if source.Reason(res.err) != "timeout" || hadFullTime {
 		r.changes.Report(res.err)
@@ -397,8 +401,8 @@ func SelfFamilies() []*Family {
 	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
 }
 
-// addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because that would
-// look like a source that is down.
+// addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because
+// quorate_source_up would be 0, as for a source that is down.
 func (m *Metrics) addStatus(s source.Status) {
 	if !s.Configured {
 		return

@@ -72,7 +72,8 @@ func FaultsSpec() Spec {
 
 // observeFaults passes the state of this scrape to the fault tracker, and adds the tracker's results as metrics.
 func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
-	// If the list of guests could not be read, set it to nil. An empty list would mean a cluster without guests.
+	// The collector pve has failed and returned no guests. Mark them as unknown with nil, because the tracker takes an empty list for a
+	// cluster without guests.
 	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 {
 		state.Guests = nil
 	}
@@ -85,7 +86,8 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 		}
 	}
 
-	// A peer counts as reachable if it answers on any network of Ceph. Its latest answer counts.
+	// A peer has one series for each network of Ceph. It is reachable if it answers on any of them. The second loop finds the time of its
+	// latest answer on any network.
 	for p, reach := range f.Each(cephPeer.Name) {
 		peer := p.Label("peer")
 		r.Probes[peer] = r.Probes[peer] || linkprobe.Reach(reach) != linkprobe.Unreachable
@@ -124,6 +126,7 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 	}
 
 	own := &faults.OwnGuests{Boot: tasks.Boot, ShutDown: tasks.ShutDown, Guests: map[pve.GuestID]faults.OwnGuest{}}
+	// The series of the running tasks exist only if the tasks were read without an error. Otherwise own.Tasks stays nil: unknown.
 	if _, counted := f.By(tasksRunning.Name, "kind")["other"]; counted {
 		own.Tasks = &tasks.Running
 	}
@@ -186,9 +189,9 @@ func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
 	}
 }
 
-// AddGuestEnds adds to s the guests that are off although no task has stopped them, as an exporter's fault tracker reports them. It is for
-// a state without alerts. So it also adds the guests that a node failure or the OOM killer has ended, which otherwise only the alert
-// GuestDown reports.
+// AddGuestEnds adds to s the guests that are off although no task has stopped them. It reads them from the metrics of an exporter's fault
+// tracker. It also adds the guests that a node failure or the OOM killer has ended. Usually the alert GuestDown reports those, but this
+// function is for a state that has no alerts.
 func (f Facts) AddGuestEnds(s *cluster.State) {
 	for series, at := range f.Each(guestOffAt.Name) {
 		id, ok := pve.ParseGuestID(series.Label("id"))

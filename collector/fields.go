@@ -57,8 +57,8 @@ func (f fields[T]) add(m *Metrics, of T, labels ...string) {
 	}
 }
 
-// A reading is the value of a field. It is made by a conversion function such as number or optional, so a field whose type is not a number
-// does not compile.
+// A reading is the value of a field, which may be unknown. Create it with a function such as number or optional. These accept only numeric
+// types, so the compiler rejects a field of another type.
 type reading struct {
 	value float64
 	known bool

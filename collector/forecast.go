@@ -86,7 +86,8 @@ func (m *Metrics) addForecast(l cluster.Loss, self string) {
 
 		id := pve.HAService{SID: g.ID}.ID()
 		m.Add(guestFailover, 1, id, g.Node, string(g.Outcome), g.Target)
-		// g.Here is the outcome if the guest moves to this node. It is only set if the guest needs something that other nodes cannot see.
+		// g.Here is the outcome if the guest moves to this node. It is set only if the guest needs something here, such as a device, that
+		// the exporters of other nodes cannot check.
 		if g.Here != "" && g.Here != cluster.OutcomeUnknown {
 			m.Add(guestFailoverBlocked, boolean(g.Here != cluster.Starts), id, self)
 		}
@@ -107,7 +108,8 @@ func (m *Metrics) addForecast(l cluster.Loss, self string) {
 	}
 }
 
-// riskLabel returns the name of a risk as the alert rules spell it.
+// riskLabel returns the name of an accepted risk as the alert rules spell it, because the user can have spelled it differently. An unknown
+// name is returned unchanged.
 func riskLabel(a pve.Acceptance) string {
 	for _, code := range cluster.AcceptableRisks() {
 		if a.Is(string(code), a.Subject) {

@@ -53,7 +53,7 @@ var (
 			"and did not end in the state error. Present for 15 minutes.", "id", "node")
 )
 
-// The possible HA states. They are sorted as in the response, so their series need no sorting.
+// The possible HA states. Each list is sorted, so its series are added in the order that the response needs.
 var (
 	haNodeStates      = pve.HANodeStates()
 	haServiceStates   = pve.HAServiceStates()
@@ -69,7 +69,8 @@ var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
 		"Number of nodes on which all attempts to start the guest have failed since it last ran."},
 })
 
-// haStateNumbers are the metrics of an HA guest that readLossState needs. They are built even if the response omits them.
+// haStateNumbers are the metrics of an HA guest that readLossState reads. They are therefore built even if a Reduction later removes them
+// from the response.
 var haStateNumbers = haServiceNumbers.only(metricname.PVEHAServiceFailedStarts)
 
 // HASpec returns the collector of Proxmox VE's high availability.
@@ -137,7 +138,8 @@ func addHAStates(m *Metrics, h pve.HA, d demand) {
 	}
 }
 
-// addHAState adds a series for each of states. If current is not among them, such as a state of a newer Proxmox VE, it gets a series too.
+// addHAState adds a series for each of states, with the value 1 for current. If states lacks current, for example because a newer Proxmox
+// VE has introduced it, current gets a series too.
 func addHAState(m *Metrics, f *Family, id, current string, states []string) {
 	if current != "" && !slices.Contains(states, current) {
 		states = append(slices.Clip(states), current)

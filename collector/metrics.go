@@ -56,8 +56,8 @@ func newUntyped(name, help string, labels ...string) *Family {
 // Metrics collects the samples of a collector or a scrape. The zero value is empty and ready to use.
 type Metrics struct {
 	families Facts // the series are in the order in which they were added
-	// onDemand has functions that add series only when the metrics are gathered. So scrapes with different demands can share one result of
-	// a collector.
+	// onDemand has functions that add series only when the metrics are gathered. Several scrapes can share one result of a collector, and
+	// each then builds only the series that its Reduction keeps.
 	onDemand []func(*Metrics, demand)
 
 	// Data that a collector passes on to the derived metrics, because its own metrics do not contain it.
@@ -120,8 +120,8 @@ func (m *Metrics) addSeries(f *Family, series *dto.Metric) {
 	family.Metric = append(family.Metric, series)
 }
 
-// addOnDemand defers add until the metrics are gathered. It is for large sets of series that a Reduction may leave out. add runs once for
-// each gather, and must be safe for concurrent use.
+// addOnDemand stores the function add, which is called each time that the metrics are gathered. Use it for large sets of series that a
+// Reduction may leave out. add must be safe for concurrent use.
 func (m *Metrics) addOnDemand(add func(*Metrics, demand)) { m.onDemand = append(m.onDemand, add) }
 
 // Add adds a sample. The values of the labels are in the order of f.Labels.
@@ -214,7 +214,7 @@ func (m *Metrics) addMetrics(f *Family, c prometheus.Collector) {
 	}
 }
 
-// addCounts adds a sample for each key, which is the value of the only label.
+// addCounts adds a sample for each entry of counts. f has one label, and the key of the entry is its value.
 func (m *Metrics) addCounts(f *Family, counts map[string]uint64) {
 	for key, n := range counts {
 		m.Add(f, float64(n), key)

@@ -54,8 +54,9 @@ func PoolsSpec() Spec {
 // Proxmox VE can still show the storage status from before the boot.
 const poolsSettleTime = 5 * time.Minute
 
-// hasAllPools reports whether f has all ZFS pools and thin pools that the node should have. Only then does a missing pool mean that it was
-// removed: a damaged pool is often missing after a boot too, but then its storage is not available.
+// hasAllPools reports whether f has all ZFS pools and thin pools that the node should have. If it does, a pool that is not listed was
+// removed on purpose. A damaged pool is often not listed after a boot either. Its storage is then not available, so the function checks the
+// storages too.
 func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
 	if _, read := f.One(poolsReadAt.Name); !read || uptime < poolsSettleTime {
 		return false

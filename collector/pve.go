@@ -53,7 +53,8 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 	})
 
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
-	if s.Facts != nil && answered { // if the API does not answer, the cached facts may be outdated
+	// Export the cached facts only while the API answers. Otherwise they may be outdated.
+	if s.Facts != nil && answered {
 		facts := s.Facts.current()
 		d.version = facts.version
 		d.notBackedUp = facts.notBackedUp
@@ -114,7 +115,8 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	}
 	err = errors.Join(readAll(reads), s.addCephManager(ctx, m, members.Node))
 
-	// The request for the replication jobs shows whether the API works. If it does not, the cached facts may be outdated.
+	// Export the cached facts only while the API works, because they may be outdated otherwise. The request for the replication jobs is the
+	// only one to the API here, so its result decides.
 	apiFailed := replicationErr != nil && !errors.Is(replicationErr, errNoQuorum)
 	if s.Facts != nil && !apiFailed {
 		facts := s.Facts.current()
@@ -131,8 +133,8 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 
 	m.addPVENode(members.Node, d, kinds)
 	for _, j := range d.replication {
-		// In PVE::ReplicationState, next_sync is 0 if no run is planned, and 1 if the job is being removed. A disabled job keeps its old
-		// next_sync, so it is excluded too.
+		// Export next_sync only if it is the time of a planned run. In PVE::ReplicationState, it is 0 if no run is planned, and 1 if the
+		// job is being removed. A disabled job keeps its old next_sync, but does not run.
 		if j.NextSync.V > 1 && !j.Disable.V {
 			m.Add(replicationDue, float64(j.NextSync.V), j.ID)
 		}
@@ -283,7 +285,8 @@ func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	f.last = facts
 }
 
-// current returns the cached facts and records the scrape. If more than one refresh was missed, it returns only the time of the last one.
+// current returns the cached facts, and notes that a scrape has used them. If more than one refresh was missed, the facts are too old. The
+// result then has only the time of the last refresh.
 func (f *PVEFacts) current() pveFacts {
 	f.mu.Lock()
 	defer f.mu.Unlock()

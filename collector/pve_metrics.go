@@ -90,8 +90,8 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 		"Same as pve_disk_read_bytes_total, for dashboards that use the old name."},
 })
 
-// guestStateNumbers are the metrics of a guest that the faults and the forecast need (see readLossState). They are built even if the
-// response omits them.
+// guestStateNumbers are the metrics of a guest that the faults and the forecast need (see readLossState). They are therefore built even if
+// a Reduction later removes them from the response.
 var guestStateNumbers = pveNumbers.only(metricname.PVEMemorySizeBytes, metricname.PVEMemoryUsageBytes, metricname.PVEUptimeSeconds)
 
 var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
@@ -145,7 +145,7 @@ func (m *Metrics) addPVE(d pveData) {
 	resources := sortedByID(d.resources)
 	m.addOnDemand(func(m *Metrics, d demand) { m.addPVENumbers(resources, d) })
 	for _, r := range resources {
-		// Add pve_up of storages and guests. That of the nodes was added above, from the cluster status.
+		// Add pve_up for storages and guests. For nodes it comes from the cluster status, and not from the resources.
 		switch {
 		case r.Status == "unknown" && silent[r.Node]: // no series, because 0 would claim that it is down
 		case r.Type == "storage":
@@ -170,7 +170,8 @@ func (m *Metrics) addPVE(d pveData) {
 		uncovered := *d.notBackedUp
 		m.addOnDemand(func(m *Metrics, d demand) { m.addNotBackedUp(uncovered, d) })
 		if cluster == "" && len(d.status.Nodes) == 1 {
-			cluster = "cluster/" + d.status.Nodes[0].Name // a standalone node's name stands in, as in prometheus-pve-exporter
+			// A standalone node has no cluster name. Use the name of the node instead, as prometheus-pve-exporter does.
+			cluster = "cluster/" + d.status.Nodes[0].Name
 		}
 		if cluster != "" {
 			m.Add(pveNotBackedUp, float64(len(*d.notBackedUp)), cluster)
@@ -178,8 +179,8 @@ func (m *Metrics) addPVE(d pveData) {
 	}
 }
 
-// addGuestStatus adds pve_up and quorate_guest_status for a guest. The alert rules read pve_up == 0 as a guest that is down. A VM that is
-// paused or halted by an error gets 1, because a user asked for that, or another alert reports it.
+// addGuestStatus adds pve_up and quorate_guest_status for a guest. The alert rules read pve_up == 0 as a guest that is down. So a paused VM
+// gets 1, because a user has paused it. A VM that an error has halted gets 1 too, because it has an alert of its own.
 func (m *Metrics) addGuestStatus(id string, g pve.Guest) {
 	switch g.Activity() {
 	case pve.Running, pve.Paused, pve.NotBooted, pve.Faulted:
@@ -204,8 +205,8 @@ func (m *Metrics) addNotBackedUp(guests []pve.UncoveredGuest, d demand) {
 	}
 }
 
-// sortedByID returns pointers to the resources, sorted by ID. Adding series in this order saves sorting each family later. all stays
-// unchanged, because concurrent scrapes share it.
+// sortedByID returns pointers to the resources, sorted by ID. Adding series in this order saves sorting each family later. The argument
+// itself is not sorted, because concurrent scrapes share it.
 func sortedByID(all []pve.Resource) []*pve.Resource {
 	sorted := make([]*pve.Resource, len(all))
 	for i := range all {

@@ -17,8 +17,9 @@ import (
 // A Reduction leaves series out of a scrape, to save space in a Prometheus that scrapes all nodes of the cluster. The zero value leaves out
 // nothing.
 //
-// Prometheus could drop these series itself, but it would still parse each one and keep it in a cache. The exporters also know the
-// members of the cluster, so another node replaces a lost one without a change in the configuration of Prometheus.
+// The exporter does this instead of Prometheus for two reasons. First, Prometheus would still parse and cache each series that it drops.
+// Second, the exporters know the members of the cluster. So if a node that exports the cluster-wide metrics is lost, another one takes over
+// without a change in the configuration of Prometheus.
 type Reduction struct {
 	// Copies is the number of nodes that export the cluster-wide metrics, which are the same on each node. 0 means all nodes.
 	Copies int
@@ -39,7 +40,8 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 		}
 	}
 
-	// choice reads a parameter with the two values all and fewer, and reports whether it is fewer.
+	// choice reads a parameter that has two possible values, given as the arguments all and fewer. It returns true for fewer, the value
+	// that leaves series out.
 	choice := func(name, all, fewer string) (bool, error) {
 		text := parameter(name)
 		if text != "" && text != all && text != fewer {
@@ -57,16 +59,16 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
 	"1 if other nodes export the metrics of the whole cluster, 0 if this one does. Only in a scrape with the parameter copies.")
 
-// A demand says which series need not be built, because a Reduction would remove them and no derived metric needs them. It is only an
-// optimization: the zero value builds all series, and gives the same response.
+// A demand says which series a scrape can skip building. It skips those that the Reduction would remove anyway, unless a derived metric
+// needs them. This only saves work: with the zero value all series are built, and the response is the same.
 type demand struct {
 	noUsage  bool
 	noCopies bool        // other nodes export the metrics of the collectors pve, ha and forecast
-	states   *seenStates // with it, only seen states are built; nil builds all
+	states   *seenStates // if set, a series is built only for the states that a guest has had
 }
 
-// statesOf returns the states, out of all, for which the guest id needs a series of f. The result can lack the current state, because
-// addHAState adds that one anyway.
+// statesOf returns the states for which the guest id needs a series of the metric f. It chooses them from the list all. The result may lack
+// the current state, because addHAState adds that one in any case.
 func (d demand) statesOf(f *Family, id, current string, all []string) (needed []string) {
 	if d.noCopies {
 		return nil
@@ -150,8 +152,8 @@ func (f Facts) omitAll(family *Family) {
 }
 
 // seenStates remembers the states that each guest and each Ceph daemon has had in a scrape. Such a state is still exported after it has
-// ended, with the value 0. If its series just vanished while Prometheus restarts, Prometheus would not mark it stale, and would show the
-// old state for 5 more minutes.
+// ended, with the value 0. Dropping its series would not be safe: if a series vanishes while Prometheus restarts, Prometheus does not mark
+// it stale, and shows the old state for 5 more minutes.
 type seenStates struct {
 	// mu is held from building the series until omitUnseen returns. Otherwise a concurrent scrape could add a state that this scrape has no
 	// series for, and omitUnseen would forget it.
@@ -167,14 +169,16 @@ func (h *seenStates) omitUnseen(facts Facts) {
 
 	for _, f := range []*Family{haState, haRequestedState, cephDaemonHealth} {
 		if len(facts[f.Name].GetMetric()) == 0 {
-			continue // keep the record: the metric was not read, or this node omits cluster-wide metrics
+			// The metric was not read, or this node omits the cluster-wide metrics. Keep the seen states for later scrapes.
+			continue
 		}
 
 		before := h.seen[f]
 		now := map[[2]string]bool{}
 		facts.omit(f, func(s Series) bool {
 			key := [2]string{s.Label(f.Labels[0]), s.Label(f.Labels[1])}
-			// All states of a node are exported. When a node reboots, its exporter forgets the seen states just as its Prometheus restarts.
+			// Keep all states of a node, even those never seen. A reboot of the node restarts its exporter and its Prometheus together. The
+			// exporter then forgets the seen states, so their series would vanish without being marked stale.
 			isNode := strings.HasPrefix(key[0], "node/")
 			if value(s.metric) == 0 && !before[key] && !isNode {
 				return true

@@ -28,8 +28,8 @@ func newRing(s corosync.Snapshot) *ring {
 	return r
 }
 
-// noteRing stores the membership for later scrapes that do not include corosync. now is nil if corosync did not answer. Then the last nodes
-// are kept, and count as without quorum.
+// noteRing stores the membership for later scrapes that do not include corosync. now is the membership that this scrape has read, or nil if
+// corosync did not answer. In that case the nodes of the last membership are stored again, but without quorum.
 func (e *Exporter) noteRing(now *ring) {
 	if last := e.ring.Load(); now == nil && last != nil {
 		now = &ring{self: last.self, nodes: last.nodes}
@@ -37,9 +37,9 @@ func (e *Exporter) noteRing(now *ring) {
 	e.ring.Store(now)
 }
 
-// candidates returns the nodes in the order in which they are chosen to export the cluster-wide metrics. With quorum, only the online nodes
-// are candidates, so that the next one replaces a lost node. Without quorum, all nodes are. Otherwise each isolated node would see itself
-// as the first, and all would export these metrics.
+// candidates returns the nodes in the order in which they are chosen to export the cluster-wide metrics. With quorum, it returns only the
+// online nodes, so that the next one replaces a lost node. Without quorum, it includes the offline nodes: if it did not, each isolated node
+// would be first in its own list, and all of them would export these metrics.
 func (r *ring) candidates() (names []string) {
 	for _, n := range r.nodes {
 		if n.Up || !r.quorate {
@@ -67,7 +67,7 @@ func (r *ring) monitorHosts(facts Facts) []string {
 	return names
 }
 
-// isAmongFirst reports whether this node is one of the first n different names.
+// isAmongFirst reports whether this node is among the first n entries of names. A name that occurs twice counts once.
 func (r *ring) isAmongFirst(n int, names []string) bool {
 	var first []string
 	for _, name := range names {
@@ -84,7 +84,8 @@ func (s *Scrape) readRing(ctx context.Context) *ring {
 		return r
 	}
 
-	// No scrape has read corosync yet. If this one has not tried either, as in Prometheus's separate job for Ceph, read it now.
+	// No scrape has stored a membership yet. If this scrape includes the collector corosync, that collector has just failed, so do not try
+	// again. Otherwise, as in Prometheus's separate job for Ceph, read corosync here.
 	read := s.exporter.sources.Corosync
 	if read == nil || s.filter.selects("corosync") {
 		return nil
@@ -96,14 +97,15 @@ func (s *Scrape) readRing(ctx context.Context) *ring {
 	return newRing(snapshot)
 }
 
-// mayOmitCopies reports whether any node can omit the cluster-wide metrics: the membership is known, the cluster has more than n nodes, and
-// the exporter's settings do not already restrict these metrics.
+// mayOmitCopies reports whether any node may omit the cluster-wide metrics. That needs a known membership with more than n nodes. It also
+// needs ScopeAll, because the other scopes already decide which nodes export these metrics.
 func (s *Scrape) mayOmitCopies(r *ring, n int) bool {
 	return r != nil && r.self != "" && len(r.nodes) > n && s.exporter.opts.Clusters == ScopeAll
 }
 
-// omitsPVE predicts, before the metrics are gathered, that omitCopies will remove those of the collector pve. It is false for a scrape that
-// includes Ceph, because the choice of nodes then depends on Ceph's metrics.
+// omitsPVE reports whether omitCopies will remove the metrics of the collector pve. It is called before the metrics are gathered, so that
+// they need not be built. It is false for a scrape that includes Ceph: the choice of nodes then depends on Ceph's metrics, which are not
+// gathered yet.
 func (s *Scrape) omitsPVE(r *ring, n int) bool {
 	return s.hasCollector("pve") && !s.hasCollector("ceph") && s.mayOmitCopies(r, n) && !r.isAmongFirst(n, r.candidates())
 }
@@ -113,8 +115,8 @@ func (s *Scrape) hasCollector(name string) bool {
 }
 
 // isChosen reports whether this node is one of the n that export the cluster-wide metrics. For Ceph's metrics, nodes with a monitor are
-// preferred. If a scrape includes both Ceph and other cluster-wide collectors, a node that is chosen for either exports both, because the
-// one series quorate_scrape_copies_omitted describes the whole scrape.
+// preferred. So a node can be chosen for Ceph but not for the other collectors of the same scrape, or the reverse. It then exports the
+// metrics of all of them, because quorate_scrape_copies_omitted has only one value for the whole scrape.
 func (s *Scrape) isChosen(r *ring, facts Facts, n int) bool {
 	for _, c := range s.exporter.runners {
 		if c.Scope != Cluster || !s.filter.selects(c.Name) {
@@ -169,8 +171,8 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 	return omitted
 }
 
-// omitCommonForecasts removes the forecast series that each exporter has. It keeps those of guests that need something local, such as a
-// device or a path, because only this exporter can check that on this node.
+// omitCommonForecasts removes the series of f that are the same on all exporters. It keeps the series of a guest that needs something
+// local, such as a device or a path, because no other exporter can check that on this node.
 func omitCommonForecasts(facts Facts, f *Family) {
 	checked := facts.By(guestFailoverBlocked.Name, "id")
 	facts.omit(f, func(s Series) bool {
@@ -179,8 +181,8 @@ func omitCommonForecasts(facts Facts, f *Family) {
 	})
 }
 
-// omitFaultsOfOthers removes the fault series about guests of other nodes. It keeps the guests of a lost node if this node saw whether that
-// node failed or was shut down, because the exporting nodes may have missed that.
+// omitFaultsOfOthers removes the fault series about guests of other nodes. It keeps the guests of a lost node if this node saw how that
+// node left, by a failure or a shutdown. The nodes that export the cluster-wide metrics may have missed that event.
 func (r *ring) omitFaultsOfOthers(facts Facts) {
 	seen := facts.By(nodeFailed.Name, "node")
 	facts.omit(guestLost, func(s Series) bool {
@@ -190,8 +192,8 @@ func (r *ring) omitFaultsOfOthers(facts Facts) {
 	facts.omit(guestOffAt, func(s Series) bool { return s.Label("node") != r.self })
 }
 
-// guestsToKeep returns the IDs of the guests whose pve_up this node must export although it is not chosen. Without quorum these are its own
-// guests, because no other node can see whether they run.
+// guestsToKeep returns the IDs of the guests whose pve_up this node exports even if it omits the cluster-wide metrics. With quorum there
+// are none. Without quorum they are its own guests, because no other node can see whether they run.
 func (r *ring) guestsToKeep(facts Facts) map[string]bool {
 	if r.quorate {
 		return nil

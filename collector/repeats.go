@@ -33,8 +33,8 @@ func (m *Metrics) addFailures(all []faults.FailureSeries, node string) {
 	}
 }
 
-// ownName returns the name of this node, or "" on a machine outside of the cluster. A scrape of only Ceph does not contain the name, so it
-// then comes from an earlier read of corosync.
+// ownName returns the name of this node, or "" on a machine outside of the cluster. A scrape that has only the collector ceph lacks this
+// name. It is then taken from the last corosync membership.
 func (s *Scrape) ownName(state cluster.State) string {
 	if r := s.exporter.ring.Load(); state.Reader == "" && r != nil {
 		return r.self
@@ -97,7 +97,8 @@ func (f Facts) corosyncStates() (all []faults.PartState) {
 	if up, known := f.By(sourceUp.Name, "source")["corosync"]; known {
 		add("corosync", up == 1)
 	}
-	// The QDevice is only judged with quorum. Without quorum, it may rightly give its vote to the other partition.
+	// Report the QDevice only while this node has quorum. Without quorum, a missing vote is no failure: the device may have given it to the
+	// other partition.
 	if f.Is(metricname.CorosyncQDeviceConfigured, 1) && f.Is(metricname.CorosyncQuorate, 1) {
 		add("corosync-qdevice", f.Is(metricname.CorosyncQDeviceCastVote, 1))
 	}
@@ -121,8 +122,8 @@ func (f Facts) cephStates(node string, upFrom map[string]float64) (all []faults.
 
 	addOwn(cephOSDMeta, cephOSDUp)
 	addOwn(cephMonMetadata, cephMonQuorum)
-	// A failed manager disappears from the manager map, so a missing series means that it is down. The series of the modules show that the
-	// map was read. Proxmox VE names a manager after its node.
+	// A failed manager disappears from the manager map, so the manager counts as down if it has no series. That holds only if the map was
+	// read, which the series of the manager modules show. Proxmox VE names a manager after its node.
 	if _, hasMap := f.One(cephMgrModuleStatus.Name); hasMap {
 		_, listed := f.By(cephMgrStatus.Name, "ceph_daemon")["mgr."+node]
 		add("mgr."+node, listed)

@@ -24,8 +24,8 @@ var (
 // nvmeUnit is the unit in which NVMe disks count data, in bytes.
 const nvmeUnit = 1000 * 512
 
-// smartFields are all gauges, even those that only increase. As counters they would get the suffix _total in OpenMetrics, and so lose the
-// names of smartctl_exporter.
+// smartFields has the metrics that are one number in the output of smartctl. Even the numbers that only increase are gauges: OpenMetrics
+// adds the suffix _total to a counter, so its name would differ from that in smartctl_exporter.
 var smartFields = []smartField{
 	smartGauge("smartctl_device_smart_status", "1 if the disk reports that it works, 0 if it reports that it fails.", "smart_status.passed", 1),
 	smartGauge("smartctl_device_smartctl_exit_status", "Exit status of smartctl: a sum of bits that its manual page explains.", "smartctl.exit_status", 1),

@@ -64,7 +64,7 @@ func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 	for m, votes := range f.Each(corosyncMemberVotes.Name) {
 		name := m.Label("node")
 		n := votequorum.Node{Name: name, Votes: int(votes), Online: online[name], Device: v.Device}
-		if device, known := fromDevice[name]; known { // exporters of earlier releases lack this metric
+		if device, known := fromDevice[name]; known { // earlier releases lack this metric, so the default is v.Device
 			n.Device = int(device)
 		}
 		if m.Label("node_id") == tieBreaker {
