@@ -12,7 +12,9 @@ import (
 type Absence struct {
 	Node  string    `json:"node"`
 	Since time.Time `json:"since,omitzero"`
-	Start time.Time `json:"start,omitzero"` // the start that the alerts show; only the pager sets it, and its Since can be an estimate
+	// Start is the start of the loss as the alerts show it. Only the pager sets it. It can differ from the pager's Since, which can be an
+	// estimate.
+	Start time.Time `json:"start,omitzero"`
 	How   Departure `json:"how,omitempty"`
 	Life  Life      `json:"life,omitempty"`
 }
@@ -37,8 +39,8 @@ const (
 	Reset Life = "reset"
 )
 
-// LifeOf returns whether a node runs according to its monitor and OSDs, or "" if they do not show that. OSDs that are up prove nothing
-// while the monitor of the same node is down: Ceph then needs 20 s longer to mark them down.
+// LifeOf returns whether a node runs according to its monitor and OSDs, or "" if they do not show that. If the monitor of the node is down
+// and its OSDs are up, the result is "": after the death of a node, Ceph notices the loss of the OSDs 20 s later than that of the monitor.
 func (c *Ceph) LifeOf(node string) Life {
 	switch {
 	case !c.Runs():
@@ -68,7 +70,7 @@ func absenceIn(all []Absence, node string) Absence {
 }
 
 // absence merges what this exporter and the pager report about an offline node. The pager combines the facts of all exporters, so its time
-// is preferred, and the status of each node shows the same time.
+// is preferred. That way, the status shows the same time whichever node it is read from.
 func (s State) absence(node string) Absence {
 	own := absenceIn(s.Absences, node)
 	if s.Pager == nil {
@@ -83,8 +85,9 @@ func (s State) absence(node string) Absence {
 	return own
 }
 
-// lostAt returns the last sign of life of an offline node, or zero. That is usually the time at which it left the ring. If no exporter with
-// quorum has seen the loss, the last status of the node's HA agent can be later, and is used instead.
+// lostAt returns the time of the last sign of life of an offline node, or zero. That is usually the time at which it left the corosync
+// ring. If no exporter with quorum saw the loss, that time can be too early. So if the node's HA agent wrote a status clearly later, the
+// time of that status is returned.
 func (s State) lostAt(node string) time.Time {
 	a := s.absence(node)
 	if s.HA == nil {
@@ -127,7 +130,8 @@ func PrecedesLoss(answer, loss time.Time) bool {
 	return answer.IsZero() || loss.IsZero() || answer.Before(loss.Add(lossPrecision))
 }
 
-// hasOldAnswer reports whether the probes still show an offline node as reachable, although its last answer may be from before its loss.
+// hasOldAnswer reports whether the probes still show an offline node as reachable, although its last answer to a probe may be from before
+// the loss of that node.
 func (s State) hasOldAnswer(p NetworkPeer) bool {
 	node, _ := s.Node(p.Node)
 	return !node.Online && !p.Unreachable && PrecedesLoss(p.Answered, cmp.Or(s.absence(p.Node).Since, s.RingChanged))
@@ -154,7 +158,8 @@ func (s State) hasOnlyOldSignsOfLife(node string) bool {
 		return !isCurrent && s.At.Sub(s.lostAt(node)) < maxReportLag
 	}
 
-	// Nothing reports the node as alive or dead. The probes on its networks can still have an old answer.
+	// Nothing reports the node as alive or dead. But the network probes can still show it as reachable, because of an answer from before
+	// its loss.
 	for _, n := range s.Networks {
 		if slices.ContainsFunc(n.Peers, func(p NetworkPeer) bool { return p.Node == node && s.hasOldAnswer(p) }) {
 			return true
@@ -180,8 +185,8 @@ func (s State) reportedLife(node string) Life {
 	a := s.absence(node)
 	inCeph := s.Ceph.LifeOf(node)
 	if inCeph == Dead && !a.Since.IsZero() {
-		// OSDs that are down do not prove that the node is dead. The exporters saw the loss, and have checked whether Ceph and corosync
-		// lost the node at the same time.
+		// OSDs that are down do not prove that the node is dead, so ignore Ceph here. The exporters saw the loss, and a.Life has their
+		// better answer: they call a node dead only if Ceph and corosync lost it at the same time.
 		return a.Life
 	}
 	return cmp.Or(a.Life, inCeph)

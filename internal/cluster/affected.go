@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// AffectedGuests lists the guests that are in a critical state, for example on a blocked storage, but that no problem names. It returns one
-// line for each such state.
+// AffectedGuests lists the guests in a critical state, such as those on a blocked storage. It leaves out a guest that one of the problems
+// names. It returns one line for each state.
 func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) {
 	named := GuestsNamedBy(problems)
 	byState := map[string][]Guest{}
@@ -27,8 +27,8 @@ func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) 
 	return lines
 }
 
-// GuestsWithoutStorage returns the guests that run on Reader and have disks on a storage that does not work. It ignores that the Ceph
-// monitors do not answer, because a running guest needs only the OSDs.
+// GuestsWithoutStorage returns the guests that run on Reader and have disks on a storage that does not work. A Ceph storage does not count
+// merely because the monitors do not answer, since a running guest needs only the OSDs.
 func (s State) GuestsWithoutStorage() (all []pve.Guest) {
 	critical := s.criticalStorages()
 	networks := s.cephNetworkProblems()
@@ -48,8 +48,8 @@ func (s State) GuestsWithoutStorage() (all []pve.Guest) {
 	return all
 }
 
-// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph while the monitors do not answer. These guests hang if an OSD
-// is down too, but without the monitors the state of the OSDs is unknown.
+// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph while the monitors do not answer. It is unknown whether these
+// guests work: they hang if an OSD is down too, and only the monitors report the state of the OSDs.
 func (s State) GuestsOnSilentCeph() (all []pve.Guest) {
 	if s.Ceph == nil || !s.Ceph.Silent {
 		return nil
@@ -81,8 +81,8 @@ func (s State) GuestsBeforeReset(node string) []pve.Guest {
 	return s.Running(node)
 }
 
-// isKnownWithoutQuorum reports whether a node is known to run without quorum. If Reader does not reach the node, only the pager can show
-// that: the node could also be off, or have quorum with other nodes.
+// isKnownWithoutQuorum reports whether a node is known to run without quorum. A node that Reader does not reach could also be off, or have
+// quorum with other nodes. So for such a node, the pager must report both that its exporter answers and that the cluster has lost quorum.
 func (s State) isKnownWithoutQuorum(node string) bool {
 	if s.Quorate == nil || *s.Quorate {
 		return false

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A Pager is what the pager of a cluster reports: the Prometheus and Alertmanager that run on a node. Its alert rules see how long a fault
-// has lasted, which a State of one moment cannot.
+// A Pager is what the pager of a cluster reports: the Prometheus and Alertmanager that run on a node. Its alerts add how long a fault has
+// lasted, which a State of one moment does not show.
 type Pager struct {
 	Node     string         `json:"node,omitempty"` // where the pager runs; "" for the node that was read
 	Alerts   []Alert        `json:"alerts"`
@@ -23,7 +23,7 @@ type Pager struct {
 	Ended       []GuestEnd `json:"endedGuests,omitempty"`
 	Ran         []LastSeen `json:"ranGuests,omitempty"` // guests that ran on the absent nodes
 	Sight       Sight      `json:"sight,omitzero"`
-	// MayStayOff has the IDs of the HA guests in Ran that, according to the exporters, HA will not or may not restart.
+	// MayStayOff has the IDs of some HA guests in Ran. For each, the exporters forecast that HA will not or may not restart it.
 	MayStayOff []string `json:"mayStayOff,omitempty"`
 	// Broken is the error if Alertmanager cannot be read. The silences are unknown then, and this pager may be unable to send messages.
 	Broken string `json:"broken,omitempty"`
@@ -49,7 +49,7 @@ type Alert struct {
 	Inhibited bool `json:"inhibited,omitempty"`
 	// Topic is the value of the alert's label "subject", such as ceph, ha or hardware.
 	Topic string `json:"topic,omitempty"`
-	// Stale is true if Prometheus has not evaluated the alert for more than a minute, as after a restart.
+	// Stale is true if Prometheus has not evaluated the alert for more than a minute, for example after its own restart.
 	Stale bool `json:"stale,omitempty"`
 	// Repaired is true if the alert is about a network that works again.
 	Repaired bool `json:"repaired,omitempty"`
@@ -92,13 +92,13 @@ func (p Problem) prefersTimeOf(a Alert) bool {
 
 	switch {
 	case isAboutOneOfItsGuests && a.Code != p.Code:
-		// One guest of a lost node can have been off for longer than the others.
+		// The alert is about only one of the problem's guests. That guest can have been off for longer than the others.
 		return false
 	case isLossOfGuests && a.Guest.ID == "" && a.OnlySeen:
-		// The guests were lost together with their node, and not when a later fault was first seen.
+		// The problem began when the guests were lost with their node. The alert has only the time at which a later fault was first seen.
 		return false
 	case a.Inhibited && a.Code != p.Code:
-		// Problem.Note does not name an inhibited alert, and no message shows its time.
+		// The alert is inhibited, so neither Problem.Note nor a message mentions it. Users could not tell where its time comes from.
 		return false
 	case p.Since.IsZero():
 		return true
@@ -108,7 +108,8 @@ func (p Problem) prefersTimeOf(a Alert) bool {
 	return a.Code == p.Code && a.Since.Before(p.Since)
 }
 
-// add merges an alert into its problem: its time and, if it fires, its severity, its name and whether it is silenced.
+// add merges an alert into its problem. The problem takes the time of the alert if prefersTimeOf says so. If the alert fires and is not
+// inhibited, it also sets the severity, the list of alerts and whether the problem is silenced.
 func (p *Problem) add(a Alert) {
 	if p.prefersTimeOf(a) {
 		p.Since = a.Since
@@ -150,7 +151,7 @@ func (s State) withAlerts(v Verdict) Verdict {
 			continue
 		}
 
-		// A risk that has an alert of its own counts as a problem.
+		// If the alert is about a risk and about no problem, move that risk to the problems: a risk with an alert counts as a problem.
 		isReported := func(p Problem) bool { return p.isReportedBy(a) }
 		risk := slices.IndexFunc(v.Risks, isReported)
 		if risk >= 0 && !a.Inhibited && !slices.ContainsFunc(v.Problems, isReported) {
@@ -184,8 +185,8 @@ func indexOfReported(problems []Problem, a Alert) int {
 	return slices.IndexFunc(problems, func(p Problem) bool { return p.isReportedBy(a) })
 }
 
-// unnamedGuestProblems returns a problem for each guest that the pager reports as off, and that no other problem names. The pager remembers
-// what the state does not show, such as a guest that crashed before its node was lost.
+// unnamedGuestProblems returns a problem for each guest that the pager reports as off, unless one of the problems already names it. The
+// state alone can miss such a guest, for example if it crashed before its node was lost.
 func (s State) unnamedGuestProblems(problems []Problem) (all []Problem) {
 	named := GuestsNamedBy(problems)
 	for _, seen := range s.Pager.Lost {

@@ -12,14 +12,15 @@ type Sight struct {
 	Answering []string `json:"answering,omitempty"` // nodes whose exporter has answered the last scrape
 	Reset     []string `json:"reset,omitempty"`     // the nodes in Answering that have rebooted and have not joined the cluster
 	Starting  bool     `json:"starting,omitempty"`  // the pager has started in the last 90 s
-	// The Missed fields name the sources that the pager could not read at some time in the last one or two minutes. The rules need that
-	// long to end an alert after its data is back.
+	// The Missed fields name the sources that the pager could not read at some time in the last one or two minutes. They look back that far
+	// because an alert can keep firing for that long after its data is back.
 	MissedNodes  []string `json:"missedNodes,omitempty"`
 	MissedCeph   bool     `json:"missedCeph,omitempty"`
 	MissedQuorum bool     `json:"missedQuorum,omitempty"` // no node with quorum could be read
 }
 
-// misses reports whether the pager has recently failed to read a node. With "", it reports that for any node.
+// misses reports whether the pager has recently failed to read a node. If node is "", it reports whether the pager has failed to read any
+// node.
 func (v Sight) misses(node string) bool {
 	if node == "" {
 		return len(v.MissedNodes) > 0
@@ -55,7 +56,8 @@ func (s State) isUnconfirmed(a Alert) bool {
 	node := cmp.Or(a.Node, g.Node)
 	switch {
 	case a.Code == CephMonitorsUnreachable, a.Code == CephNoActiveMgr, a.Repaired:
-		// The two Ceph alerts are about the missing data itself, and a repaired network was just read.
+		// The two Ceph alerts report that data is missing, so missing data confirms them. An alert is marked as Repaired only from current
+		// data.
 		return false
 	case a.Code == HAFailoverImpossible:
 		return sight.MissedQuorum || s.isOffline(node)
@@ -75,7 +77,8 @@ func (s State) isUnconfirmed(a Alert) bool {
 	return false
 }
 
-// contradiction returns a sentence if the state shows that the fault of an alert is over, or "". The state is newer than the alert.
+// contradiction returns a sentence such as "pve2 is online" if the state shows that the fault of an alert is over, and "" otherwise. The
+// state is trusted over the alert because it is newer.
 func (s State) contradiction(a Alert) string {
 	if !s.HasQuorum() {
 		// If no node has quorum, the pager cannot distinguish a dead node from a dead exporter, so NodeDown can fire for a node that runs.

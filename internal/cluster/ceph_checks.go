@@ -17,8 +17,8 @@ func (k Check) isOwnProblem() bool { return !k.Muted && !k.definition().KeyType 
 // Blocks reports whether the check stops operations.
 func (k Check) Blocks() bool { return !k.Muted && k.definition().Blocks(k.Error) }
 
-// explanation describes the check. It uses Ceph's message if there is one, and otherwise the text from Quorate's table: a state that was
-// built from metrics has only the code. A check of CephFS gets both.
+// explanation describes the check with Ceph's own message. A state that was built from metrics has no messages, so the text then comes from
+// Quorate's table of health checks. For a check of CephFS, it returns the text of the table and Ceph's message.
 func (k Check) explanation() string {
 	row := k.definition()
 	if row.CephFS && k.Message != "" {

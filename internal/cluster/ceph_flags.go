@@ -31,7 +31,8 @@ func (f setFlag) String() string {
 
 func (f setFlag) sentence() string { return "the OSD flag " + f.String() + " is set" }
 
-// refusal returns the flag as a reason to refuse an operation. --accept cannot override it, because one command removes the flag.
+// refusal returns the flag as a reason to refuse an operation. The refusal has no value for --accept, because the user can simply remove
+// the flag with one command.
 func (f setFlag) refusal() Problem {
 	command := "ceph osd unset " + f.Name
 	if f.group != "" {
@@ -112,8 +113,8 @@ func (f setFlag) check() string {
 	return cephhealth.GroupFlags
 }
 
-// flagProblems returns a problem for each flag that stops guest I/O. Other harmful flags get one only if their health check is not listed
-// as a problem already, for example because it is muted or accepted.
+// flagProblems returns a problem for each flag that stops guest I/O. Other harmful flags usually appear in the problem of their health
+// check. If that check is not listed, for example because it is muted or accepted, they get a problem here.
 func (s State) flagProblems() (all []Problem) {
 	for _, f := range s.Ceph.allFlags() {
 		harms := f.Effect.BlocksGuests() || f.Effect.PreventsRecovery() || f.Effect == cephhealth.UnknownFlag

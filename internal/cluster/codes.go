@@ -1,6 +1,6 @@
 package cluster
 
-// A Code identifies the kind of a problem. Code and tests compare it, and not the text of the problem.
+// A Code identifies the kind of a problem. To recognize a problem, compare its Code and not its text.
 type Code string
 
 // Codes of problems and risks. Each is the name of an alert and of its runbook.

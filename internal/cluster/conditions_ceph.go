@@ -68,6 +68,7 @@ func (s State) CephNetworkCondition(own Network, node string, problems []Problem
 		return Condition{Warning, "loses large packets"}
 	}
 
+	// An alert about this network fires, and its fault may affect this node. So the connection is shown as up, but not as OK.
 	if _, fires := s.worstAlert(func(a Alert) bool { return a.Network == own.Name && !a.Repaired }); fires {
 		return Condition{Info, "up"}
 	}
@@ -86,8 +87,8 @@ func isCutOff(problems []Problem, node, network string) bool {
 	})
 }
 
-// cutOffCondition returns the state of a running guest that has or may have disks in Ceph, if its node is cut off from Ceph's public
-// network. Otherwise it returns zero.
+// cutOffCondition returns the state of a running guest whose node is cut off from Ceph's public network. It returns zero if the node is not
+// cut off, or if the guest is known to have no disks in Ceph.
 func (s State) cutOffCondition(g pve.Guest, problems []Problem) Condition {
 	if !isCutOff(problems, g.Node, CephPublicNetwork) {
 		return Condition{}

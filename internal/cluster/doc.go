@@ -5,9 +5,9 @@
 //   - May an operation start? See State.Obstacles.
 //   - Does the cluster survive the loss of a node, and do its guests start elsewhere? See State.Losses and State.Forecast.
 //
-// The input is a State, which is plain data. Commands fill it from the API of Proxmox VE, the exporter fills it from its metrics, and
-// both add what the pager reports. So `quorate status`, the status page, the metrics and the checks of all commands agree. No other
-// package has a threshold for one moment; the alert rules judge how long a fault has lasted.
+// The input is a State, which is plain data. Commands fill it from the API of Proxmox VE, the exporter fills it from its metrics, and both
+// add what the pager reports. So `quorate status`, the status page, the metrics and the checks of all commands agree. All limits that apply
+// to a single moment are in this package. The alert rules judge only how long a fault has lasted.
 //
 // The package does no I/O and starts no goroutines.
 //

@@ -47,8 +47,8 @@ type GuestForecast struct {
 	Notes   []string        `json:"notes,omitempty"`   // drawbacks that do not prevent the start
 	// Replica is set if the guest starts from a ZFS replica. It is the time of the last replication; newer data is lost.
 	Replica time.Time `json:"replica,omitzero"`
-	// Here is the outcome of a start on the node of this exporter. It is set only if the guest needs something that the exporters of other
-	// nodes cannot see here, such as a path or a device.
+	// Here is the outcome of a start on the node of this exporter. It is set only if the guest needs something local, such as a path or a
+	// device, because the exporters of other nodes cannot check that on this node.
 	Here Outcome `json:"-"`
 
 	choices []string // the nodes that HA can try first
@@ -65,9 +65,9 @@ type FailoverIssue struct {
 	outcome            Outcome
 	blocksRelocation   bool // HA cannot relocate the guest to a further node after the failed start
 	mayBlockRelocation bool
-	unseen             Code // set if a path or device was not read: the code that the issue has if it is missing
-	remote             bool // what was not read is on another node, whose exporter can read it
-	hidden             bool // the sandbox hides what was not read, so no exporter can read it
+	unseen             Code // set if a path or device was not read: the Code that would apply if it turned out to be missing
+	remote             bool // the unread path or device is on another node, whose exporter can read it
+	hidden             bool // the exporter's sandbox hides the unread path or device, so no exporter can read it
 	clusterWide        bool // the issue comes from Loss.Reasons or Loss.Unknown, and not from this guest
 
 	unseenArchitecture bool // it is unknown whether the node supports the CPU architecture of the guest

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// tryArchitecture checks that the target supports the CPU architecture of the guest. It returns whether the checks of KVM and of the CPU
-// type apply too. They do not for a container, or for a VM of another architecture.
+// tryArchitecture checks that the target supports the CPU architecture of the guest. It returns true if the caller should go on to check
+// KVM and the CPU type. These checks make no sense for a container, or for a VM of another architecture.
 func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds) bool {
 	if needs.Kind == "" { // nothing is known about the guest
 		return true
@@ -17,6 +17,7 @@ func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds)
 	own := r.Failover.Nodes[v.Node].CPU
 	there := a.on.offer.CPU
 	if there.Architecture == "" {
+		// The architecture of the target is unknown. That does not matter if both nodes are known to have the same CPU model.
 		if own.Model == "" || own.Model != there.Model {
 			a.addUnknownArchitecture(a.on.Name)
 		}
@@ -28,8 +29,9 @@ func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds)
 		a.addUnknownArchitecture(v.Node)
 		return true
 	case needs.Arch == "" && own.Architecture != there.Architecture:
-		// A VM without the option arch gets the architecture of the node that starts it, but its disks have programs for its current node.
-		// If it has no CPU type that QEMU would reject, QEMU starts. HA then tries no other node, although the VM does not boot.
+		// A VM without the option arch gets the architecture of the node that starts it. But the programs on its disks are for its current
+		// node, so it does not boot. QEMU itself still starts, unless it rejects the VM's CPU type. HA then sees a successful start, and
+		// tries no other node.
 		issue := a.otherArchitecture(StaysOff, string(own.Architecture), "")
 		issue.mayBlockRelocation = needs.Kind == pve.KindVM && needs.CPUType == ""
 		a.add(issue)

@@ -32,11 +32,11 @@ func (r Rebuild) Subject() string { return cmp.Or(r.Class, "none") }
 type placement struct {
 	crush.Part
 	pools   []string
-	raw     float64   // bytes
+	raw     float64   // bytes that the pools store here, including all copies
 	osds    []int     // index of the OSD in crush.Layout.OSDs
 	held    []float64 // bytes of this placement on the OSD
-	domains []int     // number of the OSD's failure domain
-	leaves  []int
+	domains []int     // number of the OSD's failure domain, from 0
+	leaves  []int     // number of the OSD's leaf bucket, from 0; each such bucket holds at most one copy
 }
 
 // A rebuilder estimates rebuilds. CRUSH fills OSDs by their weights, so the real use of an OSD can differ by some percent.
@@ -55,6 +55,7 @@ func newRebuilder(l *crush.Layout) rebuilder {
 		for _, part := range pool.Parts {
 			p := r.placementOf(part)
 			p.pools = append(p.pools, pool.Name)
+			// Each part gets its share of the pool's bytes. An empty pool counts as 1 byte, so that divideUse does not divide by zero.
 			p.raw += max(pool.Used, 1) * float64(part.Copies) / float64(copies)
 		}
 	}
@@ -125,8 +126,8 @@ func (r *rebuilder) divideUse() {
 	}
 }
 
-// rebuild estimates the rebuild after the loss of the OSDs for which fails is true, and of those that are down already. It returns a result
-// for each device class that receives copies or stays degraded.
+// rebuild estimates the rebuild after a loss of OSDs. An OSD counts as lost if the function fails returns true for it, or if it is down
+// already. There is one result for each device class that receives copies or stays degraded.
 func (r rebuilder) rebuild(fails func(crush.OSD) bool) (all []Rebuild) {
 	lost := make([]bool, len(r.OSDs))
 	for i, o := range r.OSDs {
@@ -171,11 +172,12 @@ type domain struct {
 	held   float64 // bytes on its remaining OSDs
 	lost   float64 // bytes on its lost OSDs
 	places int     // how many copies of one placement group it can still hold
-	gets   float64 // bytes
+	gets   float64 // bytes that it receives in the rebuild
 }
 
-// move distributes the bytes that a placement has on lost OSDs over its remaining OSDs, and adds them to added. lost and added are indexed
-// like the OSDs of the layout. It reports whether the rule still finds a place for each copy.
+// move distributes the bytes that a placement has on lost OSDs over its remaining OSDs. It adds the bytes that each OSD receives to the
+// slice added. The slices lost and added are indexed like the OSDs of the layout. The result says whether the CRUSH rule still finds a
+// place for each copy.
 func (r rebuilder) move(p *placement, lost []bool, added []float64) bool {
 	domains := make([]domain, slices.Max(p.domains)+1)
 	hasOSD := make([]bool, len(p.osds)) // whether a leaf bucket has an OSD left, by its number
@@ -325,7 +327,9 @@ func hostWithTwoCopies(l *crush.Layout, pool crush.Pool) string {
 		most := 1 // the most copies that this part of the rule can put on one host
 		switch {
 		case part.Leaf != crush.OSDDomain:
+			// The part chooses hosts or larger buckets, and puts one copy in each.
 		case part.Domain == crush.OSDDomain:
+			// The part chooses OSDs wherever they are, so all its copies can be on one host.
 			most = part.Copies
 		default:
 			most = part.PerDomain

@@ -22,7 +22,8 @@ func (a *attempt) tryThreads(needs pve.GuestNeeds) {
 		a.add(FailoverIssue{Code: CPUMissing, outcome: StaysOff,
 			Text: fmt.Sprintf("it has %d virtual CPUs, and %s has only %d threads", needs.CPUs, t.Name, t.CPUs),
 			Fix:  "give it fewer cores, or limit it to larger nodes with an HA rule"})
-	case needs.FirstCPU >= t.CPUs: // taskset fails only if none of the CPUs exists
+	// Only the lowest CPU of the affinity matters: taskset, which applies the affinity, succeeds if at least one of its CPUs exists.
+	case needs.FirstCPU >= t.CPUs:
 		a.add(FailoverIssue{Code: CPUMissing, outcome: StaysOff,
 			Text: fmt.Sprintf("its affinity begins at CPU %d, and the last CPU of %s is %d", needs.FirstCPU, t.Name, t.CPUs-1),
 			Fix:  "change its affinity, or limit it to larger nodes with an HA rule"})
@@ -49,8 +50,8 @@ func (a *attempt) tryMachine(needs pve.GuestNeeds) {
 	}
 }
 
-// tryCPUType checks that the target has all features of the VM's CPU type. /proc/cpuinfo does not list all that KVM provides, so a feature
-// counts as missing only if the VM's current node lists it and the target does not.
+// tryCPUType checks that the target has all features of the VM's CPU type. KVM provides some features that /proc/cpuinfo does not list. So
+// a feature counts as missing only if /proc/cpuinfo lists it on the VM's current node, but not on the target.
 func (r *failover) tryCPUType(a *attempt, v *service, needs pve.GuestNeeds) {
 	if needs.CPUType == "" {
 		return
@@ -83,6 +84,8 @@ func (r *failover) tryCPUType(a *attempt, v *service, needs pve.GuestNeeds) {
 			Fix:  "choose a CPU type and flags that all nodes support"})
 	case isSameModel:
 	case own.Flags == nil || len(featuresNotIn(own.Flags, there.Flags)) > 0:
+		// No feature is known to be missing. But the target's CPU lacks some flags of the current CPU, or may lack them, and the CPU type
+		// could need one of those.
 		issue := unknownIssue(fmt.Sprintf("it is not known whether %s supports the CPU type %s", a.on.Name, name))
 		issue.Fix = "test it with a migration to " + a.on.Name + ", and then accept this risk"
 		a.add(issue)
@@ -107,8 +110,8 @@ func (a *attempt) tryKVM(needs pve.GuestNeeds) {
 	}
 }
 
-// lostFeatures names the instruction sets that the CPU from has and the CPU to lacks. It returns "" if there are none, or if a CPU is
-// unknown.
+// lostFeatures names the instruction sets that a VM loses if it moves between two CPUs: from is its current CPU, and to is that of the
+// target. It returns "" if the VM loses none, or if a CPU is unknown.
 func lostFeatures(from, to pve.CPU) string {
 	switch {
 	case from.Model == to.Model, from.Model == "", to.Model == "":

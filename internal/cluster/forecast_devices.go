@@ -10,8 +10,9 @@ import (
 
 const orLimitNodes = ", or limit the guest to the nodes that have it with a strict HA rule"
 
-// require checks a need that can be read only on the target itself, such as a path or a USB device. It adds the issue missing if the target
-// lacks it, and an unknown issue if it was not read. It reports whether the target is known to have it.
+// require checks a need that can be read only on the target itself, such as a path or a USB device. The argument missing is the issue to
+// add if the target lacks it. If the need was not read, an issue with the outcome "unknown" is added instead. The result is true if the
+// target is known to have it.
 func (r *failover) require(a *attempt, n pve.Need, missing FailoverIssue) bool {
 	a.needsLocalRead = true
 	has, known := a.on.offer.Has[n.Name]
@@ -169,8 +170,8 @@ func (r *failover) tryDevice(a *attempt, n pve.Need) {
 	r.require(a, n, issue)
 }
 
-// tryOptional checks a mount or CD drive without which the guest usually starts, and adds a note if the target lacks it. With newer machine
-// versions, a missing CD drive prevents the start.
+// tryOptional checks a mount or a CD drive. The guest usually starts without it, so if the target lacks it, that is only a note. The
+// exception is a CD drive of a VM with a newer machine version, which is required for the start.
 func (r *failover) tryOptional(a *attempt, needs pve.GuestNeeds, n pve.Need) {
 	if n.IsCDDrive() && needs.NeedsCDDrive(r.Failover.Version) {
 		issue := a.missingPath(n)

@@ -12,8 +12,8 @@ import (
 // publishes two things: whether the guest can start on its own node (GuestForecast.Here), and which issues depend on that answer from other
 // nodes (NeededNodes). The alert rules combine the two.
 
-// NeededNodes is the condition under which an issue does not apply: the exporters of at least Needed of the Nodes report that the guest can
-// start on their node. An issue without Nodes always applies.
+// NeededNodes says when an issue does not apply. The exporter of each of the Nodes reports whether the guest can start on its node. If at
+// least Needed of them report that it can, the issue does not apply. An issue without Nodes always applies.
 type NeededNodes struct {
 	Nodes  []string
 	Needed int
@@ -75,8 +75,8 @@ func mayNeedLocalRead(f *pve.Failover, needs pve.GuestNeeds) bool {
 	})
 }
 
-// outcomeHere returns the outcome of a start on the node of this exporter, if that depends on something that only this exporter can read.
-// Otherwise it returns "".
+// outcomeHere returns the outcome of a start on the node of this exporter. It returns "" if the guest needs nothing local there, because
+// every exporter can then compute that outcome. It also returns "" if this node is not among the survivors.
 func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
 	self, isLeft := find(r.survivors, func(t *target) bool { return t.Name == r.Failover.Self })
 	if !isLeft || !mayNeedLocalRead(r.Failover, needs) {
@@ -88,7 +88,8 @@ func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
 	return ""
 }
 
-// noteRemote adds the target of an attempt to r.remote if the start depends on something that only the exporter of that target can read.
+// noteRemote adds the target of an attempt to r.remote if the start depends on the exporter of that target. That is so if the guest needs a
+// path or device that this exporter cannot read there.
 func (r *failover) noteRemote(a attempt) {
 	hasRemoteIssue := slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.remote })
 	if hasRemoteIssue {
@@ -124,10 +125,12 @@ func (r *failover) simulateWithNeededNodes(v *service, needs pve.GuestNeeds, fir
 	for i, issue := range start.issues {
 		switch {
 		case !disproves(asked, issue.Code): // the issue applies whatever the other exporters see
-		case issue.Code == FailoverUnknown: // the outcome is known when all of them have answered
+		case issue.Code == FailoverUnknown: // the outcome is known once the exporters of all asked nodes have answered
 			start.issues[i].Unless = NeededNodes{Nodes: asked, Needed: len(asked)}
 		case len(possible) > 0:
-			needed := len(possible) // fewer are enough if HA relocates the guest several times
+			// Find how many of the possible nodes must have what the guest needs. That can be fewer than all, because HA relocates a guest
+			// after a failed start.
+			needed := len(possible)
 			for needed > 1 && disproves(possible[:needed-1], issue.Code) {
 				needed--
 			}

@@ -100,7 +100,8 @@ func (f *forecaster) loss(failure Failure) Loss {
 	}
 	l.Reasons = append(l.Reasons, f.withMemory(l, failure, guestProblems)...)
 
-	// One known reason answers the question, even if other things are unknown.
+	// With one known reason, it is certain that the cluster does not survive the loss. Unknown is then cleared, and its text moves to
+	// AlsoUnknown.
 	switch {
 	case len(l.Reasons) > 0:
 		l.AlsoUnknown = cmp.Or(l.Unknown, guestsUnknown)
@@ -112,11 +113,12 @@ func (f *forecaster) loss(failure Failure) Loss {
 	return l
 }
 
-// judge marks the issues of a guest that users have accepted. It returns a problem if a known issue can prevent the start; that problem is
-// Accepted if all known issues are. unknown is the text of the first unknown issue that is not accepted.
+// judge marks the issues of a guest that users have accepted. If a known issue can prevent the start, it returns a problem. That problem is
+// Accepted if users have accepted all known issues. unknown is the text of the first issue with the code FailoverUnknown that users have
+// not accepted.
 func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
-	allAccepted := true        // of the issues that are known
-	acceptName := AcceptMemory // unless the guest lacks more than memory
+	allAccepted := true        // users have accepted all known issues
+	acceptName := AcceptMemory // the value for --accept; AcceptFailover if the guest lacks more than memory
 	var fixes []string
 	for i := range g.Reasons {
 		issue := &g.Reasons[i]
@@ -156,8 +158,8 @@ func (f *forecaster) judge(g *GuestForecast) (p Problem, unknown string) {
 	}, unknown
 }
 
-// withMemory returns the problems of the guests of a loss. If the guests do not fit on the remaining nodes however HA places them, one
-// problem about memory replaces those of the guests that lack only memory.
+// withMemory takes the problems of single guests after a loss, and returns them. If the remaining nodes have too little memory wherever HA
+// places the guests, it adds one problem for that. It then drops the problems of the guests that lack only memory.
 func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Problem {
 	lacksMemory := func(p Problem) bool { return p.Accept == AcceptMemory }
 	if f.Failover != nil && !slices.ContainsFunc(guests, lacksMemory) {
@@ -204,8 +206,8 @@ func (f *forecaster) clusterIssues(l Loss) (all []FailoverIssue) {
 	return all
 }
 
-// addClusterIssues adds cluster-wide issues to the forecast of a guest, and clears the details of a start that they make obsolete. Issues
-// of Ceph apply only to a guest that may use Ceph.
+// addClusterIssues adds cluster-wide issues to the forecast of a guest. Issues of Ceph are added only if the guest may use Ceph. With a
+// cluster-wide issue, the simulated start may not happen, so its details, such as the notes, are cleared.
 func (f *forecaster) addClusterIssues(g *GuestForecast, issues []FailoverIssue) {
 	for _, issue := range issues {
 		switch issue.Code {
@@ -238,9 +240,9 @@ func (s State) ClusterUnknown(node string) string {
 	return unknown
 }
 
-// PlannedLoss returns the Loss of a node whose guests are migrated away first, as for maintenance. The checks of a migration cover disks,
-// devices and HA rules, but not the target that the HA manager will choose. So PlannedLoss adds a reason for each HA guest that cannot move
-// to that target.
+// PlannedLoss returns the Loss of a node whose guests are migrated away first, as for maintenance. It leaves the disks, devices and HA
+// rules of the guests to the checks of a migration. But those checks do not know which target the HA manager will choose. So PlannedLoss
+// adds a reason for each HA guest that cannot move to that target.
 func (s State) PlannedLoss(node string) Loss {
 	running := s.HAGuests(node)
 	s.Votes = s.votesAfterMoving(running)

@@ -20,16 +20,17 @@ type failover struct {
 
 	copiesDisks bool // the guest is migrated, so its local disks come with it
 
-	// remote has an entry for each node on which the start of the current guest depends on something that only the exporter of that node
-	// can read. The value is true if the start has no other issue there.
+	// remote has the nodes on which the current guest needs a path or device that this exporter cannot read. Only the exporter of that node
+	// can. The value is true if the start has no other issue there.
 	remote  map[string]bool
-	assumed []string // nodes that are assumed to have all that only their own exporter can read
+	assumed []string // nodes that are assumed to have those paths and devices
 }
 
 // guests returns the forecast of each guest that should run on the lost nodes. The HA guests are first, in the order in which the HA
 // manager recovers them.
 func (f *forecaster) guests(lost []string) (all []GuestForecast) {
-	// The HA locks of several lost nodes do not expire at the same time, so the order in which their guests are recovered is unknown.
+	// With several lost nodes, the choice of the HA manager is open: their HA locks expire at different times, so it is unknown whose
+	// guests are recovered first.
 	run := &failover{forecaster: f, lost: lost, moved: map[string]*target{}, remote: map[string]bool{}}
 	run.isChoiceOpen = f.isChoiceGuessed || len(lost) > 1
 
@@ -66,7 +67,7 @@ func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 	return all
 }
 
-// recover moves a service to another node as the HA manager does, and returns whether its guest starts there.
+// recover simulates how the HA manager moves a service to another node, and returns the forecast of its guest.
 func (r *failover) recover(v *service) GuestForecast {
 	g := GuestForecast{Guest: Guest{ID: v.SID, Name: v.guest.Name}, Node: v.Node, HA: true, Outcome: Starts}
 	if !r.wouldRecover(v, &g) {
@@ -113,7 +114,8 @@ func (r *failover) recover(v *service) GuestForecast {
 	return g
 }
 
-// placeGuest takes the memory and the devices of a guest from the node on which it starts. It adds a lack of memory to the forecast.
+// placeGuest subtracts the memory and the devices of a guest from what its target has free. If the memory is too small, it adds an issue to
+// the forecast g.
 func (r *failover) placeGuest(g *GuestForecast, v *service, needs pve.GuestNeeds, start attempt) {
 	g.add(r.memoryElsewhere(v, start)...)
 
@@ -125,7 +127,8 @@ func (r *failover) placeGuest(g *GuestForecast, v *service, needs pve.GuestNeeds
 	}
 }
 
-// simulateStart simulates the start on the most likely node. If the choice of the node is not certain, it adds the other candidates.
+// simulateStart simulates the start on the most likely node. If the choice of the node is not certain, it also simulates the start on the
+// other candidates, and adds their issues.
 func (r *failover) simulateStart(v *service, needs pve.GuestNeeds, first *target) attempt {
 	start := r.start(v, needs, first)
 	if r.isChoiceOpen {
@@ -134,8 +137,8 @@ func (r *failover) simulateStart(v *service, needs pve.GuestNeeds, first *target
 	return start
 }
 
-// wouldRecover reports whether HA recovers a service, and enough is known to simulate that. If the service is frozen or something is
-// unknown, it adds an issue to g.
+// wouldRecover reports whether the recovery of a service can be simulated: HA would recover it, and the data for the simulation was read.
+// If the service is frozen or data is missing, it also adds an issue to g.
 func (r *failover) wouldRecover(v *service, g *GuestForecast) bool {
 	switch {
 	case v.IsUnlisted():
@@ -229,8 +232,8 @@ func (r *failover) noNode(v *service) FailoverIssue {
 	return issue
 }
 
-// memoryElsewhere returns an issue if the scheduler "basic" could also choose another node, which has too little memory. That can happen if
-// its choice is not known exactly, or if the guests of another lost node are recovered first.
+// memoryElsewhere returns an issue if the scheduler "basic" may choose another node than start.on, and that node has too little memory. The
+// scheduler may do so if its choice cannot be predicted exactly, or if the guests of another lost node are recovered first.
 func (r *failover) memoryElsewhere(v *service, start attempt) []FailoverIssue {
 	hasRivals := slices.ContainsFunc(r.lost, func(node string) bool { return node != v.Node && len(r.onNode[node]) > 0 })
 	isChoiceCertain := !hasRivals && !r.isChoiceGuessed
@@ -257,13 +260,14 @@ func lackOfMemory(choice string, t *target, g pve.Guest) FailoverIssue {
 		Fix:  "move guests away from " + t.Name + ", add memory, or let HA look at memory with the option `crs: ha=static`"}
 }
 
-// reserve takes the devices and the memory of a guest from the node on which it starts. If the memory is too small or unknown, it returns
-// an issue and takes only the devices.
+// reserve subtracts the devices and the memory of a guest from what the target t has free. If the memory is too small or unknown, it
+// returns an issue and subtracts only the devices.
 func (r *failover) reserve(t *target, g pve.Guest, needs pve.GuestNeeds) []FailoverIssue {
 	t.useDevices(needs)
 	unknown := UnknownMemory([]pve.Guest{g}, t.Node)
 	switch silent, anySilent := r.silentNode(); {
-	case anySilent: // the choice depends on the guests and memory of each node, which are unknown for this one
+	case anySilent:
+		// The choice of the scheduler depends on the guests and the memory of all nodes. For a silent node, these are unknown.
 		return []FailoverIssue{unknownIssue(silent.silence())}
 	case unknown != "":
 		return []FailoverIssue{unknownIssue(unknown)}

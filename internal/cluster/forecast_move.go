@@ -74,9 +74,9 @@ func (i FailoverIssue) IsOfArchitecture() bool {
 	return i.Code == OtherArchitecture || i.unseenArchitecture
 }
 
-// failedMoves returns the reasons why an HA guest cannot migrate to the node that the HA manager chooses. After a failed migration, unlike
-// after a failed start, the HA manager chooses the same node again and again. If several nodes are possible and the guest may start on one
-// of them, only a different architecture is reported.
+// failedMoves returns the reasons why an HA guest cannot migrate to the node that the HA manager chooses. The HA manager tries another node
+// after a failed start, but after a failed migration it chooses the same node again and again. If it can choose among several nodes and the
+// guest may start on one of them, the only reason that is reported is a different architecture.
 func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 	for _, node := range g.choices {
 		for _, i := range f.startOn(f.services[g.ID].guest, node).Obstacles {

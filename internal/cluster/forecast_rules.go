@@ -8,8 +8,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// haRules are the HA rules as the HA manager applies them (PVE::HA::Rules of pve-ha-manager 5.2). The maps are keyed by SID. They have the
-// node rule of each resource, the resources that it stays together with, and those that it stays apart from.
+// haRules are the HA rules as the HA manager applies them (PVE::HA::Rules of pve-ha-manager 5.2). The maps are keyed by the SID of a
+// resource: nodes has its node rule, together has the resources that must be on the same node, and apart has those that must be on another
+// node.
 type haRules struct {
 	nodes    map[string]*pve.HARule
 	together map[string][]string
@@ -20,7 +21,7 @@ type haRules struct {
 	ambiguous bool
 }
 
-// An affinityGroup is a set of resources that positive affinity rules keep on the same node, with these rules.
+// An affinityGroup is a set of resources that positive affinity rules keep on the same node. It also lists these rules.
 type affinityGroup struct {
 	rules     []*pve.HARule
 	resources []string
@@ -80,7 +81,7 @@ func (c haRules) setNodeRule(b affinityGroup, r *pve.HARule) {
 	}
 }
 
-// relate adds each of partners to relation[sid], for each sid in resources. A resource does not become its own partner.
+// relate records in relation that each of the resources has all the given partners. A resource does not become its own partner.
 func relate(relation map[string][]string, resources, partners []string) {
 	for _, sid := range resources {
 		for _, partner := range partners {
@@ -176,7 +177,7 @@ func (index ruleIndex) of(resources []string) map[*pve.HARule]int {
 // A ruleSet is a set of rules.
 type ruleSet map[*pve.HARule]bool
 
-// add adds rules, and the keys of more.
+// add adds the given rules to the set, and also the rules that are the keys of the map more.
 func (set ruleSet) add(rules []*pve.HARule, more map[*pve.HARule]int) {
 	for _, r := range rules {
 		set[r] = true
@@ -199,7 +200,8 @@ func (rules sortedRules) conflicts(nodes int) ruleSet {
 		}
 	}
 
-	// A resource affinity rule needs at least two resources, node rules without priorities and, if it is negative, enough nodes.
+	// A resource affinity rule is dropped if it names fewer than two resources, or if one of them has a node rule with priorities. A
+	// negative rule is also dropped if there are too few nodes to keep its resources apart.
 	for _, r := range slices.Concat(rules.positive, rules.negative) {
 		paired := nodeRules.of(r.Resources)
 		isNegative := r.Affinity == "negative"

@@ -32,7 +32,8 @@ func (a attempt) outcome() Outcome {
 	return o
 }
 
-// isOnlyUnseen reports whether the attempt has issues, and all of them are paths or devices that were not read on the target.
+// isOnlyUnseen reports whether the attempt has at least one issue, and each issue is about a path or device that was not read on the
+// target.
 func (a attempt) isOnlyUnseen() bool {
 	return len(a.issues) > 0 && !slices.ContainsFunc(a.issues, func(i FailoverIssue) bool { return i.unseen == "" })
 }
@@ -83,6 +84,7 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 	lacksUnused := slices.ContainsFunc(needs.UnusedOn, func(storage string) bool { return !r.Failover.Storages[storage].IsShared() })
 	// HA can move a guest back to the guests with which a rule keeps it together.
 	mayMoveBack := r.rules.together[v.SID] != nil
+	// In these cases a relocation may help, but that is not certain. So the issues of the first node stay, as "may not start".
 	if mayMissGoodNode || lacksUnused || mayMoveBack || anyMayBlockRelocation(append(bad, first)) {
 		first.issues = asUncertain(first.issues)
 		for _, other := range bad {
@@ -93,7 +95,8 @@ func (r *failover) start(v *service, needs pve.GuestNeeds, on *target) attempt {
 		return first
 	}
 
-	if first.isOnlyUnseen() { // the guest starts on the first node or, if that lacks something, on the next one
+	// It is unknown whether the first node has a path or device. The guest starts in both cases: there, or after a relocation.
+	if first.isOnlyUnseen() {
 		first.issues = nil
 		first.candidates = namesOf(append([]*target{on}, good...))
 		return first
@@ -125,9 +128,11 @@ func namesOf(targets []*target) (names []string) {
 	return names
 }
 
-// startAnywhere takes the attempt on the most likely node, and adds the issues on all other nodes that the scheduler can choose.
+// startAnywhere simulates the start on each node that the scheduler can choose. It adds their issues to likely, the attempt on the most
+// likely node, and returns the result.
 func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attempt) attempt {
-	// The targets of the services that were moved before are uncertain too, so they must not narrow the candidates.
+	// Work on a copy that has no moved services. Their simulated targets are uncertain too, so the affinity rules must not exclude a
+	// candidate because of them.
 	open := *r
 	open.moved = nil
 	candidates := open.candidates(v, nil)
@@ -139,7 +144,8 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 		likely.addOtherKinds(other.issues)
 	}
 
-	// Guests of the lost nodes from which this one is kept apart take one candidate each.
+	// A rule can keep this guest apart from other guests of the lost nodes. Each of these rivals can take one candidate first, so with
+	// enough rivals no node may be left.
 	rivals := 0
 	for _, sid := range r.rules.apart[v.SID] {
 		if partner := r.services[sid]; partner != nil && slices.Contains(r.lost, partner.Node) {
@@ -158,8 +164,8 @@ func (r *failover) startAnywhere(v *service, needs pve.GuestNeeds, likely attemp
 	return likely
 }
 
-// addOtherKinds adds each issue that has a new code, or a known code with a worse outcome. One issue for each code is needed, because users
-// accept each code separately.
+// addOtherKinds adds an issue if the attempt has none with its code, or has only ones with a better outcome. Each code must appear, because
+// users accept each code separately.
 func (a *attempt) addOtherKinds(issues []FailoverIssue) {
 	for _, i := range issues {
 		covers := func(have FailoverIssue) bool {

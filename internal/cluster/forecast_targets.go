@@ -180,7 +180,7 @@ func (f *forecaster) countsGuestsWithoutHA() pve.Bool {
 // agentIssues says why the HA agent of a node may not work.
 func (f *forecaster) agentIssues(node string) []FailoverIssue {
 	switch lrm, known := find(f.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node }); {
-	case len(f.HA.LRMs) == 0: // no agent reports at all; the Loss has a reason of its own for that
+	case len(f.HA.LRMs) == 0: // no agent reports at all, which Loss.Reasons reports for the whole cluster
 	case !known:
 		return []FailoverIssue{unknownIssue("the state of the HA agent of " + node + " is not known")}
 	case f.HA.Updated.Sub(lrm.Updated) > pve.HAMasterTimeout:

@@ -7,7 +7,8 @@ import (
 )
 
 // hasReasonForLock reports whether a guest has a lock that is legitimate: the guest is hibernated, or a task that can hold the lock may be
-// running on its node. A lock alone does not show that, because a task that dies leaves its lock behind.
+// running on its node. The lock itself does not prove that its task runs, because a task that dies leaves its lock behind. If the tasks of
+// the node are unknown, any lock counts as legitimate.
 func (s State) hasReasonForLock(g pve.Guest) bool {
 	tasks, known := s.Locking[g.Node]
 	if !known {

@@ -18,7 +18,8 @@ type Loss struct {
 	Unknown  string          // what could not be read, if that leaves the answer open; otherwise ""
 	Guests   []GuestForecast // the guests that should run on the node
 	Accepted []Problem       // problems of guests that may not start, which users have accepted
-	// AlsoUnknown is what could not be read if there are Reasons; Unknown is "" then. It matters if users accept all Reasons.
+	// AlsoUnknown takes the place of Unknown if there are Reasons: it says what could not be read, and Unknown is "". It matters if users
+	// accept all Reasons, because the answer is then open again.
 	AlsoUnknown string
 
 	onlyGuestsUnknown bool // Unknown is only about what guests need
@@ -137,8 +138,8 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 		Fix: "free: " + strings.Join(free, ", ") + "; " + fix, Accept: AcceptMemory, Code: NotEnoughMemory}}
 }
 
-// classifyLosses returns the nodes whose loss the cluster does not survive, and those for which that is unknown. why says what is unknown
-// for the first of the latter.
+// classifyLosses returns the nodes whose loss the cluster does not survive, and those for which that is unknown. why says what could not be
+// read for the first node in unknown.
 func classifyLosses(losses []Loss) (notTolerated, unknown []string, why string) {
 	for _, l := range losses {
 		if len(l.Reasons) > 0 {

@@ -10,12 +10,12 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-// OfflineOSDsAreUp is the text of Loss.Unknown while Ceph still counts the OSDs of an offline node as up. Ceph's answer on whether more
-// OSDs can stop then relies on OSDs that may be dead.
+// OfflineOSDsAreUp is the text of Loss.Unknown while Ceph still counts the OSDs of an offline node as up. During that time, Ceph cannot be
+// trusted if it says that more OSDs can stop, because it relies on OSDs that may be dead.
 const OfflineOSDsAreUp = "Ceph still counts the OSDs of an offline node as up"
 
-// TrustOfflineOSDs makes each Loss assume that all OSDs that are up work, also those of offline nodes. No Loss is then unknown because of
-// OfflineOSDsAreUp.
+// TrustOfflineOSDs makes the forecasts assume that an OSD works if Ceph shows it as up, even if its node is offline. Loss.Unknown is then
+// never OfflineOSDsAreUp.
 func (s *State) TrustOfflineOSDs() { s.trustsOfflineOSDs = true }
 
 // CephLoss says why Ceph would not serve all its data after a failure, and what is unknown. Ceph must have been read.

@@ -91,7 +91,8 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	}
 
 	if worst.unseen != "" && f.Pager == nil {
-		// A path or device on the target was not read. A pager would have the forecast of the target's own exporter.
+		// A path or device on the target was not read. Only the target's own exporter can check it, and without a pager its answer is not
+		// available here. So the sentence states the condition.
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, if the next node has the same devices and paths"}
 	}
 	if began.IsZero() {
@@ -120,8 +121,9 @@ func (s State) failoverBegan(node string) time.Time {
 	return changed
 }
 
-// restartAt returns when HA will probably have restarted a guest. That takes longer if the HA master was lost too. A master sets the state
-// "fence" about a minute after the loss; if that is overdue, the master has been replaced in the meantime.
+// restartAt returns when HA will probably have restarted a guest. That takes longer if the HA master was lost too. A lost master may have
+// been replaced already, so it is also recognized by a delay: a working master sets the state "fence" about a minute after the loss, and a
+// new master sets it later.
 func (s State) restartAt(v pve.HAService, began time.Time) time.Time {
 	const fenceStateDeadline = 100 * time.Second
 	hasNewMaster := v.State != pve.HAServiceFence && s.At.Sub(began) > fenceStateDeadline
@@ -131,7 +133,8 @@ func (s State) restartAt(v pve.HAService, began time.Time) time.Time {
 	return began.Add(failoverTime)
 }
 
-// managerStoppedBefore reports whether HA has no master, and the loss of a node does not explain that.
+// managerStoppedBefore reports whether HA is inactive for another reason than the loss of the node. Either the node of the last master is
+// not offline, or the master had stopped writing its status well before the loss.
 func (s State) managerStoppedBefore(node string) bool {
 	if s.haInactive() == "" {
 		return false
@@ -139,8 +142,8 @@ func (s State) managerStoppedBefore(node string) bool {
 	return !s.isOffline(s.HA.Master) || s.lostAt(node).Sub(s.HA.Updated) > pve.HADeadAfter
 }
 
-// cephMayBlockStart reports whether Ceph may keep a guest of a lost node from starting. Blocked I/O in the first seconds after the loss
-// does not count by itself, because Ceph needs that time to recover from the loss.
+// cephMayBlockStart reports whether Ceph may keep a guest of a lost node from starting. In the first seconds after the loss, blocked I/O is
+// normal while Ceph recovers. It then counts only if Ceph has a further fault.
 func (f *forecaster) cephMayBlockStart(v pve.HAService) bool {
 	const cephRecoveryTime = 45 * time.Second
 	g, _ := f.guestByID(v.SID)
@@ -165,8 +168,8 @@ func (f *forecaster) cephMayBlockStart(v pve.HAService) bool {
 	return f.cephNeedsLostNodes(last, v.Node)
 }
 
-// cephNeedsLostNodes reports whether Ceph cannot serve I/O without the nodes that are offline. An offline node that still runs keeps its
-// Ceph daemons and does not count, unless it is the node fenced, which HA is about to reset.
+// cephNeedsLostNodes reports whether Ceph stops serving I/O without the offline nodes. An offline node that still runs does not count,
+// because its Ceph daemons work. The exception is the node in the argument fenced, because HA is about to reset it.
 func (s State) cephNeedsLostNodes(c *Ceph, fenced string) bool {
 	var lost Failure
 	for _, n := range s.Nodes {

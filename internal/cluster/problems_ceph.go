@@ -41,7 +41,8 @@ func (s State) silentCephProblem() Problem {
 		return p
 	}
 
-	// The failure of the reader's own network explains the silence only in the exporter. A command, which has Answers, asks all nodes.
+	// A network fault of Reader alone explains the silence only if no other node was asked. That is so in the exporter, whose state has no
+	// Answers. A command asks all nodes, so only an outage of the whole network explains it there.
 	cause := s.networkCauseOn(s.Reader, publicNetworkOnly)
 	isOnlyReaderAsked := s.Answers == nil
 	isReaderCutOff := cause.Code != "" && isOnlyReaderAsked
@@ -135,8 +136,9 @@ func (c *Ceph) BlockedPGs() int {
 	return max(c.Inactive-c.Peering, 0)
 }
 
-// hasTooFewOSDs estimates from the OSD map whether a pool has fewer copies left than its min_size. It is for the time in which no manager
-// reports the placement groups, and false otherwise. It assumes one copy on each host, so it ignores pools with more copies than hosts.
+// hasTooFewOSDs estimates from the OSD map whether a pool has fewer copies left than its min_size. It is false while a manager reports the
+// placement groups, because no estimate is needed then. The estimate assumes one copy on each host, so it ignores pools with more copies
+// than hosts.
 func (c *Ceph) hasTooFewOSDs() bool {
 	if !c.Runs() || !c.NoPGs {
 		return false
@@ -164,6 +166,7 @@ func (c *Ceph) hasTooFewOSDs() bool {
 			return false
 		}
 		hasOneCopyPerHost := p.Size > 0 && p.Size <= len(hosts)
+		// In the worst case, each lost host had one copy of the same placement group.
 		fewestCopiesLeft := min(p.Size, len(withData)) - lost
 		return hasOneCopyPerHost && fewestCopiesLeft < p.MinSize
 	})
@@ -264,8 +267,8 @@ func (c *Ceph) maxPoolSize() (most int) {
 	return most
 }
 
-// usablePlaces returns the number of failure domains that can take a copy. These are hosts, except in a cluster with fewer hosts than
-// copies, whose failure domain must be the OSD.
+// usablePlaces returns the number of failure domains that can take a copy. It usually counts hosts. If a pool has more copies than the
+// cluster has hosts, its failure domain must be the OSD, so it counts OSDs.
 func (c *Ceph) usablePlaces() int {
 	hosts := map[string]bool{}
 	usableHosts := map[string]bool{}

@@ -162,7 +162,8 @@ func (s State) isStarting(v pve.HAService) bool {
 	}
 
 	g, _ := s.guestByID(v.SID)
-	// A lock means that a task works on the guest. After a failed start, it is only the lock of the relocation, and the guest is down.
+	// A guest with a lock is usually off only because a task works on it. But after a failed start, the lock is that of HA's relocation,
+	// and the guest is really down.
 	isBusy := g.Lock.IsSet() && v.FailedNodes == 0
 	return g.IsOff() && !isBusy && !s.isOffline(g.Node)
 }

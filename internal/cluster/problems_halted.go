@@ -69,7 +69,8 @@ func (s State) haltProblems() (all []Problem) {
 			p.Text = fmt.Sprintf("QEMU has stopped %s with the status %s", g, vm.Status)
 			p.Next = "it does not continue by itself"
 		case vm.AfterMigration > maxResumeTime && s.Pager == nil:
-			// With a pager, its alert decides instead: only the rules know whether the VM ran before the migration.
+			// This case applies only without a pager. With one, its alert reports the VM instead, because only the alert rules know whether
+			// the VM ran before the migration.
 			p.Code = VMPausedAfterMigration
 			p.Since = s.At.Add(-vm.AfterMigration)
 			p.Text = fmt.Sprintf("%s has been paused since its migration", g)
@@ -114,7 +115,8 @@ func (s State) statusProblems() (all []Problem) {
 func (s State) isLeftByMigration(g pve.Guest) bool {
 	switch g.Activity() {
 	case pve.Arriving:
-		// The VM can be without a lock here: HA can have moved its configuration to the target, and removed the lock.
+		// The VM counts as left behind even if it has no lock, because HA can have moved its configuration to the target and removed the
+		// lock.
 		return !s.hasReasonForLock(g)
 	case pve.Departed:
 		// After a successful migration, this status lasts some seconds longer than the lock. So only a lock that is left over counts.

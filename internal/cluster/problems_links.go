@@ -35,8 +35,8 @@ func (s State) linkProblem(l Link) Problem {
 	return p
 }
 
-// brokenEnd returns the node that is at fault for a link that is down. If one end has no working port for the link, it is that end.
-// Otherwise it is Reader if Reader has several peers and reaches none of them on this link, and else the peer.
+// brokenEnd returns the node that is at fault for a link that is down. If one end has no working port for the link, that end is at fault.
+// If Reader has several peers and reaches none of them on this link, Reader is at fault. In all other cases the peer is.
 func (s State) brokenEnd(l Link) string {
 	switch {
 	case s.linkFault(l.Peer, l) != "":

@@ -110,12 +110,14 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 		}
 	}
 
+	// The network counts as down everywhere if all nodes that report it are cut off. They must be at least two, and more than the nodes
+	// that report nothing.
 	isDownEverywhere := len(down) > 1 && len(down) == len(reports) && len(down) > silent
 	if isDownEverywhere || s.networkAlerts(CephNetworkOutage, name) != nil {
 		return []Problem{outageProblem(name, down)}
 	}
 
-	// Add the nodes of which only the pager knows that they are cut off.
+	// The pager's alerts can name further nodes that are cut off. Add those too.
 	for _, a := range s.networkAlerts(CephNetworkDown, name) {
 		if !slices.ContainsFunc(down, func(n Network) bool { return n.Node == a.Node }) && !s.isOffline(a.Node) {
 			down = append(down, Network{Node: a.Node, Name: name, Fault: a.Reason})
@@ -142,8 +144,8 @@ const (
 	FaultOfMTU  = "it loses full-size packets, so an MTU is wrong"
 )
 
-// networkAlerts returns the pager's alerts with a code about a network that is still broken. They add to s.Networks, because the pager sees
-// all nodes, and an exporter only its own.
+// networkAlerts returns the pager's alerts that have this code and are about this network. It leaves out those marked as Repaired. The
+// alerts can show more than s.Networks, because the pager sees all nodes and an exporter only its own.
 func (s State) networkAlerts(code Code, network string) (all []Alert) {
 	if s.Pager == nil {
 		return nil
@@ -220,7 +222,7 @@ func (s State) losesLarge(n Network, p NetworkPeer) bool {
 }
 
 // isBadPath reports whether Ceph cannot use the path from a node to a peer, and no known fault of the peer explains that. A peer that has
-// just died does not answer probes either; its corosync links, which are all down at once, show that case.
+// just died can still be shown as online. It is recognized by its corosync links, which are all down, and its path does not count as bad.
 func (s State) isBadPath(n Network, p NetworkPeer) bool {
 	node, _ := s.Node(p.Node)
 	peer, _ := s.network(p.Node, n.Name)
@@ -235,6 +237,7 @@ func (s State) isBadPath(n Network, p NetworkPeer) bool {
 	if p.Unreachable {
 		return true
 	}
+	// The peer answers small packets. Lost full-size packets make the path bad only if Ceph really fails on this node.
 	return s.losesLarge(n, p) && s.cephFailsOn(n.Node)
 }
 
@@ -310,7 +313,8 @@ func (s State) partialProblems(name string, reports, down []Network) []Problem {
 	for _, n := range reports {
 		for _, p := range n.Peers {
 			_, peerReports := s.network(p.Node, name)
-			// Lost large packets are no evidence here: a peer that does not report can have a smaller MTU.
+			// If the peer reports nothing, its MTU is unknown and can be smaller. Lost full-size packets then prove no fault, so only an
+			// unreachable peer counts.
 			cephMissesPeer := p.Unreachable && s.cephFailsOn(p.Node)
 			hasEvidence := peerReports || cephMissesPeer
 			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && hasEvidence {
@@ -345,7 +349,7 @@ func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
 }
 
 // mtuProblems returns a problem for each node whose MTU on a Ceph network differs from that of most nodes, or that loses full-size packets
-// to all peers. worse are the problems of Ceph's networks; if there are any, lost packets are not reported again.
+// to all peers. The argument worse has the problems of Ceph's networks. If there are any, lost packets get no problem of their own.
 func (s State) mtuProblems(worse []Problem) (all []Problem) {
 	for _, n := range s.Networks {
 		isOfCeph := n.Name == CephPublicNetwork || n.Name == CephClusterNetwork
@@ -423,7 +427,7 @@ func (s State) portProblems() (all []Problem) {
 		case isNamed:
 			continue
 		case port.Direct && slices.ContainsFunc(s.Nodes, func(n Node) bool { return !n.Online }):
-			// The cable can end at the node that is offline.
+			// The other end of a direct cable may be the offline node. That would explain why the port is down.
 			continue
 		case port.Missing:
 			p.Code = NetworkPortMissing

@@ -82,6 +82,7 @@ func (s State) qdeviceProblems() []Problem {
 	}
 
 	p := Problem{Code: CorosyncQdeviceLost, Severity: Warning, Subject: "quorum", Text: "the quorum device does not vote"}
+	// v.Without() with no lost nodes gives the current votes. Its NoDevice has the members that lack the vote of the quorum device.
 	switch without := v.Without().NoDevice; {
 	case len(without) > 0 && len(without) < len(v.Members):
 		p.Text += " for " + strings.Join(without, ", ") + "; it votes for another node, so check `systemctl status corosync-qdevice` on " +
@@ -92,7 +93,7 @@ func (s State) qdeviceProblems() []Problem {
 	return []Problem{p}
 }
 
-// withoutQuorum returns the sentence for a loss of quorum. It claims that only for the nodes that have answered, because the others can
+// withoutQuorum returns the sentence for a loss of quorum. The sentence speaks only of the nodes that have answered, because the others can
 // still have quorum.
 func (s State) withoutQuorum() string {
 	switch {
@@ -201,8 +202,8 @@ func (n Node) silence() string {
 	return "pvestatd on " + n.Name + " reports nothing, so the state of its guests and storages is unknown"
 }
 
-// unreachedProblems returns a problem for each node that an exporter without quorum does not reach. Such a node may be off, or may have
-// quorum with others. A command asks each node itself, and gets answerProblems instead.
+// unreachedProblems is for an exporter without quorum. It returns a problem for each node that the exporter does not reach. Such a node may
+// be off, or may have quorum with others. The result is nil for the state of a command, which asks each node directly: see answerProblems.
 func (s State) unreachedProblems() (all []Problem) {
 	if s.Quorate == nil || s.Answers != nil {
 		return nil

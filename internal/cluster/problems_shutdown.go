@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// guestShutdownTime is how long before it leaves the cluster a node that shuts down can begin to stop its guests.
+// guestShutdownTime is how long a node that shuts down can take to stop its guests, before it leaves the cluster.
 const guestShutdownTime = 10 * time.Minute
 
 // wasShutDown reports whether an offline node was shut down or rebooted, and did not fail. It is false for a node that still runs, because

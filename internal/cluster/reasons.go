@@ -33,8 +33,8 @@ func (s State) LastBoot(n Node) (last Boot, known bool) {
 		}
 	}
 
-	// The newest boot that Prometheus has can be an earlier one, so compare it with the uptime. The tolerance is needed because the uptime
-	// from Proxmox VE is some seconds old, and because clocks differ.
+	// The node can have rebooted since the newest boot that was reported. So accept that boot only if it fits the uptime. The tolerance is
+	// needed because the uptime from Proxmox VE is some seconds old, and because clocks differ.
 	const tolerance = 2 * time.Minute
 	booted := s.At.Add(-time.Duration(n.Uptime) * time.Second)
 	isCurrent := n.Online && n.Uptime > 0 && last.At.After(booted.Add(-tolerance))

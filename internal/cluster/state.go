@@ -27,12 +27,13 @@ type State struct {
 	Pager    *Pager        // also nil if the cluster has no pager
 	Failover *pve.Failover // for the forecast: what each guest needs to start, and what each node provides
 
-	Storages   []Storage
-	Agents     []pve.HALRM // the last status of each HA agent (LRM), also without quorum; only in the exporter
-	Down       []string    // systemd units of Reader that do not answer: corosync, pve-cluster
-	Answers    []Answer    // what each node reports about itself; nil in the exporter, which reads only its own node
-	Links      []Link      // corosync links of Reader that are down
-	Halted     []HaltedVM  // in the exporter, Halted, Crashed and Disks have only those of Reader
+	Storages []Storage
+	Agents   []pve.HALRM // the last status of each HA agent (LRM), also without quorum; only in the exporter
+	Down     []string    // systemd units of Reader that do not answer: corosync, pve-cluster
+	Answers  []Answer    // what each node reports about itself; nil in the exporter, which reads only its own node
+	Links    []Link      // corosync links of Reader that are down
+	// In the exporter, Halted, Crashed and Disks cover only the node Reader.
+	Halted     []HaltedVM
 	Crashed    []pve.Guest // see AddCrashed
 	LocalPools []LocalPool
 	Disks      []Disk
@@ -49,7 +50,7 @@ type State struct {
 	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
 	Missing     []GuestEnd // guests with "Start at boot" that are off, although no task has stopped them
 
-	Boots         []Boot // in the exporter, Boots and GuestFailures have only those of Reader
+	Boots         []Boot // in the exporter, Boots and GuestFailures cover only the node Reader
 	GuestFailures []GuestFailure
 
 	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
@@ -309,8 +310,8 @@ func (s State) UnderHA(g pve.Guest) bool {
 }
 
 // AddCrashed adds a guest to Crashed if it has the option "Start at boot" and is off, although no task has stopped it since its last start.
-// started and stopped are the times of its last start task and stop task. The alert GuestDown has the same conditions, except that it does
-// not need the time of the last start.
+// started and stopped are the times of its last start task and stop task. The alert GuestDown has the same conditions, but can also fire if
+// the time of the last start is unknown.
 func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time) {
 	const settled = 3 * time.Minute // for this long after a start, Proxmox VE can still show the guest as stopped
 	if s.IsOff(g) && onBoot && started.After(stopped) && s.At.Sub(started) > settled {
@@ -342,8 +343,8 @@ const guestStartupPeriod = 15 * time.Minute
 
 func (n Node) uptime() time.Duration { return time.Duration(n.Uptime) * time.Second }
 
-// IsOff reports whether a guest without HA is off, and nothing in the state explains that. It is false for a template, for a guest that is
-// hibernated or locked by a running task, for one with the tag no-alert, and if the node is offline or has just booted.
+// IsOff reports whether a guest without HA is off without an explanation. These are explanations: the guest is a template, is hibernated,
+// is locked by a running task or has the tag no-alert; or its node is offline, does not answer or has just booted.
 func (s State) IsOff(g pve.Guest) bool {
 	if !g.IsOff() || g.Template || s.hasReasonForLock(g) {
 		return false

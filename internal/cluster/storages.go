@@ -99,7 +99,9 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 	for _, v := range reports {
 		switch n, _ := s.Node(v.Node); {
 		case !n.Online || n.Silent:
-		case v.Available && v.usageUnknown && c.Available: // keep the report of the other node, which can have the usage
+		case v.Available && v.usageUnknown && c.Available:
+			// This report lacks the usage. Another node has already reported the storage as available, and its report may have the usage,
+			// so keep that one.
 		case v.Available:
 			c.Storage = v
 		default:
@@ -184,7 +186,8 @@ func (s State) storageFindings() (all []Problem) {
 				p.otherAlerts = append(p.otherAlerts, CephNodeCutOff)
 			}
 		case c.Type == "dir" && c.Size == n.RootSize:
-			continue // a directory with the size of the root file system is on it; rootFindings reports that
+			// A directory storage with the same size as the root file system lies on that file system. rootFindings reports it.
+			continue
 		default:
 			p.Text = fmt.Sprintf("%s is %s: %.0f %% of %s are used", c.title(), c.Text, 100*c.use(), human.Size(c.Size))
 		}

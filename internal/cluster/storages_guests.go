@@ -100,7 +100,7 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 	return Condition{}, false
 }
 
-// onlyReaderMayLackCeph reports whether Ceph does not answer because Reader is cut off from it. The other nodes may still reach Ceph.
+// onlyReaderMayLackCeph reports whether Ceph is silent and Reader is known to be cut off from it. The other nodes may still reach Ceph.
 func (s State) onlyReaderMayLackCeph() bool {
 	if s.Ceph == nil || !s.Ceph.Silent {
 		return false

@@ -18,7 +18,7 @@ type Story struct {
 const maxStoryLines = 16
 
 // Story returns the body of the message for an alert. For a critical alert, it lists all that is wrong. For a warning, it lists only the
-// effects of that fault. Pass the zero Alert for the message that a critical alert has ended.
+// effects of that fault. For the message about the end of a critical alert, pass the zero Alert.
 func (s State) Story(about Alert) Story {
 	problems := s.Verdict().Problems
 	if about.Severity == Warning {
@@ -27,7 +27,8 @@ func (s State) Story(about Alert) Story {
 
 	var story Story
 	var listed []Problem
-	// These problems are not listed, because they are in the title or were silenced. Their guests are not listed as affected either.
+	// known has the problems that the message omits because its title names them or because they are silenced. Their guests are also
+	// omitted from the lines "Affected".
 	var known []Problem
 	for _, p := range problems {
 		isOwn := about.Code != "" && p.isReportedBy(about)
@@ -45,7 +46,8 @@ func (s State) Story(about Alert) Story {
 		}
 	}
 	if about.Code == ClusterQuorumLost {
-		// Keep the description of this alert. Only that has the state of the ports on the nodes that Reader does not reach.
+		// The message must keep the alert's own description. It shows the ports of the nodes that Reader does not reach, and the story
+		// cannot show those.
 		story.Explains = false
 	}
 
@@ -71,9 +73,9 @@ func effectsOf(a Alert, problems []Problem) (effects []Problem) {
 	return effects
 }
 
-// belongsInMessage reports whether the message about another alert should list a problem. It should not if the problem is unknown or
-// silenced. A problem that only an alert reports is listed if it stops guests, or is critical and current. Other such problems, for example
-// an old backup, have only their own message.
+// belongsInMessage reports whether the message about another alert should list a problem. Unknown and silenced problems are never listed.
+// All other problems that the state itself shows are. A problem that comes only from an alert is listed if it stops guests, or if it is
+// critical and current. The rest, such as an old backup, appear only in their own message.
 func (p Problem) belongsInMessage() bool {
 	switch {
 	case p.Severity == Unknown, p.Silenced:

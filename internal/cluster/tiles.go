@@ -195,7 +195,8 @@ func (s State) lossTile() Tile {
 	losses := s.Losses()
 	t := Tile{Section: lossSection(losses)}
 
-	// The name of a line is a list of nodes, except in the last line of a section that was cut short.
+	// Change the name of each line from "pve1" to "if pve1 fails". If the section was cut short, its last line names no node, and stays as
+	// it is.
 	for i, l := range t.Lines {
 		if nodes := strings.Split(l.Name, ", "); slices.Contains(s.NodeNames(), nodes[0]) {
 			t.Lines[i].Name = "if " + human.Either(nodes) + " fails"

@@ -77,7 +77,8 @@ func (s State) lossCauses(all []Problem) (causes []Cause) {
 		CephMonitorsUnreachable, CephMonDown, CephOSDDown, CephNetworkDown, CephNetworkOutage,
 	}
 	for _, p := range all {
-		// An OSD that is down because of a lost disk is a cause here: the disk matters only through its OSD.
+		// An OSD on a lost disk counts as a root cause although it is an effect, because it is the OSD and not the disk that reduces the
+		// redundancy.
 		isRootCause := !p.IsEffect() || p.Cause.Code == DiskLost
 		if isRootCause && slices.Contains(reducing, p.Code) {
 			causes = append(causes, p.asCause())
@@ -150,8 +151,8 @@ func orderByCause(all []Problem) []Problem {
 	return out
 }
 
-// firstCause follows a chain of causes to its root: the problem that has no cause. It returns zero if the list lacks that problem, so that
-// the effect is listed on its own and is not dropped.
+// firstCause follows a chain of causes to its root: the problem that has no cause. It returns zero if the list lacks that problem. The
+// effect then has no cause and is listed on its own, instead of being dropped.
 func firstCause(all []Problem, c Cause) Cause {
 	for range all { // a chain without a cycle has at most this many steps
 		if slices.ContainsFunc(all, func(p Problem) bool { return p.asCause() == c && !p.IsEffect() }) {

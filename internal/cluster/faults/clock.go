@@ -11,8 +11,8 @@ func isAhead(at, now time.Time) bool { return at.Round(0).Sub(now) > maxClockSke
 
 // dropFutureTimes corrects the recorded times after the clock was set back. It keeps the faults themselves.
 //
-// A time in the future becomes zero where zero means "unknown". Elsewhere it becomes now, because zero would mean that a fault is over, or
-// would end a wait at once. Boot times are not changed, because they only identify a boot.
+// A time in the future becomes zero if zero means "unknown" in its field. In the other fields, zero would mean that a fault is over, or
+// would end a wait at once. These fields get the current time. Boot times are not changed, because they only identify a boot.
 func (t *Tracker) dropFutureTimes(now time.Time) {
 	changed := false
 	replace := func(at, with time.Time) time.Time {
@@ -38,8 +38,8 @@ func (t *Tracker) dropFutureTimes(now time.Time) {
 		g.Off.Until = replace(g.Off.Until, now)
 		g.Off.Due = replace(g.Off.Due, now)
 
-		// Since goes back a further minute, so that the tasks of the last minute still count as new. The order of Since and EndedAt is
-		// kept, because it shows whether the guest was started again after its end.
+		// Own.Since is set to one minute ago, so that the tasks of the last minute still count as new. Own.EndedAt stays before or after
+		// Own.Since as it was, because their order shows whether the guest was started again after its end.
 		startedAgain := g.Own.Since.After(g.Own.EndedAt)
 		g.Own.Since = replace(g.Own.Since, now.Add(-time.Minute))
 		if startedAgain {

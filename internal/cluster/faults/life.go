@@ -38,8 +38,8 @@ func (t *Tracker) noteSilence(r Reading) {
 	}
 }
 
-// noteFate records once whether a node was dead or alive after it left the cluster. Dead is recorded at once. Alive is recorded only after
-// the time in which a dead node can still look alive.
+// noteFate records whether a node was dead or alive after it left the cluster. It does so only once for each departure. Dead is recorded at
+// once. Alive is recorded only after a wait, because a dead node can look alive at first.
 func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 	d, isAbsent := t.memory.Absent[node]
 	if !isAbsent || d.Fate != "" || life == "" {
@@ -57,8 +57,8 @@ func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 }
 
 // lifeOnCephNetwork returns whether a node runs, from Ceph and from the probes on Ceph's networks. The probes notice a death within
-// seconds. But a frozen kernel can still answer them, so a node that is down in Ceph is dead in any case. Lost probes count only if another
-// node answers; otherwise the fault can be on this node.
+// seconds. But a frozen kernel can still answer them, so a node that is down in Ceph counts as dead even if it answers. Lost probes count
+// only if another node answers; otherwise the fault can be on this node.
 func (r Reading) lifeOnCephNetwork(node string) cluster.Life {
 	answers, probed := r.Probes[node]
 	anyNodeAnswers := slices.Contains(slices.Collect(maps.Values(r.Probes)), true)
@@ -101,6 +101,8 @@ func (t *Tracker) departureTime(a cluster.Absence, now time.Time) time.Time {
 func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	life := r.lifeOnCephNetwork(a.Node)
 	left := t.departureTime(a, r.State.At)
+	// silentAfter is the time from the departure until the node fell silent on Ceph's networks. It can be slightly negative, because
+	// corosync needs time to form the new ring. It can be some minutes, because Ceph and its scrape are slower.
 	silentAfter := t.memory.Silent[a.Node].Sub(a.Since)
 	fellSilentWithLoss := -ringFormationTimeout <= silentAfter && silentAfter <= cephDetectionTime+maxCephReadDelay
 
@@ -112,7 +114,7 @@ func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 		// Ceph would have marked the daemons of a dead node down by now.
 		return cluster.Alive
 	case t.memory.Absent[a.Node].Fate == cluster.Alive:
-		// The node still ran after it left, so its silence since then can be a second network fault.
+		// The node still ran after it left. If it is silent now, it may have died, or a second network may have failed.
 		return ""
 	case life == cluster.Dead && fellSilentWithLoss:
 		return cluster.Dead
@@ -131,6 +133,7 @@ func (t *Tracker) noteJoin(r Reading) {
 // hasNotJoined reports whether this node has had no quorum since its boot. Guests start only with quorum. So if one has started since the
 // boot, the node had quorum, even if the tracker did not see that.
 func (t *Tracker) hasNotJoined(r Reading) bool {
+	// If JoinedBoot is zero, the tracker has never seen quorum. It may have started only recently, so it cannot tell.
 	if r.Own == nil || t.memory.JoinedBoot.IsZero() || t.memory.JoinedBoot.Equal(t.memory.Boot) {
 		return false
 	}

@@ -19,7 +19,7 @@ type departure struct {
 }
 
 const (
-	// maxPause is the longest time between two snapshots of the ring in which a lost token cannot go unnoticed.
+	// maxPause is the longest gap between two snapshots of the ring in which a lost token is sure to be noticed.
 	maxPause = 6 * time.Second
 	// ringFormationTimeout is how long corosync needs to form a new ring after the last sign of a lost token. A node that leaves the ring
 	// within this time has failed.
@@ -72,9 +72,9 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 // departuresFromRing returns the departure of each node that is not in the current ring. before is the previous snapshot, or zero if
 // there is no recent one. paused is true if more than maxPause has passed between the two.
 func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, paused bool) map[string]departure {
-	// If the ring has changed unobserved, a node that had failed can have come back and been shut down since.
+	// A recorded failure is uncertain if the ring has changed unobserved: the failed node can have come back and been shut down since.
 	missedChange := before.Members == nil && t.ring.Ring.V.Sequence != t.memory.Ring
-	// Without quorum, it can be this node that has failed.
+	// It is also uncertain without quorum, because this node may be the one that has failed.
 	cannotConfirmFailure := missedChange || !t.ring.Quorate
 
 	absent := map[string]departure{}
@@ -87,7 +87,9 @@ func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, pa
 		if isMember(before, m.Name) { // the node has just left
 			d = t.departureAt(now)
 			d.Guests = t.runningOn(m.Name)
-			if paused && d.How == cluster.ShutDown { // the token can have been lost during the pause, which would mean a failure
+			// A shutdown is assumed if no token was lost. But a token can have been lost unnoticed during the pause, so the kind of the
+			// departure is unknown.
+			if paused && d.How == cluster.ShutDown {
 				d.How = ""
 			}
 		}
@@ -107,9 +109,10 @@ func isMember(s corosync.Snapshot, node string) bool {
 	return slices.ContainsFunc(s.Members, func(m corosync.Member) bool { return m.Name == node && m.Up })
 }
 
-// noteToken records the signs of a lost token, which distinguish the failure of a node from its shutdown. Corosync's counters of lost
-// tokens often rise on only one survivor. But every survivor waits for the token until the new ring exists, so a wait of more than half the
-// token timeout is a sign too. An idle ring holds the token for only a fifth of the timeout.
+// noteToken records the signs of a lost token, which distinguish the failure of a node from its shutdown. The first sign is a change in
+// corosync's counters, but these often rise on only one survivor. The second sign is a wait for the token of more than half its timeout.
+// Every survivor sees that, because it waits until the new ring exists. A healthy ring never waits that long: even when idle, it holds the
+// token for only a fifth of the timeout.
 func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
 	countersChanged := s.TokenLost != before.TokenLost || s.ConsensusTimeouts != before.ConsensusTimeouts
 	counted := before.TokenLost.Known && countersChanged
@@ -117,6 +120,7 @@ func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
 	if !counted && !waits {
 		return
 	}
+	// If this is the first sign of a new loss, record when the last token arrived.
 	if now.Sub(t.tokenLostAt) > ringFormationTimeout {
 		t.stalledAt = now.Add(-s.SinceToken.V)
 	}
@@ -146,8 +150,8 @@ func (t *Tracker) departureAt(now time.Time) departure {
 func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.Compare) }
 
 // correctDepartures corrects the recorded departures with the last status of each HA agent. A node that shuts down first changes the mode
-// of its agent, even in a cluster without HA guests (shutdown_request in LRM.pm). If the mode is still "active", only corosync was stopped,
-// and the departure counts as a failure.
+// of its agent, even in a cluster without HA guests (shutdown_request in LRM.pm). So if a node left the ring in order but its agent is
+// still "active", only its corosync was stopped. That departure counts as a failure.
 func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 	for _, lrm := range agents {
 		d := t.memory.Absent[lrm.Node]
@@ -163,7 +167,8 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 			continue
 		}
 
-		// The agent can write its status only with quorum.
+		// The mode proves something only if the agent could have changed it, and that needs quorum. So the node must have left before
+		// quorum was lost.
 		couldWrite := t.memory.QuorumLost.IsZero() || !d.At.After(t.memory.QuorumLost)
 		wasActiveUntilDeparture := lrm.Mode == pve.LRMModeActive && d.At.Sub(lrm.Updated) < pve.HADeadAfter
 		if d.How == cluster.ShutDown && couldWrite && wasActiveUntilDeparture {

@@ -14,7 +14,8 @@ type OwnGuests struct {
 	Guests   map[pve.GuestID]OwnGuest
 }
 
-// hasNoReasonFor reports whether the running tasks are known, and neither they nor a hibernation explain a lock. own may be nil.
+// hasNoReasonFor reports whether a lock is certain to be left over: no running task can hold it, and it is not that of a hibernated guest.
+// It is false if the running tasks are unknown. own may be nil.
 func (own *OwnGuests) hasNoReasonFor(lock pve.GuestLock) bool {
 	return own != nil && own.Tasks != nil && !own.Tasks.Explain(lock)
 }
@@ -49,8 +50,8 @@ const (
 )
 
 const (
-	// guestEndRetention is how long a guest without "Start at boot" is reported as off after its end. On its own node, the causes Killed
-	// and NodeLost do not expire, because they have a critical alert.
+	// guestEndRetention is how long a guest without "Start at boot" is reported as off after its end. The guest's own node makes an
+	// exception for the causes Killed and NodeLost: it reports them without a time limit, because they have a critical alert.
 	guestEndRetention = 24 * time.Hour
 	// maxStatusAge is a little longer than the five minutes for which Proxmox VE repeats the last status of a guest if pvestatd hangs.
 	maxStatusAge = 6 * time.Minute
@@ -59,7 +60,7 @@ const (
 	slowShutdownTime = 15 * time.Minute
 )
 
-// cause returns the Cause to report if the guest is off, or "" if it may be off.
+// cause returns the Cause to report if the guest is off. It returns "" if the guest is allowed to be off.
 func (i intent) cause() Cause {
 	if i.OnBoot && i.Wish == wishRun {
 		return StartsAtBoot
@@ -85,7 +86,8 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 		return i
 	}
 
-	// A time in the future is from before the clock was set back. Such a task is ignored, and such a Since is corrected.
+	// A time after horizon was recorded before the clock was set back. If Since is such a time, correct it. isNew ignores tasks with such a
+	// time.
 	horizon := now.Add(time.Minute)
 	if i.Since.After(horizon) {
 		i.Since = now.Add(-time.Minute)
@@ -108,6 +110,7 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) {
 		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
 		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
+		// The guest can have started after the last reading and run until the node failed. Only the tasks show that.
 		ranUnseen := own.Interrupted && unseenStart
 		i = i.afterBoot(own, r.Own.Boot, restarts, ran || ranUnseen, wasShutDown)
 		ran = false
@@ -171,10 +174,11 @@ func (i intent) withStatus(s status, ran bool, now time.Time) intent {
 	return i
 }
 
-// trustsRunning reports whether the status "running" is newer than the last stop or end of the guest, and not a status that Proxmox VE
-// still repeats. The tasks alone cannot show that, because a guest can be started without a task.
+// trustsRunning reports whether the status "running" can be trusted. After a guest has stopped or ended, Proxmox VE can repeat that status
+// for a while. The tasks alone cannot tell this from a new start, because a guest can be started without a task.
 func (i intent) trustsRunning(now time.Time) bool {
 	if i.Wish != wishRun {
+		// The guest was asked to stop. "Running" is new if the guest has been seen off since, or if an old status would have expired.
 		return i.SeenOff || now.Sub(i.Since) > maxStatusAge
 	}
 	return i.Since.After(i.EndedAt) || now.Sub(i.EndedAt) >= statusSettleTime
@@ -195,7 +199,8 @@ func (i intent) afterBoot(g OwnGuest, boot time.Time, restarts, ran, wasShutDown
 		i.EndedBy = Interrupted
 		i.EndedAt = boot
 	}
-	if restarts && g.Stopped.IsZero() { // Stopped has no stop by the node's shutdown, so zero means that nobody stopped the guest
+	// g.Stopped leaves out a stop that was part of the node's shutdown. So if it is zero, nobody has stopped the guest on purpose.
+	if restarts && g.Stopped.IsZero() {
 		i.Wish = wishRun
 	}
 	return i

@@ -20,7 +20,8 @@ const (
 	causeWindow = 3 * time.Minute
 	// A node that has been absent for between shortestReboot and longestReboot is probably rebooting.
 	shortestReboot, longestReboot = 20 * time.Second, 20 * time.Minute
-	// osdReportTimeout is the time after which the monitors mark an OSD down that no other OSD has reported (mon_osd_report_timeout).
+	// osdReportTimeout is how long the monitors wait before they mark a silent OSD down, if no other OSD reports its failure
+	// (mon_osd_report_timeout).
 	osdReportTimeout = 15 * time.Minute
 	// longestRepair is the time after which a node or a part that is still away counts as removed.
 	longestRepair = 24 * time.Hour
@@ -109,9 +110,9 @@ func (p seenPart) next(s PartState, now time.Time) seenPart {
 	return seenPart{PartState: s, at: now, firstAt: p.firstAt, changed: changed}
 }
 
-// isEarly reports whether the state of a Ceph daemon was read so soon after the first scrape that it can be from before the boot. The
-// monitors start with their old maps, in which each daemon is up, and mark a daemon down only when they notice its restart. That change is
-// not a failure.
+// isEarly reports whether the state of a Ceph daemon may still be from before the boot of the cluster, because it was read soon after the
+// first scrape. The monitors start with their old maps, in which each daemon is up. They mark a daemon down only when they notice its
+// restart, and that change is not a failure.
 func (p seenPart) isEarly() bool {
 	age := p.at.Sub(p.firstAt)
 	switch {
@@ -123,7 +124,8 @@ func (p seenPart) isEarly() bool {
 	return age < causeWindow
 }
 
-// A partFailure is a failure that has happened between two scrapes, at the times after and before.
+// A partFailure is a failure that has happened between two scrapes. The field after is the time of the earlier scrape, and the field before
+// that of the later one.
 type partFailure struct {
 	PartState
 	after, before time.Time
@@ -198,9 +200,9 @@ func (t *Tracker) isExplained(f partFailure) bool {
 	switch {
 	case w.stopped[f.Part].After(from): // the daemon was stopped on purpose
 		return true
-	case f.Kind == CephDaemon && w.cutOffAt.After(from):
+	case f.Kind == CephDaemon && w.cutOffAt.After(from): // this node was cut off from Ceph
 		return true
-	case f.early && t.beganWithBoot():
+	case f.early && t.beganWithBoot(): // the daemon was only up in the monitors' map from before the boot
 		return true
 	case f.Kind == Port: // a port loses its carrier when the node at the other end of its cable resets its own port
 		return f.Direct && w.repairAt.After(from)
@@ -254,8 +256,8 @@ func (t *Tracker) countFailure(p Part, at time.Time) {
 	t.changes++
 }
 
-// noteDead stores in the saved memory whether a daemon is dead. After a restart, the exporter can be scraped before it has read the
-// journal.
+// noteDead stores in the saved memory whether a daemon is dead. It must be saved, because a restarted exporter can be scraped before it has
+// read the journal again.
 func (t *Tracker) noteDead(l PartLog) {
 	for i, s := range t.memory.Failures {
 		if s.Part == l.Part && s.Dead != l.Dead {
