@@ -16,14 +16,16 @@ import (
 // pager returns the Prometheus and the Alertmanager that the status page reads.
 func (p *Program) pager() client.Pager {
 	programs := client.Direct(p.Prometheus, p.Alertmanager)
-	// A Prometheus at another address is the user's own, in which the names of jobs and metrics can differ from the defaults.
+	// The default address is that of the pager. A Prometheus at any other address is the user's own, so its jobs and metrics can have other
+	// names.
 	if p.Prometheus == client.Here().Prometheus {
 		return programs
 	}
 	return programs.WithBundleNames()
 }
 
-// alertFinder returns the reader of the alerts for the status page. If this node has no pager, it asks the exporters of the other nodes.
+// alertFinder returns the client with which the status page reads the alerts. If this node has no pager, that client asks the exporters of
+// the other nodes.
 func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
 	f := &client.Finder{
 		Local:    p.pager(),
@@ -36,8 +38,8 @@ func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
 	return f
 }
 
-// peers returns the access to the exporters of the other nodes. The result is false if this exporter has no listen address with a port,
-// because the others are assumed to use the same port.
+// peers returns the settings with which this exporter reaches those of the other nodes. They are assumed to listen on the same port as this
+// one. So the second result is false if no listen address of this exporter has a port.
 func (p *Program) peers(root *privsep.Client) (peers, bool) {
 	for _, address := range *p.Web.WebListenAddresses {
 		if _, port, err := net.SplitHostPort(address); err == nil {

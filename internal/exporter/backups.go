@@ -65,7 +65,9 @@ type backupRunsCopy struct {
 }
 
 func (c *backupRunsCopy) read(ctx context.Context) (watch.BackupRuns, error) {
-	version, err := c.readVersion(ctx) // read before the runs, so that a change in between causes another fetch
+	// Read the version before the runs. If the runs change in between, the stored version is then too old, and the next call fetches them
+	// again.
+	version, err := c.readVersion(ctx)
 	if err != nil {
 		return watch.BackupRuns{}, err
 	}

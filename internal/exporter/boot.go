@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 )
 
-// bootHandler starts to read the reason for the last boot from the journal, in the background. Its handler only returns the result, so a
-// request never starts journalctl.
+// bootHandler adds a background function to s, which reads the reason for the last boot from the journal. It returns a handler that only
+// serves the stored result, so a request never starts journalctl.
 func (f *Config) bootHandler(s *Sources, node string, log *slog.Logger) privsep.Handler {
 	config := bootwatch.Config{Node: node, Root: os.DirFS("/"), Journalctl: bootwatch.Journalctl, Now: time.Now, Log: log}
 	if f.StateDir != "" {

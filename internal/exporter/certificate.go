@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// secretsTimeout limits the read of the CA's key from /etc/pve. It is far below callTimeout, so that the request for the web configuration
-// succeeds, and the exporter starts, even while /etc/pve hangs.
+// secretsTimeout limits the read of the CA's key from /etc/pve. That read is part of the request for the web configuration, without which
+// the exporter does not start. The limit is far below callTimeout, so that this request succeeds even while /etc/pve hangs.
 const secretsTimeout = time.Second
 
 // An ownCertificate renews the certificate that `quorate setup --secure` has created. It runs in the root process, because only that

@@ -29,8 +29,9 @@ func (f *PVEConfig) addFailoverHandlers(all map[privsep.Request]privsep.Handler,
 	}}
 }
 
-// openFailover opens the source of the failover forecast. It uses a separate API client, so that its errors do not mark the API of this
-// node as failing: another node may be down, or the token may lack a privilege that only the forecast needs.
+// openFailover opens the source of the failover forecast. It uses a separate API client, because its requests can fail while the API of
+// this node works: another node may be down, or the token may lack a privilege that only the forecast needs. With the collectors' client,
+// such errors would mark the API as failing.
 func (f *PVEConfig) openFailover(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) error {
 	client, err := f.Client(ctx, root, slog.New(slog.DiscardHandler))
 	if client == nil {

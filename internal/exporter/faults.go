@@ -18,8 +18,8 @@ import (
 // faultsInterval is how often the corosync membership is read, and how often changes of the fault tracker are saved.
 const faultsInterval = time.Second
 
-// stateFile returns the handler that opens a file in the state directory and passes it to the web process, which has no access to that
-// directory.
+// stateFile returns a handler that opens a file in the state directory and passes the open file to the web process. That process cannot
+// open the file itself, because it has no access to the directory.
 func (f *Config) stateFile(name string) privsep.Handler {
 	return privsep.Handler{Read: func(context.Context) (any, error) {
 		if f.StateDir == "" {

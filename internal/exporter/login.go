@@ -37,8 +37,8 @@ func ReadLogin(webConfig, authkeyPath string) (Login, error) {
 	return Login{Password: string(password), CA: ca}, nil
 }
 
-// TLS returns the TLS settings for a client of the exporters. Without a CA, the client does not verify the certificate. The certificate is
-// then the user's own, which is issued for the node's name instead of its address, and often by a private CA.
+// TLS returns the TLS settings for a client of the exporters. Without a CA, the exporters have the user's own certificates, and the client
+// does not verify them. It could not: they are issued for the names of the nodes instead of their addresses, and often by a private CA.
 func (l Login) TLS() (*tls.Config, error) {
 	if l.CA == nil {
 		return &tls.Config{InsecureSkipVerify: true}, nil

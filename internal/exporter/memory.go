@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// The soft memory limit (GOMEMLIMIT) of each process, in bytes. With it, many concurrent requests cost CPU time instead of memory. The
-// limit grows with the cluster, because a scrape that needs more than the limit would spend its time on garbage collection.
+// The soft memory limit (GOMEMLIMIT) of each process, in bytes. Near the limit, the garbage collector runs more often, so many concurrent
+// requests cost CPU time instead of memory. The limit grows with the cluster, because a scrape that needs more than the limit would spend
+// its time on garbage collection.
 const (
 	minMemoryLimit    = 56 << 20
 	memoryPerResource = 48 << 10

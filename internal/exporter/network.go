@@ -47,8 +47,8 @@ type networkFiles struct {
 func (f *Config) networkFiles(m machine) func() (networkFiles, error) {
 	migration := pve.FromFiles(f.PVE.Etc, readMigrationNetwork)
 	return func() (files networkFiles, err error) {
-		// Read the migration network first, because that fails if /etc/pve is not mounted. ceph.conf, which links into /etc/pve, would just
-		// seem to be absent.
+		// Read the migration network before ceph.conf, because this read fails if /etc/pve is not mounted. Reading ceph.conf would not
+		// fail: it is a link into /etc/pve, so it would only look absent, as on a node without Ceph.
 		if m.Node {
 			if files.Migration, err = migration(); err != nil {
 				return files, err
@@ -66,8 +66,8 @@ func (f *Config) networkFiles(m machine) func() (networkFiles, error) {
 	}
 }
 
-// readMigrationNetwork returns the migration network from datacenter.cfg. If none is set, it returns the node's address in .members, which
-// migrations then use.
+// readMigrationNetwork returns the migration network from datacenter.cfg. If none is set, migrations use the node's address in .members, so
+// it returns that address.
 func readMigrationNetwork(etcPVE fs.FS) (netports.Use, error) {
 	use := netports.Use{Name: cluster.MigrationNetwork}
 	members, err := pve.ReadMembersFile(etcPVE)
@@ -230,8 +230,8 @@ func (w *networkWatch) updateFiles(ctx context.Context) error {
 	return nil
 }
 
-// updateHosts reads the addresses of Ceph's hosts if no scrape has done so recently. The probes need these addresses, and `quorate status`
-// shows their results even if no Prometheus scrapes this exporter.
+// updateHosts reads the addresses of Ceph's hosts, unless a scrape has read them recently. The probes need these addresses. They must work
+// even if no Prometheus scrapes this exporter, because `quorate status` shows their results too.
 func (w *networkWatch) updateHosts(ctx context.Context) {
 	w.mu.Lock()
 	isNeeded := w.readCeph != nil && len(w.rings) > 0 && time.Since(w.hostsAt) > maxHostsAge
@@ -258,7 +258,8 @@ func (w *networkWatch) cephUses() []netports.Use {
 	return uses
 }
 
-// paths returns what to probe: on each network of Ceph, the path from this node to each other node that has a Ceph daemon there.
+// paths returns what to probe. For each network of Ceph, there is one path from this node to each other node with a Ceph daemon in that
+// network.
 func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

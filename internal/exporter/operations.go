@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// operationsHandler returns the handler that reads the progress of long operations, such as a rolling update, from /etc/pve. A machine that
-// is not a node needs a handler too, because its status page sends the request.
+// operationsHandler returns the handler that reads the progress of long operations, such as a rolling update, from /etc/pve. On a machine
+// that is not a node, the handler returns an empty list. It is needed there too, because the status page sends the request on any machine.
 func (f *PVEConfig) operationsHandler(m machine) privsep.Handler {
 	if !m.Node {
 		return privsep.Handler{Read: func(context.Context) (any, error) { return []progress.Record{}, nil }}

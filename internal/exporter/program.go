@@ -27,8 +27,8 @@ import (
 // HalfFlag is the hidden flag that says which of the two processes this one is.
 const HalfFlag = "--half"
 
-// A Switch turns a collector on or off. Asked is true if the user set the collector's flag. If this machine lacks the source of a
-// collector, that is an error with Asked, and turns the collector off without it.
+// A Switch turns a collector on or off. Asked is true if the user set the collector's flag. Asked matters if this machine lacks the source
+// of the collector: that is an error if Asked is true, and otherwise the collector is turned off.
 type Switch struct{ On, Asked bool }
 
 // A Program is the exporter. If root starts it, it runs as two processes.
@@ -36,7 +36,7 @@ type Program struct {
 	Sources    Config
 	Collectors map[string]*Switch
 	Clusters   collector.ClusterScope // which nodes export the metrics of the whole cluster
-	Timeout    time.Duration          // for each collector; a shorter timeout of the scrape applies too
+	Timeout    time.Duration          // time limit of each collector, unless the scrape has a shorter one
 	Web        *web.FlagConfig        // addresses, TLS and login
 	// Offset is subtracted from the timeout of a scrape. DefaultTimeout is the timeout of requests without one.
 	Offset, DefaultTimeout time.Duration
@@ -54,13 +54,15 @@ func (p *Program) Run(log *slog.Logger) error {
 	limitGrowth(webGrowth)
 	runtime.MemProfileRate = 0 // no endpoint serves the memory profile, and its tables take more than 1 MiB
 
-	webConfig := *p.Web.WebConfigFile // copied, because runWeb replaces the path by that of a file in memory
+	// Keep the original path for the root part. runWeb later replaces the flag's value by the path of a copy in memory.
+	webConfig := *p.Web.WebConfigFile
 	half, conn, err := privsep.Open(p.Half)
 	switch {
 	case err != nil:
 		return err
 	case half == privsep.Root:
-		// The web process may still send requests while it stops. This process ends when the web process closes the socket.
+		// The root process ignores these signals, because the web process may still send requests while it stops. The root process ends
+		// when the web process closes the socket.
 		signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 		limitGrowth(rootGrowth)
 		return p.Sources.ServeRoot(context.Background(), conn, p.On, webConfig, log)
@@ -133,7 +135,7 @@ func (p *Program) serve(ctx context.Context, root *privsep.Client, log *slog.Log
 	cancel(nil)
 	<-finished
 
-	// A source that can never work has ended the program.
+	// If a background function has failed, it has cancelled ctx with a FatalError. Return that error, because it is why the server ended.
 	if fatal, ok := errors.AsType[FatalError](context.Cause(ctx)); ok {
 		err = fatal
 	}

@@ -137,7 +137,8 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 	switch reason := source.Reason(err); {
 	case err == nil && token == "":
 		return nil, nil
-	case err != nil && reason != "timeout" && reason != "stuck": // after a timeout, go on: each request reads the token again
+	case err != nil && reason != "timeout" && reason != "stuck":
+		// A read that only hangs is not an error here. The client is created anyway, because it reads the token again for each request.
 		return nil, err
 	}
 	trusted := privsep.NewRemote[pve.Trusted](root, "the CA of Proxmox VE", readCA) // concurrent connections share one read
@@ -149,8 +150,8 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 	})
 }
 
-// pageAPI returns the API client for the status page, or nil without a token. The page does not use the collectors' client, because it
-// reads task logs of other nodes: if such a node is down, the collectors' source would be reported as failing.
+// pageAPI returns a separate API client for the status page, or nil without a token. The page reads task logs of other nodes, which fails
+// if such a node is down. With the collectors' client, that error would mark the API of this node as failing.
 func (f *PVEConfig) pageAPI(ctx context.Context, root *privsep.Client, log *slog.Logger) (pve.API, error) {
 	client, err := f.Client(ctx, root, log)
 	if client == nil {
@@ -159,7 +160,7 @@ func (f *PVEConfig) pageAPI(ctx context.Context, root *privsep.Client, log *slog
 	return client, err
 }
 
-// Endpoints returns the URLs of the API. Without URLs, it is the API of this machine.
+// Endpoints returns the URLs of the API. If the user has set none, it returns the URL of this machine's API.
 func (f *PVEConfig) Endpoints() []string {
 	if len(f.URLs) > 0 {
 		return f.URLs
@@ -168,8 +169,8 @@ func (f *PVEConfig) Endpoints() []string {
 	return []string{"https://" + net.JoinHostPort(listenIP(string(text)), pve.DefaultPort)}
 }
 
-// listenIP returns the address at which the local pveproxy can be reached. config is the content of /etc/default/pveproxy. If it sets
-// LISTEN_IP to one address, pveproxy does not listen on 127.0.0.1.
+// listenIP returns the address at which the local pveproxy can be reached. config is the content of /etc/default/pveproxy. The result is
+// 127.0.0.1, unless that file sets LISTEN_IP to a single address: pveproxy then listens only there.
 func listenIP(config string) string {
 	address := "127.0.0.1"
 	for line := range strings.Lines(config) {

@@ -200,8 +200,9 @@ func Exists(path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// handler returns a Handler for read, and what names the source in errors and metrics. read is never called concurrently: while a call
-// hangs, further requests get an error in time. The error counters for reasons are exported from the start, with the value 0.
+// handler returns a Handler that calls the function read. The argument what names the source in errors and metrics. read is never called
+// concurrently: while one call hangs, further requests get an error before their time limit. reasons lists the error reasons whose counters
+// are exported from the start, with the value 0.
 func handler[T any](what string, read func() (T, error), reasons ...string) privsep.Handler {
 	stats := source.NewStats(what, nil, reasons...)
 	flight := source.NewFlight[T](stats, 0)
@@ -277,8 +278,9 @@ func (e malformedError) Error() string { return e.text }
 func (malformedError) Reason() string { return "malformed" }
 
 // trusted returns the certificates with which the API is verified: the CA of the cluster, and the certificate of each node, including a
-// custom one (ACME or uploaded). The nodes' certificates are trusted directly, because their names often do not match the address: a custom
-// certificate is also served on 127.0.0.1, and one from the cluster's CA keeps the old address if the node's address changes.
+// custom one (ACME or uploaded). The nodes' certificates are trusted directly, because the names in them often do not match the address
+// that the exporter connects to. A custom certificate, for example, is also served on 127.0.0.1. And a certificate from the cluster's CA
+// keeps the old address after the node's address has changed.
 func (f *PVEConfig) trusted() (t pve.Trusted, err error) {
 	if t.CAs, err = textfile.ReadText(f.CAFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return t, err

@@ -60,8 +60,9 @@ func call[T any](ctx context.Context, root *privsep.Client, r privsep.Request) (
 	return v, err
 }
 
-// remote returns the function that reads a source in the root process, and registers the source's status with a collector. If a read fails,
-// the function returns the last value with the error. The collector must then use only its counters and past events.
+// remote returns a function that reads a source in the root process. It also adds the status of that source to s.Statuses, for the named
+// collector. If a read fails, the function returns the last value together with the error. In that old value, only the counters and the
+// past events are still valid, so the collector must ignore the rest.
 func remote[T any](s *Sources, root *privsep.Client, collector, name string, r privsep.Request) func(context.Context) (T, error) {
 	source := privsep.NewRemote[T](root, name, r)
 	s.Statuses[collector] = append(s.Statuses[collector], source.Status)
@@ -114,7 +115,9 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if m.Boot {
 		s.Boot = privsep.NewRemote[bootwatch.View](root, "journal", readBoot).ReadOrLast
 	}
-	if m.Node { // even without TLS, because the alert about a failed renewal only ends when the metric is 0
+	// Open this source even if the exporter has no TLS. An alert about a failed renewal ends only when the metric is 0, and not when it
+	// disappears.
+	if m.Node {
 		s.Certificate = privsep.NewRemote[collector.CertificateState](root, "certificate", readCertificate).Read
 	}
 	if m.Node && on("pools") {
@@ -147,8 +150,8 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 // isClusterMachine reports whether this machine is a Proxmox VE node or has a corosync configuration.
 func (f *Config) isClusterMachine(m machine) bool { return m.Node || Exists(f.CorosyncConf) }
 
-// cephFlagErrors returns the kinds of Ceph errors that mean a wrong command-line flag, and so end the exporter at its start. Other errors,
-// such as a refused key, can appear at any boot, and must not end the monitoring of quorum and HA.
+// cephFlagErrors returns the kinds of Ceph errors that are caused by a wrong command-line flag. These end the exporter at its start. Other
+// errors, such as a refused key, can appear at any boot. They must not end the exporter, because it also monitors quorum and HA.
 func (f *Config) cephFlagErrors() []ceph.Kind {
 	kinds := []ceph.Kind{ceph.ErrNotBuilt} // in a build without cgo, the collector is only on if a flag says so
 	if f.Ceph.ConfGiven {

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 )
 
-// twinFiles stores data in two files, so that one complete copy survives a reset of the node during a write. The usual way, write and
-// rename, is not possible, because the web process only gets open files from the root process. Each save overwrites the older file. The
-// first line of a file has the number of the save and the CRC-32 of the rest.
+// twinFiles stores data in two files, so that one complete copy survives a reset of the node during a write. Writing a new file and
+// renaming it is not possible: the web process has no access to the directory, and gets only open files from the root process. Each save
+// overwrites the older file. The first line of a file has the number of the save and the CRC-32 of the rest.
 type twinFiles struct {
 	open  func(ctx context.Context, i int) (*os.File, error)
 	files [2]*os.File

@@ -27,7 +27,7 @@ type webConfig struct {
 
 	file      textfile.Reloader
 	last      []byte // the configuration that was returned last
-	switching bool   // a change that turns TLS on or off waits for a restart, and was logged
+	switching bool   // the warning was logged that turning TLS on or off needs a restart
 	tls       bool   // the first configuration had TLS, so the server listens with TLS
 	protected bool   // the last configuration had TLS or users
 	warned    bool   // the warning about an unfinished file was logged
@@ -95,9 +95,9 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	return text, nil
 }
 
-// postponeTLSSwitch handles a new configuration that turns TLS on or off, which takes effect only after a restart. If it has users, they
-// apply at once, and the running TLS mode stays. If it has none, it is refused: it may rely on client certificates, which a server without
-// TLS would not check.
+// postponeTLSSwitch handles a new configuration that turns TLS on or off. Such a change takes effect only after a restart. If the
+// configuration has users, they apply at once, and the server keeps its current TLS mode. A configuration without users is refused: it may
+// rely on client certificates for protection, and a server that still runs without TLS would not check those.
 func (w *webConfig) postponeTLSSwitch(config *webconfig.File) error {
 	if config.HasTLS() == w.tls {
 		w.switching = false
@@ -138,8 +138,8 @@ func (e tlsSwitchError) Error() string {
 	return fmt.Sprintf("web configuration %s turns TLS %s, which needs a restart: run `systemctl restart quorate`", e.path, state)
 }
 
-// Reason differs from that of an invalid file. An error is logged only if its reason changes, so with the same reason this error would not
-// be logged after a syntax error.
+// Reason returns "restart", which differs from the reason "malformed" of an invalid file. The log shows an error only if its reason differs
+// from the previous one. So with equal reasons, this error would not be logged if it followed a syntax error.
 func (tlsSwitchError) Reason() string { return "restart" }
 
 // hashPassword updates w.hash from the pager's password. The hash is nil if this node has no such password.
@@ -153,7 +153,7 @@ func (w *webConfig) hashPassword() error {
 	}
 	if password != w.password {
 		w.password = password
-		w.hash, err = bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost) // the lowest cost is safe for 256 random bits
+		w.hash, err = bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost) // safe, because the password has 256 random bits
 	}
 	return err
 }
@@ -220,7 +220,8 @@ func (a *activeWebConfig) validated(text []byte) (*os.File, error) {
 	return file, nil
 }
 
-// replace activates a configuration if it is valid. With an invalid one, exporter-toolkit would refuse all requests.
+// replace activates a configuration if it is valid. An invalid one is never activated, because exporter-toolkit would then refuse all
+// requests.
 func (a *activeWebConfig) replace(text []byte) error {
 	if bytes.Equal(text, a.text) {
 		return nil

@@ -1,5 +1,5 @@
-// Package nodestatus defines the JSON that an exporter serves to `quorate status` on the same node. Both import this package, because the
-// exporter must not import the packages of commands. It does no I/O.
+// Package nodestatus defines the JSON that an exporter serves to `quorate status` on the same node. It is a package of its own because both
+// need these types, and the exporter must not import the packages of commands. It does no I/O.
 package nodestatus
 
 import (
@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// Path is where an exporter serves its Answer. The HTTP status is 503 if the exporter lacks a collector or the pager that a complete
-	// verdict needs.
+	// Path is where an exporter serves its Answer. A complete verdict needs certain collectors and a pager. If the exporter lacks one of
+	// them, the HTTP status is 503.
 	Path = "/-/status"
 	// AcceptParameter is the URL parameter for a Ceph health check that should not count as a problem. It can be repeated.
 	AcceptParameter = "accept"

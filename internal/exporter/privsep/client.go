@@ -80,7 +80,8 @@ func (c *Client) receiveAll() {
 			continue
 		}
 
-		// The caller has given up. Decode the response anyway, because gob sends each type definition only once in a stream.
+		// The caller no longer waits for this response. Decode it anyway: gob sends each type definition only once, and later responses may
+		// need one from this response.
 		_ = new(response).decode(decoder)
 		if m.file != nil {
 			_ = m.file.Close()
@@ -237,8 +238,8 @@ func (r *Remote[T]) Read(ctx context.Context) (T, error) {
 	})
 }
 
-// ReadOrLast is like Read, but returns the value of the last response together with any error. It is for sources with counters or past
-// events, which stay valid. The caller must ignore the rest of that value.
+// ReadOrLast is like Read, but with an error it returns the value of the last response instead. It is for sources with counters or past
+// events, because these stay valid. After an error, the caller must ignore all other parts of the value.
 func (r *Remote[T]) ReadOrLast(ctx context.Context) (T, error) {
 	v, err := r.Read(ctx)
 	if err != nil {

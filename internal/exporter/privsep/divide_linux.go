@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unusedID is the user and group ID of the web process. It has no account, so that no other service runs as this user and has access to the
-// process. It is in a range that systemd lists as unused; its bytes are the letters "quor".
+// unusedID is the user and group ID of the web process. No account has this ID. So no other service runs as the same user, which would give
+// it access to the process. It is in a range that systemd lists as unused; its bytes are the letters "quor".
 const unusedID = 0x71756f72
 
 const nobody = 65534 // the ID of the user nobody on every Linux
@@ -24,8 +24,8 @@ const self = "/proc/self/exe" // works even if an upgrade has replaced the progr
 // Needed reports whether this process runs as root, and so should be divided.
 func Needed() bool { return os.Geteuid() == 0 }
 
-// Divide starts the root process, and replaces this process by the one without rights. Both run this program with the
-// same arguments and with flag, whose value is for Open. Divide only returns if it fails.
+// Divide starts the root process, and replaces this process by the one without rights. Both run this program with the same arguments, plus
+// the command-line flag named by the argument flag. Each process passes the value of that flag to Open. Divide only returns if it fails.
 func Divide(flag string) error {
 	web, root, err := pair()
 	if err != nil {

@@ -47,8 +47,8 @@ func newLoginLimiter() *loginLimiter {
 	return &loginLimiter{checking: make(chan struct{}, 1), accepted: map[loginHash]bool{}, queues: map[netip.Prefix]*loginQueue{}}
 }
 
-// limitChecks wraps check, the handler that checks passwords. For a correct login, check must call a handler that is wrapped by
-// reportAccepted.
+// limitChecks limits the requests that reach check, the handler that checks passwords. check does not return its result. So the handler
+// that it calls for a correct login must be wrapped with reportAccepted, which reports that result.
 func (l *loginLimiter) limitChecks(check http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := r.Header.Get("Authorization")
@@ -69,7 +69,8 @@ func (l *loginLimiter) limitChecks(check http.Handler) http.Handler {
 			}
 		}
 
-		// The handler behind the password check finds accept in the context and calls it. No call means that the login is wrong.
+		// Pass the function accept in the context. If the password is correct, reportAccepted calls it. If it is not called, the password
+		// was wrong.
 		begun := time.Now()
 		accepted := false
 		accept := func() {
@@ -109,7 +110,8 @@ func (l *loginLimiter) record(login loginHash, accepted bool) {
 		delete(l.accepted, login)
 		return
 	}
-	if len(l.accepted) >= maxAccepted { // without basic_auth_users every login is accepted, so clients could fill the map
+	// Limit the size of the map. If the configuration has no basic_auth_users, every login is accepted, so clients could fill it.
+	if len(l.accepted) >= maxAccepted {
 		clear(l.accepted)
 	}
 	l.accepted[login] = true
@@ -193,7 +195,8 @@ func clientNetwork(r *http.Request) netip.Prefix {
 
 // acquire puts an element into a semaphore, or returns an error when ctx ends first.
 func acquire(ctx context.Context, semaphore chan struct{}) (release func(), err error) {
-	// A free place is taken even if ctx has ended. A single select would choose between the two at random.
+	// Try without ctx first, so that a free place is taken even if ctx has ended. A select with both cases would choose between them at
+	// random.
 	select {
 	case semaphore <- struct{}{}:
 		return func() { <-semaphore }, nil

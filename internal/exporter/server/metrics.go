@@ -63,7 +63,8 @@ func sortedUnique(all []string) []string { return slices.Compact(slices.Sorted(s
 func (s *Server) timeout(r *http.Request) (time.Duration, error) {
 	text := r.Header.Get(timeoutHeader)
 	if text == "" {
-		// Subtract here too, so that requests with and without the header share a response.
+		// Subtract the offset from the default too. A request without the header then gets the same limit as one that names the default
+		// timeout, and the two can share a response.
 		return s.cfg.DefaultTimeout - s.cfg.Offset, nil
 	}
 	seconds, err := strconv.ParseFloat(text, 64)
@@ -107,7 +108,7 @@ func (m mergedGatherer) Gather() ([]*dto.MetricFamily, error) {
 }
 
 // compressed compresses the responses of h with gzip for clients that accept it. It uses the fastest level, which needs a third of the
-// default level's time: metrics shrink to a twentieth at every level.
+// default level's time. A higher level would gain little, because metrics shrink to about a twentieth at every level.
 func compressed(h http.Handler) http.Handler {
 	wrap, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
 	if err != nil { // only for an invalid level, and the level is a constant

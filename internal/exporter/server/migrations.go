@@ -67,7 +67,8 @@ func newMigrationReader(cfg Config, now func() time.Time) *migrationReader {
 }
 
 // sampleQuery selects the qemu_migration_* metrics of one VM on its source node. The scrape must be at most 30 s old and later than the
-// start of the task. The arguments are the VMID, the start time of the task and the node.
+// start of the task. The chained comparison tests both: each ">" drops the series if the time of its scrape is not greater. The arguments
+// are the VMID, the start time of the task and the node.
 const sampleQuery = `{__name__=~"qemu_migration_.+", vmid="%d", status=""}
 	and on (cluster, instance, vmid) (timestamp(qemu_migration_active) > %d > time() - 30)
 	and on (cluster, instance) quorate:instance_node{node=%q}`
@@ -88,7 +89,9 @@ func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task)
 	for _, s := range found {
 		values[string(s.Metric["__name__"])] = float64(s.Value)
 	}
-	if len(values) != len(found) { // a metric came twice: Prometheus scrapes several clusters with this node and VMID
+	// If a metric came twice, Prometheus scrapes several clusters that have this node name and VMID. It is then unknown which value is
+	// ours.
+	if len(values) != len(found) {
 		return migration.Sample{}, false
 	}
 	return migration.NewSample(vmid, t.Node, func(metric string) (float64, bool) {
@@ -119,7 +122,8 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	// Ask the API only if a migration may run, or if the last list has a running one whose end is still to be read.
+	// Read the tasks only if the state shows that a migration may be running. Also read them if the last list had a running task, to learn
+	// how it has ended.
 	if s.MayMigrate() || slices.ContainsFunc(r.tasks, pve.Task.Runs) {
 		tasks, err := pve.Read[[]pve.Task](ctx, r.api, "/cluster/tasks")
 		if err != nil {

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// PrometheusPath is the path at which the exporter passes queries to the Prometheus of its node. It works only if the exporter requires a
-// login.
+// PrometheusPath is the path at which the exporter passes queries to the Prometheus of its node. The exporter refuses these queries unless
+// its web configuration requires a login.
 const PrometheusPath = "/prometheus"
 
 const (
@@ -86,7 +86,8 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	// The query may take longer than the server's read timeout. The call fails only for a ResponseWriter without deadlines.
+	// Remove the server's read deadline, because the query may take longer than that. SetReadDeadline fails only for a ResponseWriter
+	// without deadlines.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()

@@ -200,7 +200,7 @@ func (p parser) module(section entry) (m Module, err error) {
 	return m, nil
 }
 
-// parseString accepts a YAML string, and an unquoted number that means the same when it is read as a string.
+// parseString accepts a YAML string, and also a plain number without quotes, such as the password 1234.
 func parseString(n *yaml.Node) (string, error) {
 	isText := n.ShortTag() == "!!str" || isPlainDecimal(n.Value)
 	if n.Kind != yaml.ScalarNode || !isText {
@@ -209,7 +209,8 @@ func parseString(n *yaml.Node) (string, error) {
 	return n.Value, nil
 }
 
-// isPlainDecimal reports whether value is a whole number without a sign or a leading zero. YAML reads 010 as the octal number 8.
+// isPlainDecimal reports whether value is a whole number without a sign or a leading zero. A leading zero is excluded because YAML reads
+// 010 as the octal number 8.
 func isPlainDecimal(value string) bool {
 	if _, err := strconv.ParseUint(value, 10, 63); err != nil {
 		return false

@@ -148,11 +148,11 @@ type pveQuery struct {
 	cluster, node bool // whether the request asks for the cluster's and the node's metrics
 }
 
-// A forbiddenError is the response to a request for a target that is not allowed.
+// A forbiddenError is the error for a request whose target is not allowed. It gives the HTTP status 403.
 type forbiddenError struct{ error }
 
-// Prepare implements Page. It reads the parameters as prometheus-pve-exporter does. The response contains what could be
-// read. If that is nothing, the status is 502 or 504, so that Prometheus sets up to 0.
+// Prepare implements Page. It reads the parameters as prometheus-pve-exporter does. The response contains what could be read. If nothing
+// could be read, the status is 502 or 504, so that the metric "up" in Prometheus becomes 0.
 func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
 	get := func(name, otherwise string) string {
 		if !query.Has(name) {
@@ -182,7 +182,7 @@ func (h *PVEPage) Prepare(query url.Values) (string, func(context.Context) http.
 	return fmt.Sprint(q), func(ctx context.Context) http.Handler { return h.read(ctx, q) }, nil
 }
 
-// read reads from the target. The handler that it returns writes the metrics, or the error with its HTTP status.
+// read reads from the API of the target. It returns a handler that writes the metrics, or the error with its HTTP status.
 func (h *PVEPage) read(ctx context.Context, q pveQuery) http.Handler {
 	unavailable := func(err error) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -49,7 +49,7 @@ type sendLimiter struct {
 // the memory, and are unpacked for the other clients.
 func (l *sendLimiter) send(a *response, w http.ResponseWriter, zipped bool) {
 	client := http.NewResponseController(w)
-	// This fails only for a ResponseWriter without deadlines. That of net/http has them.
+	// SetWriteDeadline fails only if the ResponseWriter supports no deadlines, and that of net/http supports them.
 	_ = client.SetWriteDeadline(time.Now().Add(sendTimeout))
 	l.begin(a, client)
 	defer l.end(a, client)
@@ -64,13 +64,14 @@ func (l *sendLimiter) send(a *response, w http.ResponseWriter, zipped bool) {
 	w.Header().Del("Content-Encoding")
 	w.Header().Del("Content-Length")
 	w.WriteHeader(a.code)
-	// Cannot fail, because the exporter compressed the body itself.
+	// Unpack the body for this client. NewReader cannot fail, because the exporter compressed the body itself.
 	if text, err := gzip.NewReader(bytes.NewReader(a.body.Bytes())); err == nil {
 		_, _ = io.Copy(w, text)
 	}
 }
 
-// begin registers a client as a reader of a response. Above the memory limit, it aborts the clients of the oldest responses.
+// begin registers a client as a reader of a response. If the responses then take more than maxBytes, it aborts the clients of the oldest
+// ones, by letting their write deadline expire.
 func (l *sendLimiter) begin(a *response, client *http.ResponseController) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

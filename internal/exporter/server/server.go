@@ -120,7 +120,9 @@ func New(cfg Config) (*Server, error) {
 	s.http.MaxHeaderBytes = maxHeader
 	s.http.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}
 	s.http.ReadHeaderTimeout = 10 * time.Second
-	s.http.ReadTimeout = 10 * time.Second // applies if exporter-toolkit refuses a request; the handlers set their own deadline
+	// The handlers set their own read deadline. So ReadTimeout matters mainly for a request that exporter-toolkit refuses before it reaches
+	// a handler.
+	s.http.ReadTimeout = 10 * time.Second
 	s.http.IdleTimeout = 2 * time.Minute
 	s.http.WriteTimeout = 2 * time.Minute // sendLimiter.send sets a shorter deadline for the pages
 	s.http.ConnState = newConnLimiter(maxConns).connState
@@ -137,7 +139,7 @@ func ignoreBody(h http.Handler) http.Handler {
 			until = expiredDeadline()
 			w.Header().Set("Connection", "close")
 		}
-		// This fails only for a ResponseWriter without deadlines. That of net/http has them.
+		// SetReadDeadline fails only if the ResponseWriter supports no deadlines, and that of net/http supports them.
 		_ = http.NewResponseController(w).SetReadDeadline(until)
 		h.ServeHTTP(w, r)
 	})
@@ -185,8 +187,8 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 		return fmt.Errorf("web configuration %s: %w", *flags.WebConfigFile, err)
 	}
 
-	// The login limiter must wrap the password check, which exporter-toolkit installs just before it serves. BaseContext is used as a hook
-	// for that, because net/http calls it afterwards and before the first request.
+	// The login limiter must wrap the password check, but exporter-toolkit installs that check only inside ListenAndServe. So BaseContext
+	// serves as a hook: net/http calls it after the check is installed, and before the first request.
 	s.http.BaseContext = func(net.Listener) context.Context {
 		if *flags.WebConfigFile != "" {
 			s.http.Handler = s.logins.limitChecks(s.http.Handler)

@@ -19,9 +19,9 @@ import (
 type Page interface {
 	// Prepare checks the parameters of a request. Requests with the same key may get the same response.
 	//
-	// The work has two stages. First read collects the data, within the time limit of its context. Then the handler that read returns
-	// renders the response. Only the second stage counts against Config.MaxRequests, because it takes the memory and the CPU time. So a
-	// read that waits for a hung daemon does not block other requests.
+	// The work has two stages. First, the returned function read collects the data, within the time limit of its context. It returns a
+	// handler, which renders the response in the second stage. Only the second stage counts against Config.MaxRequests, because it takes
+	// the memory and the CPU time. So a first stage that waits for a hung daemon does not block other requests.
 	Prepare(query url.Values) (key string, read func(context.Context) http.Handler, err error)
 }
 
@@ -78,18 +78,20 @@ func errorStatus(err error) int {
 	return http.StatusBadRequest
 }
 
-// get waits for the response that is being made for key, or makes a new one within limit. own reports whether this call started it.
+// get returns the response for key. If another request is already making it, get waits for that one. Otherwise it makes the response
+// itself, within the time limit, and own is true.
 func (p *sharedPage) get(
 	ctx context.Context, key string, read func(context.Context) http.Handler, r *http.Request, limit time.Duration,
 ) (res *response, own bool, err error) {
 	var began atomic.Bool
 	made := p.responses.DoChan(fmt.Sprint(key, "\x00", limit), func() (any, error) {
 		began.Store(true)
-		// Not canceled with the first request, because others may wait for the same response.
+		// Detach the context from the request that starts the work. If that client leaves, other requests may still wait for the response.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 		defer cancel()
 		r := r.Clone(ctx)
-		// All clients share the response, so use the text format, which each of them accepts. No metric name needs escaping.
+		// All clients share the response, so use the text format, which each of them accepts. The option allow-utf-8 turns off the escaping
+		// of metric names, which none of them needs.
 		r.Header.Set("Accept", "text/plain;escaping=allow-utf-8")
 		r.Header.Set("Accept-Encoding", "gzip")
 

@@ -76,7 +76,7 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 	state, facts := cfg.readState(ctx)
 	wg.Wait()
 
-	// The answer always names the node of the pager. In the state, that name is empty for the pager of this node.
+	// The answer must name the node of the pager. The state leaves that name empty if the pager runs on this node, so fill it in.
 	if state.Pager != nil && state.Pager.Node == "" && cfg.Prometheus != "" {
 		own := *state.Pager // change a copy, because other requests share the original
 		own.Node = state.Reader
@@ -131,7 +131,8 @@ func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clus
 // --direct` finds by asking each node.
 func checkSetup(s cluster.State, f collector.Facts) error {
 	ran := f.By(metricname.ScrapeCollectorSuccess, "collector")
-	// If a collector is off, the verdict assumes that the cluster lacks its subject, for example that it has no Ceph.
+	// These collectors must be on. If one is off, the verdict wrongly assumes that the cluster lacks its subject, for example that it has
+	// no Ceph.
 	for _, name := range []string{"corosync", "ceph", "ha", "pve", "tasks", "forecast", "migration", "faults"} {
 		if _, on := ran[name]; !on {
 			return fmt.Errorf("the collector %s does not run on this node; use `quorate status --direct`", name)

@@ -18,7 +18,8 @@ type storyPage struct{ cfg Config }
 
 func (p storyPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
 	return query.Encode(), func(ctx context.Context) http.Handler {
-		// Scrape with the usual time limit, although the relay does not wait that long. A shorter limit would report slow daemons as dead.
+		// Scrape with the usual time limit, although the relay gives up sooner. With a shorter limit, a daemon that is only slow would be
+		// reported as dead.
 		state, facts := p.cfg.readState(ctx)
 		story := p.story(ctx, state, facts, client.AlertOfStory(query))
 

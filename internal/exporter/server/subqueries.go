@@ -54,8 +54,8 @@ func tighter(a, b *subquery) *subquery {
 	return a
 }
 
-// checkSubqueries returns an error if a request has a subquery with too many steps. If the request repeats the parameter query, start or
-// end, the values that give the most steps count.
+// checkSubqueries returns an error if a request has a subquery with too many steps. A request can repeat the parameters query, start and
+// end. The check then assumes the combination of values that gives the most steps.
 func checkSubqueries(r *http.Request, body []byte) error {
 	form := r.Clone(r.Context())
 	form.Body = io.NopCloser(bytes.NewReader(body))
@@ -103,8 +103,9 @@ func smallestStep(span float64) model.Duration {
 // tightestSubquery returns the subquery of an expression with the least headroom, or nil if it has none. It does not check the syntax of
 // the expression, because Prometheus does.
 func tightestSubquery(query string) (*subquery, error) {
-	// A level is the inside of one pair of parentheses. operand is the tightest subquery in the operand that is being read, to which a
-	// following [RANGE:STEP] applies. earlier is the tightest subquery in the operands before that one.
+	// A level is the inside of one pair of parentheses. Its field operand is the tightest subquery in the operand that is being read. If a
+	// [RANGE:STEP] follows, it applies to that operand, and so adds to the span of this subquery. The field earlier is the tightest
+	// subquery in the previous operands of the level.
 	type level struct{ earlier, operand *subquery }
 	var outer []level
 	var this level

@@ -51,8 +51,8 @@ func (t table) ID() string { return strings.ToLower(t.Title) }
 // HasFilter reports whether the user can filter the rows by the values of a column.
 func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters, column) }
 
-// Fault returns the severity with which the table's tab is marked, or "" for no mark. Only the history table sets Shown. Its rows are past
-// events, so they do not mark the tab.
+// Fault returns the severity with which the table's tab is marked, or "" for no mark. The rows of the history table do not count, because
+// they are past events. That table is recognized by Shown, which no other table sets.
 func (t table) Fault() cluster.Severity {
 	worst := cluster.Info
 	if t.Unknown {

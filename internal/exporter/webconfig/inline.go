@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// Inline returns the configuration for exporter-toolkit, in which the paths of certificates and keys are replaced by their content. more
-// has bcrypt hashes by user name. These users are added only if the file has users of its own.
+// Inline returns the configuration for exporter-toolkit, in which the paths of certificates and keys are replaced by their content. The
+// argument more has further users, with a bcrypt hash for each name. They are added only if the file has users of its own.
 func (f *File) Inline(more map[string]string) ([]byte, error) {
 	var config map[string]any
 	if err := f.root.Decode(&config); err != nil {
@@ -46,7 +46,8 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		if err != nil {
 			return nil, f.errorAt(f.tlsLine(field+"_file"), field+"_file: "+err.Error())
 		}
-		if field == "cert" && len(text) == 0 { // if the key is empty too, exporter-toolkit would turn TLS off
+		// Refuse an empty certificate. If the key were empty too, exporter-toolkit would silently turn TLS off.
+		if field == "cert" && len(text) == 0 {
 			return nil, f.errorAt(f.tlsLine("cert_file"), "cert_file: "+path+" is empty: write the certificate into it")
 		}
 

@@ -224,7 +224,8 @@ func (f *File) checkValue(key, value *yaml.Node, t reflect.Type) error {
 	}
 
 	var on bool
-	if t.Kind() == reflect.Bool && value.Decode(&on) == nil { // unchanged, Inline would write yes or off as a quoted string
+	// Rewrite a boolean such as yes or off as true or false. Otherwise Inline would write it as a quoted string.
+	if t.Kind() == reflect.Bool && value.Decode(&on) == nil {
 		value.Tag = "!!bool"
 		value.Style = 0
 		value.Value = strconv.FormatBool(on)
