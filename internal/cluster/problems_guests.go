@@ -19,6 +19,8 @@ type LastSeen struct {
 	Ran  bool   `json:"ran"`
 	// Stopped is when the exporter saw it stop. It is zero if the guest runs, or if that is unknown.
 	Stopped time.Time `json:"-"`
+	// LostWith is the absent node from which the guest was taken over by another node. It is "" again when that node is back.
+	LostWith string `json:"-"`
 }
 
 // notSeenRunning is the status for a guest of an offline node that no exporter remembers as running. It may have run all the same, because

@@ -41,7 +41,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 	f.ShouldRun = map[pve.GuestID]bool{}
 	for id, g := range t.memory.Guests {
 		if g.Name != "" { // a guest without a name was never listed with a status
-			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran, Stopped: g.Stopped})
+			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran, Stopped: g.Stopped, LostWith: g.LostWith})
 		}
 
 		if !s.HasQuorum() && !g.staysOn(s.Reader) { // without quorum, the data about HA guests and guests of other nodes can be outdated

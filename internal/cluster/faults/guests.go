@@ -19,7 +19,8 @@ type guest struct {
 	Off  outage        `json:"off,omitzero"`
 	Own  intent        `json:"own,omitzero"` // set only for a guest of this node
 
-	Stopped time.Time `json:"stopped,omitzero"` // when Ran became false
+	Stopped  time.Time `json:"stopped,omitzero"`   // when Ran became false
+	LostWith string    `json:"lostWith,omitempty"` // see cluster.LastSeen
 }
 
 // staysOn reports whether the guest is on a node and is not under HA. Nothing moves such a guest away, so that node knows its state even
@@ -75,6 +76,8 @@ func (t *Tracker) observeGuests(r Reading) {
 			}
 		}
 
+		g.LostWith = t.lostWith(g, before[id])
+
 		status := t.statusOf(g, listed[id], r.State)
 		if g.Node != r.State.Reader {
 			g.Own = intent{}
@@ -106,6 +109,18 @@ func (t *Tracker) observeGuests(r Reading) {
 		t.changes++
 	}
 	t.memory.Guests = all
+}
+
+// lostWith returns the new value of guest.LostWith. before is the record of the guest from the last reading.
+func (t *Tracker) lostWith(g, before guest) string {
+	_, wasOnAbsentNode := t.memory.Absent[before.Node]
+	if wasOnAbsentNode && g.Node != before.Node {
+		return before.Node
+	}
+	if _, isStillAbsent := t.memory.Absent[before.LostWith]; isStillAbsent {
+		return before.LostWith
+	}
+	return ""
 }
 
 // managedServices returns the HA resources that HA does not ignore, by SID. It returns nil if the state of HA was not read.

@@ -233,3 +233,28 @@ func TestTheTimeAtWhichAGuestStoppedIsKeptUntilItRuns(t *testing.T) {
 		t.Errorf("a guest that runs has stopped at %v", got)
 	}
 }
+
+func TestAGuestIsRememberedWithItsLostNodeUntilThatIsBack(t *testing.T) {
+	n := newNode(t)
+	expect := func(when, want string) {
+		t.Helper()
+		n.run(10 * time.Second)
+		if got := n.facts.Guests[1].LostWith; got != want {
+			t.Errorf("%s, vm:300 was lost with %q, want %q", when, got, want)
+		}
+	}
+
+	n.waitForToken()
+	n.setMembers("pve1", "pve2")
+	expect("on the lost node", "")
+
+	n.guests[1].Node = "pve2"
+	expect("after the failover", "pve3")
+
+	n.guests[1].Node = "pve1"
+	n.restart()
+	expect("after a migration and a restart of the exporter", "pve3")
+
+	n.setMembers("pve1", "pve2", "pve3")
+	expect("after the return of the node", "")
+}
