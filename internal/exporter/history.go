@@ -16,11 +16,21 @@ import (
 // peerAnswerTimeout is how long the status page waits for the list of nodes, and for the first answer of another pager.
 const peerAnswerTimeout = 1500 * time.Millisecond
 
+// historyWait is how long the status page waits for the events and charts. A slower pager delivers them for a later request.
+const historyWait = 2 * time.Second
+
 var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")
 
 // recentHistory returns the reader of the events and charts for the status page.
 func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
-	recent := &history.Recent{Pager: p.pager()}
+	recent := &history.Recent{Pager: p.pager(), MaxWait: historyWait}
+	recent.ClusterName = func(ctx context.Context) string {
+		ctx, cancel := context.WithTimeout(ctx, peerAnswerTimeout)
+		defer cancel()
+		members, _ := call[pve.Members](ctx, root, readMembers) // the status page reports an unreadable cluster file system elsewhere
+		return members.Name
+	}
+
 	others, known := p.peers(root)
 	// Other nodes are asked only if each pager has its own data. The user's own Prometheus has the data of all nodes.
 	if !known || p.PagerUnit == "" {

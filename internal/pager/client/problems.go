@@ -173,14 +173,19 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:ceph_network_small_only * 0 + 2, "part", "small only", "", "")
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
 
-	expr += sightQuery
-	// Drop the results of each other cluster that this Prometheus monitors. The inner "unless" selects the clusters with another name, so a
-	// result that belongs to no known cluster is kept.
-	if clusterName != "" {
-		id := strconv.Quote("cluster/" + clusterName)
-		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
+	return strings.Join(strings.Fields(OfCluster(expr+sightQuery, clusterName)), " ")
+}
+
+// OfCluster returns an expression without the results of each other cluster that Prometheus monitors. clusterName is the name in Proxmox
+// VE. If it is "", all results stay.
+func OfCluster(expr, clusterName string) string {
+	if clusterName == "" {
+		return expr
 	}
-	return strings.Join(strings.Fields(expr), " ")
+
+	// The inner "unless" selects the clusters with another name, so a result that belongs to no known cluster is kept.
+	id := strconv.Quote("cluster/" + clusterName)
+	return fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
 }
 
 // addStart records the time in a row as the start of the fault for each of the named alerts. The start is not taken from quorate:problem,

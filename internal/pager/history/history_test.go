@@ -309,17 +309,29 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		`pve_replication_last_sync_timestamp_seconds{instance="pve2:9921",id="101-0",replica="b"}`: 3000,
 		`pve_replication_failed_syncs{instance="pve2:9921",id="101-0"}`:                            2,
 		`quorate_updates_pending{cluster="home",instance="pve2:9921"}`:                             12,
-		`quorate_guest_backup_timestamp_seconds{cluster="home",instance="pve2:9921",id="lxc/101"}`: 1000,
-		`quorate_guest_backup_timestamp_seconds{cluster="home",instance="pve2:9921",id="lxc/102"}`: 1000,
-		`quorate:guest_created_timestamp_seconds:max{cluster="home",id="lxc/102"}`:                 2000,
+		`quorate:guest_backup_timestamp_seconds:max{cluster="home",id="lxc/101"}`:                  1000,
+		`quorate:guest_backup_timestamp_seconds:max{cluster="other",id="lxc/101"}`:                 2000,
+		`pve_cluster_info{cluster="home",id="cluster/lab"}`:                                        1,
+		`pve_cluster_info{cluster="other",id="cluster/other"}`:                                     1,
+		`ALERTS{cluster="home",alertname="GuestBackupOld",alertstate="pending",id="lxc/102"}`:      1,
+		`ALERTS{cluster="home",alertname="GuestNotBackedUp",alertstate="firing",id="lxc/103"}`:     1,
+		`ALERTS{cluster="home",alertname="CephPoolGrowth",alertstate="pending",pool="vms"}`:        1,
+		`pool:ceph_pool_percent_used:max{cluster="home",pool="vms"}`:                               0.7,
+		`pool:ceph_pool_percent_used:max{cluster="home",pool="iso"}`:                               0.1,
+		`quorate:storage_used:ratio{cluster="home",storage="nas"}`:                                 0.5,
 		`quorate:storage_full:seconds{cluster="home",storage="nas"}`:                               5000,
 		`quorate:storage_full:seconds{cluster="home",node="pve2",storage="local"}`:                 6000,
 	} {
 		n.add(series, [2]float64{0, value})
 	}
-	day, err := (&Recent{Pager: client.Direct(n.serve(t), "")}).Read(t.Context())
+	recent := Recent{Pager: client.Direct(n.serve(t), ""), ClusterName: func(context.Context) string { return "lab" }}
+	day, err := recent.Read(t.Context())
 	want := Latest{
-		Temperature: map[string]float64{"pve2": 61}, Updates: map[string]float64{"pve2": 12},
+		BackupOld:    map[string]float64{"lxc/102": 1},
+		NoBackupJob:  map[string]float64{"lxc/103": 1},
+		WithTrend:    map[string]float64{},
+		GrowingPools: map[string]float64{"vms": 0.7},
+		Temperature:  map[string]float64{"pve2": 61}, Updates: map[string]float64{"pve2": 12},
 		Backup: map[string]float64{"lxc/101": 1000}, Full: map[string]float64{"/nas": 5000, "pve2/local": 6000},
 		BackupFailed: map[string]float64{"lxc/101": 1},
 		Replication:  map[string]Replication{"101-0": {Target: "pve1", Synced: 3000, Failures: 2}},

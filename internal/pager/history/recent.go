@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/text/metricname"
+	"github.com/quorate/quorate/internal/source"
 )
 
 const (
@@ -18,26 +18,35 @@ const (
 	recentPeriod = 24 * time.Hour
 	// refreshInterval is the time for which a Recent keeps its result.
 	refreshInterval = time.Minute
+	// maxResultAge is how long a result may be shown while its refresh is slow.
+	maxResultAge = 2 * refreshInterval
 	// retryInterval replaces refreshInterval while Prometheus starts. Other errors are not retried sooner, because they can mean that
 	// Prometheus is overloaded.
 	retryInterval = 10 * time.Second
 	// readTimeout limits one read.
 	readTimeout = 5 * time.Second
-	// localReadTimeout is the time that the local pager gets if the read from all pagers has failed. Together with readTimeout, it stays
-	// below the 10 s that the status page may take.
+	// localReadTimeout is the time that the local pager gets if the read from all pagers has failed.
 	localReadTimeout = 3 * time.Second
 )
 
 // ErrNoPrometheus means that no Prometheus runs at the address.
 var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 
+// errNotReady means that Prometheus is slow or hangs, and that there is no recent result.
+var errNotReady = errors.New("the pager has not answered yet")
+
 // A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
 type Recent struct {
 	Pager client.Pager
 	// Cluster returns the pagers of all nodes, from which the events are read. If it is nil or returns none, only Pager is read.
 	Cluster func(context.Context) ([]Source, error)
+	// ClusterName selects the values of Latest if Pager monitors several clusters. It may be nil, or return "".
+	ClusterName func(context.Context) string
+	// MaxWait is how long after the start of a refresh Read stops waiting for it. With 0, Read waits until the refresh has ended.
+	MaxWait time.Duration
 
 	mu     sync.Mutex
+	ready  chan struct{} // closed when Read need not wait for the running refresh; nil if none runs
 	readAt time.Time
 	day    Day
 	err    error
@@ -51,25 +60,59 @@ type Day struct {
 	Latest Latest
 }
 
-// Read returns the last 24 hours. It keeps the result for a minute, or for 10 s while Prometheus starts.
+// Read returns the last 24 hours. It keeps the result for a minute, or for 10 s while Prometheus starts. If a refresh takes longer than
+// MaxWait, it goes on in the background, and Read returns the previous result unless that is outdated.
 func (r *Recent) Read(ctx context.Context) (Day, error) {
+	if ready := r.refreshIfDue(ctx); ready != nil {
+		<-ready
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.readAt) > maxResultAge {
+		return Day{}, errNotReady
+	}
+	return r.day, r.err
+}
+
+// refreshIfDue starts a refresh if the result has expired and none runs. It returns r.ready.
+func (r *Recent) refreshIfDue(ctx context.Context) <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	now := time.Now()
-	isExpired := now.Sub(r.readAt) > refreshInterval
-	isRetryDue := r.isPrometheusStarting() && now.Sub(r.readAt) > retryInterval
-	if isExpired || isRetryDue {
-		// All visitors of the page share the result, so the read must go on if the first visitor cancels the request.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout)
-		defer cancel()
-		r.day, r.err = r.read(ctx, now)
-		if errors.Is(r.err, syscall.ECONNREFUSED) {
-			r.err = ErrNoPrometheus
-		}
-		r.readAt = now
+	isExpired := time.Since(r.readAt) > refreshInterval
+	isRetryDue := r.isPrometheusStarting() && time.Since(r.readAt) > retryInterval
+	isDue := isExpired || isRetryDue
+	if isDue && r.ready == nil {
+		r.ready = make(chan struct{})
+		// All visitors of the page share the result, so the refresh must go on if the first visitor cancels the request.
+		go r.refresh(context.WithoutCancel(ctx), r.ready)
 	}
-	return r.day, r.err
+	return r.ready
+}
+
+// refresh reads a new result. It closes ready when it has stored that, or after MaxWait.
+func (r *Recent) refresh(ctx context.Context, ready chan struct{}) {
+	setReady := sync.OnceFunc(func() { close(ready) })
+	defer setReady()
+	if r.MaxWait > 0 {
+		defer time.AfterFunc(r.MaxWait, setReady).Stop()
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	now := time.Now()
+	day, err := source.Protect(func() (Day, error) { return r.read(ctx, now) })
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		err = ErrNoPrometheus
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.day = day
+	r.err = err
+	r.readAt = now
+	r.ready = nil
 }
 
 // isPrometheusStarting reports whether the last read failed because Prometheus did not run, or had only just started.
@@ -139,55 +182,12 @@ func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
 		return Day{}, err
 	}
 	prometheus := newReader(api, now.Add(-recentPeriod), now)
-	latest, latestErr := prometheus.latest(ctx)
+
+	var clusterName string
+	if r.ClusterName != nil {
+		clusterName = r.ClusterName(ctx)
+	}
+	latest, latestErr := prometheus.latest(ctx, clusterName)
 	charts, chartsErr := prometheus.charts(ctx)
 	return Day{Latest: latest, Charts: charts}, cmp.Or(latestErr, chartsErr)
-}
-
-// Latest has current values that the exporter of a single node does not know, and that the status page therefore takes from Prometheus. A
-// map is nil if its query failed.
-type Latest struct {
-	Temperature map[string]float64 // °C of the hottest sensor, by node
-	Updates     map[string]float64 // packages with an update, by node
-	Backup      map[string]float64 // Unix time at which the last backup of a guest ended, by guest ID
-	Full        map[string]float64 // seconds until a storage is full, by NODE/STORAGE; /STORAGE for a shared one
-
-	BackupFailed map[string]float64     // 1 if a failed task has left a guest without a backup, by guest ID
-	Replication  map[string]Replication // by the ID of the job
-}
-
-// latest reads the values of Latest at the end of the period. After a failed query it goes on, and returns the first error.
-func (r reader) latest(ctx context.Context) (l Latest, failed error) {
-	const byNode = ` * on (cluster, instance) group_left (node) quorate:instance_node)`
-	const backup = `max by (id) (` + metricname.GuestBackupTimestamp + `)`
-	for _, one := range []struct {
-		to   *map[string]float64
-		expr string
-	}{
-		{&l.Temperature, `max by (node) (` + metricname.NodeHwmonTempCelsius + byNode},
-		{&l.Updates, `max by (node) (` + metricname.UpdatesPending + byNode},
-		// Leave out a backup that is older than its guest: it belongs to an earlier guest with the same ID.
-		{&l.Backup, backup + ` unless (` + backup + ` < max by (id) (quorate:guest_created_timestamp_seconds:max))`},
-		{&l.BackupFailed, `max by (id) (` + metricname.GuestBackupFailed + `)`},
-		{&l.Full, `min by (node, storage) (quorate:storage_full:seconds) < 365 * 86400`},
-	} {
-		v, err := r.vector(ctx, one.expr, r.to)
-		if err != nil {
-			failed = cmp.Or(failed, err)
-			continue
-		}
-
-		*one.to = map[string]float64{}
-		for _, s := range v {
-			key := string(s.Metric["id"] + s.Metric["node"]) // each query has at most one of these two labels
-			if storage := s.Metric["storage"]; storage != "" {
-				key += "/" + string(storage)
-			}
-			(*one.to)[key] = float64(s.Value)
-		}
-	}
-
-	jobs, err := r.replications(ctx)
-	l.Replication = jobs
-	return l, cmp.Or(failed, err)
 }

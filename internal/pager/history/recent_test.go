@@ -1,6 +1,7 @@
 package history
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // prometheusFailingAt has a value for each instant query, and for one chart. It refuses the queries with a word.
@@ -48,4 +50,34 @@ func TestAFailedQueryCostsOnlyItsOwnValues(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestReadDoesNotWaitForAPagerThatHangs(t *testing.T) {
+	answers := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		<-answers
+		prometheusFailingAt("no query has this")(w, r)
+	}))
+	defer server.Close()
+	r := Recent{Pager: client.Direct(server.URL, ""), MaxWait: time.Millisecond}
+
+	if _, err := r.Read(t.Context()); !errors.Is(err, errNotReady) {
+		t.Errorf("without a result: %v", err)
+	}
+
+	r.mu.Lock()
+	r.day.Note = "previous"
+	r.readAt = time.Now().Add(-70 * time.Second)
+	r.mu.Unlock()
+	if day, err := r.Read(t.Context()); err != nil || day.Note != "previous" {
+		t.Errorf("with the result of the last minute: %v, %+v", err, day)
+	}
+
+	close(answers)
+	testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}.Eventually(t, func() error {
+		if day, err := r.Read(t.Context()); day.Latest.Backup["qemu/100"] != 7 {
+			return fmt.Errorf("after the answer: %v, %+v", err, day)
+		}
+		return nil
+	})
 }
