@@ -18,7 +18,7 @@ var (
 		"Downtime of successful live migrations, as reported in the task log. The guest is paused for longer: see qemu_migration_guest_pause_seconds.")
 	taskTotal = newCounter("pve_task_total",
 		"Finished tasks of this node since the exporter started. If the HA manager starts a guest, the type is qmstart or vzstart; hastart is the request of a user.", "type")
-	taskFailed = newCounter("pve_task_failed_total",
+	taskFailed = newCounter(metricname.PVETaskFailedTotal,
 		"Failed tasks of this node since the exporter started. Tasks with warnings are not included.", "type")
 	guestStarted = NewGauge(metricname.GuestStartTimestamp,
 		"Time of the last task of this node that started the guest, successful or not. A backup in mode stop counts as a start.", "id")

@@ -150,7 +150,7 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	printed := c.run(start("--port 0"), 0, "The real corosync and Ceph cannot run here", "pve3 lost power")
 	first, second := c.addressOf("status page of pve1", printed), c.addressOf("status page of pve2", printed)
 	// The first request shows the fault: the user does not wait for it.
-	c.get(first, http.StatusOK, "NOT HEALTHY", "pve3 is offline", "ci-runner", "guests have a job", `href="`+second)
+	c.get(first, http.StatusOK, "NOT HEALTHY", "pve3 is offline", "ci-runner", "Last backup</b>", `href="`+second)
 	c.get(second+"metrics", http.StatusOK, `pve_up{id="node/pve3"} 0`, `ceph_osd_up{ceph_daemon="osd.4"} 0`)
 	c.get(c.addressOf("status page of pve3", printed), http.StatusServiceUnavailable, "pve3 has no power")
 	c.get(c.addressOf("messages", printed), http.StatusOK, "CRITICAL Node pve3 is down")

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,25 +21,30 @@ type backups struct {
 	jobsKnown   bool
 	allTasks    bool // the pager supplied the backup tasks of all nodes, not only those of this node
 	allReplicas bool // the pager supplied the replication jobs of all nodes
+	agesJudged  bool // the pager supplied the backups of all nodes, and which of them are overdue
 	taskFailed  bool // a backup task failed on this node
 	alerts      []cluster.Alert
 
 	withoutJob, failed, lastBackup map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
+	overdue, withoutEnabledJob     map[string]float64            // by guest ID; see history.Latest
 	replicas                       map[int][]history.Replication // by VMID
 }
 
 func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondition, latest history.Latest) backups {
 	b := backups{
-		state:       s,
-		guests:      guests,
-		allTasks:    latest.Backup != nil && latest.BackupFailed != nil,
-		allReplicas: latest.Replication != nil,
-		taskFailed:  f.Is(metricname.NodeBackupFailed, 1),
-		withoutJob:  f.By(metricname.PVENotBackedUpInfo, "id"),
-		failed:      f.By(metricname.GuestBackupFailed, "id"),
-		lastBackup:  ownBackups(f, s),
-		replicas:    replicasByGuest(f, latest),
+		state:             s,
+		guests:            guests,
+		allTasks:          latest.Backup != nil && latest.BackupFailed != nil,
+		allReplicas:       latest.Replication != nil,
+		taskFailed:        f.Is(metricname.NodeBackupFailed, 1),
+		withoutJob:        f.By(metricname.PVENotBackedUpInfo, "id"),
+		failed:            f.By(metricname.GuestBackupFailed, "id"),
+		lastBackup:        ownBackups(f, s),
+		overdue:           latest.BackupOld,
+		withoutEnabledJob: latest.NoBackupJob,
+		replicas:          replicasByGuest(f, latest),
 	}
+	b.agesJudged = b.allTasks && latest.BackupOld != nil && latest.NoBackupJob != nil
 	_, b.jobsKnown = f.One(metricname.PVENotBackedUpTotal)
 	maps.Copy(b.failed, latest.BackupFailed)
 	for id, at := range latest.Backup {
@@ -99,76 +103,17 @@ func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history
 	return byGuest
 }
 
-// tile returns the summary of the backups. It is green only with quorum and a pager, because only the pager has the failed and missed
-// backups of all nodes.
-func (b backups) tile() cluster.Tile {
-	t := cluster.UnknownTile("Backups", "jobs were not read")
-	if b.jobsKnown && b.state.Guests != nil {
-		withJob := 0
-		for _, g := range b.guests {
-			if b.hasJob(g) {
-				withJob++
-			}
-		}
-		t.Severity = cluster.Info
-		allHaveJob := withJob > 0 && withJob == len(b.guests)
-		if allHaveJob && b.state.Pager != nil && b.state.HasQuorum() {
-			t.Severity = cluster.OK
-		}
-		t.Value = fmt.Sprintf("%d of %d", withJob, len(b.guests))
-		t.Note = "guests have a job"
-	}
-
-	for _, a := range b.alerts {
-		t.Severity = cluster.Worst(t.Severity, a.Severity)
-		if a.Code == cluster.GuestBackupOld {
-			t.Value = "too old"
-			t.Note = ""
-		}
-	}
-
-	t.Lines = b.failures()
-	isFailure := func(a cluster.Alert) bool {
-		return a.Code == cluster.BackupFailed || a.Code == cluster.ReplicationFailed
-	}
-	if t.Lines != nil || slices.ContainsFunc(b.alerts, isFailure) {
-		t.Severity = cluster.Worst(t.Severity, cluster.Warning)
-		t.Value = "failed"
-		t.Note = "a backup or replication"
-	}
-
-	t.Text = strings.TrimSpace(t.Value + " " + t.Note)
-	return t
-}
-
-// failures returns a line for each failed backup or replication that the page header does not already show as an alert.
-func (b backups) failures() (lines []cluster.Line) {
-	add := func(name, text string) {
-		lines = append(lines, cluster.Line{Severity: cluster.Warning, Name: name, Text: text})
-	}
-	inHead := map[string]bool{} // by node
-	for _, a := range b.alerts {
-		if a.Code == cluster.BackupFailed && !a.Inhibited {
-			inHead[a.Node] = true
-		}
-	}
-
-	var unsaved []string
+// replicationTile has a line for each failed replication that the page header does not already show as an alert. Without such a line it
+// has no value, so the page hides it.
+func (b backups) replicationTile() cluster.Tile {
+	t := cluster.Tile{Section: cluster.Section{Title: "Replication", Severity: cluster.Warning}}
 	for _, g := range b.guests {
-		if b.failed[g.ID().Label()] > 0 && !inHead[g.Node] {
-			unsaved = append(unsaved, g.Guest.String())
-		}
 		if c := b.replication(g); isFault(c.Severity) && !b.hasReplicationAlert(g) {
-			add(g.Guest.String(), "replication "+c.Text)
+			t.Value = "failed"
+			t.Lines = append(t.Lines, cluster.Line{Severity: cluster.Warning, Name: g.Guest.String(), Text: c.Text})
 		}
 	}
-
-	if unsaved != nil {
-		add("backup failed", strings.Join(unsaved, ", "))
-	} else if b.taskFailed && !inHead[b.state.Reader] {
-		add(b.state.Reader, "a backup task failed")
-	}
-	return lines
+	return t
 }
 
 func (b backups) table() table {
@@ -181,7 +126,7 @@ func (b backups) table() table {
 		return t
 	}
 
-	t.Note = "The times are from the nodes that answer. Quorate does not check that a backup still exists."
+	t.Note = "The times are from the task logs. Quorate does not check that a backup still exists."
 	switch {
 	case !b.allTasks && !b.allReplicas:
 		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need the pager on this node."
@@ -210,7 +155,13 @@ func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) clus
 // hasJob reports whether a backup job covers a guest. Proxmox VE's list of guests without a job misses a guest whose job has no next run,
 // so the alert GuestNotBackedUp is checked as well.
 func (b backups) hasJob(g cluster.GuestCondition) bool {
-	return b.withoutJob[g.ID().Label()] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
+	id := g.ID().Label()
+	return b.withoutJob[id] == 0 && b.withoutEnabledJob[id] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
+}
+
+// isOld reports whether the alert GuestBackupOld is pending or firing for a guest.
+func (b backups) isOld(g cluster.GuestCondition) bool {
+	return b.overdue[g.ID().Label()] > 0 || b.alertSeverity(cluster.GuestBackupOld, g) != ""
 }
 
 // hasReplicationAlert reports whether the page header shows an alert about a replication job of a guest.
@@ -230,17 +181,25 @@ func (b backups) job(g cluster.GuestCondition) cell {
 	return plain("yes")
 }
 
-func (b backups) lastTask(g cluster.GuestCondition) cell {
-	id := g.ID().Label()
+// lastGood returns the age of the last backup task that saved a guest. It is a warning if the guest should have a newer backup.
+func (b backups) lastGood(g cluster.GuestCondition) cell {
 	c := notKnown()
-	if at, known := b.lastBackup[id]; known {
+	if at, known := b.lastBackup[g.ID().Label()]; known {
 		c = ago(at, b.state.At)
 	}
-	if b.failed[id] > 0 {
-		return cell{Text: "failed", Note: "last success: " + c.Text, Severity: cluster.Warning, Order: c.Order}
+	if b.failed[g.ID().Label()] > 0 || b.isOld(g) {
+		c.Severity = cluster.Warning
 	}
-	if severity := b.alertSeverity(cluster.GuestBackupOld, g); severity != "" {
-		c.Severity = severity
+	return c
+}
+
+func (b backups) lastTask(g cluster.GuestCondition) cell {
+	c := b.lastGood(g)
+	switch {
+	case b.failed[g.ID().Label()] > 0:
+		c.Note = "last success: " + c.Text
+		c.Text = "failed"
+	case b.isOld(g):
 		c.Note = "too old"
 	}
 	return c

@@ -11,30 +11,12 @@ import (
 	"github.com/quorate/quorate/internal/pager/history"
 )
 
-func TestTheTileOfBackupsShowsEachFailureOnce(t *testing.T) {
-	good := sample{nodes: 3, guests: 3}.metrics()
-	failed := with(good, `quorate_node_backup_failed{node="pve1"} 1`, `quorate_guest_backup_failed{id="qemu/100"} 1`)
-	alertOf := func(node string) *cluster.Pager {
-		return &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.BackupFailed, Severity: cluster.Warning, Node: node, Firing: true}}}
-	}
-	const failure = "warning: failed, a backup or replication"
-	for name, c := range map[string]struct {
-		metrics string
-		pager   *cluster.Pager
-		want    string
-	}{
-		"all is well":               {good, &cluster.Pager{}, "ok: 3 of 3, guests have a job"},
-		"other nodes were not read": {good, nil, "info: 3 of 3, guests have a job"},
-		"no quorum":                 {with(good, `pve_cluster_quorum 0`), &cluster.Pager{}, "info: 3 of 3, guests have a job"},
-		"no guests":                 {sample{nodes: 3}.metrics(), &cluster.Pager{}, "info: 0 of 0, guests have a job"},
-		"nothing was read":          {"", nil, "unknown: unknown, jobs were not read"},
-		"no alert has the failure":  {failed, nil, failure + "; backup failed: vm:100 (gateway1)"},
-		"the head has the failure":  {failed, alertOf("pve1"), failure},
-		"it is on another node":     {good, alertOf("pve2"), failure},
-	} {
-		if got := tilesOf(viewOf(told(t, c.metrics), time.Now(), remembered{pager: c.pager}))["Backups"]; got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
+func TestAFailedReplicationWithoutAnAlertHasATile(t *testing.T) {
+	facts := told(t, with(sample{nodes: 3, guests: 3}.metrics(), `pve_replication_info{id="100-0",target="node/pve2"} 1`,
+		`pve_replication_failed_syncs{id="100-0"} 1`))
+	const want = "warning: failed, ; vm:100 (gateway1): to pve2: 1 failed run, no known sync"
+	if got := tilesOf(viewOf(facts, time.Now(), remembered{}))["Replication"]; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -93,8 +75,8 @@ func TestTheRowOfAGuestAgreesWithItsAlerts(t *testing.T) {
 	if d := cmp.Diff(want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
 		t.Error(d)
 	}
-	if got := tilesOf(v)["Backups"]; got != "warning: failed, a backup or replication" {
-		t.Errorf("the tile is %q", got)
+	if got := tilesOf(v)["Replication"]; got != "" {
+		t.Errorf("a tile repeats the alerts: %q", got)
 	}
 }
 

@@ -33,7 +33,7 @@ type box struct {
 	Severity    cluster.Severity // color of the frame: the worst of State and of the node's problems
 	Place       place
 	HasPage     bool
-	IsLost      bool // the node is offline; its guests and daemons are squares, because the problems name them
+	IsLost      bool // the node is offline
 	IsNode      bool
 	IsReader    bool // the node that serves this page
 	IsMaster    bool // the node is the HA master
@@ -41,6 +41,8 @@ type box struct {
 	CPU, Memory cell
 	Guests      marks
 	Ceph        marks
+	Lost        []lostGuest // of a lost node; shown in place of Guests
+	MoreLost    int         // guests that do not fit into Lost
 }
 
 // Urgency returns the sort rank of the worst fault of the node, its guests and its daemons. The worst fault has the lowest rank.
@@ -58,6 +60,13 @@ type mark struct {
 	cluster.Condition
 	table, column string // the link's target: the table and the column that list Name; "" for no link
 }
+
+func guestMark(g cluster.GuestCondition) mark {
+	return mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"}
+}
+
+// HTML returns the mark as HTML.
+func (m mark) HTML() template.HTML { return marks{m}.HTML() }
 
 type marks []mark
 
@@ -90,7 +99,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 
 	for _, g := range guests {
 		b := boxOf(g.Node)
-		b.Guests = append(b.Guests, mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"})
+		b.Guests = append(b.Guests, guestMark(g))
 	}
 	for _, m := range s.MonitorConditions() {
 		b := boxOf(m.Node)

@@ -120,3 +120,28 @@ func TestCephIsNotGreenWithoutAMonitor(t *testing.T) {
 		t.Errorf("the tile of Ceph is %q", got)
 	}
 }
+
+func TestALostNodeListsItsGuestsWithTheirLastBackup(t *testing.T) {
+	now := time.Now()
+	metrics, known := sample{nodes: 3, guests: 6, faults: true}.morning(now)
+	delete(known.latest.Backup, "qemu/105")
+
+	var got []string
+	for _, g := range viewOf(told(t, metrics), now, known).Diagram.Boxes[2].Lost {
+		got = append(got, fmt.Sprintf("%s|%s|%s|%s %s", g.Mark.Name, g.Mark.Text, g.MovedTo, g.Backup.Severity, g.Backup.Text))
+	}
+	want := []string{
+		"vm:105 (wiki1)|node is offline||info unknown",
+		"vm:102 (db1)|node is offline|| 8h 58m ago",
+		"vm:103 (mail1)|running|pve1|warning 1d 9h ago",
+		"vm:100 (gateway1)|running|pve1| 9h 0m ago",
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Error(d)
+	}
+
+	large := sample{nodes: 20, guests: 500, faults: true}.fullView(t, now).Diagram.Boxes[0]
+	if len(large.Lost) != 4 || large.MoreLost != 21 {
+		t.Errorf("a large cluster lists %d guests and counts %d", len(large.Lost), large.MoreLost)
+	}
+}

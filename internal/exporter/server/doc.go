@@ -25,5 +25,6 @@
 //   - Facts are the metrics of one scrape, for lookup by name.
 //   - A story is the part of the verdict that the relay adds to the notification about an alert.
 //   - An operation is a long command that changes the cluster, such as a rolling update.
-//   - The status page has a header with the verdict, tiles with one summary each, a diagram of the nodes, and tables.
+//   - The status page has a header with the verdict, tiles with one summary each, cards that answer the questions of an ordinary
+//     morning, a diagram of the nodes, and tables.
 package server

@@ -63,11 +63,10 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		wg.Wait()
 
 		return compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			v := newView(state, facts, day.Latest)
+			v := newView(state, facts, day, historyErr)
 			v.Version = h.cfg.Version
 			v.Operations = running
 			v.Migrations = migrations
-			v.addHistory(day, historyErr)
 			h.write(w, v)
 		}))
 	}, nil

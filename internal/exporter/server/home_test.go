@@ -103,7 +103,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		parts    map[string]string // what some of the parts say
 	}{
 		"all is well": {text: withGuest, failover: needsNothing, parts: map[string]string{
-			"Quorum": "yes, 3 of 3 votes; 2 are needed", "Node loss": "the cluster survives the loss of any one node", "Backups": "1 of 1 guests have a job"}},
+			"Quorum": "yes, 3 of 3 votes; 2 are needed", "Node loss": "the cluster survives the loss of any one node"}},
 		"an HA guest is not listed": {text: healthy, failover: needsNothing, parts: map[string]string{
 			"Node loss": "unknown: the configuration of vm:100 was not read"}},
 		"a node is down": {
@@ -256,6 +256,7 @@ func TestTablesOfThePage(t *testing.T) {
 		"Storage|Node|State|Full in", "nas|all|not available|9d 0h",
 		"Guest|Node|Backup job|Last backup task", "vm:100 (db)|pve3|yes|unknown", "ct:101 (dns)|pve1|yes|5h 0m ago",
 		"", // no alerts
+		"", // no events
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
@@ -308,11 +309,15 @@ func BenchmarkStatusPage(b *testing.B) {
 
 // remembered is what the page has beside the metrics.
 type remembered struct {
-	failover *pve.Failover
-	latest   history.Latest
-	pager    *cluster.Pager
-	pagerErr error
-	probes   map[cluster.Link]cluster.LinkProbes
+	failover   *pve.Failover
+	latest     history.Latest
+	events     []history.Event
+	charts     []history.Chart
+	historyErr error
+	seen       []cluster.LastSeen
+	pager      *cluster.Pager
+	pagerErr   error
+	probes     map[cluster.Link]cluster.LinkProbes
 }
 
 // viewOf makes the page of some metrics.
@@ -322,5 +327,7 @@ func viewOf(f collector.Facts, now time.Time, known remembered) view {
 	s.Probes = known.probes
 	s.SetPager(known.pager)
 	s.Unread[cluster.PartPager] = known.pagerErr
-	return newView(s, f, known.latest)
+	s.LastSeen = known.seen
+	day := history.Day{Events: known.events, Charts: known.charts, Latest: known.latest}
+	return newView(s, f, day, known.historyErr)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/pager/history"
 )
 
 // overflowing is an expression for the elements that leave the screen, or whose content is cut off or must be scrolled.
@@ -53,7 +55,7 @@ func TestBrowserLayout(t *testing.T) {
 	}
 }
 
-// checkFirstScreen checks that the faults and the lost guests can be read without scrolling, and that the overview has them only once.
+// checkFirstScreen checks that the faults and the lost guests can be read without scrolling, and that the list of problems has them only once.
 func (b *browser) checkFirstScreen(name string, c sample) {
 	want := []string{"lab: healthy"}
 	if c.faults {
@@ -64,13 +66,13 @@ func (b *browser) checkFirstScreen(name string, c sample) {
 			}
 		}
 	}
-	first, whole := b.eval(readableText("innerHeight")), b.eval(readableText("Infinity"))
+	first, problems := b.eval(readableText("innerHeight")), b.eval(texts("h1, header li"))
 	for _, text := range want {
 		if !strings.Contains(first, text) {
 			b.t.Errorf("%s: the first screen lacks %q", name, text)
 		}
-		if n := strings.Count(whole, text); n != 1 {
-			b.t.Errorf("%s: the overview has %q %d times", name, text, n)
+		if n := strings.Count(problems, text); n != 1 {
+			b.t.Errorf("%s: the problems have %q %d times", name, text, n)
 		}
 	}
 }
@@ -94,13 +96,48 @@ func (b *browser) checkEachTab(name string, draws bool) {
 	}
 }
 
+func TestBrowserLayoutOfAMorning(t *testing.T) {
+	b := newBrowser(t)
+	answers := []string{"vm:101 (web1)", "too old; last good one 3d 9h ago", "backups: full in 9 days", "7 updates", "pve2 lost contact with the cluster"}
+	for name, c := range map[string]struct {
+		sample
+		want []string // on the first screen of a laptop
+	}{
+		"3":       {sample{nodes: 3, guests: 12}, answers},
+		"20":      {sample{nodes: 20, guests: 500}, answers},
+		"3-lost":  {sample{nodes: 3, guests: 12, faults: true}, []string{"Last backup", "now on pve1", "1d 9h ago"}},
+		"20-lost": {sample{nodes: 20, guests: 500, faults: true}, []string{"Last backup"}},
+	} {
+		metrics, known := c.morning(time.Now())
+		url := servePage(t, viewOf(told(t, metrics), time.Now(), known)).url
+		for device, s := range map[string]screen{"laptop": {1440, 900}, "phone": phone()} {
+			b.open(url, s)
+			b.draw("morning/" + name + "-" + device)
+			if elements := b.eval(overflowing); elements != "" {
+				t.Errorf("%s-%s: these overflow: %.300q", name, device, elements)
+			}
+
+			first := b.eval(readableText("innerHeight"))
+			for _, text := range c.want {
+				if s != phone() && !strings.Contains(first, text) {
+					t.Errorf("%s: the first screen lacks %q", name, text)
+				}
+			}
+		}
+	}
+
+	b.open(servePage(t, viewOf(told(t, sample{nodes: 3, guests: 12}.metrics()), time.Now(), remembered{historyErr: history.ErrNoPrometheus})).url, screen{1440, 900})
+	b.draw("morning/without-pager")
+	b.expect(texts(".card p"), "unknown,no forecast; the fullest is rbd,unknown,unknown")
+}
+
 func TestBrowserLayoutOfAnOutage(t *testing.T) {
 	b := newBrowser(t)
 	for name, c := range map[string]struct {
 		changes []string
 		want    string
 	}{
-		"blocked": {[]string{`ceph_pg_active{pool_id="1"} 100`, `pve_ha_fence_total 1`, `quorate_source_up{source="qemu"} 0`}, "vm:100 (gateway1)"},
+		"blocked": {[]string{`ceph_pg_active{pool_id="1"} 100`, `quorate_source_up{source="qemu"} 0`}, "vm:100 (gateway1)"},
 		"no-quorum": {[]string{`pve_cluster_quorum 0`, `corosync_member_up{node="pve2"} 0`, `corosync_link_connected{peer="pve2",link="0"} 0`,
 			`quorate_source_up{source="pve"} 0`}, "pve1 has no quorum"},
 	} {

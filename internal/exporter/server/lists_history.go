@@ -34,13 +34,8 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 		t.Note = "Nothing has happened in the last 24 hours."
 	}
 
-	for len(events) > 0 {
-		end := 1
-		for end < len(events) && events[end].Effect {
-			end++
-		}
-		t.Rows = append(t.Rows, eventRow(events[:end], now))
-		events = events[end:]
+	for _, group := range eventGroups(events) {
+		t.Rows = append(t.Rows, eventRow(group, now))
 	}
 
 	slices.Reverse(t.Rows)
@@ -48,17 +43,39 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 	return t
 }
 
+// eventGroups splits events into groups. Each has an event, followed by its effects.
+func eventGroups(events []history.Event) (groups [][]history.Event) {
+	for len(events) > 0 {
+		end := 1
+		for end < len(events) && events[end].Effect {
+			end++
+		}
+		groups = append(groups, events[:end])
+		events = events[end:]
+	}
+	return groups
+}
+
+// worstAlertOf returns the highest severity of the alerts among events, or Info if there is no alert.
+func worstAlertOf(events []history.Event) cluster.Severity {
+	worst := cluster.Info
+	for _, e := range events {
+		if severity := cluster.Severity(e.Severity); urgency(severity) < urgency(worst) {
+			worst = severity
+		}
+	}
+	return worst
+}
+
 // eventRow returns the row for events[0]. The other events are its effects, which the row shows as collapsed lines.
 func eventRow(events []history.Event, now time.Time) []cell {
 	cause, effects := events[0], events[1:]
 	text := plain(cause.Text)
+	text.Lasts = slices.ContainsFunc(events, func(e history.Event) bool { return e.Lasts })
+
 	var alert cell
-	// The row lasts as long as any of its events, and has the worst of their severities.
-	for _, e := range events {
-		text.Lasts = text.Lasts || e.Lasts
-		if severity := cluster.Severity(e.Severity); urgency(severity) < urgency(alert.Severity) {
-			alert = condition(cluster.Condition{Severity: severity, Text: e.Severity})
-		}
+	if severity := worstAlertOf(events); isFault(severity) {
+		alert = condition(cluster.Condition{Severity: severity, Text: string(severity)})
 	}
 
 	if len(effects) > 0 {

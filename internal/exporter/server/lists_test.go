@@ -130,8 +130,13 @@ func TestTextStaysTextInTablesAndInTheDiagram(t *testing.T) {
 	}
 	metrics := strings.NewReplacer("gateway", `\"'><u>`, "prod", `\"'><u>`, "pve2", `\"'><u>`).Replace(sample{nodes: 3, guests: 3, faults: true}.metrics())
 	alert := cluster.Alert{Code: text, Severity: text, Node: text, Summary: text, Firing: true}
-	v := viewOf(told(t, metrics), time.Now(), remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{alert}}})
-	v.addHistory(history.Day{Events: []history.Event{{Text: text}, {Text: text, Effect: true}}}, errors.New(text))
+	v := viewOf(told(t, metrics), time.Now(), remembered{
+		pager:      &cluster.Pager{Node: text, Alerts: []cluster.Alert{alert}},
+		events:     []history.Event{{Text: text}, {Text: text, Effect: true}},
+		historyErr: errors.New(text),
+		latest:     history.Latest{GrowingPools: map[string]float64{text: 0.6}},
+		seen:       []cluster.LastSeen{{VMID: 101, LostWith: "pve3"}},
+	})
 	w := httptest.NewRecorder()
 	h.write(w, v)
 	if page := w.Body.String(); strings.Contains(page, "<u>") || strings.Contains(page, `"'`) || !strings.Contains(page, `title="vm:100 (&#34;&#39;&gt;&lt;u&gt;1): running"`) {

@@ -16,6 +16,15 @@ import (
 // changes replace or add metrics.
 func (c sample) fullView(t *testing.T, now time.Time, changes ...string) view {
 	t.Helper()
+	metrics, known := c.full(now)
+	v := viewOf(told(t, with(metrics, changes...)), now, known)
+	v.Version = "git20260304120000.972.8cb55514"
+	return v
+}
+
+// full returns the metrics of fullView, and what its pager reports.
+func (c sample) full(now time.Time) (string, remembered) {
+	var changes []string
 	var b strings.Builder
 	add := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	b.WriteString(with(c.metrics(), `ceph_osd_up{ceph_daemon="osd.2"} 1`,
@@ -48,6 +57,16 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 	known.failover.DisksOn = map[pve.GuestID][]string{}
 	known.latest.Backup = map[string]float64{}
 	known.latest.BackupFailed = map[string]float64{}
+	known.latest.BackupOld = map[string]float64{}
+	known.latest.NoBackupJob = map[string]float64{}
+	known.latest.Full = map[string]float64{}
+	known.latest.WithTrend = map[string]float64{"pve1//": 1}
+	known.latest.Updates = map[string]float64{}
+	for n := 1; n <= c.nodes; n++ {
+		if !c.isOff(n) {
+			known.latest.Updates[fmt.Sprintf("pve%d", n)] = 0
+		}
+	}
 	known.latest.Replication = map[string]history.Replication{"101-0": {Target: "pve1", Synced: float64(now.Unix() - 300)}}
 	for i, m := range regexp.MustCompile(`pve_guest_info\{id="(.*?)".*node="(.*?)"`).FindAllStringSubmatch(b.String(), -1) {
 		id, _ := pve.ParseGuestID(m[1])
@@ -71,8 +90,39 @@ pve_ha_service_node_info{id=%[1]q,node=%[2]q} 1`, m[1], m[2])
 			{Code: cluster.CorosyncLinkDown, Severity: cluster.Warning, Node: "pve2", Summary: "Corosync link 1 of node pve2 is down", Since: now.Add(-time.Hour), Firing: true},
 		}
 	}
-	v := viewOf(told(t, with(b.String(), changes...)), now, known)
-	v.Version = "0.9.0"
-	v.addHistory(history.Day{Events: sampleEvents(now), Charts: sampleCharts()}, nil)
-	return v
+	known.events = sampleEvents(now)
+	known.charts = sampleCharts()
+	return with(b.String(), changes...), known
+}
+
+// morning is full with a backup that is too old and one that has failed, a storage that fills up, and pending updates. With faults, HA has
+// moved two guests of the lost node to pve1.
+func (c sample) morning(now time.Time) (string, remembered) {
+	metrics, known := c.full(now)
+	for n := 1; n <= c.nodes; n++ {
+		metrics += fmt.Sprintf(`pve_storage_info{id="storage/pve%[1]d/backups",node="pve%[1]d",storage="backups",plugintype="pbs",content="backup"} 1
+pve_storage_shared{id="storage/pve%[1]d/backups"} 1
+pve_up{id="storage/pve%[1]d/backups"} 1
+pve_disk_usage_bytes{id="storage/pve%[1]d/backups"} 8.1e12
+pve_disk_size_bytes{id="storage/pve%[1]d/backups"} 1e13
+`, n)
+		if !c.isOff(n) {
+			known.latest.Updates[fmt.Sprintf("pve%d", n)] = float64(7 * (n - 1) % 35)
+		}
+	}
+	known.latest.Full["/backups"] = 9 * 86400
+
+	for vmid := 101; vmid < 100+c.guests; vmid += 35 {
+		id := fmt.Sprintf("qemu/%d", vmid)
+		known.latest.Backup[id] = float64(now.Unix() - 81*3600)
+		known.latest.BackupOld[id] = 1
+	}
+	known.latest.Backup["qemu/103"] = float64(now.Unix() - 33*3600)
+	known.latest.BackupFailed["qemu/103"] = 1
+
+	if c.faults {
+		lost := fmt.Sprintf("pve%d", c.nodes)
+		known.seen = []cluster.LastSeen{{VMID: 100, LostWith: lost}, {VMID: 100 + c.nodes, LostWith: lost}}
+	}
+	return metrics, known
 }

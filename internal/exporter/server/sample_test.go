@@ -111,9 +111,9 @@ func (c sample) view(t *testing.T, now time.Time) view {
 			{Code: cluster.NodeDown, Severity: cluster.Critical, Node: fmt.Sprintf("pve%d", c.nodes), Summary: "The cluster lost contact with this node", Since: now.Add(-4 * time.Minute), Firing: true},
 		}
 	}
-	v := viewOf(told(t, c.metrics()), now, known)
-	v.addHistory(history.Day{Events: sampleEvents(now), Charts: sampleCharts()}, nil)
-	return v
+	known.events = sampleEvents(now)
+	known.charts = sampleCharts()
+	return viewOf(told(t, c.metrics()), now, known)
 }
 
 // sampleEvents are the loss of a node with two effects, and then 20 migrations.

@@ -23,8 +23,9 @@ type view struct {
 	Migrations    migrations
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
-	Affected      []cluster.Line    // guests that do not work, and that no problem names
+	Affected      []cluster.Line    // guests that do not work, by their state
 	Tiles         []cluster.Tile
+	Cards         []card
 	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
 	Diagram       diagram
 	Charts        []history.Chart
@@ -40,8 +41,13 @@ func (v view) Worst() cluster.Severity {
 	return worst
 }
 
-// newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage.
-func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
+// IsIncident reports whether a problem is critical. The diagram then comes before the cards.
+func (v view) IsIncident() bool { return v.Worst() == cluster.Critical }
+
+// newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage. day is
+// what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
+func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) view {
+	latest := day.Latest
 	verdict := s.Verdict()
 	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: verdict.Problems}
 	for _, p := range verdict.Risks {
@@ -56,10 +62,12 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	guests := s.GuestConditions(v.Problems)
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
-	v.Affected = cluster.AffectedGuests(v.Problems, guests)
-	v.Tiles = append(s.Tiles(v.Problems, guests), saved.tile(), failoverTile(f), unreadTile(f))
+	v.Affected = affectedGuests(v.Problems, guests)
+	v.Tiles = append(s.Tiles(v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
+	v.Cards = []card{saved.card(), spaceCard(s, latest), updatesCard(f, s, latest), eventsCard(f, s, day, dayErr)}
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
+	v.Diagram.listLostGuests(s, saved)
 
 	v.Lists = shownTables(
 		nodeTable(s, verdict, load, latest),
@@ -71,7 +79,36 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 		hardwareTable(f, s),
 		alertTable(s),
 	)
+	v.addHistory(day, dayErr)
 	return v
+}
+
+// maxAffectedNames is the number of guests that a line of affected guests names.
+const maxAffectedNames = 12
+
+// affectedGuests returns a line for each state of the guests that do not work, the worst first.
+func affectedGuests(problems []cluster.Problem, guests []cluster.GuestCondition) (lines []cluster.Line) {
+	named := cluster.GuestsNamedBy(problems)
+	byState := map[cluster.Condition][]string{}
+	for _, g := range guests {
+		isProblem := g.Severity == cluster.Warning && named[g.SID()] // other warnings are risks
+		if g.Severity == cluster.Critical || isProblem {
+			byState[g.Condition] = append(byState[g.Condition], g.Guest.String())
+		}
+	}
+
+	for state, names := range byState {
+		text := human.Count(len(names), "guest") + ": " + strings.Join(names[:min(len(names), maxAffectedNames)], ", ")
+		if more := len(names) - maxAffectedNames; more > 0 {
+			text += fmt.Sprintf(" and %d more", more)
+		}
+		lines = append(lines, cluster.Line{Severity: state.Severity, Name: state.Text, Text: text})
+	}
+
+	slices.SortFunc(lines, func(a, b cluster.Line) int {
+		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), cmp.Compare(a.Name, b.Name))
+	})
+	return lines
 }
 
 // Details returns the tiles that have detail lines, for the section that lists those lines. Tiles and lines are sorted worst first.
@@ -97,19 +134,6 @@ func (v *view) addHistory(day history.Day, err error) {
 		events.Note += " " + day.Note
 	}
 	v.Lists = append(v.Lists, events)
-}
-
-// failoverTile counts the failovers since the exporter started. Until a node is fenced it has no value, so the page hides it.
-func failoverTile(f collector.Facts) cluster.Tile {
-	t := cluster.Tile{Section: cluster.Section{Title: "Failovers", Severity: cluster.Info}}
-	if n := f.Sum(metricname.PVEHAFenceTotal); n > 0 {
-		t.Value = human.Count(f.Sum(metricname.PVEHAFailoverTotal), "guest")
-		t.Note = "after " + human.Count(n, "fence") + " since the exporter started"
-	}
-	if n := f.Sum(metricname.PVEHAFailoverFailedTotal); n > 0 {
-		t.Note += fmt.Sprintf("; %d failed or late", n)
-	}
-	return t
 }
 
 // unreadTile lists the sources and collectors that currently fail. The verdict also reports those that affect the cluster's health.

@@ -32,7 +32,6 @@ func TestAHealthyClusterHasTilesWithoutDetails(t *testing.T) {
 		"Ceph":      "ok: HEALTH_OK, 6 of 6 OSDs up",
 		"Node loss": "ok: survives, the loss of any one node",
 		"Alerts":    "ok: 0 firing, ",
-		"Backups":   "ok: 12 of 12, guests have a job",
 	}
 	if d := cmp.Diff(want, tilesOf(sample{nodes: 3, guests: 12}.fullView(t, time.Now()))); d != "" {
 		t.Error(d)
@@ -54,7 +53,10 @@ func TestEachTileIsUnknownIfNothingWasRead(t *testing.T) {
 func TestGuestsThatHangAreNamedAndTheWorstDetailsAreFirst(t *testing.T) {
 	v := sample{nodes: 3, guests: 3, faults: true}.fullView(t, time.Now(), `ceph_pg_active{pool_id="1"} 100`,
 		`ceph_health_detail{name="PG_AVAILABILITY"} 1`, `quorate_source_up{source="qemu"} 0`)
-	want := []cluster.Line{{Severity: cluster.Critical, Name: "storage rbd: I/O is blocked", Text: "2 guests: vm:100 (gateway1), vm:101 (web1)"}}
+	want := []cluster.Line{
+		{Severity: cluster.Critical, Name: "node is offline", Text: "1 guest: vm:102 (db1)"},
+		{Severity: cluster.Critical, Name: "storage rbd: I/O is blocked", Text: "2 guests: vm:100 (gateway1), vm:101 (web1)"},
+	}
 	if d := cmp.Diff(want, v.Affected); d != "" {
 		t.Error(d)
 	}
@@ -193,5 +195,23 @@ func TestTheTileOfGuestsCountsEachGuest(t *testing.T) {
 func TestAnUnknownQuorumIsNotShownAsLost(t *testing.T) {
 	if got := tilesOf(viewOf(told(t, ""), time.Now(), remembered{}))["Nodes"]; got != "unknown: unknown, quorum is unknown" {
 		t.Error(got)
+	}
+}
+
+func TestTheAffectedGuestsAreAboveTheProblemsAndFewAreNamed(t *testing.T) {
+	h, err := newHome(Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var page strings.Builder
+	if err := h.page.Execute(&page, sample{nodes: 20, guests: 500, faults: true}.fullView(t, time.Now())); err != nil {
+		t.Fatal(err)
+	}
+
+	above, _, _ := strings.Cut(page.String(), "pve20 is offline")
+	for _, want := range []string{"<b>node is offline.</b> 23 guests: ct:119 (wiki3), ", " and 11 more</div>"} {
+		if !strings.Contains(above, want) {
+			t.Errorf("%q is not above the first problem", want)
+		}
 	}
 }

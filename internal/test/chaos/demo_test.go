@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -85,6 +86,25 @@ func TestEachPageOfTheDemoShowsThatAMigrationConverges(t *testing.T) {
 		_, shown, _ := strings.Cut(page.Body.String(), "<h2>Migrations")
 		if !strings.Contains(shown, "converging, about 5 s left") {
 			t.Errorf("node %s shows %.400s", node, shown)
+		}
+	}
+}
+
+func TestThePageHasTheBackupsOfALostNodeAfterTheFailover(t *testing.T) {
+	d := playDemo(t)
+	d.must(d.Inject("node-down", "3"))
+	d.after(20 * time.Minute)
+	pages, err := d.Exporter("1")
+	d.must(err)
+	page := httptest.NewRecorder()
+	pages.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+
+	_, lost, _ := strings.Cut(page.Body.String(), `<div class="lost"`)
+	lost, _, _ = strings.Cut(textOf(lost), "|Ceph|")
+	lost = regexp.MustCompile(`\w+ \w+ ago`).ReplaceAllString(lost, "AGE") // the page has the real clock, and the demo its own
+	for _, want := range []string{"|vm:104 (ci-runner)|AGE|", "|vm:103 (db1)|now on pve2|AGE|"} {
+		if !strings.Contains(lost, want) {
+			t.Errorf("the box of pve3 lacks %q: %s", want, lost)
 		}
 	}
 }

@@ -32,6 +32,9 @@ const (
 	PVEVMMigrateTotal         = "pve_vm_migrate_total"
 )
 
+// PVETaskFailedTotal counts the failed tasks of a node, by the label type.
+const PVETaskFailedTotal = "pve_task_failed_total"
+
 // Backups of guests.
 const (
 	PVENotBackedUpTotal    = "pve_not_backed_up_total" // the number of guests without a backup job

@@ -1,0 +1,56 @@
+package cluster
+
+import "strings"
+
+// A StorageUsage is how full a storage or a root file system is.
+type StorageUsage struct {
+	Name     string // as in the alerts
+	Node     string // "" for a shared storage
+	Known    bool
+	Used     float64  // from 0 to 1
+	Severity Severity // Info unless it is full or nearly full
+	IsFull   bool
+	InCeph   bool
+}
+
+// IsRoot reports whether this is the root file system of a node.
+func (u StorageUsage) IsRoot() bool { return u.Name == rootStorage }
+
+// StorageUsages returns the usage of the root file systems, and of the storages for disks of guests or for backups. Like the alert
+// StorageNearFull, it leaves out thick LVM, and directories on a root file system. It also leaves out what is on an offline node, and
+// returns nothing without quorum, because the values are outdated then.
+func (s State) StorageUsages() (all []StorageUsage) {
+	if !s.HasQuorum() {
+		return nil
+	}
+
+	for _, c := range s.StorageConditions() {
+		n, _ := s.Node(c.Node)
+		hasDisksOrBackups := c.hasGuestDisks() || strings.Contains(c.Content, "backup")
+		isOnRoot := c.Type == "dir" && c.Size > 0 && c.Size == n.RootSize
+		if hasDisksOrBackups && c.Type != "lvm" && !isOnRoot && !s.isOffline(c.Node) {
+			all = append(all, usageOf(c.Storage))
+		}
+	}
+
+	for _, n := range s.Nodes {
+		if n.Online {
+			all = append(all, usageOf(Storage{Name: rootStorage, Node: n.Name, Size: n.RootSize, Used: n.RootUsed}))
+		}
+	}
+	return all
+}
+
+func usageOf(v Storage) StorageUsage {
+	u := StorageUsage{Name: v.Name, Node: v.Node, Known: v.Size > 0, Used: v.use(), Severity: Info, InCeph: v.inCeph()}
+	u.IsFull = u.Used > storageFull
+
+	stopsWork := v.hasGuestDisks() || u.IsRoot()
+	switch {
+	case u.IsFull && stopsWork:
+		u.Severity = Critical
+	case u.Used > storageNearFull:
+		u.Severity = Warning
+	}
+	return u
+}

@@ -1,0 +1,44 @@
+package server
+
+import "github.com/quorate/quorate/internal/cluster"
+
+// maxCardLines is the number of lines that a card shows. It counts the others.
+const maxCardLines = 4
+
+// A card answers one question of an ordinary morning, such as which guests have no recent backup. It judges nothing itself: the limits and
+// the forecasts are those of the alert rules.
+type card struct {
+	Title    string
+	Tab      string // ID of the table with the details
+	Severity cluster.Severity
+	Answer   string
+	Note     string // what the answer does not cover, or why it is unknown
+
+	lines []cluster.Line // the most important first
+}
+
+// Lines returns the lines that the card shows.
+func (c card) Lines() []cluster.Line { return c.lines[:min(len(c.lines), maxCardLines)] }
+
+// More returns the number of lines that the card does not show.
+func (c card) More() int { return max(len(c.lines)-maxCardLines, 0) }
+
+func (c *card) add(severity cluster.Severity, name, text string) {
+	c.lines = append(c.lines, cluster.Line{Severity: severity, Name: name, Text: text})
+}
+
+// setUnknown sets the answer for a question whose data was not read.
+func (c *card) setUnknown() {
+	c.Severity = cluster.Unknown
+	c.Answer = "unknown"
+}
+
+// needsPager returns the note for values that were not read from the Prometheus of this node. what is the subject of the sentence, in the
+// plural.
+func needsPager(s cluster.State, what string) string {
+	note := what + " need a working pager on this node."
+	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {
+		note += " Open the page of " + s.Pager.Node + "."
+	}
+	return note
+}

@@ -1,0 +1,96 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// eventsCard lists the events of the last 24 hours without their effects: the worst first, and else the newest. It only counts migrations,
+// because a cluster can have hundreds of them in a night. err is the error of the read of day.
+func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
+	c := card{Title: "Last 24 hours", Tab: "history", Severity: cluster.Info}
+
+	var migrations int
+	for _, group := range slices.Backward(eventGroups(day.Events)) {
+		cause := group[0]
+		if cause.Kind == "migration" {
+			migrations++
+			continue
+		}
+		c.add(worstAlertOf(group), cause.When(s.At), eventText(cause, s.At))
+	}
+	slices.SortStableFunc(c.lines, func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
+
+	switch {
+	case errors.Is(err, history.ErrNoPrometheus):
+		c.setUnknown()
+		c.Note = needsPager(s, "Most events")
+	case err != nil:
+		c.setUnknown()
+		c.Note = "The pager cannot be read, so events can be missing."
+	case c.lines != nil && migrations > 0:
+		c.Answer = human.Count(len(c.lines), "event") + " and " + human.Count(migrations, "migration")
+	case c.lines != nil:
+		c.Answer = human.Count(len(c.lines), "event")
+	case migrations > 0:
+		c.Answer = "only " + human.Count(migrations, "migration")
+	default:
+		c.Answer = "no events"
+	}
+
+	if err == nil && day.Note != "" {
+		c.Note = "Events can be missing: the tab History has the reason."
+	}
+	if err != nil && c.lines == nil {
+		c.lines = slices.Concat(recentBoots(s), countedEvents(f, s))
+	}
+	return c
+}
+
+func eventText(e history.Event, now time.Time) string {
+	if duration := e.Lasted(now); duration != "" {
+		return e.Text + " (" + duration + ")"
+	}
+	return e.Text
+}
+
+// recentBoots returns a line for each node that has booted in the last 24 hours.
+func recentBoots(s cluster.State) (lines []cluster.Line) {
+	for _, n := range s.Nodes {
+		uptime := time.Duration(n.Uptime) * time.Second
+		if !n.Online || uptime == 0 || uptime > 24*time.Hour {
+			continue
+		}
+
+		boot := history.Event{Start: s.At.Add(-uptime), Text: n.Name + " booted"}
+		if last, known := s.LastBoot(n); known {
+			boot.Text += ": " + last.Why.Sentence()
+		}
+		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: boot.When(s.At), Text: boot.Text})
+	}
+	return lines
+}
+
+// countedEvents returns the fences and the failed tasks that this exporter has counted. It does not record when they happened.
+func countedEvents(f collector.Facts, s cluster.State) (lines []cluster.Line) {
+	const since = " since the exporter started"
+	fences := f.By(metricname.PVEHAFenceTotal, "node")
+	for _, node := range s.NodeNames() {
+		if fences[node] > 0 {
+			lines = append(lines, cluster.Line{Severity: cluster.Info, Name: node, Text: human.Count(int(fences[node]), "fence") + since})
+		}
+	}
+
+	if n := f.Sum(metricname.PVETaskFailedTotal); n > 0 {
+		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: cmp.Or(s.Reader, "this node"), Text: human.Count(n, "failed task") + since})
+	}
+	return lines
+}
