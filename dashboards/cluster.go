@@ -6,13 +6,13 @@ import "slices"
 func cluster() Dashboard {
 	return Dashboard{
 		UID: uidCluster, Title: "Cluster",
-		Question: "What is wrong, since when, and what does it do to the guests?",
+		Question: "What is wrong, which guests does it hit, and do backups, storages or updates need attention?",
 		First:    "What is wrong",
 		Rows: []Row{
 			{Title: "Now", Panels: slices.Concat(
-				[]Panel{problemTable()},
 				clusterTiles(),
-				[]Panel{guestsOffTable().size(12, 7), nodeTable(".+").size(12, 7)},
+				[]Panel{guestsOffTable().size(14, 5), nodeUpdatesTable().size(10, 5), problemTable().size(24, 5)},
+				morningTables(),
 			)},
 			{Title: "Selected time range", Panels: []Panel{
 				timeline("Nodes", "Nodes that were not online all the time. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
@@ -21,8 +21,8 @@ func cluster() Dashboard {
 					haWorst, "worst", haWords()...).size(6, 5).detail(uidHA),
 				pgGraph("PGs with problems").size(6, 5).detail(uidCeph),
 				recoveryGraph().size(6, 5).detail(uidCeph),
-				pastProblemTable().size(24, 5),
 			}},
+			{Title: "Problems in the selected time range", Collapsed: true, Panels: []Panel{pastProblemTable()}},
 		},
 	}
 }
@@ -43,7 +43,7 @@ func problemTable() Panel {
 		problemKeys(), Column{Title: "Seen since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
 		Column{Title: "Guests hit", Expr: namingGuests(guestsOffByProblem), Words: []Word{{0, "-", grey, ""}}, Plain: true},
 		Column{Title: "What happens next", Expr: namingGuests(outlookExpr()), Words: outlookWords(), Plain: true}).
-		none("no problem is reported, or the rules give no data").size(24, 6).ascending("Severity").shows(WhileAlerting)
+		none("no problem is reported, or the rules give no data").ascending("Severity").shows(WhileAlerting)
 }
 
 // guestsOffByProblem counts the guests that are off because of each problem. The table shows "-" for 0, because a problem can also affect
@@ -63,11 +63,22 @@ const mayRestart = guestsOff + ` and on (cluster, id) (
   or cluster_id_state:pve_ha_state:max{state!="error"} == 1 unless on (cluster, id) (quorate:guest_node_lost unless quorate:guest_not_running)
 )`
 
+// movedGuests has the guests that were lost with a node that is still offline, and that run on another node. The label node is the lost
+// one. The value of quorate:guest_node_lost is the time of the loss, which tells this outage from an earlier one. The rules can correct that
+// time by three minutes.
+const movedGuests = `topk by (cluster, id) (1,
+  max_over_time(quorate:guest_node_lost{CLUSTER}[7d]) >= on (cluster, node) group_left () (quorate:node_offline:since - 180)
+  and on (cluster, node) quorate:node_up == 0
+  and on (cluster, id) (quorate:guest_up == 1 unless on (cluster, node) quorate:node_up == 0)
+  unless on (cluster, id) ` + guestsOff + `
+)`
+
 func guestsOffTable() Panel {
 	const about = "Guests that are off or do not answer, although no task has stopped them. lost: the cluster has lost its node, which can still run it. " +
-		"The time until HA restarts one is an estimate."
+		"moved: it runs on another node, and its own is still offline. The time until HA restarts one is an estimate."
+	const rows = `(` + guestsOff + ` or ` + movedGuests + `)`
 	keys := []Key{
-		{Label: "id", Title: "Guest", Width: 80, guest: true},
+		{Label: "id", Title: "Guest", Width: 70, guest: true},
 		{Label: "name", Title: "Name"},
 		{Label: "node", Title: "Node", Link: uidGuests, Width: 70},
 	}
@@ -76,8 +87,9 @@ func guestsOffTable() Panel {
 		Column{
 			Title: "State",
 			Expr: `0 * (` + guestsOff + ` and quorate:guest_node_lost unless on (cluster, node) quorate:node_alive == 0)
-or ` + guestsOff + ` > bool 0`,
-			Words: []Word{{0, "lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}},
+or ` + guestsOff + ` > bool 0
+or 0 * ` + movedGuests + ` + 2`,
+			Words: []Word{{0, "lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}, {2, "moved", blue, ""}},
 		},
 		Column{Title: "Seen for", Expr: `time() - ` + guestsOff, Unit: "s", whole: true},
 		Column{
@@ -86,20 +98,26 @@ or ` + guestsOff + ` > bool 0`,
 			Unit:  "suffix: s",
 			Words: []Word{{-2, "unknown", grey, ""}, {-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,
-		}).none("no guest is reported, or the rules give no data").ascending("Guest").shows(WhileAlerting)
+		},
+		ageColumn("Last backup", `0 * `+rows+` + on (cluster, id) group_left () `+backupAge+` or 0 * `+rows+` - 1`),
+	).none("no guest is reported, or the rules give no data").ascending("State").thenDescending("Last backup").shows(WhileAlerting)
+}
+
+// pastProblems applies a function to the samples that each problem has in a period, such as 1d.
+func pastProblems(function, period string) string {
+	// Omit a problem that has no more samples than quorate:cluster_quorate has in 45 s. A fixed number of samples would be wrong in a store
+	// that keeps fewer of them. Both series have the same interval in any store.
+	return `(` + function + `(quorate:problem{CLUSTER}[` + period + `])
+  unless count_over_time(quorate:problem{CLUSTER}[` + period + `]) <= on (cluster) group_left ()
+    max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s])))`
 }
 
 // pastProblemTable lists the problems of the dashboard's time range.
 func pastProblemTable() Panel {
-	// Omit a problem that has no more samples than quorate:cluster_quorate has in 45 s. A fixed number of samples would be wrong in a store
-	// that keeps fewer of them. Both series have the same interval in any store.
-	const unlessBrief = `
-  unless count_over_time(quorate:problem{CLUSTER}[$__range]) <= on (cluster) group_left ()
-    max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s]))`
 	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
 		problemKeys(),
-		Column{Title: "Seen since", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + unlessBrief), Unit: "time:MM-DD HH:mm"},
-		Column{Title: "Times", Expr: namingGuests(`changes(quorate:problem{CLUSTER}[$__range]) + 1` + unlessBrief)}).
+		Column{Title: "Seen since", Expr: namingGuests(pastProblems("max_over_time", "$__range") + ` * 1000`), Unit: "time:MM-DD HH:mm"},
+		Column{Title: "Times", Expr: namingGuests(pastProblems("changes", "$__range") + ` + 1`)}).
 		none("no problem is reported, or the rules give no data").descending("Seen since").shows(WhileAlerting)
 }
 
@@ -139,28 +157,24 @@ func sized(width, height int, tiles ...Panel) []Panel {
 	return tiles
 }
 
-// nodeTable shows the state, the guests and the memory of the nodes that match a regular expression, and then any further columns.
-func nodeTable(nodes string, further ...Column) Panel {
-	columns := []Column{
-		{Title: "State", Expr: `max by (cluster, node) (` + nodeStates + `)
-and on (cluster, node) (quorate:node_up{node=~"` + nodes + `"} or quorate:instance_node{node=~"` + nodes + `"})`, Words: nodeWords()},
-		{Title: "Guests up", Expr: runningGuestCount(nodes)},
-		{Title: "Off/lost", Expr: `count by (cluster, node) (` + guestsOff + ` and quorate:guest_off{node=~"` + nodes + `"})
-or 0 * (` + runningGuestCount(nodes) + `)`, Steps: []Step{fromOne(red, "GuestDown")}},
-		{Title: "Memory", Expr: nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", nodes), Unit: "percentunit", Bar: true},
-	}
-	columns = append(columns, further...)
-
-	return table("Nodes", "Each node with its load, the number of its running guests, and of those that are off or lost.",
-		[]Key{{Label: "node", Title: "Node", Link: uidGuests}}, columns...).ascending("State") // nodes that are down first
+// nodeStateColumn has the state of the nodes that match a regular expression.
+func nodeStateColumn(nodes string) Column {
+	return Column{Title: "State", Expr: `max by (cluster, node) (` + nodeStates + `)
+and on (cluster, node) (quorate:node_up{node=~"` + nodes + `"} or quorate:instance_node{node=~"` + nodes + `"})`, Words: nodeWords()}
 }
 
-// detailedNodeTable is nodeTable with the columns for which the overview has no room.
-func detailedNodeTable(nodes string) Panel {
-	return nodeTable(nodes,
+// nodeTable shows the state, the guests and the load of the nodes that match a regular expression.
+func nodeTable(nodes string) Panel {
+	return table("Nodes", "Each node with its load, the number of its running guests, and of those that are off or lost.",
+		[]Key{{Label: "node", Title: "Node", Link: uidGuests}},
+		nodeStateColumn(nodes),
+		Column{Title: "Guests up", Expr: runningGuestCount(nodes)},
+		Column{Title: "Off/lost", Expr: `count by (cluster, node) (` + guestsOff + ` and quorate:guest_off{node=~"` + nodes + `"})
+or 0 * (` + runningGuestCount(nodes) + `)`, Steps: []Step{fromOne(red, "GuestDown")}},
+		Column{Title: "Memory", Expr: nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", nodes), Unit: "percentunit", Bar: true},
 		Column{Title: "CPU", Expr: nodeFact("pve_cpu_usage_ratio", nodes), Unit: "percentunit", Bar: true},
 		Column{Title: "Root disk", Expr: nodeShare("pve_disk_usage_bytes", "pve_disk_size_bytes", nodes), Unit: "percentunit", Bar: true},
 		Column{Title: "Uptime", Expr: nodeFact("pve_uptime_seconds", nodes), Unit: "dtdurations"},
 		Column{Title: "OSDs up", Expr: `sum by (cluster, node) (ceph_daemon:ceph_osd_up:max{CLUSTER, node=~"` + nodes + `"})`},
-	)
+	).ascending("State") // nodes that are down first
 }

@@ -20,7 +20,7 @@ func guestsAndNodes() Dashboard {
 		Rows: []Row{
 			{Title: "Current state", Panels: guestTiles()},
 			{Title: "Nodes", Panels: []Panel{
-				detailedNodeTable("$node"),
+				nodeTable("$node"),
 				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeFact("pve_cpu_usage_ratio", "$node"), "{{node}}")),
 				graph("Memory of nodes", "Used share of the memory. If a node fails, the other nodes need memory for its HA guests.", "percentunit",
 					line(nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", "$node"), "{{node}}")),

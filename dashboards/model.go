@@ -67,7 +67,8 @@ type Panel struct {
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
 
-	missing string // of a tile: an expression that has a series while data is missing; the tile is not green then
+	secondSort string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
+	missing    string // of a tile: an expression that has a series while data is missing; the tile is not green then
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
@@ -101,7 +102,8 @@ type Key struct {
 	Colours      map[string]string        // of the cell, by value; may be nil
 	Width        int                      // in pixels; with 0, the column gets the space that the others leave
 
-	guest bool // the label is the ID of a guest, which is shown as vm:100
+	guest    bool // the label is the ID of a guest, which is shown as vm:100
+	mayBeCut bool // the column may be narrower than the longest of Texts
 }
 
 // cellPadding is the space at both sides of the text in a table's cell together, in pixels.
@@ -114,7 +116,7 @@ func (k Key) minWidth() int {
 		pixelsPerCharacter = 7
 	)
 	longest := minCharacters
-	if k.Texts != nil {
+	if k.Texts != nil && !k.mayBeCut {
 		for _, text := range k.Texts() {
 			longest = max(longest, len(text))
 		}

@@ -90,6 +90,12 @@ func (p Panel) descending(column string) Panel {
 	return p
 }
 
+// thenDescending sorts the rows that are equal in the first sort column by a second one, the highest value first.
+func (p Panel) thenDescending(column string) Panel {
+	p.secondSort = column
+	return p
+}
+
 // name makes a tile show the legend of its series instead of the value.
 func (p Panel) name(legend string) Panel {
 	p.Queries[0].Legend = legend

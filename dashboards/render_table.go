@@ -41,7 +41,7 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 		ShowHeader(true).
 		CellHeight(common.TableCellHeightSm)
 	if p.Sort != "" {
-		b.SortBy([]cog.Builder[common.TableSortByFieldState]{common.NewTableSortByFieldStateBuilder().DisplayName(p.Sort).Desc(p.Newest)})
+		b.SortBy(p.sortColumns())
 	}
 	if p.Matrix {
 		return p.renderMatrix(b)
@@ -62,6 +62,14 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 		}
 	}
 	return b
+}
+
+func (p Panel) sortColumns() []cog.Builder[common.TableSortByFieldState] {
+	all := []cog.Builder[common.TableSortByFieldState]{common.NewTableSortByFieldStateBuilder().DisplayName(p.Sort).Desc(p.Newest)}
+	if p.secondSort != "" {
+		all = append(all, common.NewTableSortByFieldStateBuilder().DisplayName(p.secondSort).Desc(true))
+	}
+	return all
 }
 
 // renderMatrix returns a table with a row for each value of the first key, and a column for each value of the second key.

@@ -90,6 +90,12 @@ func (s viewer) checkGuests(ctx context.Context) (inDoubt []*guest, err error) {
 	for _, row := range rows {
 		state := words.word(row.F)
 		about := s.about(row, row.Metric.String()+" has the state "+state)
+		if state == "moved" { // the label node is the one that the guest has left
+			about.nodes = where(s.world.nodes, func(n *node) bool { return n.name == row.Metric.Get("node") })
+			nodesLack(nodeInCluster)(&about)
+			continue
+		}
+
 		guestsShouldRun(&about)
 		if state != "lost" {
 			guestsAreOff(&about)

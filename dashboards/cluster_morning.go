@@ -1,0 +1,119 @@
+package dashboards
+
+import "fmt"
+
+// morningTables answer the questions of an ordinary morning. The limits and the forecasts are those of the alert rules. The pending updates
+// are in nodeUpdatesTable.
+func morningTables() []Panel {
+	return []Panel{backupTable().size(7, 6), fullFirstTable().size(7, 6), lastDayTable().size(10, 6)}
+}
+
+// backupAge is the time since the last backup task that saved a guest. The rules remember that task if its node is lost.
+const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestamp_seconds:max{CLUSTER}))`
+
+// backupTable lists all guests, those without a recent good backup first.
+func backupTable() Panel {
+	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
+		"A stopped guest needs no new backup. Quorate does not check that a backup still exists."
+	// The alerts judge only guests that are known to run.
+	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
+or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
+or 2 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestBackupOld"})
+or 4 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 1 and on (cluster, id) ` + backupAge + `)
+or 5 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 0)`
+
+	return table("Backups, the worst first", about, []Key{{Label: "what", Title: "Guest"}},
+		Column{Title: "Backup", Expr: forEachGuest(states, 3), Words: []Word{
+			{0, "failed", orange, "BackupFailed"},
+			{1, "no job", orange, "GuestNotBackedUp"},
+			{2, "too old", orange, "GuestBackupOld"},
+			{3, "unknown", purple, ""},
+			{4, "recent", green, ""},
+			{5, "stopped", grey, ""},
+		}},
+		ageColumn("Age", forEachGuest(backupAge, -1)),
+	).none("unknown: no guest is reported").ascending("Backup").thenDescending("Age")
+}
+
+// ageColumn shows seconds, and -1 as unknown.
+func ageColumn(title, expr string) Column {
+	return Column{Title: title, Expr: expr, Unit: "s", Words: []Word{unknownWord()}, Plain: true, whole: true}
+}
+
+// forEachGuest has a series with the label what for each guest. Its value is that of expr, which has the labels cluster and id, or else the
+// fallback.
+func forEachGuest(expr string, fallback int) string {
+	guests := withGuestName(`group by (cluster, id) (` + guestsByNode(".+") + `)`)
+	values := fmt.Sprintf("(%s) * on (cluster, id) group_left (name) (%s)\nor %d * (%[2]s)", expr, guests, fallback)
+	return `max by (cluster, what) (` + namingGuests(values) + `)`
+}
+
+// Values of the column "Full in", in days.
+const (
+	poolGrowthHorizon = 5   // how far the alert CephPoolGrowth looks ahead; it gives no date
+	noForecast        = 365 // sorts last
+)
+
+// fullFirstTable lists the storages, root file systems and Ceph pools in the order in which they become full.
+func fullFirstTable() Panel {
+	const about = "When each storage is full, at the growth of the last two days. A Ceph pool has a date only if it may be full in five days. " +
+		"no date: it does not grow steadily, or there are not yet two days of data."
+	// Proxmox VE repeats the last values of a lost node for 5 minutes.
+	const storages = `(quorate:storage_used:ratio{CLUSTER} unless on (cluster, node) ` + offlineNodes + `)`
+	const pools = `pool:ceph_pool_percent_used:max{CLUSTER}`
+
+	fullIn := fmt.Sprintf(`0 * %[1]s and on (cluster, node, storage) ALERTS{alertname="StorageFull"}
+or quorate:storage_full:seconds / 86400 < %[3]d and %[1]s
+or 0 * %[2]s + %[4]d and on (cluster, pool) ALERTS{alertname="CephPoolGrowth"}
+or 0 * (%[1]s or %[2]s) + %[3]d`, storages, pools, noForecast, poolGrowthHorizon)
+
+	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
+		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, Words: []Word{
+			{0, "now", red, "StorageFull"},
+			{poolGrowthHorizon, "~5 days", orange, "CephPoolGrowth"},
+			{noForecast, "no date", grey, ""},
+		}},
+		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true},
+	).none("unknown: no storage is reported").ascending("Full in").thenDescending("Used")
+}
+
+// byPlace replaces the labels node, storage and pool by the label place, which has the name that the status page uses.
+func byPlace(expr string) string {
+	expr = `label_join(` + expr + `, "place", ";", "storage", "node", "pool")`
+	for _, r := range []struct{ from, to string }{
+		{`/;(.+);`, "root disk of $1"},
+		{`(.+);(.+);`, "$1 on $2"},
+		{`(.+);;`, "$1"},
+		{`;;(.+)`, "Ceph pool $1"},
+	} {
+		expr = fmt.Sprintf("label_replace(%s,\n"+`  "place", %q, "place", %q)`, expr, r.to, r.from)
+	}
+	return `max by (cluster, place) (` + expr + `)`
+}
+
+// lastDayTable lists the problems of the last 24 hours, whatever the time range of the dashboard is.
+func lastDayTable() Panel {
+	keys := []Key{
+		{Label: "what", Title: "Where", Width: 120},
+		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
+	}
+	starts := `max by (cluster, what, alertname) (` + namingGuests(pastProblems("max_over_time", "1d")) + `) * 1000`
+
+	return table("Problems of the last 24 hours", "All problems that existed for more than 45 seconds in the last 24 hours, the newest first.",
+		keys, Column{Title: "Since", Expr: starts, Unit: "time:ddd HH:mm"},
+	).none("no problem is reported, or the rules give no data").descending("Since").shows(WhileAlerting)
+}
+
+// nodeUpdatesTable lists the nodes that are down first, and then those with the most updates.
+func nodeUpdatesTable() Panel {
+	const about = "Each node with the number of its running guests, and of its packages with an update. After an installation of packages, " +
+		"that is unknown until the next daily check. `quorate rolling-update --plan` shows which nodes need a reboot."
+	state := nodeStateColumn(".+")
+	updates := `max by (cluster, node) (` + withNodeLabel(`quorate_updates_pending{CLUSTER}`) + `) or 0 * (` + state.Expr + `) - 1`
+
+	return table("Nodes and updates (pending reboots are unknown)", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
+		state,
+		Column{Title: "Guests up", Expr: runningGuestCount(".+")},
+		Column{Title: "Updates", Expr: updates, Words: []Word{unknownWord()}, Plain: true},
+	).ascending("State").thenDescending("Updates")
+}

@@ -1,0 +1,152 @@
+package dashboards
+
+import (
+	"slices"
+	"testing"
+)
+
+// A line of Grafana's grid takes 38 pixels, and its bars at the top take about 130 of the 900 of a laptop.
+func TestTheMorningsQuestionsAreOnTheFirstScreen(t *testing.T) {
+	var want []string
+	for _, p := range append(morningTables(), guestsOffTable(), problemTable(), nodeUpdatesTable()) {
+		want = append(want, p.Title)
+	}
+	eachDrawn(t, func(where string, d drawn) {
+		if bottom := d.GridPos.Y + d.GridPos.H; slices.Contains(want, d.Title) && bottom > 20 {
+			t.Errorf("%s ends at line %d", where, bottom)
+		}
+	})
+}
+
+// constant returns inputs that keep their values.
+func constant(values map[string]string) (inputs []input) {
+	for series, value := range values {
+		inputs = append(inputs, input{series, value + "+0x10"})
+	}
+	return inputs
+}
+
+// columnTest expects the rows of a column after 15 s. Their label cluster is left out.
+func columnTest(p Panel, column int, want ...sample) exprTest {
+	return exprTest{Expr: "max without (cluster) (" + of(p.Columns[column].Expr, "a") + ")", At: at(5), Samples: want}
+}
+
+func TestTheTableOfBackupsHasTheStateAndTheAgeOfEach(t *testing.T) {
+	inputs := constant(map[string]string{
+		`pve_guest_info{cluster="a",id="qemu/100",name="good",node="pve1",template="0"}`:   "1",
+		`pve_guest_info{cluster="a",id="qemu/101",name="old",node="pve1",template="0"}`:    "1",
+		`pve_guest_info{cluster="a",id="qemu/102",name="failed",node="pve1",template="0"}`: "1",
+		`pve_guest_info{cluster="a",id="lxc/103",name="nojob",node="pve1",template="0"}`:   "1",
+		`pve_guest_info{cluster="a",id="qemu/104",name="new",node="pve1",template="0"}`:    "1",
+		`pve_guest_info{cluster="a",id="qemu/105",name="off",node="pve1",template="0"}`:    "1",
+		`pve_guest_info{cluster="a",id="qemu/106",node="pve2",template="0"}`:               "1",
+		`pve_guest_info{cluster="a",id="qemu/900",name="base",node="pve1",template="1"}`:   "1",
+
+		`quorate:guest_up{cluster="a",id="qemu/100"}`: "1",
+		`quorate:guest_up{cluster="a",id="qemu/101"}`: "1",
+		`quorate:guest_up{cluster="a",id="qemu/102"}`: "1",
+		`quorate:guest_up{cluster="a",id="lxc/103"}`:  "1",
+		`quorate:guest_up{cluster="a",id="qemu/104"}`: "1",
+		`quorate:guest_up{cluster="a",id="qemu/105"}`: "0",
+
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/100"}`: "-3585",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/101"}`: "-863985",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/102"}`: "-7185",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/106"}`: "-3585",
+		`quorate_guest_backup_failed{cluster="a",id="qemu/102"}`:            "1",
+		`quorate_guest_backup_jobs{cluster="a",id="lxc/103"}`:               "0",
+	})
+
+	promtool(t, inputs, []exprTest{
+		columnTest(backupTable(), 0,
+			sample{`{what="vm:102 (failed)"}`, 0},
+			sample{`{what="ct:103 (nojob)"}`, 1},
+			sample{`{what="vm:101 (old)"}`, 2},
+			sample{`{what="vm:104 (new)"}`, 3},
+			sample{`{what="vm:106"}`, 3},
+			sample{`{what="vm:100 (good)"}`, 4},
+			sample{`{what="vm:105 (off)"}`, 5}),
+		columnTest(backupTable(), 1,
+			sample{`{what="vm:102 (failed)"}`, 7200},
+			sample{`{what="ct:103 (nojob)"}`, -1},
+			sample{`{what="vm:101 (old)"}`, 864000},
+			sample{`{what="vm:104 (new)"}`, -1},
+			sample{`{what="vm:106"}`, 3600},
+			sample{`{what="vm:100 (good)"}`, 3600},
+			sample{`{what="vm:105 (off)"}`, -1}),
+	})
+}
+
+func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
+	inputs := constant(map[string]string{
+		`quorate:storage_used:ratio{cluster="a",storage="nas"}`:               "0.8",
+		`quorate:storage_full:seconds{cluster="a",storage="nas"}`:             "777600",
+		`quorate:storage_used:ratio{cluster="a",node="pve1",storage="local"}`: "0.5",
+		`quorate:storage_used:ratio{cluster="a",node="pve1",storage="/"}`:     "0.99",
+		`quorate:storage_used:ratio{cluster="a",node="pve2",storage="/"}`:     "0.2",
+		`quorate:storage_full:seconds{cluster="a",node="pve2",storage="/"}`:   "100",
+		`quorate:node_up{cluster="a",node="pve2"}`:                            "0",
+		`pool:ceph_pool_percent_used:max{cluster="a",pool_id="1",pool="vms"}`: "0.7",
+		`pool:ceph_pool_percent_used:max{cluster="a",pool_id="2",pool="iso"}`: "0.1",
+		`quorate:ceph_pool_grows:seen{cluster="a",pool_id="1",pool="vms"}`:    "1",
+	})
+
+	promtool(t, inputs, []exprTest{
+		columnTest(fullFirstTable(), 0,
+			sample{`{place="root disk of pve1"}`, 0},
+			sample{`{place="Ceph pool vms"}`, poolGrowthHorizon},
+			sample{`{place="nas"}`, 9},
+			sample{`{place="local on pve1"}`, noForecast},
+			sample{`{place="Ceph pool iso"}`, noForecast}),
+		columnTest(fullFirstTable(), 1,
+			sample{`{place="root disk of pve1"}`, 0.99},
+			sample{`{place="Ceph pool vms"}`, 0.7},
+			sample{`{place="nas"}`, 0.8},
+			sample{`{place="local on pve1"}`, 0.5},
+			sample{`{place="Ceph pool iso"}`, 0.1}),
+	})
+}
+
+func TestUpdatesThatWereNotReadAreUnknown(t *testing.T) {
+	inputs := constant(map[string]string{
+		`quorate:node_up{cluster="a",node="pve1"}`:                            "1",
+		`quorate:node_up{cluster="a",node="pve2"}`:                            "1",
+		`quorate:instance_node{cluster="a",instance="pve1:9921",node="pve1"}`: "1",
+		`quorate_updates_pending{cluster="a",instance="pve1:9921"}`:           "14",
+	})
+	promtool(t, inputs, []exprTest{columnTest(nodeUpdatesTable(), 2, sample{`{node="pve1"}`, 14}, sample{`{node="pve2"}`, -1})})
+}
+
+func TestTheLastDayHasProblemsFromBeforeTheTimeRange(t *testing.T) {
+	inputs := []input{
+		{`quorate:cluster_quorate{cluster="a"}`, "1+0x250"},
+		{`quorate:problem{cluster="a",severity="critical",alertname="NodeDown",node="pve2",what="pve2"}`, "2+0x25 stale"},
+		{`quorate:problem{cluster="a",severity="critical",alertname="NodeDown",node="pve3",what="pve3"}`, "2+0x5 stale"},
+	}
+	test := columnTest(lastDayTable(), 0, sample{`{alertname="NodeDown",what="pve2"}`, 2000})
+	test.At = at(250)
+	promtool(t, inputs, []exprTest{test})
+}
+
+func TestALostNodeKeepsItsMovedGuestsWithTheirLastBackup(t *testing.T) {
+	inputs := append(constant(map[string]string{
+		`quorate:node_up{cluster="a",node="pve2"}`:                               "1",
+		`quorate:node_up{cluster="a",node="pve3"}`:                               "0",
+		`quorate:node_offline:since{cluster="a",node="pve3"}`:                    "-100",
+		`quorate:guest_off{cluster="a",id="qemu/100",name="off",node="pve3"}`:    "1",
+		`quorate:guest_up{cluster="a",id="qemu/101",name="moved",node="pve1"}`:   "1",
+		`quorate:guest_up{cluster="a",id="qemu/102",name="earlier",node="pve1"}`: "1",
+		`quorate:guest_up{cluster="a",id="qemu/103",name="back",node="pve1"}`:    "1",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/101"}`:      "-3585",
+	}),
+		input{`quorate:guest_node_lost{cluster="a",id="qemu/101",name="moved",node="pve3"}`, "-100 stale"},
+		input{`quorate:guest_node_lost{cluster="a",id="qemu/102",name="earlier",node="pve3"}`, "-9000 stale"}, // in an earlier outage
+		input{`quorate:guest_node_lost{cluster="a",id="qemu/103",name="back",node="pve2"}`, "-100 stale"},
+	)
+
+	const off, moved = `{id="qemu/100",name="off",node="pve3"}`, `{id="qemu/101",name="moved",node="pve3"}`
+	promtool(t, inputs, []exprTest{
+		columnTest(guestsOffTable(), 0, sample{off, 1}, sample{moved, 2}),
+		columnTest(guestsOffTable(), 3, sample{off, -1}, sample{moved, 3600}),
+	})
+}
