@@ -6,6 +6,8 @@ const lastBoots = `max by (cluster, node, reason, before, journal) (quorate_boot
 
 // bootRow shows why the nodes have booted, and when their watchdog nearly expired.
 func bootRow() Row {
+	// boots is 1 for each node. It gives the column of the watchdog all labels of the table's keys. "or 0 * boots" gives 0, shown as "-",
+	// for a node whose watchdog never nearly expired.
 	const boots = `group by (cluster, node, reason, before, journal) (quorate_boot_id{CLUSTER, node=~"$node"})`
 	return Row{Title: "Resets", Panels: []Panel{
 		table("Last boot", "Why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause.",

@@ -24,6 +24,7 @@ func ceph() Dashboard {
 				recoveryGraph(),
 			}},
 			{Title: "OSDs", Panels: []Panel{
+				// Each OSD is 0 or 1. So the minimum plus the maximum is 0 if all are down, 1 if some are, and 2 if all are up.
 				timeline("OSDs by host", "Shows whether all OSDs of the host are up.",
 					`min by (cluster, node) (ceph_daemon:ceph_osd_up:max{CLUSTER, node=~"$node"}) + max by (cluster, node) (ceph_daemon:ceph_osd_up:max)`, "{{node}}",
 					Word{0, "all down", orange, "CephOSDHostDown"}, Word{1, "some down", orange, "CephOSDDown"}, Word{2, "all up", green, ""}).runbooks("CephOSDFlapping", "CephOSDDiskLost"),
@@ -69,8 +70,8 @@ func cephTiles() []Panel {
 	}
 }
 
-// healthChecks has a series for each health check that Ceph has raised. It also has one for Ceph's overall health, so that the panel of a
-// healthy cluster is not empty.
+// healthChecks has a series for each health check that Ceph has raised: 1 for a warning, and 2 for an error. It also has a series named
+// "health" for Ceph's overall health, so that the panel of a healthy cluster is not empty.
 const healthChecks = `label_replace(max by (cluster) (ceph_health_status{CLUSTER}), "name", "health", "", "")
 or max by (cluster, name) (ceph_health_detail{CLUSTER, severity="HEALTH_ERR"} * 2 or ceph_health_detail{CLUSTER, severity!="HEALTH_ERR"}) > 0`
 
@@ -105,7 +106,8 @@ func poolTable() Panel {
 	)
 }
 
-// byPool replaces the label pool_id by the label pool with the name, and keeps only the pools that the user has chosen in the menu.
+// byPool replaces the label pool_id with the label pool, which has the name of the pool. It keeps only the pools that the user has chosen
+// in the menu.
 func byPool(expr string) string {
 	return `max by (cluster, pool) (` + expr + ` * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info{pool=~"$pool"})`
 }

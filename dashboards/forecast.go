@@ -1,7 +1,9 @@
 package dashboards
 
-// forecastTable shows for each HA guest what happens if its node fails now. The forecast is unknown only if no exporter knows it.
+// forecastTable shows for each HA guest what happens if its node fails now. If the exporters differ, the worst known outcome is shown.
+// "unknown" is shown only if all of them report that.
 func forecastTable() Panel {
+	// The metric is always 1, so the factors turn each outcome into its number in forecastWords. "group" gives 1, which is "unknown".
 	const outcome = `max by (cluster, id) (
   0 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="starts"}
   or 2 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="may-not-start"}
@@ -9,8 +11,8 @@ func forecastTable() Panel {
 )
 or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
 
-	// The exporter has no series for a reason that affects all guests, such as the loss of quorum. The table then refers to `quorate
-	// what-if`.
+	// A reason that affects all guests, such as the loss of quorum, has no series of quorate_guest_failover_issue. For such a guest,
+	// otherReason supplies a text that refers to `quorate what-if`.
 	const otherReason = `label_replace(group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome=~"may-not-start|stays-off"}),
   "text", "quorate what-if shows the reason", "", "")`
 
@@ -21,6 +23,8 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", ou
 		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
 		Column{Expr: withGuestName(`topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))`)},
+		// Show one reason for each guest. Skip an "unknown" that only means that one exporter cannot see a device on another node. The last
+		// line keeps a row for guests without any reason.
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}
   unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{CLUSTER, reason="FailoverUnknown"}))
 or on (cluster, id) ` + otherReason + `

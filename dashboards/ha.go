@@ -35,8 +35,8 @@ func ha() Dashboard {
 	}
 }
 
-// haNodes has the HA state of each node, as a number that haNodeWords translates. An offline node that HA reports as online is shown as
-// unknown: a lost HA master stays "online" in the status that it wrote last, until there is a new master.
+// haNodes has the HA state of each node, as a number that haNodeWords translates. A node that is offline, but "online" for HA, gets 2
+// (unknown). That happens if the HA master is lost: its last status shows it as online, and stays until there is a new master.
 func haNodes() string {
 	return `2 * ` + offlineNodes + ` and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
 or ` + stateCodes("cluster_node_state:pve_ha_state:max", "node", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
@@ -75,7 +75,8 @@ func haRangeTiles() []Panel {
 	)
 }
 
-// haCount returns the number of HA guests in a state, which is given as a label matcher. It has no value without data about HA.
+// haCount returns the number of HA guests in a state, which is given as a label matcher. "or 0 * count(…)" gives 0 if there are HA guests,
+// but none in that state. Without data about HA, the result has no value.
 func haCount(state string) string {
 	const guests = `cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+"`
 	return `count(` + guests + `, ` + state + `}) or 0 * count(` + guests + `})`

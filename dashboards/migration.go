@@ -99,6 +99,7 @@ func migrationTable() Panel {
 		Column{Title: "Pass", Expr: migrationValue("qemu_migration_iterations")},
 		Column{Title: "Throttle", Expr: migrationValue("qemu_migration_cpu_throttle_ratio"), Unit: "percentunit"},
 		Column{Title: "Duration", Expr: migrationValue("qemu_migration_elapsed_seconds"), Unit: "s"},
+		// The columns without a title show no value. They supply the labels status, node, target and name for the keys.
 		Column{Expr: `max by (cluster, vmid, status) (qemu_migration_status{CLUSTER, vmid=~"$vmid"} == 1)`},
 		Column{Expr: `max by (cluster, vmid, node) (` + withNodeLabel(`qemu_migration_ram_total_bytes{CLUSTER, vmid=~"$vmid"}`) + `)`},
 		Column{Expr: migrationTarget()},
@@ -107,7 +108,8 @@ and on (cluster, vmid) ` + migrationValue("qemu_migration_ram_total_bytes")},
 	).shows(WhileMigrating)
 }
 
-// migrationTarget has the target node of each running migration. The label is missing while that node does not report the VM.
+// migrationTarget has a series for each running migration. Its label target names the node that waits for the VM. That label is missing
+// until this node reports the incoming VM.
 func migrationTarget() string {
 	running := migrationValue("qemu_migration_ram_total_bytes")
 	arriving := `label_replace(` + withNodeLabel(`qemu_migration_incoming{CLUSTER, vmid=~"$vmid"}`) + `, "target", "$1", "node", "(.+)")`

@@ -2,16 +2,17 @@ package dashboards
 
 import "fmt"
 
-// A sum or a minimum ignores a dead node or a dead cluster, because these give no data, and so it looks healthy.
-// Each of these expressions has a series while some data is missing.
+// Each of these expressions has a series while some data is missing. Panels need them because a dead node or a dead cluster gives no data:
+// a sum or a minimum over the rest would look healthy.
 const (
 	exporterIsDown  = `up{CLUSTER, job="proxmox"} == 0`
 	clusterIsSilent = `max by (cluster) (up{CLUSTER, job="proxmox"}) == 0`
 	quorumIsLost    = clusterIsSilent + ` or quorate:cluster_quorate{CLUSTER} == 0`
 	cephIsSilent    = clusterIsSilent + ` or avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5`
 
-	// clusterIsGone detects a dead cluster in a remote store. It has no series there, not even up, because the Prometheus servers that
-	// write them run on its nodes. After one hour, the cluster counts as removed.
+	// clusterIsGone detects a dead cluster in a remote store. The Prometheus servers that write to such a store run on the cluster's nodes.
+	// So a dead cluster has no series there at all, not even "up", and is recognized by having had one in the last hour. After that hour,
+	// the cluster counts as removed.
 	clusterIsGone = `present_over_time(up{CLUSTER, job="proxmox"}[1h]) unless on (cluster) up{job="proxmox"}`
 
 	// offlineNodes has 1 for each node that is not a member, or that does not answer while its cluster has no quorum.
@@ -21,20 +22,23 @@ const (
 // unknownWord shows "unknown" for -1, which the queries return in place of a missing value.
 func unknownWord() Word { return Word{-1, "unknown", purple, ""} }
 
-// unknownWhile keeps a tile from being green while the expression missing has a series. The default is clusterIsSilent.
+// unknownWhile sets the expression that shows missing data for a tile. While it has a series, the tile is not green. The default is
+// clusterIsSilent.
 func (p Panel) unknownWhile(missing string) Panel { p.missing = missing; return p }
 
-// withoutFalseGreen changes the query of a tile, so that it drops a green value while data is missing. Other values stay, because a known
-// fault is a fault in any case.
+// withoutFalseGreen changes the query of a tile, so that it drops a green value while data is missing. Other values stay, because a fault
+// that is known is still true if other data is missing.
 func (p Panel) withoutFalseGreen() Panel {
 	operator, limit := p.notGreen()
 	if p.Kind != Tile || operator == "" {
 		return p
 	}
-	// While data is missing, the value is compared with limit, which drops the green values. With complete data, it is compared with -1,
-	// which drops nothing.
+	// The comparison acts as a filter. "group(…)" is 1 if its argument has a series. So while data is missing, the value is compared with
+	// limit, which drops the green values. With complete data, it is compared with -1, which drops nothing.
 	expr := fmt.Sprintf("(%s)\n%s (%g * group(%s or %s) or -1 * group(up{CLUSTER}))", p.Queries[0].Expr, operator, limit, p.missing, clusterIsGone)
-	if p.missing == exporterIsDown { // the other exporters have values, so show "unknown" and not the text for no data
+	// If only some exporters are down, the others still have data. So replace a dropped value with -1, "unknown", instead of showing the
+	// text for no data.
+	if p.missing == exporterIsDown {
 		expr += "\nor -1 * group(" + exporterIsDown + ")"
 		p.Words = append(p.Words, unknownWord())
 	}
@@ -42,7 +46,8 @@ func (p Panel) withoutFalseGreen() Panel {
 	return p
 }
 
-// notGreen returns the comparison that is true for all values but the green ones. The operator is empty if none is green.
+// notGreen returns a PromQL comparison, such as ">= 1", that is false for the green values of the panel and true for all others. The
+// operator is empty if no value is green.
 func (p Panel) notGreen() (operator string, limit float64) {
 	if len(p.Steps) > 0 {
 		return ">=", p.Steps[0].From
@@ -55,9 +60,9 @@ func (p Panel) notGreen() (operator string, limit float64) {
 	return "", 0
 }
 
-// orAllNodes completes the query of a timeline. bars selects the nodes that had a fault, and states is the metric that each node should
-// have. A node that is offline or whose exporter is down gets an "unknown" bar if it lacks that metric while other nodes have it. A cluster
-// without any bar gets one bar named "all nodes".
+// orAllNodes completes the query of a timeline. The expression bars selects the nodes that had a fault, and states is the metric that each
+// node should have. Two kinds of bars are added. A node gets -1, "unknown", if it is offline or its exporter is down, and it lacks the
+// metric although other nodes have it. A cluster that has no bar even then gets one named "all nodes".
 func orAllNodes(bars, states string) string {
 	return bars + `
 or on (cluster, node) (
@@ -71,6 +76,7 @@ or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all no
 // onAllNodes summarizes a metric that is 0 or 1 over the chosen nodes, for each value of a label. The result is 0 if any node has 0.
 // Otherwise it is 1, or 2 while an exporter is down.
 func onAllNodes(metric, label string) string {
+	// The second factor is 1 while all exporters are up, and 2 otherwise.
 	return `min by (cluster, ` + label + `) (` + onChosenNodes(metric+`{CLUSTER}`) + `)
 * on (cluster) group_left () (2 - min by (cluster) (` + onChosenNodes(`up{CLUSTER, job="proxmox"}`) + `))`
 }

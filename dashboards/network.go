@@ -2,6 +2,7 @@ package dashboards
 
 // networkRow shows the ports of the nodes, and the networks of Ceph.
 func networkRow() Row {
+	// onPorts adds the label node to a node_network_* series, and keeps only the ports of the chosen nodes.
 	const onPorts = ` * on (cluster, job, instance, device) group_left (node)
 group by (cluster, job, instance, device, node) (quorate_network_port_up{CLUSTER, node=~"$node"})`
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// An outlook is a text for the column "What happens next", with the problems to which it applies. It is blue if the problem ends without
-// help.
+// An outlook is a text for the column "What happens next", with the problems to which it applies. Its colour is blue if the problem will
+// end without the user's help.
 type outlook struct {
 	alerts    string // regular expression for the names of the alerts
 	condition string // PromQL that is appended to the selector of the problems, to filter them; may be empty
@@ -49,7 +49,8 @@ func outlooks() []outlook {
 const lastKnownState = "last known state: the fault may be over"
 
 // lastKnownOutlooks returns the outlooks with the text lastKnownState. They use the same alert subjects and time windows as the status
-// page. The windows keep the mark for a moment after the data is back, because the rules need that time to end an alert.
+// page. Each condition looks back one or two minutes for missing data, because an alert can keep firing for that long after its data is
+// back.
 func lastKnownOutlooks() []outlook {
 	const (
 		missedCeph   = `max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0`
@@ -57,6 +58,8 @@ func lastKnownOutlooks() []outlook {
 		missedNodes  = `(quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)`
 		ofOneNode    = `subject=~"hardware|migration|network"`
 	)
+	// while returns an outlook for the alerts that match the label matchers in alerts. It applies while missed, which begins with "on (…)",
+	// has a series.
 	while := func(alerts, missed string) outlook {
 		condition := `and on (cluster, alertname, node) quorate:alert:since{` + alerts + `} and ` + missed
 		return outlook{alerts: ".+", condition: condition, text: lastKnownState, colour: purple}
@@ -71,7 +74,8 @@ func lastKnownOutlooks() []outlook {
 	}
 }
 
-// outlookExpr has a series for each problem. Its value is the index of the problem's outlook, which outlookWords translates.
+// outlookExpr has a series for each problem. Its value is the index of the problem's outlook, which outlookWords translates. "* 0 + i" sets
+// that value, and "or" keeps the first outlook that matches.
 func outlookExpr() string {
 	var all []string
 	for i, o := range outlooks() {

@@ -12,19 +12,20 @@ import (
 // Several expressions filter out such values.
 
 const (
-	// quorumNow is 0 if no node of a cluster has quorum. It ignores exporters that are down, because Prometheus returns their last values
-	// for 5 minutes if they have failed during its restart.
+	// quorumNow is 0 if no node of a cluster has quorum. It ignores exporters that are down: if one fails while Prometheus restarts,
+	// Prometheus still returns its last values for 5 minutes.
 	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) (up == 0)))`
 
 	// nodeLossTolerated is 2 if every cluster survives the loss of any node, and 1 if that is unknown. It is 0 if a cluster would not
-	// survive, or has no quorum.
+	// survive, or has no quorum. A cluster without a forecast gets the value of corosync_quorate, which is that 1 or 0.
 	nodeLossTolerated = `min(
   min by (cluster) (quorate_node_loss_tolerated{CLUSTER}) * 2
   or on (cluster)
   max by (cluster) (corosync_quorate{CLUSTER})
 )`
 
-	// nodeUp is 0 if a node is offline for corosync, or for Proxmox VE because its cluster file system does not answer.
+	// nodeUp is 0 if corosync or Proxmox VE shows a node as offline. Proxmox VE also does so if only the cluster file system of the node
+	// does not answer.
 	nodeUp = `min by (cluster, node) (
   quorate:node_up{CLUSTER}
   or
@@ -34,7 +35,8 @@ const (
   )
 )`
 
-	// nodesDown is the number of nodes that are down. Like the alert NodeDown, it omits nodes that are shut down or in maintenance mode.
+	// nodesDown is the number of nodes that are down. Like the alert NodeDown, it omits nodes that are shut down or in maintenance mode. In
+	// a cluster without quorum, it counts the nodes that do not answer.
 	nodesDown = `sum(
   (` + nodeUp + ` == bool 0)
   unless on (cluster, node) quorate:node_left
@@ -45,7 +47,8 @@ const (
 	// silentNodes has 1 for each node that does not answer while its cluster has no quorum.
 	silentNodes = `(quorate:node_off{CLUSTER} unless on (cluster) quorate:node_up)`
 
-	// nodeStates has the state of each node, as a number that nodeWords translates.
+	// nodeStates has the state of each node, as a number that nodeWords translates. "* 0 + N" gives a series the value N, and the first
+	// branch that has the node wins.
 	nodeStates = `(quorate:node_left{CLUSTER} or on (cluster, node) quorate:node_maintenance{CLUSTER}) * 0 + 2
 or on (cluster, node)
 ` + nodeUp + `
@@ -55,9 +58,11 @@ or on (cluster, node) 3 * group by (cluster, node) (
   quorate:instance_node{CLUSTER} and on (cluster, instance) ` + exporterIsDown + ` unless on (cluster) quorate:node_up
 )`
 
-	// cephNow is the state of Ceph in the worst cluster, as a number that cephWords translates. It differs from Ceph's own health in three
-	// cases. An OSD that is down is a warning, also after it is out and Ceph reports HEALTH_OK. Inactive placement groups are "I/O
-	// BLOCKED", although Ceph reports only HEALTH_WARN. Ceph's errors about insecure key types are only a warning.
+	// cephNow is the state of Ceph in the worst cluster, as a number that cephWords translates. "* 0 + N" gives a series the value N, and
+	// the first branch that has the cluster wins. The first two branches apply if fewer than half of the exporters reach Ceph. Otherwise
+	// the result is Ceph's own health, with three exceptions. Inactive placement groups are "I/O BLOCKED", although Ceph reports only
+	// HEALTH_WARN. Errors about insecure key types are only a warning. And an OSD that is down stays a warning after it is out, although
+	// Ceph then reports HEALTH_OK.
 	cephNow = `max(
   (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3 and on (cluster) quorate:ceph_no_login{CLUSTER}
   or on (cluster)
@@ -81,21 +86,22 @@ or on (cluster, node) 3 * group by (cluster, node) (
 	clientRead  = `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes{CLUSTER}[$__rate_interval])), 0))`
 	clientWrite = `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_wr_bytes{CLUSTER}[$__rate_interval])), 0))`
 
-	// guestsOff has the time since which each guest is off or does not answer. It requires a sample in the last minute, because Prometheus
-	// returns a series for 5 more minutes if it has ended during a restart of Prometheus.
+	// guestsOff has the time since which each guest is off or does not answer. A series counts only if it has a sample in the last minute.
+	// That drops a series that has ended during a restart of Prometheus, which queries would otherwise return for 5 more minutes.
 	guestsOff = `(quorate:guest_off{CLUSTER} and present_over_time(quorate:guest_off[1m]))`
 
-	// guestsDown is the number of guests that should run and do not. The 0 comes from quorate:instance_node, which the rules always record,
-	// so there is no value if the rules are not loaded. A cluster without quorum gets no 0, because each node then knows only its own
-	// guests.
+	// guestsDown is the number of guests that should run and do not. If there are none, "0 * count(quorate:instance_node)" supplies the 0.
+	// The rules always record that series, so the result has no value if they are not loaded. A cluster without quorum gets no 0, because
+	// each node then knows only its own guests.
 	guestsDown = `sum(
   count by (cluster) (` + guestsOff + `)
   or (0 * count by (cluster) (quorate:instance_node{CLUSTER}) unless on (cluster) (quorate:cluster_quorate{CLUSTER} == 0))
 )`
 
-	// haGuests has the state of each HA guest, as a number that haWords translates. HA's own state is not enough: a guest on a lost node
-	// stays "started" for a minute, or for three minutes if the node was the HA master. The states of a move need a recent sample, because
-	// Prometheus returns a series for 5 more minutes if it has ended during a restart of Prometheus.
+	// haGuests has the state of each HA guest, as a number that haWords translates. "* 0 + N" gives a series the value N, and the highest
+	// value wins. The last three branches are needed because HA's own state lags: a guest on a lost node stays "started" for a minute, or
+	// for three minutes if the node was the HA master. The states migrate, relocate and request_* count only with a sample in the last 45
+	// s. That drops a series that has ended during a restart of Prometheus, which queries would otherwise return for 5 more minutes.
 	haGuests = `max by (cluster, id) (
      cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="started"} * 0
   or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"}
@@ -115,7 +121,8 @@ or on (cluster, node) 3 * group by (cluster, node) (
   ) * 0 + 5
 )`
 
-	// haWorst is the highest value of haGuests in each cluster. A guest that was stopped on purpose counts as OK.
+	// haWorst is the highest value of haGuests in each cluster. A guest that was stopped on purpose counts as OK: its value 1 is replaced
+	// by the 0 of haStopped.
 	haWorst = `max by (cluster) (` + haGuests + ` != 1 or on (cluster, id) ` + haStopped + `)`
 	haNow   = `max(` + haWorst + `)`
 
@@ -161,7 +168,8 @@ const guestsOnLostNodes = `(pve_guest_info{CLUSTER, template="0"} and on (cluste
 	unlessOutvoted + `)`
 
 // runningGuestCount has the number of running guests on each node that matches a regular expression. It prefers the count of the node's own
-// exporter. Without that count, an offline node has no value, because the other nodes cannot know whether its guests run.
+// exporter, and otherwise counts the guests that Proxmox VE shows as running. An offline node whose exporter does not answer has no value,
+// because the other nodes cannot know whether its guests run.
 func runningGuestCount(nodes string) string {
 	return fmt.Sprintf(`max by (cluster, node) (quorate_guests_running{CLUSTER, node=~"%s"} unless on (cluster, job, instance) up == 0)
 or (sum by (cluster, node) (%s * on (cluster, id) group_left () (%s)) unless %s)`, nodes, guestsByNode(nodes), guestUp, offlineNodes)
@@ -191,7 +199,8 @@ func stateCodes(metric, label string, states ...string) string {
 	return "max by (cluster, " + label + ") (\n" + strings.Join(all, "\n  or\n") + "\n)"
 }
 
-// guestNames has one series for each guest, with the label name. Proxmox VE forgets the names on a lost node after 5 minutes.
+// guestNames has one series for each guest, with the label name. Proxmox VE forgets the names on a lost node after 5 minutes, so those come
+// from quorate_guest_lost_info.
 const guestNames = `topk by (cluster, id) (1, group by (cluster, id, name) (
   pve_guest_info{CLUSTER, name!=""} or on (cluster, id) quorate_guest_lost_info{CLUSTER, name!=""}
 ))`
@@ -201,18 +210,18 @@ func withGuestName(expr string) string {
 	return `(` + expr + `) * on (cluster, id) group_left (name) ` + guestNames + "\nor on (cluster, id) (" + expr + `)`
 }
 
-// byGuest replaces the label id by the label what, such as vm:100 (mail).
+// byGuest replaces the label "id" with the label "what", which has a text such as vm:100 (mail).
 func byGuest(expr string) string {
 	return `max by (cluster, what) (` + namingGuests(withGuestName(expr)) + `)`
 }
 
-// ifOneCluster returns a comparison to append to series that have the value 1. It keeps them if all series of expr belong to one cluster,
-// and drops them otherwise.
+// ifOneCluster returns a filter to append to series that have the value 1. It compares that 1 with the number of clusters in expr. So it
+// keeps the series if expr has exactly one cluster, and drops them otherwise.
 func ifOneCluster(expr string) string { return ` == scalar(count(group by (cluster) (` + expr + `)))` }
 
-// guestMenu returns the menu "Guest", whose values are IDs. It lists the guests that a selector has at the start or at the end of the time
-// range, because reading all of a long range is too slow. With several clusters, it shows no names, because an ID then selects one guest in
-// each cluster.
+// guestMenu returns the menu "Guest", whose values are IDs. It lists the guests that the selector matches at the start or at the end of the
+// time range. It does not search the time between, because that is too slow for a long range. With several clusters, the menu shows no
+// names, because one ID can then stand for a different guest in each cluster.
 func guestMenu(selector string) Variable {
 	ids := `group by (cluster, id) (` + selector + ` or ` + selector + ` offset $__range)`
 	named := guestNames + ifOneCluster(ids) + ` and on (cluster, id) ` + ids + ` or on (cluster, id) ` + ids
@@ -224,10 +233,11 @@ func guestMenu(selector string) Variable {
 	}
 }
 
-// namingGuests sets the label what of a guest's series to vm:100 (mail), as in all other output of Quorate, or to vm:100 if the series has
-// no label name. Series that are not about a guest keep their label what.
+// namingGuests sets the label "what" of a guest's series to a text such as vm:100 (mail), as in all other output of Quorate. Without the
+// label "name", the text is only vm:100. Series that are not about a guest keep their label "what".
 func namingGuests(expr string) string {
-	// Join the three labels to ID;NAME;WHAT. The first pattern that matches replaces that text, and no later one matches the result.
+	// PromQL has no conditions on labels, so join the three labels to ID;NAME;WHAT and match that text. The first pattern that matches
+	// replaces it. The later patterns need two semicolons, so they leave the result alone.
 	expr = `label_join(` + expr + `, "what", ";", "id", "name", "what")`
 	for _, r := range []struct{ from, to string }{
 		{`qemu/([^;]+);(VM [1-9][0-9][0-9]+)?;.*`, "vm:$1"}, // Proxmox VE calls a guest without a name "VM 100" or "CT100"

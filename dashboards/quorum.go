@@ -41,11 +41,12 @@ func quorum() Dashboard {
 	}
 }
 
-// quorumOfNodes has the nodes that did not report quorum during the whole time range. If a cluster has no such node, it gets one series
-// named "all nodes".
+// quorumOfNodes has the quorum of each node that lacked quorum, or did not answer, at some point in the time range. The value is -1 while
+// the node gives no data. If a cluster has no such node, it gets one series named "all nodes".
 func quorumOfNodes() string {
 	states := `max by (cluster, node) (` + onChosenNodes(`pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) up == 0`) + `
 or -1 * quorate:instance_node{CLUSTER, node=~"$node"})`
+	// "[$__range] @ end()" looks at the whole time range from each point of the graph, so a node gets its bar for all of the range.
 	changed := onChosenNodes(`min_over_time(pve_cluster_quorum{CLUSTER}[$__range] @ end()) == 0 or min_over_time(up{CLUSTER, job="proxmox"}[$__range] @ end()) == 0`)
 	return states + ` and on (cluster, node) (` + changed + `)
 or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all nodes", "", "")`
@@ -60,8 +61,8 @@ const (
 	// linkStates is 1 for a link that is up, 0 if most other nodes do not reach the node on it, and -1 if the node is offline.
 	linkStates = `(-1 * ` + offlineLinks + ` or 1 - (max by (cluster, node, link) (quorate:link_down:share{CLUSTER}) > bool 0.5))`
 
-	// changedLinks has the links that were not up during the whole time range. If a cluster has no such link, it gets one series named "all
-	// nodes".
+	// changedLinks has the state of each link that was down, or whose node was offline, at some point in the time range. If a cluster has
+	// no such link, it gets one series named "all nodes".
 	changedLinks = `label_replace(
   ` + linkStates + ` and on (cluster, node, link) max_over_time(quorate:link_down:share{node=~"$node"}[$__range] @ end()) > 0.5
   or ` + linkStates + ` and on (cluster, node) (
@@ -74,6 +75,7 @@ or on (cluster) label_replace(min by (cluster) (` + linkStates + `), "node", "al
 
 // offlineTable lists the nodes that have left the cluster, with what the other exporters have recorded about them.
 func offlineTable() Panel {
+	// fact returns a column with the value of expr for each offline node. A node without that value gets -1, "unknown".
 	fact := func(title, expr, unit string, words ...Word) Column {
 		return Column{
 			Title: title, Unit: unit, Words: append(words, unknownWord()), Plain: true,
@@ -96,6 +98,7 @@ func voteTiles() []Panel {
 		canLoseNode(),
 		tile("Votes", "Votes of the online nodes and of the quorum device, if there is one. If you selected several clusters: the lowest number.",
 			`min(max by (cluster) (corosync_total_votes{CLUSTER} and (corosync_quorate == 1)))`).runbooks("ClusterQuorumAtRisk"),
+		// Each group of nodes has its own ring leader, so this counts the different leaders among the nodes with quorum.
 		tile("Split brain", "YES means that two or more groups of nodes have quorum at the same time and do not see each other.",
 			`max(count by (cluster) (count_values by (cluster) ("leader", corosync_ring_leader_node_id{CLUSTER} and (corosync_quorate == 1))))`).
 			words(Word{1, "no", green, ""}, Word{2, "YES", red, "ClusterSplitView"}).steps(from(2, red, "ClusterSplitView")).unknownWhile(quorumIsLost),
@@ -113,6 +116,7 @@ or on (cluster, node, link) `+offlineLinks+`) or 0 * count(quorate:link_down:sha
 // several clusters are shown, the name of each row includes its cluster.
 func membershipMatrix() Panel {
 	const nodes = `quorate:instance_node{CLUSTER, node=~"$node"}`
+	// observers has the label observer for each exporter: the name of its node, followed by its cluster if several are shown.
 	observers := `(label_replace(` + nodes + ifOneCluster(nodes) + `, "observer", "$1", "node", "(.+)")
   or on (cluster, instance) label_join(` + nodes + `, "observer", " ", "node", "cluster"))`
 	return table("Nodes that see each other", "Each row shows which nodes one node can see. If the rows differ, the cluster is split. Only nodes that are not seen by all have their own column.",

@@ -106,7 +106,8 @@ func dataSource() common.DataSourceRef {
 	return common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
 }
 
-// adjusted wraps a builder of the SDK, and changes its result. It sets fields for which the builder has no method.
+// adjusted wraps a builder of the SDK, and calls the function adjust on what it builds. Use it to set a field for which the builder has no
+// method.
 type adjusted[T any] struct {
 	builder cog.Builder[T]
 	adjust  func(*T)
@@ -120,7 +121,7 @@ func (a adjusted[T]) Build() (T, error) {
 	return built, err
 }
 
-// visibleLink removes the SDK's default placement, with which Grafana 12 hides a link in a menu.
+// visibleLink removes the SDK's default placement from a link. With that default, Grafana 12 would hide the link in a menu.
 func visibleLink(b *dashboard.DashboardLinkBuilder) cog.Builder[dashboard.DashboardLink] {
 	return adjusted[dashboard.DashboardLink]{b, func(l *dashboard.DashboardLink) { l.Placement = nil }}
 }

@@ -10,7 +10,8 @@ import (
 )
 
 func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
-	// The palette assigns colours by position. Its variant that assigns them by name gives all lines one colour before Grafana 11.2.
+	// Use the palette that assigns colours by the position of a series. The palette that assigns them by name gives all lines the same
+	// colour before Grafana 11.2.
 	b := newPanel(timeseries.NewPanelBuilder(), p).
 		Links(p.links()).
 		Thresholds(p.thresholds()).
@@ -18,7 +19,7 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 		Min(0).
 		AxisSoftMax(softMax(p.Unit)).
 		LineWidth(2).
-		FillOpacity(0). // areas on top of each other mix their colours
+		FillOpacity(0). // no fill, because overlapping areas would mix their colours
 		ShowPoints(common.VisibilityModeNever).
 		Legend(p.legend()).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeMulti).Sort(common.SortOrderDescending))
@@ -45,8 +46,8 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 	return b
 }
 
-// softMax returns the lowest upper end of the Y axis for a unit. Without one, Grafana draws a line of zeros on an axis up to 100, which is
-// 10,000 % for a ratio.
+// softMax returns the value that the Y axis reaches at least, for a unit. Without it, Grafana would draw a line of zeros on an axis up to
+// 100, which is 10,000 % for a ratio.
 func softMax(unit string) float64 {
 	switch unit {
 	case "percentunit":

@@ -68,7 +68,7 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 		text = common.BigValueTextModeName
 	}
 	return newPanel(stat.NewPanelBuilder(), p).
-		DataLinks(p.links()). // not Links, whose icon would shorten the title
+		DataLinks(p.links()). // Links would add an icon that takes space from the title
 		Thresholds(p.thresholds()).
 		Mappings(append(wordMap(p.Words), noValueMapping(p.None))).
 		ColorMode(colour).
@@ -78,7 +78,8 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 		ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"}))
 }
 
-// renderTimeline sets no thresholds. If thresholds colour a timeline, Grafana merges the values by threshold, and ignores their texts.
+// renderTimeline returns a timeline that gets its colours from the panel's Words. It sets no thresholds, because Grafana would then merge
+// the values by threshold and ignore their texts.
 func (p Panel) renderTimeline() cog.Builder[dashboard.Panel] {
 	return newPanel(statetimeline.NewPanelBuilder(), p).
 		Links(p.links()).
