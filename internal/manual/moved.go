@@ -22,6 +22,7 @@ func movedPages() []movedPage {
 		{"operation", "docs/10-exporter.md", ""},
 		{"pager", "docs/03-alerts.md", ""},
 		{"preflight", "docs/reference/preflight.md", ""},
+		{"reference/limits", "docs/11-limits.md", ""},
 		{"replace", "docs/08-recover.md", ""},
 		{"shutdown", "docs/07-power-off.md", ""},
 		{"spec", "docs/reference/spec.md", ""},
