@@ -125,6 +125,23 @@ func (c checkout) addressOf(page, printed string) string {
 	return found[1]
 }
 
+// messageOfTheREADME returns the message that the README shows as that of the demo.
+func (c checkout) messageOfTheREADME() string {
+	c.Helper()
+	readme, err := os.ReadFile("../../../README.md")
+	c.must(err)
+	found := regexp.MustCompile("(?s)```\n(CRITICAL .*?)```").FindSubmatch(readme)
+	if found == nil {
+		c.Fatal("the README shows no message")
+	}
+	return string(found[1])
+}
+
+// withoutNumbers replaces the numbers of a message, because its times and its port differ in each run.
+func withoutNumbers(text string) string {
+	return regexp.MustCompile(`\d+`).ReplaceAllString(text, "N")
+}
+
 // takePort occupies a port that --port allows. macOS also hands out higher ones.
 func (c checkout) takePort() int {
 	for {
@@ -175,6 +192,7 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	if !strings.Contains(message, first+"runbooks/") && !strings.Contains(message, second+"runbooks/") {
 		t.Errorf("the message has no link to a page of the demo:\n%s", message)
 	}
+	c.contains("the message", withoutNumbers(message), []string{withoutNumbers(c.messageOfTheREADME())})
 	c.run(tour[2], 0, "vm:110 (erp) migrates from pve1 to pve2")
 	c.get(second, http.StatusOK, "vm:110 (erp) from pve1 to pve2")
 	c.run(tour[3], 0)
