@@ -152,6 +152,9 @@ func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.C
 // correctDepartures corrects the recorded departures with the last status of each HA agent. A node that shuts down first changes the mode
 // of its agent, even in a cluster without HA guests (shutdown_request in LRM.pm). So if a node left the ring in order but its agent is
 // still "active", only its corosync was stopped. That departure counts as a failure.
+//
+// The agent of a node in maintenance mode is never "active". So if corosync is stopped there, and the node crashes within 30 s, the
+// departure can pass for a planned shutdown, and no message is sent.
 func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 	for _, lrm := range agents {
 		d := t.memory.Absent[lrm.Node]

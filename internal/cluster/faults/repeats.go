@@ -54,7 +54,8 @@ type PartState struct {
 	Part
 	Up bool
 	// Changes increases if the part has failed between two scrapes. It is the number of carrier changes of a port, or the epoch in which an
-	// OSD came up. It is 0 for other parts.
+	// OSD came up. It is 0 for other parts. So a monitor, manager or quorum device that is away only between two scrapes is missed, unless
+	// the journal shows its crash.
 	Changes   float64
 	CephNeeds bool // the part is the only port of a Ceph network
 	Direct    bool // the cable of the port ends at another node
@@ -204,7 +205,10 @@ func (t *Tracker) isExplained(f partFailure) bool {
 		return true
 	case f.early && t.beganWithBoot(): // the daemon was only up in the monitors' map from before the boot
 		return true
-	case f.Kind == Port: // a port loses its carrier when the node at the other end of its cable resets its own port
+	case f.Kind == Port:
+		// A port loses its carrier when the node at the other end of its cable resets its own port. So a direct port is not reported as
+		// flapping while another node is in repair. A port in a mesh with a spanning tree is not recognized as direct, and the reboot of
+		// its neighbour counts as a failure.
 		return f.Direct && w.repairAt.After(from)
 	case f.isOSD(): // the reboot of another node does not take an OSD down
 		return false

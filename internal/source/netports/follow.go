@@ -205,6 +205,7 @@ func (w *walk) bondFault(name, bond string) string {
 
 // hasLACPPartner reports whether a switch answers LACP on a port. If that is unknown, it returns true. A port with such a partner may be
 // outside the active aggregator without a fault: it then leads to a second switch, and is a standby on purpose.
+// A switch with a wrong LACP group looks the same, because the kernel shows the address of the partner only with CAP_NET_ADMIN.
 func (w *walk) hasLACPPartner(name string) bool {
 	const defaulted = 0x40 // LACP_STATE_DEFAULTED: the port has received nothing
 	state := w.number(name, "bonding_slave/ad_actor_oper_port_state")
