@@ -27,8 +27,8 @@ func cluster() Dashboard {
 	}
 }
 
-// changedNodes has the states of the nodes that were not online during the whole time range. If a cluster has no such node, it gets one
-// series named "all nodes".
+// changedNodes has the state of each node that was offline or without quorum at some point in the time range, or is in maintenance mode. If
+// a cluster has no such node, it gets one series named "all nodes".
 const changedNodes = `(` + nodeStates + `) and on (cluster, node) (
   min_over_time(quorate:node_up{CLUSTER}[$__range] @ end()) != 1 or on (cluster, node) quorate:node_maintenance{CLUSTER}
   or on (cluster, node) max_over_time(quorate:node_off{CLUSTER}[$__range] @ end())
@@ -46,8 +46,8 @@ func problemTable() Panel {
 		none("no problem is reported, or the rules give no data").ascending("Severity").shows(WhileAlerting)
 }
 
-// guestsOffByProblem counts the guests that are off because of each problem. The table shows "-" for 0, because a problem can also affect
-// guests that still run.
+// guestsOffByProblem counts the guests that are off because of each problem. "> bool 0" turns the value of a problem, which is a time, into
+// 1. The table shows "-" instead of 0, because 0 would suggest that no guest is affected: a problem can also hit guests that still run.
 const guestsOffByProblem = `(quorate:problem{CLUSTER, alertname=~"Node.+"} > bool 0) * on (cluster, node) group_left ()
   count by (cluster, node) (quorate:guest_node_lost{CLUSTER})
 or (quorate:problem{CLUSTER, alertname="HAFenceNotConfirmed"} > bool 0) * on (cluster, node) group_left ()
@@ -63,9 +63,9 @@ const mayRestart = guestsOff + ` and on (cluster, id) (
   or cluster_id_state:pve_ha_state:max{state!="error"} == 1 unless on (cluster, id) (quorate:guest_node_lost unless quorate:guest_not_running)
 )`
 
-// movedGuests has the guests that were lost with a node that is still offline, and that run on another node. The label node is the lost
-// one. The value of quorate:guest_node_lost is the time of the loss, which tells this outage from an earlier one. The rules can correct that
-// time by three minutes.
+// movedGuests has the guests that went down with a node and now run on another one, while that node is still offline. The label node names
+// the lost node. To exclude an earlier outage, the time at which the guest was lost (quorate:guest_node_lost) must not be before the node
+// went offline. 180 s are allowed, because the rules can correct that time by three minutes.
 const movedGuests = `topk by (cluster, id) (1,
   max_over_time(quorate:guest_node_lost{CLUSTER}[7d]) >= on (cluster, node) group_left () (quorate:node_offline:since - 180)
   and on (cluster, node) quorate:node_up == 0
@@ -103,10 +103,10 @@ or 0 * ` + movedGuests + ` + 2`,
 	).none("no guest is reported, or the rules give no data").ascending("State").thenDescending("Last backup").shows(WhileAlerting)
 }
 
-// pastProblems applies a function to the samples that each problem has in a period, such as 1d.
+// pastProblems applies a PromQL function, such as max_over_time, to the samples of each problem in a period, such as 1d.
 func pastProblems(function, period string) string {
-	// Omit a problem that has no more samples than quorate:cluster_quorate has in 45 s. A fixed number of samples would be wrong in a store
-	// that keeps fewer of them. Both series have the same interval in any store.
+	// Omit a problem that lasted 45 s or less. The duration is measured in samples, and a remote store may keep fewer of them. So the limit
+	// is the number of samples that quorate:cluster_quorate has in 45 s, because both series have the same interval in any store.
 	return `(` + function + `(quorate:problem{CLUSTER}[` + period + `])
   unless count_over_time(quorate:problem{CLUSTER}[` + period + `]) <= on (cluster) group_left ()
     max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s])))`

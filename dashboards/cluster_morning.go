@@ -2,8 +2,8 @@ package dashboards
 
 import "fmt"
 
-// morningTables answer the questions of an ordinary morning. The limits and the forecasts are those of the alert rules. The pending updates
-// are in nodeUpdatesTable.
+// morningTables returns the tables for a daily check: which backups are missing, which storage is full first, and what happened in the last
+// day. The limits and the forecasts are those of the alert rules. The pending updates are in nodeUpdatesTable.
 func morningTables() []Panel {
 	return []Panel{backupTable().size(7, 6), fullFirstTable().size(7, 6), lastDayTable().size(10, 6)}
 }
@@ -15,7 +15,8 @@ const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestam
 func backupTable() Panel {
 	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
 		"A stopped guest needs no new backup. Quorate does not check that a backup still exists."
-	// The alerts judge only guests that are known to run.
+	// The factors are the numbers of the Words below, and the first branch that has the guest wins. "recent" needs a guest that is known to
+	// run, because the alerts check only such guests.
 	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
 or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
 or 2 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestBackupOld"})
@@ -40,8 +41,8 @@ func ageColumn(title, expr string) Column {
 	return Column{Title: title, Expr: expr, Unit: "s", Words: []Word{unknownWord()}, Plain: true, whole: true}
 }
 
-// forEachGuest has a series with the label what for each guest. Its value is that of expr, which has the labels cluster and id, or else the
-// fallback.
+// forEachGuest has a series for each guest, with its name in the label "what". The value comes from expr, which must have the labels
+// cluster and id. A guest that expr lacks gets the value fallback.
 func forEachGuest(expr string, fallback int) string {
 	guests := withGuestName(`group by (cluster, id) (` + guestsByNode(".+") + `)`)
 	values := fmt.Sprintf("(%s) * on (cluster, id) group_left (name) (%s)\nor %d * (%[2]s)", expr, guests, fallback)
@@ -77,7 +78,8 @@ or 0 * (%[1]s or %[2]s) + %[3]d`, storages, pools, noForecast, poolGrowthHorizon
 	).none("unknown: no storage is reported").ascending("Full in").thenDescending("Used")
 }
 
-// byPlace replaces the labels node, storage and pool by the label place, which has the name that the status page uses.
+// byPlace replaces the labels node, storage and pool with the label place, such as "local on pve1". The names are those of the status page.
+// It joins the labels to STORAGE;NODE;POOL, and the first pattern that matches rewrites that text.
 func byPlace(expr string) string {
 	expr = `label_join(` + expr + `, "place", ";", "storage", "node", "pool")`
 	for _, r := range []struct{ from, to string }{

@@ -112,6 +112,7 @@ func guestTable() Panel {
 }
 
 func guestStateColumn() Column {
+	// The factors are the numbers of the Words below, and the first branch that has the guest wins. pve_up supplies 0 and 1.
 	states := `2 * group by (cluster, id) ` + guestsOnLostNodes + `
 or 5 * ` + guestsWithActivity(pve.Faulted) + `
 or 4 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + `
@@ -136,7 +137,8 @@ func guestsWithActivity(activities ...pve.Activity) string {
 	return `group by (cluster, id) (quorate_guest_status{CLUSTER, status=~"` + strings.Join(statuses, "|") + `"}` + unlessOutvoted + `)`
 }
 
-// guestCauses has a series for each chosen guest. The series has the label cause if the guest is stopped and the exporters report why.
+// guestCauses has a series for each chosen guest. If the guest is stopped and the exporters report why, the series has that reason in the
+// label cause.
 func guestCauses() string {
 	return `topk by (cluster, id) (1, group by (cluster, id, cause) (quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"oom_kill|interrupted|node_lost"} > 0))
   and on (cluster, id) ` + guestFact("pve_up") + ` == 0

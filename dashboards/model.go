@@ -106,7 +106,7 @@ type Key struct {
 	mayBeCut bool // the column may be narrower than the longest of Texts
 }
 
-// cellPadding is the space at both sides of the text in a table's cell together, in pixels.
+// cellPadding is the sum of the space left and right of the text in a table's cell, in pixels.
 const cellPadding = 16
 
 // minWidth returns the width in pixels that the longest of the key's texts needs.

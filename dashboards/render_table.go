@@ -192,7 +192,8 @@ func (c Column) properties() []property {
 	return append(all, width(c.width()))
 }
 
-// emptyCell shows "-" in a cell without a value. By default, Grafana would repeat the panel's text for an empty table there.
+// emptyCell shows "-" in a cell without a value. Otherwise Grafana would fill the cell with Panel.None, the text that is meant for an empty
+// table.
 func emptyCell() property { return property{Id: "noValue", Value: "-"} }
 
 func onClick(title, url string) property {

@@ -19,16 +19,18 @@ type LastSeen struct {
 	Ran  bool   `json:"ran"`
 	// Stopped is when the exporter saw it stop. It is zero if the guest runs, or if that is unknown.
 	Stopped time.Time `json:"-"`
-	// LostWith is the absent node from which the guest was taken over by another node. It is "" again when that node is back.
+	// LostWith is set if another node has taken the guest over from a lost node. It names the lost node, and is cleared when that node is
+	// back.
 	LostWith string `json:"-"`
 }
 
-// notSeenRunning is the status for a guest of an offline node that no exporter remembers as running. It may have run all the same, because
-// no exporter has seen its status at the time of the loss.
+// notSeenRunning is the status of a guest on an offline node if no exporter remembers it as running. The guest may have been running
+// anyway, because no exporter saw its status at the time of the loss.
 const notSeenRunning = pve.StatusForgotten
 
-// withLostGuests returns a copy of the state with what the exporters and the pager remember of guests. It restores their names. For a guest
-// of an offline node that was not seen running, it sets the status to stopped or notSeenRunning.
+// withLostGuests returns a copy of the state, completed with what the exporters and the pager remember of the guests. It restores their
+// names. If a guest of an offline node was not seen running, its status becomes "stopped" if it is known to have been off, and otherwise
+// notSeenRunning.
 func (s State) withLostGuests() State {
 	seen := map[int]LastSeen{}
 	for _, g := range s.LastSeen {
@@ -72,8 +74,8 @@ func (s State) withLostGuests() State {
 	return s
 }
 
-// missedLossOf reports whether the exporter of Reader did not see an absent node leave. Its LastSeen entries for that node can then be from
-// long before the loss.
+// missedLossOf reports whether a node is absent, and the exporter of Reader did not see it leave. The entries of LastSeen for that node can
+// then be from long before the loss.
 func (s State) missedLossOf(node string) bool {
 	return slices.ContainsFunc(s.Absences, func(a Absence) bool { return a.Node == node && a.Since.IsZero() })
 }
@@ -131,7 +133,9 @@ func (s State) guestProblems() (all []Problem) {
 		if g.Lock.IsSet() {
 			p.Next = fmt.Sprintf("it has the lock %q, although no task runs; %s", g.Lock, g.LockAdvice())
 		}
-		if s.Shutdown.IsZero() { // after `quorate shutdown`, the last start task is from before the boot, and shows no crash
+		// Report no crash until the start after `quorate shutdown` is complete. The guest's last start task is then from before the boot,
+		// and does not show that it crashed.
+		if s.Shutdown.IsZero() {
 			all = append(all, p)
 		}
 	}
@@ -146,7 +150,8 @@ func (s State) hasRunSinceBoot(g pve.Guest) bool {
 		return true
 	}
 
-	// If the boot did not start the guest, the tracker has it as missing since about the boot. A later time shows that it ran in between.
+	// No task has started the guest since the boot. If it never ran, the tracker has had it as missing since about the boot. So a clearly
+	// later time shows that it ran in between.
 	end, _ := find(s.Missing, func(end GuestEnd) bool { return end.VMID == g.VMID })
 	return end.At.After(boot.Add(guestStartupPeriod))
 }
@@ -154,8 +159,8 @@ func (s State) hasRunSinceBoot(g pve.Guest) bool {
 // taskListDelay is how long after the stop of a guest its stop task can take to end and to appear in the task lists.
 const taskListDelay = 30 * time.Second
 
-// crashedGuests returns Crashed, plus the crashed guests that only the tracker of faults knows. The tasks do not show these as crashed:
-// their last task was a stop, but they have run since.
+// crashedGuests returns Crashed, plus the crashed guests that only the tracker of faults knows. Crashed lacks these because their last task
+// was a stop, although they have run since.
 func (s State) crashedGuests() []pve.Guest {
 	all := slices.Clone(s.Crashed)
 	listed := map[int]bool{}
@@ -251,7 +256,7 @@ type GuestEnd struct {
 }
 
 // endedGuests returns when each guest in s.Ended or in the pager's Ended has stopped, by VMID. It omits guests that run again or have the
-// tag no-alert, and those whose stop task can still appear.
+// tag no-alert, and guests that stopped so recently that their stop task may not be listed yet.
 func (s State) endedGuests() map[int]time.Time {
 	all := s.Ended
 	if s.Pager != nil {

@@ -4,7 +4,7 @@ import "strings"
 
 // A StorageUsage is how full a storage or a root file system is.
 type StorageUsage struct {
-	Name     string // as in the alerts
+	Name     string // the name that the alerts use; "/" for a root file system
 	Node     string // "" for a shared storage
 	Known    bool
 	Used     float64  // from 0 to 1

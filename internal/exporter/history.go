@@ -16,7 +16,8 @@ import (
 // peerAnswerTimeout is how long the status page waits for the list of nodes, and for the first answer of another pager.
 const peerAnswerTimeout = 1500 * time.Millisecond
 
-// historyWait is how long the status page waits for the events and charts. A slower pager delivers them for a later request.
+// historyWait is how long the status page waits for the events and charts. If the pager is slower, the page is sent without its answer, and
+// a later request gets it.
 const historyWait = 2 * time.Second
 
 var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")
@@ -32,7 +33,8 @@ func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
 	}
 
 	others, known := p.peers(root)
-	// Other nodes are asked only if each pager has its own data. The user's own Prometheus has the data of all nodes.
+	// The other nodes are asked only if they can be reached and the data comes from pagers, each of which has its own. The user's own
+	// Prometheus already has the data of all nodes.
 	if !known || p.PagerUnit == "" {
 		return recent
 	}

@@ -62,7 +62,7 @@ const (
 	readLocalNeeds                                // map[string]bool
 	readOperations                                // []progress.Record
 	readBoot                                      // bootwatch.View
-	readRing                                      // corosync.Snapshot, in which only members and quorum are current
+	readRing                                      // corosync.Snapshot, in which only members, quorum and Totem are current
 	openFaults0                                   // *os.File, one of the two files with the saved faults
 	openFaults1                                   // *os.File, the other one
 	readBackupRuns                                // watch.BackupRuns

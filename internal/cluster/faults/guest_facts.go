@@ -15,7 +15,7 @@ type LostGuest struct {
 	cluster.Outlook
 }
 
-// An OffGuest is a guest that is off although nobody has stopped it, or that was until a few minutes ago.
+// An OffGuest is a guest that is off although nobody has stopped it, or whose outage has ended a few minutes ago.
 type OffGuest struct {
 	ID         pve.GuestID
 	Name, Node string
@@ -23,7 +23,8 @@ type OffGuest struct {
 	Since      time.Time // since when the guest is off; zero if the outage has ended
 }
 
-// AddTo adds a guest that is still off to s.Ended or s.Missing. It ignores the other causes, which the verdict finds without the tracker.
+// AddTo adds a guest that is still off to s.Ended or s.Missing. It does so only for the causes Ended and StartsAtBoot, because the verdict
+// finds the other causes without the tracker.
 func (g OffGuest) AddTo(s *cluster.State) {
 	end := cluster.GuestEnd{VMID: g.ID.VMID, At: g.Since}
 	switch {

@@ -32,7 +32,8 @@ type outage struct {
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"`
 	Cause Cause     `json:"cause"`
-	// Due is set before an outage begins. It is since when a guest that was off on purpose should run again, but has not started.
+	// Due is set before an outage begins, for a guest that was off on purpose and should run again. It is the time since which the guest
+	// has been waiting for its start.
 	Due time.Time `json:"due,omitzero"`
 }
 
@@ -144,7 +145,8 @@ func (t *Tracker) noteBoot(own *OwnGuests) {
 		return
 	}
 
-	// A reboot restarts the exporter. So if the boot time changes after the first reading, the clock was set, and the boot is the same.
+	// A reboot restarts the exporter, so only its first reading can show a new boot. If the boot time changes later, only the clock was
+	// set, and it is still the same boot.
 	isSameBoot := !t.ownReadAt.IsZero()
 	if isSameBoot && t.memory.JoinedBoot.Equal(t.memory.Boot) {
 		t.memory.JoinedBoot = own.Boot
@@ -153,8 +155,9 @@ func (t *Tracker) noteBoot(own *OwnGuests) {
 	t.changes++
 }
 
-// listGuests returns the remembered record of each guest that exists now, with its current node and name. listed has what Proxmox VE shows
-// of the guests, without the left-over locks on this node. If the list of guests was not read, all remembered guests are kept.
+// listGuests returns the remembered record of each guest that exists now, with its current node and name. The result listed has the guests
+// as Proxmox VE shows them, except that a left-over lock on this node is removed. If the list of guests was not read, all remembered guests
+// are kept.
 func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[pve.GuestID]pve.Guest) {
 	all = make(map[pve.GuestID]guest, len(t.memory.Guests))
 	listed = make(map[pve.GuestID]pve.Guest, len(r.State.Guests))
@@ -202,7 +205,8 @@ const (
 // statusOf returns the current status of a guest. g is its remembered record, and shown is what Proxmox VE shows of it.
 func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	since, online := t.onlineSince[g.Node]
-	// Just after the return of a node, "running" can be its status from before the loss. A status that has changed is never that old.
+	// Just after the return of a node, "running" can still be the status from before its loss. So trust it only after the node has settled,
+	// or if the guest was not running before: the status has then changed, and must be new.
 	hasSettled := online && s.At.Sub(since) >= statusSettleTime
 	isRunningCurrent := !g.Ran || hasSettled
 
@@ -221,8 +225,8 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	return unknown
 }
 
-// noteBackups records which guests have the lock of a backup. It keeps each for a while after the lock is gone, because the status of the
-// guest lags behind.
+// noteBackups records which guests have the lock of a backup. A guest stays in the record for a while after its lock is gone, because
+// Proxmox VE updates the status later than the lock.
 func (t *Tracker) noteBackups(r Reading) {
 	now := r.State.At
 	maps.DeleteFunc(t.backupAt, func(_ pve.GuestID, at time.Time) bool { return now.Sub(at) > 2*statusSettleTime })
@@ -253,8 +257,8 @@ func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 	return g.Ran
 }
 
-// causeOf returns the Cause to report if the guest is off, or "" if it may be off. Each node can decide that for an HA guest, and for a
-// guest that was lost with its node. For other guests, only their own node can.
+// causeOf returns the Cause to report if the guest is off, or "" if the guest is allowed to be off. Each node can decide that for an HA
+// guest, and for a guest that was lost with its node. For other guests, only their own node can.
 func (t *Tracker) causeOf(g guest, r Reading) Cause {
 	switch {
 	case r.isDisarmed() && g.Own.Wish == wishStop: // while HA is disarmed, a task can stop an HA guest on purpose
@@ -303,7 +307,8 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 		// The outage ends.
 		o.Until = now
 	case o.isOngoing():
-		// The outage continues. If the lost node was only cut off at first, the guest ran until the node stopped answering.
+		// The outage continues. If the lost node was at first only cut off, the guest kept running there. So move the start of the outage
+		// to the time at which the node stopped answering.
 		o.Cause = cause
 		if d := t.memory.Absent[g.Node]; cause == NodeLost && d.Fate == cluster.Alive && o.Since.Equal(d.At) {
 			o.Since = cmp.Or(t.memory.Silent[g.Node], d.At)
@@ -321,8 +326,8 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 	return o
 }
 
-// isLostWithNode reports whether a guest went down with its node, and has not run since. That stays true when the node is back, for at most
-// guestEndRetention.
+// isLostWithNode reports whether a guest went down with its node, and has not run since. After the node is back, the result stays true
+// until the guest runs, but at most for guestEndRetention after the loss.
 func (t *Tracker) isLostWithNode(g guest, now time.Time) bool {
 	if g.Ran && t.memory.Absent[g.Node].How == cluster.Failed {
 		return true

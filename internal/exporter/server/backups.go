@@ -103,8 +103,8 @@ func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history
 	return byGuest
 }
 
-// replicationTile has a line for each failed replication that the page header does not already show as an alert. Without such a line it
-// has no value, so the page hides it.
+// replicationTile returns a tile with a line for each failed replication, unless the page header already shows an alert about it. A tile
+// without lines has no Value, so the page hides it.
 func (b backups) replicationTile() cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Replication", Severity: cluster.Warning}}
 	for _, g := range b.guests {

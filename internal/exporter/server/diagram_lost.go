@@ -22,7 +22,8 @@ type lostGuest struct {
 // listLostGuests replaces the marks of the guests of each lost node by a list with their last backups. The worst state is first, and
 // within a state the oldest backup.
 func (d *diagram) listLostGuests(s cluster.State, saved backups) {
-	if d.Dense && !s.HasQuorum() { // all other nodes can look lost then
+	// Without quorum, all other nodes can look lost. A large cluster has no room for a list in each of their boxes.
+	if d.Dense && !s.HasQuorum() {
 		return
 	}
 	limit := maxLostGuests

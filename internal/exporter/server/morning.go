@@ -2,11 +2,11 @@ package server
 
 import "github.com/quorate/quorate/internal/cluster"
 
-// maxCardLines is the number of lines that a card shows. It counts the others.
+// maxCardLines is the highest number of lines that a card shows. For further lines, it shows only their number.
 const maxCardLines = 4
 
-// A card answers one question of an ordinary morning, such as which guests have no recent backup. It judges nothing itself: the limits and
-// the forecasts are those of the alert rules.
+// A card answers one question of an ordinary morning, such as which guests have no recent backup. It has no limits or forecasts of its own,
+// but uses those of the alert rules.
 type card struct {
 	Title    string
 	Tab      string // ID of the table with the details
@@ -33,8 +33,8 @@ func (c *card) setUnknown() {
 	c.Answer = "unknown"
 }
 
-// needsPager returns the note for values that were not read from the Prometheus of this node. what is the subject of the sentence, in the
-// plural.
+// needsPager returns the note for values that could not be read from the Prometheus of this node. The argument what names these values in
+// the plural, such as "Forecasts".
 func needsPager(s cluster.State, what string) string {
 	note := what + " need a working pager on this node."
 	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {

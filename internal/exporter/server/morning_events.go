@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// eventsCard lists the events of the last 24 hours without their effects: the worst first, and else the newest. It only counts migrations,
-// because a cluster can have hundreds of them in a night. err is the error of the read of day.
+// eventsCard lists the events of the last 24 hours without their effects. The worst are first, and among equal ones the newest. Migrations
+// are counted but not listed, because a cluster can have hundreds of them in a night. err is the error from reading day.
 func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
 	c := card{Title: "Last 24 hours", Tab: "history", Severity: cluster.Info}
 
@@ -79,7 +79,8 @@ func recentBoots(s cluster.State) (lines []cluster.Line) {
 	return lines
 }
 
-// countedEvents returns the fences and the failed tasks that this exporter has counted. It does not record when they happened.
+// countedEvents returns the fences and the failed tasks that this exporter has counted. The lines have no times, because the counters do
+// not record when these events happened.
 func countedEvents(f collector.Facts, s cluster.State) (lines []cluster.Line) {
 	const since = " since the exporter started"
 	fences := f.By(metricname.PVEHAFenceTotal, "node")

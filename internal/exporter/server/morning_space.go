@@ -80,7 +80,7 @@ func spaces(s cluster.State, latest history.Latest) (all []space, unknown []stri
 		switch {
 		case !u.Known:
 			unknown = append(unknown, storageName(u))
-		case u.InCeph && isGrowingPool: // the pool of the same name stands for it
+		case u.InCeph && isGrowingPool: // skipped, because the next loop lists the Ceph pool of the same name
 		default:
 			all = append(all, storageSpace(s, u, latest))
 		}

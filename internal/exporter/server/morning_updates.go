@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// rebootNote is on the card because the exporter does not read the installed kernels. Only a rolling update does, over SSH.
+// rebootNote explains why the card shows no pending reboots. The exporter does not read the installed kernels; only `quorate
+// rolling-update` does, over SSH.
 const rebootNote = "Pending reboots are unknown. To list them, run `quorate rolling-update --plan`"
 
 // updatesCard lists the nodes with pending updates. Nodes with the same number of updates share a line, and the highest number is first.

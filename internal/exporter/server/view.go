@@ -136,7 +136,8 @@ func (v *view) addHistory(day history.Day, err error) {
 	v.Lists = append(v.Lists, events)
 }
 
-// unreadTile lists the sources and collectors that currently fail. The verdict also reports those that affect the cluster's health.
+// unreadTile lists the sources and collectors that currently fail. If such a failure affects the cluster's health, the verdict reports it
+// too.
 func unreadTile(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
 	for _, kind := range []struct{ metric, label, name string }{
