@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/prometheus/common/version"
@@ -56,6 +57,12 @@ func RunningProgram() ProgramSource {
 		host, _ := os.Hostname() // after an error, host is "", and this machine counts as none of the nodes
 		return Program{Path: path, Host: host, OS: runtime.GOOS, Arch: runtime.GOARCH, Cgo: cgo, Data: data}, nil
 	})
+}
+
+// RunsOn reports whether the program runs on a node. Proxmox VE names a node after its host name without the domain.
+func (p Program) RunsOn(node string) bool {
+	host, _, _ := strings.Cut(p.Host, ".")
+	return host == node
 }
 
 // Machine returns what `uname -m` prints on a node that can run the program, or "" if no node can run it.

@@ -173,7 +173,7 @@ func (r *NodeRemoval) whyNotRemovable(o *op.Op, v nodeView) (operation.Reasons, 
 		if err != nil {
 			return nil, err
 		}
-		if host, _, _ := strings.Cut(this.Host, "."); host == r.Node {
+		if this.RunsOn(r.Node) {
 			return operation.Because(operation.OwnNode, "this command runs on it, and would switch it off; run the command on another node"), nil
 		}
 

@@ -62,7 +62,7 @@ func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, remove
 	// The program stays if the user has copied it, or if it runs this command. quorate installs the program only with a unit or a package,
 	// so without these it is the user's copy.
 	isUsersCopy := unit == "" && !installedBySetup
-	isThisProgram := this.Path == programPath && this.Host == node
+	isThisProgram := this.Path == programPath && this.RunsOn(node)
 	if isUsersCopy || isThisProgram {
 		kept = append(kept, programPath)
 	}

@@ -2,9 +2,7 @@ package setup
 
 import (
 	"errors"
-	"fmt"
 	"net/url"
-	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/engine"
@@ -117,8 +115,7 @@ func nodeWithCephConf(o *op.Op) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// planCephUserRemoval plans to remove the exporter's Ceph user. The Ceph user stays if its rights for the monitors or the managers are not
-// those that quorate gives.
+// planCephUserRemoval plans to remove the exporter's Ceph user. The Ceph user stays unless it has exactly the rights that quorate gives.
 func planCephUserRemoval(o *op.Op) ([]engine.Change, error) {
 	node, err := nodeWithCephConf(o)
 	if err != nil || node == "" {
@@ -130,12 +127,9 @@ func planCephUserRemoval(o *op.Op) ([]engine.Change, error) {
 	}
 
 	name := o.Want().Monitoring.Cephx.Name
-	for i := 0; i < len(cephCaps); i += 2 {
-		daemon, rights := cephCaps[i], cephCaps[i+1]
-		if !strings.Contains(keyring, fmt.Sprintf("caps %s = %q", daemon, rights)) {
-			text := "the Ceph user " + name + " is kept, because its rights are not those that `quorate setup` gives"
-			return []engine.Change{{Path: "cephx/" + name, Action: engine.Noop, Text: text}}, nil
-		}
+	if !hasOnlyExporterCaps(keyring, name) {
+		text := "the Ceph user " + name + " is kept, because its rights are not those that `quorate setup` gives"
+		return []engine.Change{{Path: "cephx/" + name, Action: engine.Noop, Text: text}}, nil
 	}
 	return []engine.Change{o.Remove("", "cephx/"+name, "the Ceph user "+name, func(o *op.Op) error {
 		return o.Run(node, nodes.Change("ceph", "auth", "rm", name))
