@@ -30,14 +30,13 @@ func tokenPath(e *op.Env) string {
 	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
 }
 
-// pendingTokenPath returns the path of a marker file that exists only while the token is being created. If a later run finds the marker but
-// no saved secret, the creation was interrupted and the secret is lost.
-func pendingTokenPath(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
-
-// isTokenRotationDue returns whether this run still has to replace the token. That is so with --rotate-token, and if the token expires
-// soon. "Soon" is a third of the lifetime that the cluster's token policy gives a new token: for 90 days, the last 30. Without such a
-// policy, only a token that has expired is replaced.
+// isTokenRotationDue returns whether this run still has to replace the token. That is so after an interrupted attempt, with --rotate-token,
+// and if the token expires soon. "Soon" is a third of the lifetime that the cluster's token policy gives a new token: for 90 days, the last
+// 30. Without such a policy, only a token that has expired is replaced.
 func isTokenRotationDue(o *op.Op) (bool, error) {
+	if pending, err := o.LocalFile(pendingTokenPath(o.Env)); err != nil || pending != "" {
+		return err == nil, err
+	}
 	if o.TokenRotated() {
 		return false, nil
 	}
@@ -75,7 +74,11 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 	if err != nil {
 		return nil, err
 	}
-	if old == nil {
+	pending, err := readPendingToken(o)
+	if err != nil {
+		return nil, err
+	}
+	if old == nil && pending == nil {
 		return []engine.Change{planNewToken(o.Env, options[""])}, nil
 	}
 
@@ -83,24 +86,21 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 	if err != nil {
 		return nil, err
 	}
-	// If an interrupted run has created the token without saving its secret, replace the token.
-	if !rotate && saved == "" {
-		pending, err := o.LocalFile(pendingTokenPath(o.Env))
-		if err != nil {
-			return nil, err
-		}
-		rotate = pending != ""
-	}
 
 	id := tokenID(o.Env)
 	switch {
 	case rotate:
+		kept := settingsToKeep(pending, old, acl, id)
 		expiry := options[""].TokenExpiry(o.Clock.Now())
-		return []engine.Change{{
+		c := engine.Change{
 			Text: "create the API token " + id + " again and save the new secret in " + want.SecretOut, Path: "token/" + id,
 			From: "another secret", To: "new secret to " + want.SecretOut, Action: engine.Update, Risk: engine.Low,
-			Do: o.Do(func(o *op.Op) error { return rotateToken(o, acl, *old, expiry) }),
-		}}, nil
+			Do: o.Do(func(o *op.Op) error { return rotateToken(o, old != nil, kept, expiry) }),
+		}
+		if pending != nil {
+			c.Text += ", with the rights that an interrupted run has saved in " + pendingTokenPath(o.Env)
+		}
+		return []engine.Change{c}, nil
 	case saved == "":
 		return planUnsavedSecret(o)
 	}
@@ -160,48 +160,42 @@ func planNewToken(e *op.Env, options pve.Options) engine.Change {
 	c.To = "secret to " + want.SecretOut
 	c.Text += " and save its secret in " + want.SecretOut
 	c.Do = e.Do(func(o *op.Op) error {
-		return createToken(o, pve.Params{"privsep": want.PrivSep, "comment": tokenComment}, expiry)
+		if err := o.Files.Write(pendingTokenPath(o.Env), []byte(newTokenMarker), 0o600); err != nil {
+			return err
+		}
+		return createToken(o, tokenSettings{PrivSep: want.PrivSep, Comment: tokenComment}, expiry)
 	})
 	return c
 }
 
-// rotateToken deletes the token and creates it again, with the settings and the rights of the old one.
-func rotateToken(o *op.Op, acl []proxmox.ACL, old pve.Token, expiry int64) error {
-	if err := o.Send("", "DELETE", tokenPath(o.Env), nil); err != nil {
+// rotateToken deletes the token if it exists, and creates it again with the settings and the rights in kept.
+func rotateToken(o *op.Op, exists bool, kept tokenSettings, expiry int64) error {
+	// Proxmox VE deletes the ACL entries of a token together with the token. After an interruption, only this file has them.
+	if err := writePendingToken(o, kept); err != nil {
 		return err
+	}
+	if exists {
+		if err := o.Send("", "DELETE", tokenPath(o.Env), nil); err != nil {
+			return err
+		}
 	}
 
 	// The new token has privilege separation if the old one had it, or if the cluster file asks for it. The second case is needed because
 	// the token policy of the cluster may require it for a new token.
-	p := pve.Params{"privsep": old.PrivSep.V || o.Want().Monitoring.Token.PrivSep}
-	op.AddOptional(p, "comment", old.Comment)
+	kept.PrivSep = kept.PrivSep || o.Want().Monitoring.Token.PrivSep
 	// If the token policy sets no expiry, keep that of the old token, unless it has passed.
-	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
-		expiry = old.Expire.V
+	if expiry == 0 && kept.Expire > o.Clock.Now().Unix() {
+		expiry = kept.Expire
 	}
-	if err := createToken(o, p, expiry); err != nil {
-		return err
-	}
-
-	// Proxmox VE has deleted the ACL entries of the token together with the token, so create them again.
-	for _, r := range acl {
-		if r.UGID != tokenID(o.Env) {
-			continue
-		}
-		right := pve.Params{"path": r.Path, "roles": r.RoleID, "tokens": r.UGID, "propagate": bool(r.Propagate)}
-		if err := o.Send("", "PUT", "/access/acl", right); err != nil {
-			return err
-		}
-	}
-	return nil
+	return createToken(o, kept, expiry)
 }
 
-// createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0 for a token that does not expire.
-func createToken(o *op.Op, p pve.Params, expiry int64) error {
+// createToken creates the token, saves its secret and gives it its rights. It then removes the file at pendingTokenPath, which the caller
+// has written. expiry is in seconds since 1970, or 0 for a token that does not expire.
+func createToken(o *op.Op, s tokenSettings, expiry int64) error {
+	p := pve.Params{"privsep": s.PrivSep}
+	op.AddOptional(p, "comment", s.Comment)
 	op.AddOptional(p, "expire", expiry)
-	if err := o.Files.Write(pendingTokenPath(o.Env), []byte("the API token is being created\n"), 0o600); err != nil {
-		return err
-	}
 	type newToken struct {
 		Value string `json:"value"`
 	}
@@ -213,6 +207,13 @@ func createToken(o *op.Op, p pve.Params, expiry int64) error {
 	o.MarkTokenRotated()
 	if err := o.Files.Write(o.Want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
 		return err
+	}
+
+	for _, r := range s.Rights {
+		right := pve.Params{"path": r.Path, "roles": r.Role, "tokens": tokenID(o.Env), "propagate": r.Propagate}
+		if err := o.Send("", "PUT", "/access/acl", right); err != nil {
+			return err
+		}
 	}
 	return o.Files.Remove(pendingTokenPath(o.Env))
 }

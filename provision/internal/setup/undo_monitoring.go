@@ -60,7 +60,7 @@ func installedByHand(o *op.Op, node string) ([]string, error) {
 }
 
 // planAccountRemoval plans to remove the exporter's API token and its API user, each only if quorate has created it. The API user also
-// stays if it has another token. Proxmox VE removes their ACL entries with them. The file with the secret on this machine is removed too.
+// stays if it has another token. Proxmox VE removes their ACL entries with them. The token's files on this machine are removed too.
 func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 	members, err := o.Cluster()
 	if err != nil {
@@ -74,10 +74,6 @@ func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 		return nil, err
 	}
 	m := o.Want().Monitoring
-	secret, err := o.LocalFile(m.Token.SecretOut)
-	if err != nil {
-		return nil, err
-	}
 
 	var changes []engine.Change
 	remainingTokens := len(user.Tokens)
@@ -92,10 +88,15 @@ func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 			return o.Send("", "DELETE", "/access/users/"+url.PathEscape(m.User), nil)
 		}))
 	}
-	if secret != "" {
-		changes = append(changes, o.Remove("", "secret"+m.Token.SecretOut, m.Token.SecretOut, func(o *op.Op) error {
-			return o.Files.Remove(m.Token.SecretOut)
-		}))
+
+	for _, path := range []string{m.Token.SecretOut, pendingTokenPath(o.Env)} {
+		text, err := o.LocalFile(path)
+		if err != nil {
+			return nil, err
+		}
+		if text != "" {
+			changes = append(changes, o.Remove("", "secret"+path, path, func(o *op.Op) error { return o.Files.Remove(path) }))
+		}
 	}
 	return changes, nil
 }
