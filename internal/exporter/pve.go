@@ -104,11 +104,10 @@ func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[p
 		s.Backup = privsep.NewRemote[time.Time](root, "pmxcfs", readBackup).Read
 	}
 	if on("pager") {
-		s.Pager = readPager
-		s.PagerFiles = readPagerFiles
+		s.openPager(ownPager())
 	}
 	if on("updates") {
-		s.Updates = func(context.Context) (int, bool, error) { return countUpdates(updatesFile, packagesFile) }
+		s.Updates = updatesReader(updatesFile, packagesFile)
 	}
 
 	if on("schedules") {

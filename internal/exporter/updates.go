@@ -1,6 +1,7 @@
 package exporter
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,22 @@ const (
 	// packagesFile changes whenever a package is installed or removed.
 	packagesFile = "/var/lib/dpkg/status"
 )
+
+// updatesReader returns a function that calls countUpdates. The function returns when its context ends, even if the system disk hangs.
+func updatesReader(updates, packages string) func(context.Context) (int, bool, error) {
+	type count struct {
+		n     int
+		known bool
+	}
+	calls := source.NewFlight[count](source.NewStats("the list of updates", nil), 0)
+	return func(ctx context.Context) (int, bool, error) {
+		c, err := calls.Do(ctx, func() (count, error) {
+			n, known, err := countUpdates(updates, packages)
+			return count{n, known}, err
+		})
+		return c.n, c.known, err
+	}
+}
 
 // countUpdates returns the number of packages with an update. known is false if the list of updates does not exist, or if it is outdated
 // because packages were installed or removed after it was written.
