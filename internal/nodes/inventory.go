@@ -96,6 +96,8 @@ type CephFound struct {
 	Pools            Known[[]pve.Pool]
 	Config           Known[[]pve.CephSetting]
 	Filesystems      Known[[]pve.Filesystem]
+	// DataChunks has k of each erasure-coded pool, by its name. It is read over SSH, and only if there is such a pool.
+	DataChunks Known[map[string]int]
 }
 
 // Node returns the machine with this name, and whether the inventory has it.
@@ -257,6 +259,9 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 		Pools:       known(pve.ReadCeph[[]pve.Pool](ctx, from.API, from.Name, "pool")),
 		Config:      known(pve.ReadCeph[[]pve.CephSetting](ctx, from.API, from.Name, "cfg/db")),
 		Filesystems: known(pve.ReadCeph[[]pve.Filesystem](ctx, from.API, from.Name, "fs")),
+	}
+	if from.Shell != nil && slices.ContainsFunc(i.Ceph.Pools.Or(nil), pve.Pool.Erasure) {
+		i.Ceph.DataChunks = known(readDataChunks(ctx, from.Shell))
 	}
 }
 

@@ -96,7 +96,11 @@ func (i *importer) pools() {
 
 		done[p.Name] = true
 		done[meta.Name] = true
-		e := erasureOf(p)
+		e := i.erasureOf(p)
+		if e == nil {
+			i.omit("pool %s: its erasure code cannot be read; that needs `ceph osd dump` over SSH", base)
+			continue
+		}
 		p.Name = base
 		p.Size = meta.Size
 		p.MinSize = meta.MinSize
@@ -114,15 +118,16 @@ func (i *importer) pools() {
 	}
 }
 
-// erasureOf derives k and m from size and min_size of an erasure-coded pool. Its size is k+m, and Ceph sets min_size to k if m is 1, and
-// to k+1 otherwise.
-func erasureOf(p pve.Pool) *Erasure {
-	// Assume min_size = k+1 first. If that gives m < 2 or k < 2, it does not fit, so min_size is k.
-	e := &Erasure{K: p.MinSize - 1, M: p.Size - p.MinSize + 1}
-	if e.M < 2 || e.K < 2 {
-		return &Erasure{K: p.MinSize, M: p.Size - p.MinSize}
+// erasureOf returns the code of an erasure-coded pool, or nil if it is not known. The size of such a pool is k+m. Its min_size does not
+// show k: it is 3 for both 3+1 and 2+2, and the user can change it.
+func (i *importer) erasureOf(p pve.Pool) *Erasure {
+	if k, known := i.inventory.Ceph.DataChunks.Or(nil)[p.Name]; known {
+		return &Erasure{K: k, M: p.Size - k}
 	}
-	return e
+	if p.Size == 3 { // Ceph requires a k of at least 2, so only one code has this size
+		return &Erasure{K: 2, M: 1}
+	}
+	return nil
 }
 
 // toPool describes a pool. e is nil for a replicated one.

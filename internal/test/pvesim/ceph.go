@@ -84,6 +84,7 @@ type cephPool struct {
 	autoscale              string
 	stored                 string // state of its PGs in the store of the monitors
 	erasure                bool
+	dataChunks             int               // k of an erasure code; 0 if it is not known
 	since, healed          time.Time         // its PGs peer after since; copies are missing until healed
 	images                 map[string]int64  // bytes by name
 	written                map[string]string // what was written into images

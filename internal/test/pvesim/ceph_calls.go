@@ -250,7 +250,7 @@ func cephCreatePool(q *call) any {
 		if len(code) > 0 {
 			k, m := numberOr(code["k"], 2), numberOr(code["m"], 1)
 			s.rules = append(s.rules, name+"-data")
-			create(t, &cephPool{name: name + "-data", erasure: true, size: k + m, minSize: k + bit(m > 1), rule: name + "-data"},
+			create(t, &cephPool{name: name + "-data", erasure: true, dataChunks: k, size: k + m, minSize: k + bit(m > 1), rule: name + "-data"},
 				map[string]string{"application": values["application"], "pg_num": values["pg_num"], "pg_autoscale_mode": values["pg_autoscale_mode"]})
 			values["pg_num"] = fmt.Sprint(min(numberOr(values["pg_num"], 32), 32)) // the metadata needs few
 			name += "-metadata"

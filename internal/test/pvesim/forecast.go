@@ -162,14 +162,24 @@ func cephLayout(s *shell) string {
 	answer := any(nil)
 	switch s.args[1] {
 	case "osd dump":
+		profiles := obj{} // each erasure-coded pool has one with its own name
+		for _, p := range ceph.pools {
+			if p.dataChunks > 0 {
+				profiles[p.name] = obj{"k": fmt.Sprint(p.dataChunks), "m": fmt.Sprint(p.size - p.dataChunks)}
+			}
+		}
 		answer = obj{
-			"backfillfull_ratio": 0.9,
-			"crush_node_flags":   ceph.flagsOfKind(hostGroup),
-			"device_class_flags": ceph.flagsOfKind(classGroup),
-			"flags_set":          ceph.mapFlags(),
-			"osds":               rows(ceph.osds, (*cephOSD).dump),
+			"erasure_code_profiles": profiles,
+			"backfillfull_ratio":    0.9,
+			"crush_node_flags":      ceph.flagsOfKind(hostGroup),
+			"device_class_flags":    ceph.flagsOfKind(classGroup),
+			"flags_set":             ceph.mapFlags(),
+			"osds":                  rows(ceph.osds, (*cephOSD).dump),
 			"pools": rows(ceph.pools, func(p *cephPool) obj {
-				return obj{"pool": p.id, "pool_name": p.name, "size": p.size, "min_size": p.minSize, "crush_rule": max(slices.Index(ceph.rules, p.rule), 0)}
+				return obj{
+					"pool": p.id, "pool_name": p.name, "size": p.size, "min_size": p.minSize, "crush_rule": max(slices.Index(ceph.rules, p.rule), 0),
+					"erasure_code_profile": choose(p.erasure, p.name, ""),
+				}
 			}),
 		}
 	case "osd tree":
