@@ -8,11 +8,11 @@ import (
 )
 
 // monHostLine matches the line of the option mon_host. Its three groups are the text before the value, the value, and the rest of the
-// line.
-var monHostLine = regexp.MustCompile(`^(\s*mon[ _-]host\s*=\s*)([^#\n]*?)(\s*(?:#.*)?\n?)$`)
+// line. Both # and ; begin a comment.
+var monHostLine = regexp.MustCompile(`^(\s*mon[ _-]host\s*=\s*)([^#;\n]*?)(\s*(?:[#;].*)?\n?)$`)
 
 // monHostEntry matches one monitor: a list such as [v2:10.0.0.1:3300,v1:10.0.0.1:6789], or one address.
-var monHostEntry = regexp.MustCompile(`\[(?:v[12]|any):(?:[^\[\]]|\[[^\]]*\])*\]|[^\s,;]+`)
+var monHostEntry = regexp.MustCompile(`\[(?:v[12]|any):(?:[^\[\]]|\[[^\]]*\])*\]|[^\s,]+`)
 
 // Without returns the text of a ceph.conf without the given sections, and without the monitors at the given addresses in mon_host. All
 // other lines are not changed.
