@@ -76,6 +76,7 @@ func TestErrorsHaveLineAndPath(t *testing.T) {
 		{"near miss", "minSize: 2, pgNum: 128}\n  ", "minsize: 2, pgNum: 128}\n  ", "spec.ceph.pools[0].minsize: unknown key: use one of name, size, minSize, pgNum, autoscale, application, failureDomain, deviceClass, erasure (did you mean minSize?)"},
 		{"no address", "management: 10.0.10.11", "management: 10.0.10", `homelab.yaml:39:19: spec.nodes[0].management: "10.0.10" is not an IP address such as 10.0.10.11`},
 		{"no network", "cidr: 10.0.10.0/24", "cidr: 10.0.10.5/24", "spec.networks.mgmt.cidr: 10.0.10.5/24 is an address, not a network (write 10.0.10.0/24)"},
+		{"name of a network", "  networks:\n", "  networks:\n    10g: {cidr: 10.0.99.0/24}\n", `"10g" is not a valid name (use letters, digits, - and _, and begin with a letter)`},
 		{"gateway outside", "gateway: 10.0.10.1", "gateway: 10.0.11.1", "spec.networks.mgmt.gateway: the gateway 10.0.11.1 is not in the network 10.0.10.0/24"},
 		{"missing", "      management: 10.0.10.12\n", "", "spec.nodes[1].management: the key is missing (add management:)"},
 		{"wrong kind", "monitors: [pve1, pve2, pve3]", "monitors: pve1", `spec.ceph.monitors: must be a list, not "pve1" (write [a, b], or one line with "- " for each entry)`},

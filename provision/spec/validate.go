@@ -99,7 +99,8 @@ func (v *validator) networks() {
 	for _, name := range v.c.NetworkNames() {
 		n := v.c.Spec.Networks[name]
 		at := "spec.networks." + name
-		v.require(forms["id"].pattern.MatchString(name), at, forms["host"].fix, "%q is not a valid name", name)
+		id := forms["id"]
+		v.require(id.pattern.MatchString(name), at, id.fix, "%q %s", name, id.problem)
 		v.require(n.CIDR.IsValid() && n.CIDR == n.CIDR.Masked(), at+".cidr", "write "+n.CIDR.Masked().String(), "%s is an address, not a network", n.CIDR)
 		v.require(!n.Gateway.IsValid() || n.Reaches(n.Gateway), at+".gateway", "", "the gateway %s is not in the network %s", n.Gateway, n.CIDR)
 
