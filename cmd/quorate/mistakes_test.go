@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -54,5 +56,15 @@ func TestWrongArgumentsAreExplained(t *testing.T) {
 		"bundle kubernetes dir":             "--label is missing",
 	} {
 		wantMistake(t, strings.Fields(line), want)
+	}
+}
+
+func TestNoLineOfAnArgumentFileIsRepeated(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(file, []byte("s3cret\ns3cret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{"", "status", "status --host", "status --output", "setup --parallel"} {
+		wantMistake(t, append(strings.Fields(line), "@"+file), "the arguments are not valid with the lines of @"+file)
 	}
 }
