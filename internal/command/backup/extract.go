@@ -32,21 +32,53 @@ func ExtractArchive(name, dir string, identities []age.Identity, names ...string
 	}
 	defer root.Close()
 
-	err = openArchive(name, identities, func(h *tar.Header, r io.Reader) error {
-		selected := len(names) == 0 || slices.ContainsFunc(names, func(want string) bool {
-			return h.Name == want || strings.HasPrefix(h.Name, strings.TrimSuffix(want, "/")+"/")
+	isSelected := func(entry string) bool {
+		return len(names) == 0 || slices.ContainsFunc(names, func(want string) bool {
+			return entry == want || strings.HasPrefix(entry, strings.TrimSuffix(want, "/")+"/")
 		})
-		if !selected || h.Typeflag == tar.TypeDir {
+	}
+	links := map[string][]string{} // the selected hard links to each entry that is not selected
+	err = openArchive(name, identities, func(h *tar.Header, r io.Reader) error {
+		if !isSelected(h.Name) || h.Typeflag == tar.TypeDir {
 			return nil
 		}
 		n++
+		if h.Typeflag == tar.TypeLink && !isSelected(h.Linkname) {
+			links[h.Linkname] = append(links[h.Linkname], h.Name)
+			return nil
+		}
 		return extract(root, h, r)
 	})
+	if err == nil && len(links) > 0 {
+		err = extractLinks(root, name, identities, links)
+	}
 
 	if err == nil && n == 0 {
 		err = fmt.Errorf("%s does not contain these files; list its files with `quorate backup show`", name)
 	}
 	return n, err
+}
+
+// extractLinks writes hard links without their targets. links has the names of the links by their target. The content is stored only with
+// the target, which precedes its links, so the archive is read a second time.
+func extractLinks(root *os.Root, archive string, identities []age.Identity, links map[string][]string) error {
+	err := openArchive(archive, identities, func(h *tar.Header, r io.Reader) error {
+		names := links[h.Name]
+		delete(links, h.Name)
+		entry := *h
+		for _, name := range names {
+			entry.Name = name
+			if err := extract(root, &entry, r); err != nil {
+				return err
+			}
+			entry = tar.Header{Typeflag: tar.TypeLink, Linkname: name} // the first name gets the content, and the others link to it
+		}
+		return nil
+	})
+	if err == nil && len(links) > 0 {
+		return fmt.Errorf("%s lacks the target of a hard link; use another copy of it, or an older archive", archive)
+	}
+	return err
 }
 
 // extract writes one file or link below root.
