@@ -20,7 +20,7 @@ func (b *builder) addShutdowns() error {
 	// start of the shutdown.
 	var shutdowns []span
 	for _, part := range parts {
-		i := slices.IndexFunc(shutdowns, func(s span) bool { return s.value == part.value })
+		i := slices.IndexFunc(shutdowns, func(s span) bool { return s.value == part.value && s.labels.Equal(part.labels) })
 		if i < 0 {
 			part.from = time.Unix(int64(part.value), 0)
 			shutdowns = append(shutdowns, part)

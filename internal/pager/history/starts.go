@@ -122,16 +122,17 @@ func (b *builder) readHealthy(rule string) ([]span, error) {
 }
 
 // markUncertainTimes adds a note to the events whose time is uncertain. These include migrations and failed tasks that were first seen
-// right after a time without data or quorum: they can have happened at any moment of that time.
+// right after a time without data, or without quorum in their cluster: they can have happened at any moment of that time.
 func (b *builder) markUncertainTimes() {
-	blind := slices.Concat(b.dataGaps, b.withoutQuorum)
 	for i, e := range b.events {
 		isAfter := func(s span) bool {
 			return s.to.Sub(s.from) > detectionDelay && e.Start.Sub(s.to).Abs() <= skewSteps*b.step
 		}
+		isAfterOwn := func(s span) bool { return s.label("cluster") == e.Cluster && isAfter(s) }
 		isMigrationOrTask := e.Kind == "migration" || e.Kind == "task"
-		followsGap := isMigrationOrTask && slices.ContainsFunc(blind, isAfter)
-		if e.maybeEarlier || followsGap {
+		followsGap := slices.ContainsFunc(b.dataGaps, isAfter) || slices.ContainsFunc(b.withoutQuorum, isAfterOwn)
+		mayBeSeenLate := isMigrationOrTask && followsGap
+		if e.maybeEarlier || mayBeSeenLate {
 			b.events[i].Text += " (it may have happened earlier)"
 		}
 	}

@@ -66,7 +66,7 @@ func (b *builder) failedMigrationText(failure occurrence, migrations []span) (st
 	text := "a migration from " + node + " failed or was cancelled"
 	for _, s := range migrations {
 		ranShortlyBefore := s.from.Before(failure.at) && failure.at.Sub(s.to) < detectionDelay
-		if s.label("node") != node || !ranShortlyBefore {
+		if !sameNode(s, span{labels: failure.labels}) || !ranShortlyBefore {
 			continue
 		}
 		name, err := b.nameOf(guestOf(s), s)
