@@ -43,7 +43,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	for c := range f.Each(metricname.PVEClusterInfo) {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
 	}
-	// The name of this node comes from the counter of migrations, because the collector tasks always exports that series.
+	// The collector tasks exports this counter with the name of this node. A Scrape prefers Sources.Node, which needs no collector.
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		r.Reader = c.Label("node")
 	}

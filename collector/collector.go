@@ -51,6 +51,8 @@ func (s Spec) New(src Sources) (Collector, error) {
 // Sources has the functions that read the state of the daemons. A field is nil if this machine or this build does not
 // have the source. If a function returns an error, its value may be incomplete. Counters in it are always valid.
 type Sources struct {
+	Node string // the name of this node in Proxmox VE; "" on another machine
+
 	Corosync   func(context.Context) (corosync.Snapshot, error)
 	Links      *LinkMeter
 	Network    func(context.Context) (NetworkState, error)

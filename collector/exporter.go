@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -236,6 +237,7 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	facts := NewFacts(s.gather(demand{}))
 	state := facts.ClusterState(at)
+	state.Reader = cmp.Or(s.exporter.sources.Node, state.Reader)
 	state.Failover = s.Failover()
 	state.Agents = s.haLRMs()
 	s.faults.AddTo(&state)
@@ -258,6 +260,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 
 	now := e.opts.Now()
 	state := f.readLossState(now).State
+	state.Reader = cmp.Or(e.sources.Node, state.Reader)
 	state.Failover = s.Failover()
 	if slices.Contains(e.Names(), "ceph") {
 		state.Ceph = s.recentCeph(state.Ceph, now)

@@ -33,8 +33,8 @@ func (m *Metrics) addFailures(all []faults.FailureSeries, node string) {
 	}
 }
 
-// ownName returns the name of this node, or "" on a machine outside of the cluster. A scrape that has only the collector ceph lacks this
-// name. It is then taken from the last corosync membership.
+// ownName returns the name of this node, or "" on a machine outside of the cluster. If the state lacks the name, as on a machine with corosync
+// but without Proxmox VE, it comes from the last read of corosync.
 func (s *Scrape) ownName(state cluster.State) string {
 	if r := s.exporter.ring.Load(); state.Reader == "" && r != nil {
 		return r.self

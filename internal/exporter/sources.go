@@ -80,6 +80,9 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if err != nil {
 		return nil, err
 	}
+	if m.Node {
+		s.Node = m.Name
+	}
 
 	if on("corosync") {
 		s.Corosync = remote[corosync.Snapshot](s, root, "corosync", "corosync", readCorosync)
