@@ -44,10 +44,11 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	defer os.RemoveAll(dir)
 	probe.Spec.Access = s.Spec.Spec.Access
 	probe.Spec.Access.SSH.KnownHosts = filepath.Join(dir, "known_hosts")
-	confirm := how.Confirm
-	how.Confirm = func(keys []nodes.HostKey) error {
-		machine.HostKey = keys[0].Fingerprint
-		return confirm(keys)
+	if confirm := how.Confirm; confirm != nil { // without it, the connection refuses the key
+		how.Confirm = func(keys []nodes.HostKey) error {
+			machine.HostKey = keys[0].Fingerprint
+			return confirm(keys)
+		}
 	}
 
 	fleet, err := Connect(ctx, probe, s.Resolver, s.Redact, how)
