@@ -10,6 +10,7 @@ import (
 
 // rollingFile holds the savedUpdate. The maintenance commands also write to it: when a person begins or ends the maintenance of the
 // current node, they set savedNode.Maintenance to false. They also set savedNode.Noout to false if Ceph no longer has that flag.
+// If a person ends the maintenance and begins it again with ha-manager, the update does not notice that, and ends it.
 const rollingFile = maintenance.UpdateFile
 
 // savedStateLifetime is how long the record of an unfinished update stays valid. Within that time, a new command takes over its list
