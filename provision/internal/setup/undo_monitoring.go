@@ -21,6 +21,10 @@ func undoAccess(e *op.Env) engine.Step {
 }
 
 func planAccessRemoval(o *op.Op) ([]engine.Change, error) {
+	if o.SomeNodes { // the exporters on the other nodes use the same API account and Ceph user
+		return nil, nil
+	}
+
 	byHand, err := op.OnNodes(o, o.Names(), installedByHand)
 	if err != nil {
 		return postponedRemoval("", "account", "the API account and the Ceph user", err), nil

@@ -1,0 +1,33 @@
+package provisionproof
+
+import (
+	"context"
+	"testing"
+
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+func TestUndoOnOneNodeKeepsWhatTheOthersNeed(t *testing.T) {
+	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w.Spec.Spec.Monitoring = provision.Exporters("token", true)
+	apply(t, w)
+	w.Fake.SetFile(1, install.SettingsFile, "{}\n")
+	undoOnPve1 := func(ctx context.Context, s *provision.Session) (int, error) {
+		s.Options.Nodes = []string{"pve1"}
+		return undoSetup(ctx, s)
+	}
+
+	expect(t, w, undoOnPve1, engine.ExitOK, "pve1: remove the exporter")
+	for _, command := range []string{
+		"ceph auth get client.quorate",
+		"pvesh get /access/users/quorate@pve",
+		"cat " + install.SettingsFile,
+	} {
+		if exit, _, errs := w.Fake.RunCommand(2, command, ""); exit != 0 {
+			t.Errorf("%s: %s", command, errs)
+		}
+	}
+}
