@@ -80,6 +80,7 @@ func CreateDaemon(o *op.Op, want DaemonSet, node string) error {
 // as active if it is in quorum.
 func WaitForDaemons(o *op.Op, want DaemonSet) error {
 	first := want.Nodes[0]
+	suspect := first // the node that the advice names
 	err := o.Wait("the Ceph "+want.Title+" on "+strings.Join(want.Nodes, ", "), op.CephLimit, func(o *op.Op) (bool, string, error) {
 		all, err := cephop.Daemons(o, first, want.Kind)
 		if err != nil {
@@ -98,8 +99,11 @@ func WaitForDaemons(o *op.Op, want DaemonSet) error {
 			}
 		}
 
+		if len(missing) > 0 {
+			suspect = missing[0]
+		}
 		state := fmt.Sprintf("not running: %s; active: %d", strings.Join(missing, ", "), active)
 		return len(missing) == 0 && active >= want.Active, state, nil
 	})
-	return op.Advise(err, first, "check `journalctl -u ceph-%s@%s` on this node", want.Kind, first)
+	return op.Advise(err, suspect, "check `journalctl -u ceph-%s@%s` on this node", want.Kind, suspect)
 }
