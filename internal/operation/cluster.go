@@ -35,7 +35,8 @@ type Cluster struct {
 	// Unguarded reaches the same nodes as Nodes, but allows changes even after the cluster lock was lost. Lock sets it, and makes Nodes
 	// refuse such changes. So Unguarded is nil if this run has not taken the lock.
 	Unguarded nodes.Set
-	// LockOptional lets the operation continue without the cluster lock, with a warning, if SSH does not work. The lock needs SSH.
+	// LockOptional lets the operation continue without the cluster lock, with a warning, if the lock fails, for example without SSH.
+	// It is still refused if another run has the lock, or if there is no quorum.
 	LockOptional bool
 
 	show func(line string) // reports the progress of a wait; ShownIn sets it

@@ -63,7 +63,7 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 		return nil, nil, err
 	}
 
-	log.Warning("", "", "cannot lock the cluster without SSH; make sure that no other run changes it: "+err.Error(), nil)
+	log.Warning("", "", "cannot lock the cluster; make sure that no other run changes it: "+err.Error(), nil)
 	return c, func() {}, nil
 }
 

@@ -50,7 +50,7 @@ func TestAnOperationContinuesWithoutTheLockOnlyIfItIsOptional(t *testing.T) {
 		if err == nil {
 			unlock()
 		}
-		if warned := l.Reported("cannot lock the cluster"); (err == nil) != optional || warned != optional {
+		if warned := l.Reported("cannot lock the cluster; make sure that no other run changes it"); (err == nil) != optional || warned != optional {
 			t.Errorf("optional %t: error %v, warning %t", optional, err, warned)
 		}
 	}
