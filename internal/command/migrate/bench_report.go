@@ -59,19 +59,20 @@ func (r *BenchReport) tableRow(rate int) string {
 	}
 
 	var durations, downtimes, gaps []*operation.Seconds
-	throughputSum := 0.0
+	var throughputs []float64
 	for _, m := range r.Runs {
 		if m.Rate == rate {
 			durations = append(durations, m.Duration)
 			downtimes = append(downtimes, m.Downtime)
 			gaps = append(gaps, m.Gap)
-			throughputSum += m.Throughput
+			throughputs = append(throughputs, m.Throughput)
 		}
 	}
 
 	count := len(durations)
-	meanMiB := throughputSum / float64(count) / (1 << 20)
-	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, formatMedian(durations), meanMiB, formatMedian(downtimes), formatMedian(gaps))
+	slices.Sort(throughputs)
+	medianMiB := throughputs[count/2] / (1 << 20)
+	return fmt.Sprintf("%s\t%d\t%s\t%.0f MiB/s\t%s\t%s\n", load, count, formatMedian(durations), medianMiB, formatMedian(downtimes), formatMedian(gaps))
 }
 
 // formatMedian returns "median (maximum)" of the values that are not nil, or "-" if there are none. It modifies the slice all.
