@@ -431,8 +431,8 @@ func (v *nodeRun) noteOldVersions(h Host) {
 		}
 	}
 	if slices.ContainsFunc(v.Updates, func(p Package) bool { return p.Name == "ceph" || strings.HasPrefix(p.Name, "ceph-") }) {
-		v.Notes = append(v.Notes,
-			"the Ceph daemons run the old version until you restart them with `systemctl restart ceph.target` on this node")
+		v.Notes = append(v.Notes, "the Ceph daemons run the old version until you restart them: "+
+			"run `systemctl restart ceph.target` on one node at a time, and wait for HEALTH_OK before the next one")
 	}
 }
 
