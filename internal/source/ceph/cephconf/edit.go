@@ -8,8 +8,8 @@ import (
 )
 
 // monHostLine matches the line of the option mon_host. Its three groups are the text before the value, the value, and the rest of the
-// line. Both # and ; begin a comment.
-var monHostLine = regexp.MustCompile(`^(\s*mon[ _-]host\s*=\s*)([^#;\n]*?)(\s*(?:[#;].*)?\n?)$`)
+// line. Both # and ; begin a comment, unless a backslash precedes them.
+var monHostLine = regexp.MustCompile(`^(\s*mon[ _-]host\s*=\s*)((?:\\[#;]|[^#;\n])*?)(\s*(?:[#;].*)?\n?)$`)
 
 // monHostEntry matches one monitor: a list such as [v2:10.0.0.1:3300,v1:10.0.0.1:6789], or one address.
 var monHostEntry = regexp.MustCompile(`\[(?:v[12]|any):(?:[^\[\]]|\[[^\]]*\])*\]|[^\s,]+`)
@@ -30,7 +30,7 @@ func Without(text string, sections []string, addresses []netip.Addr) string {
 
 		if m := monHostLine.FindStringSubmatch(line); m != nil {
 			before, value, after := m[1], m[2], m[3]
-			monitors := monHostEntry.FindAllString(value, -1)
+			monitors := monHostEntry.FindAllString(strings.ReplaceAll(value, `\;`, " "), -1) // an escaped ; separates monitors
 			var kept []string
 			for _, monitor := range monitors {
 				if !slices.Contains(addresses, Address(monitor)) {

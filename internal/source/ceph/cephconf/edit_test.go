@@ -13,6 +13,7 @@ func TestAMonitorIsRemovedFromCephConfInEachForm(t *testing.T) {
 		"mon_host = [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] [v2:10.0.0.2:3300/0]\n":     "mon_host = [v2:10.0.0.2:3300/0]\n",
 		"mon_host = [v2:[fd00::1]:3300],fd00:0::1 [fd00::1]:6789 [fd00::1] fd00::11\n":  "mon_host = fd00::11\n",
 		"mon_host = 10.0.0.1 10.0.0.2 ; was 10.0.0.3\n":                                 "mon_host = 10.0.0.2 ; was 10.0.0.3\n",
+		"mon_host = 10.0.0.2\\;10.0.0.1\\;10.0.0.3 ; by hand\n":                         "mon_host = 10.0.0.2 10.0.0.3 ; by hand\n",
 		"mon_host = 10.0.0.2,  mon.example\n":                                           "mon_host = 10.0.0.2,  mon.example\n",
 		"[mon.pve1]\n\tpublic_addr = 10.0.0.1\n\n[mon.pve10]\n\tx = 1\n[mds.pve1]\ny=1": "[mon.pve10]\n\tx = 1\n",
 	} {
