@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
@@ -17,19 +18,21 @@ func (b backups) card() card {
 		return c
 	}
 
-	var unknown []string
+	var unknown, stoppedWithoutBackup []string
 	var times []float64 // of the backups that are recent
 	for _, g := range b.oldestFirst() {
 		at, isKnown := b.lastBackup[g.ID().Label()]
 		node, _ := b.state.Node(g.Node)
-		isJudged := b.agesJudged && g.IsOn() && node.Online // the alerts judge only guests that are known to run
+		isJudged := b.agesJudged && b.judged[g.ID().Label()] > 0 && g.IsOn() && node.Online
 
 		switch fault := b.fault(g); {
 		case fault != "" && isKnown:
 			c.add(cluster.Warning, g.Guest.String(), fault+"; last good one "+ago(at, b.state.At).Text)
 		case fault != "":
 			c.add(cluster.Warning, g.Guest.String(), fault)
-		case g.IsOff(): // as in the alerts: a stopped guest does not change, so it needs no new backup
+		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
+		case g.IsOff():
+			stoppedWithoutBackup = append(stoppedWithoutBackup, g.Guest.String())
 		case isKnown && isJudged:
 			times = append(times, at)
 		default:
@@ -52,6 +55,9 @@ func (b backups) card() card {
 	case unknown != nil:
 		c.Severity = cluster.Unknown
 		c.Answer = "unknown for " + human.Count(len(unknown), "guest")
+	case stoppedWithoutBackup != nil:
+		c.Severity = cluster.Info
+		c.Answer = "none that runs"
 	default:
 		c.Severity = cluster.OK
 		c.Answer = "none"
@@ -64,6 +70,9 @@ func (b backups) card() card {
 		c.Note = "Not checked, or no backup known: " + human.ShortList(unknown) + "."
 	case times != nil:
 		c.Note = "Recent backups: " + human.Count(len(times), "guest") + ", the oldest " + ago(slices.Min(times), b.state.At).Text + "."
+	}
+	if b.agesJudged && stoppedWithoutBackup != nil {
+		c.Note = strings.TrimSpace(c.Note + " Stopped, and no backup known: " + human.ShortList(stoppedWithoutBackup) + ".")
 	}
 	return c
 }

@@ -36,6 +36,8 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 	case err != nil:
 		c.setUnknown()
 		c.Note = "The pager cannot be read, so events can be missing."
+	case c.lines == nil && day.Note != "":
+		c.setUnknown()
 	case c.lines != nil && migrations > 0:
 		c.Answer = human.Count(len(c.lines), "event") + " and " + human.Count(migrations, "migration")
 	case c.lines != nil:

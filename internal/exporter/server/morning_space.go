@@ -35,7 +35,7 @@ type space struct {
 func spaceCard(s cluster.State, latest history.Latest) card {
 	c := card{Title: "Storage that is full first", Tab: "storages", Severity: cluster.Info}
 	all, unknown := spaces(s, latest)
-	if all == nil {
+	if all == nil || !s.HasQuorum() {
 		c.setUnknown()
 		return c
 	}
@@ -60,7 +60,7 @@ func spaceCard(s cluster.State, latest history.Latest) card {
 	}
 
 	switch {
-	case latest.Full == nil:
+	case latest.Full == nil || latest.WithTrend == nil || latest.GrowingPools == nil:
 		c.Note = needsPager(s, "Forecasts")
 	case len(latest.WithTrend) == 0:
 		c.Note = "Forecasts need two days of data."
@@ -75,6 +75,15 @@ func spaceCard(s cluster.State, latest history.Latest) card {
 
 // spaces returns what can become full, and the names of the storages whose usage is unknown.
 func spaces(s cluster.State, latest history.Latest) (all []space, unknown []string) {
+	if s.Storages == nil {
+		unknown = append(unknown, "all except the root disks")
+	}
+	for _, n := range s.Nodes {
+		if !n.Online {
+			unknown = append(unknown, "storages of "+n.Name)
+		}
+	}
+
 	for _, u := range s.StorageUsages() {
 		_, isGrowingPool := latest.GrowingPools[u.Name]
 		switch {

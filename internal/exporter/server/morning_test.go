@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
 )
@@ -90,6 +91,17 @@ Recent backups: 6 guests, the oldest 9h 0m ago.`},
 		"no backup of a guest is known": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/101") }, want: `
 [unknown] unknown for 1 guest
 Not checked, or no backup known: vm:101 (web1).`},
+		"the rules cannot judge an old backup": {
+			change: func(known *remembered) {
+				known.latest.Backup["qemu/101"] -= 20 * 86400
+				delete(known.latest.BackupJudged, "qemu/101")
+			},
+			want: `
+[unknown] unknown for 1 guest
+Not checked, or no backup known: vm:101 (web1).`},
+		"a stopped guest has no backup": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/110") }, want: `
+none that runs
+Recent backups: 11 guests, the oldest 9h 0m ago. Stopped, and no backup known: vm:110 (mail2).`},
 		"the alerts do not judge the guests of a lost node": {metrics: []string{`corosync_member_up{node="pve2"} 0`}, want: `
 [unknown] unknown for 3 guests
 Not checked, or no backup known: vm:101 (web1), ct:104 (dns1), vm:107 (gateway2).`},
@@ -126,6 +138,19 @@ root disk of pve2: 20 % used
 		"a new pager":   {change: func(known *remembered) { clear(known.latest.WithTrend) }, want: steady + "Forecasts need two days of data."},
 		"no pager":      {change: withoutPager, want: steady + "Forecasts need a working pager on this node."},
 		"no quorum":     {metrics: []string{`pve_cluster_quorum 0`}, want: "[unknown] unknown"},
+		"the query for pools fails": {
+			change: func(known *remembered) { known.latest.GrowingPools = nil },
+			want:   steady + "Forecasts need a working pager on this node.",
+		},
+		"no quorum, and a pool grows": {
+			metrics: []string{`pve_cluster_quorum 0`},
+			change:  func(known *remembered) { known.latest.GrowingPools["rbd"] = 0.7 },
+			want:    "[unknown] unknown",
+		},
+		"a lost node": {
+			metrics: []string{`corosync_member_up{node="pve3"} 0`},
+			want:    steady + "From the growth of the last two days. Unknown: storages of pve3.",
+		},
 		"several grow": {
 			change: func(known *remembered) {
 				known.latest.Full = map[string]float64{"pve2//": 3 * 86400, "pve3//": 40 * 86400}
@@ -206,4 +231,12 @@ pve2: 1 fence since the exporter started
 pve1: 2 failed tasks since the exporter started
 Most events need a working pager on this node.`},
 	})
+}
+
+func TestANightIsNotQuietIfAPagerWasNotRead(t *testing.T) {
+	day := history.Day{Note: "No pager could be read on pve2, so events can be missing."}
+	got := textOfCard(eventsCard(collector.Facts{}, cluster.State{}, day, nil))
+	if want := "[unknown] unknown\nEvents can be missing: the tab History has the reason."; got != want {
+		t.Errorf("the card is %q, want %q", got, want)
+	}
 }

@@ -58,6 +58,8 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 	known.latest.Backup = map[string]float64{}
 	known.latest.BackupFailed = map[string]float64{}
 	known.latest.BackupOld = map[string]float64{}
+	known.latest.BackupJudged = map[string]float64{}
+	known.latest.GrowingPools = map[string]float64{}
 	known.latest.NoBackupJob = map[string]float64{}
 	known.latest.Full = map[string]float64{}
 	known.latest.WithTrend = map[string]float64{"pve1//": 1}
@@ -72,6 +74,7 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 		id, _ := pve.ParseGuestID(m[1])
 		known.failover.DisksOn[id] = []string{"rbd"}
 		known.latest.Backup[m[1]] = float64(now.Unix() - 9*3600 + int64(60*i))
+		known.latest.BackupJudged[m[1]] = 1
 		if i%11 < 7 {
 			known.failover.Guests[id.VMID] = pve.GuestNeeds{}
 			add(`pve_ha_requested_state{id=%[1]q,state="started"} 1

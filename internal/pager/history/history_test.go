@@ -311,6 +311,11 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		`quorate_updates_pending{cluster="home",instance="pve2:9921"}`:                             12,
 		`quorate:guest_backup_timestamp_seconds:max{cluster="home",id="lxc/101"}`:                  1000,
 		`quorate:guest_backup_timestamp_seconds:max{cluster="other",id="lxc/101"}`:                 2000,
+		`pve_replication_failed_syncs{cluster="other",instance="b1:9921",id="101-0"}`:              9,
+		`quorate:guest_up{cluster="home",id="lxc/101"}`:                                            1,
+		`quorate:guest_backup_jobs:max{cluster="home",id="lxc/101"}`:                               1,
+		`quorate:guest_up{cluster="home",id="lxc/102"}`:                                            1,
+		`quorate_guest_backup_due_timestamp_seconds{cluster="home",id="lxc/102",storage="nas"}`:    900,
 		`pve_cluster_info{cluster="home",id="cluster/lab"}`:                                        1,
 		`pve_cluster_info{cluster="other",id="cluster/other"}`:                                     1,
 		`ALERTS{cluster="home",alertname="GuestBackupOld",alertstate="pending",id="lxc/102"}`:      1,
@@ -328,6 +333,7 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 	day, err := recent.Read(t.Context())
 	want := Latest{
 		BackupOld:    map[string]float64{"lxc/102": 1},
+		BackupJudged: map[string]float64{"lxc/102": 1},
 		NoBackupJob:  map[string]float64{"lxc/103": 1},
 		WithTrend:    map[string]float64{},
 		GrowingPools: map[string]float64{"vms": 0.7},

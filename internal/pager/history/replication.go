@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -15,13 +16,13 @@ type Replication struct {
 }
 
 // replications returns the jobs of the nodes whose exporters answer, by their ID, such as 100-0.
-func (r reader) replications(ctx context.Context) (map[string]Replication, error) {
+func (r reader) replications(ctx context.Context, clusterName string) (map[string]Replication, error) {
 	const withTarget = `pve_replication_info * on (instance, id) group_left () max by (instance, id) (pve_replication_last_sync_timestamp_seconds)`
-	synced, err := r.vector(ctx, `topk by (id) (1, `+withTarget+`)`, r.to)
+	synced, err := r.vector(ctx, `topk by (id) (1, `+client.OfCluster(withTarget, clusterName)+`)`, r.to)
 	if err != nil {
 		return nil, err
 	}
-	failed, err := r.vector(ctx, `max by (id) (`+metricname.PVEReplicationFailedSyncs+`)`, r.to)
+	failed, err := r.vector(ctx, `max by (id) (`+client.OfCluster(metricname.PVEReplicationFailedSyncs, clusterName)+`)`, r.to)
 	if err != nil {
 		return nil, err
 	}
