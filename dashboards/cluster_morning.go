@@ -11,6 +11,13 @@ func morningTables() []Panel {
 // backupAge is the time since the last backup task that saved a guest. The rules remember that task if its node is lost.
 const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestamp_seconds:max{CLUSTER}))`
 
+// maxRecentAge is the age in seconds up to which a backup without an alert counts as recent. An older one is unknown, because the alert
+// GuestBackupOld cannot check every guest. While the exporter of the guest's node does not report its schedule, the limit is one day: such a
+// backup is never too old. Otherwise the job may not have run yet, so the limit is two usual intervals, and at least 8 days.
+const maxRecentAge = `86400 * group by (cluster, id) (quorate:guest_backup_jobs:max{CLUSTER} unless on (cluster, id) quorate_guest_backup_jobs)
+  or clamp_min(2 * max by (cluster, id) (quorate_guest_backup_interval_seconds{CLUSTER}), 8 * 86400)
+  or 8 * 86400 * group by (cluster, id) (quorate:guest_up{CLUSTER})`
+
 // backupTable lists all guests, those without a recent good backup first.
 func backupTable() Panel {
 	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
@@ -20,7 +27,7 @@ func backupTable() Panel {
 	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
 or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
 or 2 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestBackupOld"})
-or 4 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 1 and on (cluster, id) ` + backupAge + `)
+or 4 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 1 and on (cluster, id) ` + backupAge + ` < (` + maxRecentAge + `))
 or 5 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 0)`
 
 	return table("Backups, the worst first", about, []Key{{Label: "what", Title: "Guest"}},
@@ -52,8 +59,13 @@ func forEachGuest(expr string, fallback int) string {
 // Values of the column "Full in", in days.
 const (
 	poolGrowthHorizon = 5   // how far the alert CephPoolGrowth looks ahead; it gives no date
-	noForecast        = 365 // sorts last
+	notMeasured       = 365 // sorts after the forecasts
+	noForecast        = 366 // sorts last
 )
+
+// fullShare is the used share above which a storage is full: the default limit of the alert StorageFull. The table needs it because that
+// alert leaves out the storages for backups, and a full storage does not grow, so it has no forecast.
+const fullShare = 0.98
 
 // fullFirstTable lists the storages, root file systems and Ceph pools in the order in which they become full.
 func fullFirstTable() Panel {
@@ -64,14 +76,18 @@ func fullFirstTable() Panel {
 	const pools = `pool:ceph_pool_percent_used:max{CLUSTER}`
 
 	fullIn := fmt.Sprintf(`0 * %[1]s and on (cluster, node, storage) ALERTS{alertname="StorageFull"}
-or quorate:storage_full:seconds / 86400 < %[3]d and %[1]s
+or 0 * (%[1]s > %[6]g)
+or quorate:storage_full:seconds / 86400 < %[5]d and %[1]s
 or 0 * %[2]s + %[4]d and on (cluster, pool) ALERTS{alertname="CephPoolGrowth"}
-or 0 * (%[1]s or %[2]s) + %[3]d`, storages, pools, noForecast, poolGrowthHorizon)
+or 0 * (%[1]s or %[2]s) + %[3]d
+or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTER, node!=""}) + %[5]d`,
+		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare)
 
 	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
 		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, Words: []Word{
 			{0, "now", red, "StorageFull"},
 			{poolGrowthHorizon, "~5 days", orange, "CephPoolGrowth"},
+			{notMeasured, "unknown", purple, ""},
 			{noForecast, "no date", grey, ""},
 		}},
 		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true},

@@ -77,6 +77,33 @@ func TestTheTableOfBackupsHasTheStateAndTheAgeOfEach(t *testing.T) {
 	})
 }
 
+func TestABackupIsRecentOnlyIfTheAlertCanJudgeIt(t *testing.T) {
+	series := map[string]string{
+		// The job has not run yet.
+		`quorate_guest_backup_jobs{cluster="a",id="qemu/100"}`:              "1",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/100"}`: "-2000000",
+		// A weekly job.
+		`quorate_guest_backup_jobs{cluster="a",id="qemu/101"}`:              "1",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/101"}`: "-300000",
+		// The exporter of their node is down.
+		`quorate:guest_backup_jobs:gone{cluster="a",id="qemu/102"}`:         "1",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/102"}`: "-300000",
+		`quorate:guest_backup_jobs:gone{cluster="a",id="qemu/103"}`:         "1",
+		`quorate_guest_backup_timestamp_seconds{cluster="a",id="qemu/103"}`: "-3600",
+	}
+	for _, id := range []string{"qemu/100", "qemu/101", "qemu/102", "qemu/103"} {
+		series[`pve_guest_info{cluster="a",id="`+id+`",node="pve1",template="0"}`] = "1"
+		series[`quorate:guest_up{cluster="a",id="`+id+`"}`] = "1"
+		series[`quorate:guest_exists{cluster="a",id="`+id+`"}`] = "1"
+	}
+
+	promtool(t, constant(series), []exprTest{columnTest(backupTable(), 0,
+		sample{`{what="vm:100"}`, 3},
+		sample{`{what="vm:101"}`, 4},
+		sample{`{what="vm:102"}`, 3},
+		sample{`{what="vm:103"}`, 4})})
+}
+
 func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 	inputs := constant(map[string]string{
 		`quorate:storage_used:ratio{cluster="a",storage="nas"}`:               "0.8",
@@ -85,6 +112,9 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 		`quorate:storage_used:ratio{cluster="a",node="pve1",storage="/"}`:     "0.99",
 		`quorate:storage_used:ratio{cluster="a",node="pve2",storage="/"}`:     "0.2",
 		`quorate:storage_full:seconds{cluster="a",node="pve2",storage="/"}`:   "100",
+		`quorate:storage_used:ratio{cluster="a",storage="pbs"}`:               "1",
+		`quorate:storage_unmeasured{cluster="a",node="pve1",storage="usb"}`:   "1",
+		`quorate:storage_unmeasured{cluster="a",storage="usb"}`:               "1",
 		`quorate:node_up{cluster="a",node="pve2"}`:                            "0",
 		`pool:ceph_pool_percent_used:max{cluster="a",pool_id="1",pool="vms"}`: "0.7",
 		`pool:ceph_pool_percent_used:max{cluster="a",pool_id="2",pool="iso"}`: "0.1",
@@ -95,12 +125,16 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 		columnTest(fullFirstTable(), 0,
 			sample{`{place="root disk of pve1"}`, 0},
 			sample{`{place="Ceph pool vms"}`, poolGrowthHorizon},
+			sample{`{place="pbs"}`, 0},
 			sample{`{place="nas"}`, 9},
+			sample{`{place="usb on pve1"}`, notMeasured},
+			sample{`{place="root disk of pve2"}`, notMeasured},
 			sample{`{place="local on pve1"}`, noForecast},
 			sample{`{place="Ceph pool iso"}`, noForecast}),
 		columnTest(fullFirstTable(), 1,
 			sample{`{place="root disk of pve1"}`, 0.99},
 			sample{`{place="Ceph pool vms"}`, 0.7},
+			sample{`{place="pbs"}`, 1},
 			sample{`{place="nas"}`, 0.8},
 			sample{`{place="local on pve1"}`, 0.5},
 			sample{`{place="Ceph pool iso"}`, 0.1}),
