@@ -247,6 +247,7 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 			Pools:       Is([]pve.Pool{}),
 			Config:      Is([]pve.CephSetting{}),
 			Filesystems: Is([]pve.Filesystem{}),
+			DataChunks:  Is(map[string]int{}),
 		}
 		return
 	}
@@ -260,7 +261,11 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 		Config:      known(pve.ReadCeph[[]pve.CephSetting](ctx, from.API, from.Name, "cfg/db")),
 		Filesystems: known(pve.ReadCeph[[]pve.Filesystem](ctx, from.API, from.Name, "fs")),
 	}
-	if from.Shell != nil && slices.ContainsFunc(i.Ceph.Pools.Or(nil), pve.Pool.Erasure) {
+
+	switch {
+	case !slices.ContainsFunc(i.Ceph.Pools.Or(nil), pve.Pool.Erasure):
+		i.Ceph.DataChunks = known(map[string]int{}, i.Ceph.Pools.Err())
+	case from.Shell != nil:
 		i.Ceph.DataChunks = known(readDataChunks(ctx, from.Shell))
 	}
 }
