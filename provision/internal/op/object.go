@@ -94,11 +94,13 @@ func differenceText(field, from, to string) string {
 	return field + " " + from + " → " + to
 }
 
-// WithDetails appends details in brackets to the text of a change. The short text stays in Summary, for the error message if the change
+// WithDetails appends details, if there are any, in brackets to the text of a change. The short text stays in Summary, for the error message if the change
 // fails.
 func WithDetails(c engine.Change, details string) engine.Change {
 	c.Summary = c.Text
-	c.Text += " (" + details + ")"
+	if details != "" {
+		c.Text += " (" + details + ")"
+	}
 	return c
 }
 
