@@ -143,6 +143,13 @@ func TestRecordedClustersAreUnderstood(t *testing.T) {
 		t.Run(state, func(t *testing.T) {
 			api := newRecorded(t, state)
 			c := TakeInventory(t.Context(), []Target{{Name: "pve1", API: api}, {Name: "pve2", API: api}, {Name: "pve3", API: api}}, Want{VMs: AllVMs})
+			if state == "ceph-healthy" { // has an erasure-coded pool, whose chunks are in no reply of the API
+				if err := c.Ceph.DataChunks.Err(); !errors.Is(err, ErrNotRead) {
+					t.Errorf("the data chunks without a shell: %v, want %v", err, ErrNotRead)
+				}
+				c.Ceph.DataChunks = Is(map[string]int{})
+			}
+
 			for _, part := range []any{c, c.Ceph, c.Nodes[0]} {
 				for v, i := reflect.ValueOf(part), 0; i < v.NumField(); i++ {
 					k, ok := v.Field(i).Interface().(interface{ Err() error })
