@@ -208,7 +208,7 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 		return alertOutdated
 	case a.alreadySent:
 		return e.classifyRepetition(ctx, a, e.now.Sub(state.start))
-	case e.isLeftToOlderPager(ctx, a), e.relay.bootWaitsForEnd(t, a):
+	case e.isLeftToOlderPager(ctx, a), e.relay.bootWaitsForEnd(t, a), e.relay.waitsForOffAlert(a):
 		return alertDeferred
 	case hasJustEnded && !a.isQuorumLoss():
 		return alertDeferred // another pager has just sent the end, so the alert is probably about to end here too
