@@ -13,11 +13,16 @@ const offAlertDelay = 2 * time.Minute
 // waitsForOffAlert returns whether an alert must wait for the inhibition by ClusterOff, because this node has just booted after `quorate
 // shutdown`. Alertmanager has no alerts after a boot, and the rule about quorum can fire before the rule for ClusterOff has run. The
 // relay would then report the planned outage as a loss of quorum.
+//
+// The wait counts from the start of the relay, not of the alert. So a start that never ends cannot delay each later alert.
 func (r *Relay) waitsForOffAlert(a Alert) bool {
-	if !a.isAboutCluster() || r.Now().Sub(r.startedAt) >= offAlertDelay {
-		return false
-	}
+	subject := a.Labels["subject"]
+	isInhibitedByOffAlert := subject != "" && subject != "hardware" && subject != EventSubject
+	return isInhibitedByOffAlert && r.startedInShutdown && r.Now().Sub(r.startedAt) < offAlertDelay
+}
 
-	metrics, err := os.ReadFile(r.Shutdown)
+// isShutDown returns whether the file with the metrics of `quorate shutdown` shows a shutdown whose start has not ended.
+func isShutDown(metricsFile string) bool {
+	metrics, err := os.ReadFile(metricsFile)
 	return err == nil && bytes.Contains(metrics, []byte(`{state="off"`))
 }

@@ -9,6 +9,44 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 )
 
+// writeShutdownState writes the file with the state of the last shutdown, as `quorate shutdown` does.
+func (l *resetLab) writeShutdownState(state string) {
+	metric := `quorate_shutdown_timestamp_seconds{state="` + state + `",missing=""} 1` + "\n"
+	if err := os.WriteFile(l.relay.Shutdown, []byte(metric), 0o600); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+// bootAfterShutdown returns a relay that has found this state of the last shutdown at its start.
+func bootAfterShutdown(t *testing.T, state string) *resetLab {
+	l := newResetLab(t)
+	l.relay.Shutdown = filepath.Join(t.TempDir(), "shutdown.prom")
+	l.writeShutdownState(state)
+	l.step = l.relay.Stepper()
+	return l
+}
+
+// Alertmanager applies the inhibitions before it waits for its peers. So its webhook can come after the start has ended.
+func TestALateWebhookFromTheBootAfterAShutdownIsNotSent(t *testing.T) {
+	l := bootAfterShutdown(t, "off")
+	a := l.fire(pager.QuorumAlert, "suppressed")
+	a.Labels["subject"] = "quorum"
+	l.pass(time.Minute)
+
+	l.writeShutdownState("back")
+	l.webhook(a, "firing")
+	l.want("after the start")
+}
+
+func TestAFailingDiskDoesNotWaitInTheBootAfterAShutdown(t *testing.T) {
+	l := bootAfterShutdown(t, "off")
+	a := l.fire("DiskFailing", "active")
+	a.Labels["subject"] = "hardware"
+
+	l.webhook(a, "firing")
+	l.want("at once", toBoth("CRITICAL home: DiskFailing")...)
+}
+
 // On Proxmox VE's own daemons, the rule about quorum fired 13 s before ClusterOff in the boot after a shutdown.
 func TestTheBootAfterAShutdownIsNoLossOfQuorum(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -21,14 +59,10 @@ func TestTheBootAfterAShutdownIsNoLossOfQuorum(t *testing.T) {
 		"no inhibition comes":       {"off", func(*resetLab) {}, nil, toBoth(quorumStart)},
 		"the last shutdown is over": {"back", func(*resetLab) {}, toBoth(quorumStart), nil},
 	} {
-		l := newResetLab(t)
-		l.relay.Shutdown = filepath.Join(t.TempDir(), "shutdown.prom")
-		metric := `quorate_shutdown_timestamp_seconds{state="` + c.state + `",missing=""} 1` + "\n"
-		if err := os.WriteFile(l.relay.Shutdown, []byte(metric), 0o600); err != nil {
-			t.Fatal(err)
-		}
-
-		l.webhook(l.fire(pager.QuorumAlert, "active"), "firing")
+		l := bootAfterShutdown(t, c.state)
+		a := l.fire(pager.QuorumAlert, "active")
+		a.Labels["subject"] = "quorum"
+		l.webhook(a, "firing")
 		l.pass(15 * time.Second)
 		l.want(name+", at first", c.first...)
 
