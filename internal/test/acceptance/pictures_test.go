@@ -45,9 +45,9 @@ func TestLabPictures(t *testing.T) {
 		says     []string // what the page has to say before it is drawn; Ceph notices a lost node later than corosync
 		pictures []picture
 	}{
-		{"", []string{": healthy"}, []picture{{"healthy", 1280, 480, false}}},
-		{"node-down 3", []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies"}, []picture{{"node-down", 1280, 633, false}, {"node-down-phone", 390, 1080, true}}},
-		{"node-down 2", []string{"has no quorum", "Ceph does not answer"}, []picture{{"no-quorum", 1280, 544, false}}},
+		{"", []string{": healthy"}, []picture{{"healthy", 1280, 640, false}}},
+		{"node-down 3", []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies"}, []picture{{"node-down", 1280, 679, false}, {"node-down-phone", 390, 1160, true}}},
+		{"node-down 2", []string{"has no quorum", "Ceph does not answer"}, []picture{{"no-quorum", 1280, 600, false}}},
 	} {
 		if s.fault != "" {
 			words := strings.Fields(s.fault)
