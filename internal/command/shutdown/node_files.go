@@ -5,7 +5,6 @@ import (
 	"context"
 	_ "embed"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
 )
 
 // The files that a node has from a shutdown until its guests run again.
@@ -130,13 +130,6 @@ func nodeFiles() []string { return []string{startDropIn, unitFile, scriptFile, n
 // MetricsFile is a file on each node with the state of the last shutdown. The relay of the pager exports it.
 const MetricsFile = "/var/lib/quorate/shutdown.prom"
 
-// stateMetric returns the content of MetricsFile. state is "off" from the beginning of a shutdown until the start reports its
-// result, and then "back". missing describes what does not run again.
-func stateMetric(state, missing string, at time.Time) []byte {
-	return fmt.Appendf(nil, "# TYPE quorate_shutdown_timestamp_seconds gauge\nquorate_shutdown_timestamp_seconds{state=%q,missing=%s} %d\n",
-		state, labelValue(missing), at.Unix())
-}
-
 // IsUnfinished reports whether MetricsFile of a node shows a shutdown whose start has not reported a result yet. Unlike the function
 // Began, it needs neither root nor the cluster file system.
 func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
@@ -144,11 +137,5 @@ func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	return strings.Contains(text, `{state="off"`), err
-}
-
-// labelValue quotes a text as a label value. %q does not work for that, because Prometheus accepts fewer escape sequences than Go.
-func labelValue(text string) string {
-	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ")
-	return `"` + escape.Replace(strings.ToValidUTF8(text, "?")) + `"`
+	return pager.ShowsClusterOff(text), err
 }

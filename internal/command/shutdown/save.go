@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/parallel"
 )
 
@@ -134,7 +135,7 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 		ownState = nodes.ReplaceFile(nodeStateFile, "0600", part)
 	}
 	commands := []nodes.Command{
-		nodes.WriteFile(MetricsFile, "0644", stateMetric("off", "", state.Began)),
+		nodes.WriteFile(MetricsFile, "0644", pager.ClusterOffMetric(state.Began)),
 		nodes.WriteFile(scriptFile, "0644", text),
 		nodes.WriteFile(unitFile, "0644", []byte(unitText)),
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
@@ -243,7 +244,7 @@ func (v *startRun) writeResultMetric(ctx context.Context) {
 		v.state.Reported = v.Clock.Now()
 	}
 
-	metric := stateMetric("back", v.state.Missing, v.state.Reported)
+	metric := pager.ClusterBackMetric(v.state.Missing, v.state.Reported)
 	write := func(n string) error { return v.run(ctx, n, nodes.WriteFile(MetricsFile, "0644", metric)) }
 	if err := parallel.Each(v.answering(), write); err != nil {
 		v.log.Warning("", "", err.Error(), nil)

@@ -37,10 +37,14 @@ func (c Config) alertmanager() ([]byte, error) {
 	}
 	doc.Route["routes"] = append(pagerRoutes(), routes...)
 
-	// While the cluster is switched off by `quorate shutdown`, Quorate's alerts are suppressed, except those about hardware and boots.
+	// While the cluster is switched off by `quorate shutdown`, Quorate's alerts are suppressed.
+	inhibited := []string{`subject =~ ".+"`}
+	for _, subject := range relay.SubjectsSentWhileOff() {
+		inhibited = append(inhibited, "subject != "+subject)
+	}
 	doc.Inhibit = append(doc.Inhibit, object{
 		"source_matchers": []string{"alertname = " + pager.OffAlert},
-		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware", "subject != " + relay.EventSubject},
+		"target_matchers": inhibited,
 		"equal":           []string{"cluster"},
 	})
 	return marshal(doc)

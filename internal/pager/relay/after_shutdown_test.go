@@ -31,7 +31,7 @@ func TestALateWebhookFromTheBootAfterAShutdownIsNotSent(t *testing.T) {
 	l := bootAfterShutdown(t, "off")
 	a := l.fire(pager.QuorumAlert, "suppressed")
 	a.Labels["subject"] = "quorum"
-	l.pass(time.Minute)
+	l.pass(150 * time.Second) // the start of Prometheus, its second attempt to send ClusterOff, and the wait for two peers
 
 	l.writeShutdownState("back")
 	l.webhook(a, "firing")
@@ -47,7 +47,7 @@ func TestAFailingDiskDoesNotWaitInTheBootAfterAShutdown(t *testing.T) {
 	l.want("at once", toBoth("CRITICAL home: DiskFailing")...)
 }
 
-// On Proxmox VE's own daemons, the rule about quorum fired 13 s before ClusterOff in the boot after a shutdown.
+// In the boot after a shutdown, the alert about quorum can reach Alertmanager before ClusterOff.
 func TestTheBootAfterAShutdownIsNoLossOfQuorum(t *testing.T) {
 	for name, c := range map[string]struct {
 		state       string
