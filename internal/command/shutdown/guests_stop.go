@@ -66,6 +66,8 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		timeForSilent := min(guestTimeout-now.Sub(began), v.timeLeft())
 		booting := v.mayBeBooting()
 		switch {
+		case v.waitsForPagers(ctx, left):
+			v.waitFor(progress.Wait{For: "the pagers to report the shutdown", Until: v.pagersDoneAt, End: undoHint})
 		case len(left) > 0:
 			v.stopNext(ctx, left)
 		case len(v.endingTasks()) > 0 && now.Sub(began) < forceStopTime && v.timeLeft() > 0: // a backup that ends may restart its guest

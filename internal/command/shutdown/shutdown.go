@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
@@ -60,6 +61,8 @@ type shutdownRun struct {
 	orderUnread map[int]bool         // guests whose startup order could not be read yet
 	saved       string               // state as JSON, as it was last written to stateFile
 	prepared    map[string]string    // by node: a fingerprint of the files that were written there for its next boot
+
+	pagersDoneAt time.Time // when the pagers have had the time to report the shutdown, which they see in MetricsFile
 
 	stops      map[int]*guestStop // by VMID
 	cancelled  []string           // UPIDs of the tasks that the shutdown has cancelled
@@ -340,6 +343,7 @@ func (v *shutdownRun) begin(ctx context.Context) error {
 	continuesAnyway := v.hasTimeLimit() && !mustEnd(ctx, err)
 	if err == nil || continuesAnyway {
 		err = errors.Join(err, v.save(ctx))
+		v.pagersDoneAt = v.Clock.Now().Add(pager.ShutdownReportTime)
 	}
 
 	if err != nil && !v.hasTimeLimit() && !mustEnd(ctx, err) {

@@ -21,6 +21,7 @@ const sharedMetricCopies = 3
 
 type scrapeConfig struct {
 	Job     string              `yaml:"job_name"`
+	Every   string              `yaml:"scrape_interval,omitempty"`
 	Path    string              `yaml:"metrics_path,omitempty"`
 	Params  map[string][]string `yaml:"params,omitempty"`
 	Static  []staticConfig      `yaml:"static_configs,omitempty"`
@@ -121,10 +122,13 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 		doc.Scrapes = append(doc.Scrapes, job)
 	}
 
+	relayJob := c.pagerServiceJob(self, pager.RelayJob, pager.RelayPort, "")
+	relayJob.Every = pager.RelayScrapeInterval.String()
+
 	const prometheusMetrics = "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|" +
 		"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"
 	doc.Scrapes = append(doc.Scrapes,
-		c.pagerServiceJob(self, pager.RelayJob, pager.RelayPort, ""),
+		relayJob,
 		c.pagerServiceJob(self, pager.PrometheusJob, pager.PrometheusPort, prometheusMetrics),
 		c.pagerServiceJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
 	)

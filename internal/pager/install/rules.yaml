@@ -34,19 +34,6 @@ groups:
             shows the reason. Correct the address with `quorate pager install --notify`, and then run `quorate pager test`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-no-message-arrives
 
-      # `quorate shutdown` writes the metric with state="off" on each node before its first change. The value is that time. A
-      # node that boots still has it, and must not send this message again. So the alert ends before a node can be back.
-      - alert: ClusterShutdown
-        expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"}) > time() - 120
-        labels:
-          severity: warning
-        annotations:
-          summary: The cluster is being switched off
-          description: >-
-            A person or the UPS has started `quorate shutdown`. All guests and nodes go off. The next message says that the cluster
-            runs again, or what is missing. `quorate shutdown --undo` on a node ends the shutdown.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#switch-off
-
       - alert: ShutdownNotOver
         expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})
         for: 20m # in which the pager runs; the start reports what is missing after about 10 minutes of quorum
@@ -58,21 +45,6 @@ groups:
             `quorate shutdown` or the start after it has not ended for 20 minutes, and guests can be off. Often too few nodes are on
             for quorum. `quorate status` on a node shows what is missing.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#if-the-start-waits
-
-      # Suppresses the alerts about what the shutdown has stopped, until the start has ended and these alerts have had two minutes
-      # to end. After a boot, the first rules can run before the relay was scraped.
-      - alert: ClusterOff
-        expr: |
-          max by (cluster) (
-            quorate_shutdown_timestamp_seconds{state="off"}
-            or quorate_shutdown_timestamp_seconds{state="back"} > time() - 120
-            or last_over_time(quorate_shutdown_timestamp_seconds{state="off"}[3d]) unless on (cluster) up{job="pager"}
-          )
-          unless on (cluster) ALERTS{alertname="ShutdownNotOver", alertstate="firing"}
-        labels:
-          severity: info
-        annotations:
-          summary: The cluster is off on purpose
 
       # `quorate shutdown` writes the metric on each node when the cluster runs again. The alerts end after 15 minutes.
       - alert: ClusterStarted
@@ -91,6 +63,39 @@ groups:
           summary: The cluster runs again after its shutdown, but not completely
           description: "Missing: {{ $labels.missing }}."
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#when-the-power-is-back
+
+  # The beginning of a shutdown. These alerts must reach Alertmanager before the router and the first nodes go off, and `quorate
+  # shutdown` waits only some seconds for that. The relay is scraped at the same interval.
+  - name: quorate-pager-shutdown
+    interval: 5s
+    rules:
+      # `quorate shutdown` writes the metric with state="off" on each node before its first change. The value is that time. A
+      # node that boots still has it, and must not send this message again. So the alert ends before a node can be back.
+      - alert: ClusterShutdown
+        expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"}) > time() - 120
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster is being switched off
+          description: >-
+            A person or the UPS has started `quorate shutdown`. All guests and nodes go off. The next message says that the cluster
+            runs again, or what is missing. `quorate shutdown --undo` on a node ends the shutdown.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#switch-off
+
+      # Suppresses the alerts about what the shutdown has stopped, until the start has ended and these alerts have had two minutes
+      # to end. After a boot, the first rules can run before the relay was scraped.
+      - alert: ClusterOff
+        expr: |
+          max by (cluster) (
+            quorate_shutdown_timestamp_seconds{state="off"}
+            or quorate_shutdown_timestamp_seconds{state="back"} > time() - 120
+            or last_over_time(quorate_shutdown_timestamp_seconds{state="off"}[3d]) unless on (cluster) up{job="pager"}
+          )
+          unless on (cluster) ALERTS{alertname="ShutdownNotOver", alertstate="firing"}
+        labels:
+          severity: info
+        annotations:
+          summary: The cluster is off on purpose
 
   # Alerts about the pagers themselves. Each has the same labels on all pagers, like AlertsNotDelivered.
   - name: quorate-pager-health

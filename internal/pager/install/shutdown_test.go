@@ -5,8 +5,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/pager"
 )
 
 func TestAlertsOfAShutdown(t *testing.T) {
@@ -79,4 +86,54 @@ func TestAlertsOfAShutdown(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+// `quorate shutdown` waits for pager.ShutdownReportTime before it stops the guests, of which one can be the router.
+func TestAShutdownReachesAlertmanagerBeforeTheGuestsStop(t *testing.T) {
+	c := config(t, "ntfy://ntfy.sh/home")
+	text, err := c.prometheus(c.Pagers[0], Limits{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var doc prometheusConfig
+	if err := yaml.Unmarshal(text, &doc); err != nil {
+		t.Fatal(err)
+	}
+	relayJob := slices.IndexFunc(doc.Scrapes, func(s scrapeConfig) bool { return s.Job == pager.RelayJob })
+	scrapeInterval, err := time.ParseDuration(doc.Scrapes[relayJob].Every)
+	if err != nil {
+		t.Fatalf("the job of the relay has no interval of its own: %v", err)
+	}
+
+	for _, name := range []string{pager.ShutdownAlert, pager.OffAlert} {
+		if delay := scrapeInterval + evaluationInterval(t, name); delay >= pager.ShutdownReportTime {
+			t.Errorf("%s needs up to %s, which leaves no time for its delivery", name, delay)
+		}
+	}
+}
+
+// evaluationInterval returns the interval of the group that has one of the pager's own alerts.
+func evaluationInterval(t *testing.T, alert string) time.Duration {
+	t.Helper()
+	text, err := os.ReadFile("rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var file struct {
+		Groups []struct {
+			Interval time.Duration
+			Rules    []alerts.Rule
+		}
+	}
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, g := range file.Groups {
+		if slices.ContainsFunc(g.Rules, func(r alerts.Rule) bool { return r.Alert == alert }) {
+			return g.Interval
+		}
+	}
+	t.Fatalf("no group has the alert %s", alert)
+	return 0
 }
