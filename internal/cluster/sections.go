@@ -132,7 +132,7 @@ func (s State) nodeLine(n Node) Line {
 	return l
 }
 
-// nodeFigures returns the uptime, the memory and the running guests of an online node, as far as they are known.
+// nodeFigures returns the uptime, the memory and the guests of an online node, as far as they are known.
 func (s State) nodeFigures(n Node) (words []string) {
 	const gib = 1 << 30
 	if n.Uptime > 0 {
@@ -144,9 +144,38 @@ func (s State) nodeFigures(n Node) (words []string) {
 	if n.Silent {
 		words = append(words, "no values from pvestatd")
 	} else if s.Guests != nil {
-		words = append(words, human.Count(n.Running, "running guest"))
+		running, others := s.GuestsOnNode(n.Name)
+		guests := human.Count(running, "running guest")
+		if others != "" {
+			guests += "; " + others
+		}
+		words = append(words, guests)
 	}
 	return words
+}
+
+// GuestsOnNode describes the guests that have a process on a node. running is the number of those whose state is "running". others names
+// the rest with their states, as in "paused: vm:101 (web); io-error: vm:105 (db)", and is "" if all run.
+func (s State) GuestsOnNode(node string) (running int, others string) {
+	var states []string // in the order of their first guest
+	names := map[string][]string{}
+	for _, g := range s.Running(node) {
+		c := s.guestCondition(g, Problem{})
+		if c.Severity == OK {
+			running++
+			continue
+		}
+		if names[c.Text] == nil {
+			states = append(states, c.Text)
+		}
+		names[c.Text] = append(names[c.Text], g.String())
+	}
+
+	var parts []string
+	for _, state := range states {
+		parts = append(parts, state+": "+human.ShortList(names[state]))
+	}
+	return running, strings.Join(parts, "; ")
 }
 
 func (s State) haSection() Section {

@@ -101,7 +101,7 @@ type Node struct {
 	RootUsed   int64  `json:"rootUsedBytes,omitempty"`
 	CPUs       int    `json:"cpus,omitempty"` // threads
 	Guests     int    `json:"guests"`
-	Running    int    `json:"runningGuests"`
+	Running    int    `json:"runningGuests"` // guests with a process, also paused ones; see State.GuestsOnNode
 	// Silent is true if the node is online, but Proxmox VE has had no values of it for five minutes: pvestatd hangs there.
 	Silent bool `json:"silent,omitempty"`
 }

@@ -91,7 +91,9 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 			uptime.Note = "last boot: " + b.Why.Sentence()
 		}
 		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {
-			running = number(strconv.Itoa(n.Running), float64(n.Running))
+			count, others := s.GuestsOnNode(n.Name)
+			running = number(strconv.Itoa(count), float64(count))
+			running.Note = others
 		}
 
 		t.Rows = append(t.Rows, []cell{

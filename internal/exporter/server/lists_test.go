@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 func listOf(t *testing.T, v view, title string) table {
@@ -141,5 +142,19 @@ func TestTextStaysTextInTablesAndInTheDiagram(t *testing.T) {
 	h.write(w, v)
 	if page := w.Body.String(); strings.Contains(page, "<u>") || strings.Contains(page, `"'`) || !strings.Contains(page, `title="vm:100 (&#34;&#39;&gt;&lt;u&gt;1): running"`) {
 		t.Errorf("a text is not escaped in\n%s", page)
+	}
+}
+
+func TestAPausedVMIsNotAmongTheRunningGuestsOfItsNode(t *testing.T) {
+	s := cluster.State{Quorate: new(true), Nodes: []cluster.Node{{Name: "pve1", Online: true}}}
+	s.SetGuests([]pve.Guest{
+		{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "running"},
+		{VMID: 101, Kind: "qemu", Name: "db", Node: "pve1", Status: "paused"},
+	})
+
+	nodes := nodeTable(s, cluster.Verdict{}, loads{}, history.Latest{})
+	got := nodes.Rows[0][slices.Index(nodes.Columns, "Running guests")]
+	if got.Text != "1" || got.Note != "paused: vm:101 (db)" {
+		t.Errorf("got %q with the note %q", got.Text, got.Note)
 	}
 }
