@@ -172,20 +172,17 @@ func compareNames(a, b string) int {
 	return cmp.Or(byPrefix, byLength, cmp.Compare(a, b))
 }
 
+// storageTable lists the storages. It has no column for free space: /cluster/resources has only the size and the used bytes, and their
+// difference includes the blocks that a file system reserves.
 func storageTable(s cluster.State, latest history.Latest) table {
 	t := table{
 		Title:   "Storages",
-		Columns: []string{"Storage", "Type", "Node", "State", "Used", "Free", "Full in"},
+		Columns: []string{"Storage", "Type", "Node", "State", "Used", "Full in"},
 		Filters: []string{"Type", "Node", "State"},
 	}
 
 	for _, v := range s.StorageConditions() {
 		used := fullnessCell(float64(v.Used), float64(v.Size))
-		var free cell
-		if used.Bar {
-			left := float64(max(v.Size-v.Used, 0))
-			free = number(human.Size(left), left)
-		}
 		if isFault(v.Severity) {
 			used.Severity = v.Severity
 		}
@@ -197,7 +194,6 @@ func storageTable(s cluster.State, latest history.Latest) table {
 			plain(cmp.Or(v.Node, "all")),
 			condition(v.Condition),
 			used,
-			free,
 			durationCell(latest.Full[v.Node+"/"+v.Name]),
 		})
 	}

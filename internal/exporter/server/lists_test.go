@@ -54,7 +54,7 @@ func TestTablesHaveAbsoluteValuesAndFaultsFirst(t *testing.T) {
 			"vm:101 (web1)|VM|pve2|running|42 % of 4 CPUs|2.0 GiB 50 % of 4.0 GiB|16.0 GiB|1h 40m|prod",
 			"ct:104 (dns1)|CT|pve2|running|53 % of 4 CPUs|1.2 GiB 31 % of 4.0 GiB|128.0 GiB|4h 10m|prod",
 		},
-		"Storages": {"Storage|Type|Node|State|Used|Free", "rbd|rbd|all|available|38 % 2.7 TiB of 7.3 TiB|4.5 TiB"},
+		"Storages": {"Storage|Type|Node|State|Used", "rbd|rbd|all|available|38 % 2.7 TiB of 7.3 TiB"},
 		"OSDs": {
 			"OSD|Class|Node|State|Used",
 			"osd.2|nvme|pve2|down|",
