@@ -56,7 +56,7 @@ func alertRowsOf(rows model.Vector) alertRows {
 	for _, row := range rows {
 		switch row.Metric["part"] {
 		case "problem":
-			found.problems = append(found.problems, row)
+			found.problems = withProblem(found.problems, row)
 		case "outage":
 			addStart(found.starts, row, "ClusterQuorumLost", "ClusterUnreachable")
 		case "lost":
@@ -68,6 +68,27 @@ func alertRowsOf(rows model.Vector) alertRows {
 		}
 	}
 	return found
+}
+
+// withProblem adds a series of quorate:problem to a list. For a short time, the problem of a guest can have two series that differ only in
+// the name of the guest, for example after a restart of Prometheus. The list keeps one of them, and prefers one with a name.
+func withProblem(all []*model.Sample, row *model.Sample) []*model.Sample {
+	i := slices.IndexFunc(all, func(other *model.Sample) bool { return isSameGuestProblem(other.Metric, row.Metric) })
+	if i < 0 {
+		return append(all, row)
+	}
+	if all[i].Metric["name"] == "" {
+		all[i] = row
+	}
+	return all
+}
+
+// isSameGuestProblem reports whether two series of quorate:problem are about the same fault of the same guest.
+func isSameGuestProblem(a, b model.Metric) bool {
+	if a["id"] == "" || a["id"] != b["id"] {
+		return false
+	}
+	return alertKeyOf(a) == alertKeyOf(b) && a["severity"] == b["severity"] && a["cluster"] == b["cluster"]
 }
 
 // addNodes adds the results of problemsQuery about absent nodes, boots, the corosync ring and the last `quorate shutdown`.
