@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -57,4 +58,37 @@ func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) 
 		}
 		expect(t, w, monitoringWith(steps.Flags{}), engine.ExitOK, "Nothing to change")
 	}
+}
+
+func TestARunForSomeNodesKeepsTheTokenOfTheOthersValid(t *testing.T) {
+	const day = 24 * 60 * 60
+	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w.Fake.SetTokenPolicy("max-lifetime=7776000")
+	apply(t, w)
+	onlyPVE1 := func(flags steps.Flags) command {
+		return func(ctx context.Context, s *provision.Session) (int, error) {
+			s.Options.Nodes = []string{"pve1"}
+			return monitoringWith(flags)(ctx, s)
+		}
+	}
+
+	t.Run("--rotate-token is refused", func(t *testing.T) {
+		refused(t, w, onlyPVE1(steps.Flags{RotateToken: true}), "all nodes need the new secret: run the command without --nodes")
+	})
+
+	t.Run("a token that expires soon is not renewed", func(t *testing.T) {
+		fleet, err := w.Fleet()
+		must(t, err)
+		defer fleet.Close()
+		m := w.Spec.Spec.Monitoring
+		path := "/access/users/" + m.User + "/token/" + m.Token.ID
+		must(t, fleet.API("pve1").Do(t.Context(), "PUT", path, pve.Params{"expire": w.Fake.Now().Unix() + 10*day}, nil))
+
+		expect(t, w, onlyPVE1(steps.Flags{}), engine.ExitOK, "Nothing to change")
+	})
+
+	t.Run("an interrupted replacement is not continued", func(t *testing.T) {
+		must(t, w.Files.Write(w.Spec.Spec.Monitoring.Token.SecretOut+".pending", []byte("{}"), 0o600))
+		refused(t, w, onlyPVE1(steps.Flags{}), "all nodes need the new secret: run the command without --nodes")
+	})
 }

@@ -32,7 +32,7 @@ func tokenPath(e *op.Env) string {
 
 // isTokenRotationDue returns whether this run still has to replace the token. That is so after an interrupted attempt, with --rotate-token,
 // and if the token expires soon. "Soon" is a third of the lifetime that the cluster's token policy gives a new token: for 90 days, the last
-// 30. Without such a policy, only a token that has expired is replaced.
+// 30. Without such a policy, or in a run for only some nodes, only a token that has expired is replaced.
 func isTokenRotationDue(o *op.Op) (bool, error) {
 	if pending, err := o.LocalFile(pendingTokenPath(o.Env)); err != nil || pending != "" {
 		return err == nil, err
@@ -53,13 +53,17 @@ func isTokenRotationDue(o *op.Op) (bool, error) {
 		return false, nil
 	}
 
+	now := o.Clock.Now()
+	remaining := old.Expire.V - now.Unix()
+	if o.SomeNodes { // the exporters of the other nodes need the old secret for as long as it is valid
+		return remaining < 0, nil
+	}
+
 	options, err := op.From(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return false, err
 	}
-	now := o.Clock.Now()
 	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix()) // seconds that a new token would be valid; 0 without a token policy
-	remaining := old.Expire.V - now.Unix()
 	return remaining < lifetime/3, nil
 }
 
@@ -99,6 +103,11 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 		}
 		if pending != nil {
 			c.Text += ", with the rights that an interrupted run has saved in " + pendingTokenPath(o.Env)
+		}
+		// Without the flag or an interrupted replacement, the token has expired or was never installed, so no exporter can lose it.
+		isRequested := o.RotateToken || pending != nil
+		if o.SomeNodes && old != nil && isRequested {
+			c = op.Forbidden(c, "all nodes need the new secret: run the command without --nodes")
 		}
 		return []engine.Change{c}, nil
 	case saved == "":
