@@ -27,6 +27,9 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 			}
 		}
 		if s.Preflight {
+			if apply && s.Format == FormatText {
+				s.progressPrinter()("preflight: checking the nodes and their network")
+			}
 			if err := s.preflight(ctx); err != nil {
 				return nil, err
 			}

@@ -17,9 +17,32 @@ func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
 	haGuest := func(vmid int) bool {
 		return slices.ContainsFunc(s.Spec.Spec.Guests, func(g spec.Guest) bool { return g.VMID == vmid && g.HA != nil })
 	}
-	want := nodes.Want{VMs: haGuest, Probes: preflight.Probes(s.Spec), Parallel: s.Options.Parallel, Now: s.Clock.Now}
-	found := nodes.TakeInventory(ctx, nodes.Targets(s.Spec.NodeNames(), nodes.ReadOnly(s.nodes())), want)
+	set := nodes.ReadOnly(s.nodes())
+	want := nodes.Want{VMs: haGuest, Parallel: s.Options.Parallel, Now: s.Clock.Now}
+	found := nodes.TakeInventory(ctx, nodes.Targets(s.Spec.NodeNames(), set), want)
+	found.Measure(ctx, set, possibleProbes(s.Spec, found))
+
 	return preflight.Run(preflight.Input{Spec: s.Spec, Facts: &found, Program: s.Program, Files: s.Files, Now: s.Clock.Now()}, s.Ignore)
+}
+
+// possibleProbes returns the network measurements that can have a result. It omits those from a node that does not answer, and those in a
+// network in which one of the two nodes does not have its address yet. The checks ignore these, and each would wait for its timeouts.
+func possibleProbes(c *spec.Cluster, found nodes.Inventory) (possible []nodes.Probe) {
+	for _, p := range preflight.Probes(c) {
+		from, _ := found.Node(p.From)
+		if from.Version.Err() != nil {
+			continue
+		}
+
+		to, _ := found.Node(p.To)
+		sender, _ := c.Node(p.From)
+		isManagement := p.Network == ""
+		isConfigured := from.Has(sender.NICs[p.Network].Address) && to.Has(p.Addr)
+		if isManagement || isConfigured {
+			possible = append(possible, p)
+		}
+	}
+	return possible
 }
 
 // preflight runs all preflight checks, and shows errors and warnings.
