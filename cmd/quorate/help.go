@@ -97,8 +97,8 @@ func examples() map[string][]cli.Entry {
 
 func environment() []cli.Entry {
 	return []cli.Entry{
-		{Term: prometheusVariable, Text: "The default of `--prometheus` for `status` and `history`."},
-		{Term: alertmanagerVariable, Text: "The default of `--alertmanager` for `silence`."},
+		{Term: prometheusVariable, Text: "The default of `--prometheus` for `status`, `history` and `drill`."},
+		{Term: alertmanagerVariable, Text: "The default of `--alertmanager` for `silence` and `drill`."},
 		{Term: rootPasswordVariable, Text: "The password of root on new machines, for `provision init` and `node add`."},
 		{Term: "NO_COLOR", Text: "If it is not empty, the output has no colors. Only a terminal gets colors."},
 		{Term: "SSH_AUTH_SOCK", Text: "The SSH agent with the keys for the nodes."},
