@@ -261,7 +261,9 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 		d.showForecast(loss)
 	}
 
-	d.addPhases(offlineTime(ctx, d.c, s), len(s.Ceph.UpOSDs(d.Node)) > 0)
+	hasOSDs := len(s.Ceph.UpOSDs(d.Node)) > 0
+	isMaster := s.HA != nil && s.HA.Master == d.Node
+	d.addPhases(offlineTime(ctx, d.c, s), hasOSDs, isMaster)
 	if d.way.phases != nil {
 		d.report.Phases = d.way.phases(d, d.report.Phases)
 	}

@@ -14,8 +14,9 @@ import (
 // addPhases adds to the report the phases of a node that crashes. offline is the time that corosync needs to notice the loss.
 //
 // The expected times of HA follow from two values: the HA manager starts to fence a node after 60 s (fence_delay in pve-ha-manager), and
-// gets the node's lock after 120 s (the lifetime of a lock in pmxcfs).
-func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
+// gets the node's lock after 120 s (the lifetime of a lock in pmxcfs). If the node is the HA master, another node first waits for the
+// master's lock, and the 60 s begin only then. The node's lock has expired by that time, so the state "fence" is too short to be seen.
+func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs, isMaster bool) {
 	addIf := func(applies bool, p Phase) {
 		if applies {
 			d.report.Phases = append(d.report.Phases, p)
@@ -27,6 +28,13 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
 	startedText := "all HA guests of the node run again"
 	if slices.ContainsFunc(d.guests, func(g pve.Guest) bool { return d.mayStayOff(g.SID()) }) {
 		startedText += ", except those that the forecast has named"
+	}
+
+	recoveryExpected, recoveryLimit := "120 to 150s", 160*time.Second
+	startedExpected, startedLimit := "120 to 180s", 180*time.Second
+	if isMaster {
+		recoveryExpected, recoveryLimit = "170 to 210s, because the node was the HA master", 220*time.Second
+		startedExpected, startedLimit = "170 to 240s, because the node was the HA master", 240*time.Second
 	}
 
 	isOnline := func(v view) bool {
@@ -45,7 +53,7 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
 		limit:    offline + 5*time.Second,
 		seen:     func(v view) bool { return !isOnline(v) },
 	})
-	addIf(hasHAGuests, Phase{
+	addIf(hasHAGuests && !isMaster, Phase{
 		Name:     phaseFence,
 		Text:     "the HA manager starts to fence the node",
 		Expected: "60 to 80s",
@@ -57,16 +65,16 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs bool) {
 	addIf(hasHAGuests, Phase{
 		Name:     phaseRecovery,
 		Text:     "the node is fenced, and its HA guests can start on other nodes",
-		Expected: "120 to 150s",
-		limit:    160 * time.Second,
+		Expected: recoveryExpected,
+		limit:    recoveryLimit,
 		seen:     func(view) bool { return d.anyService(isRecoveringOrMoved) },
 	})
 	addIf(hasHAGuests, Phase{
 		Name:     phaseStarted,
 		Text:     startedText,
-		Expected: "120 to 180s",
+		Expected: startedExpected,
 		Needed:   true,
-		limit:    180 * time.Second,
+		limit:    startedLimit,
 		seen:     func(view) bool { return d.allStarted() },
 	})
 	addIf(hasOSDs, Phase{
