@@ -55,6 +55,7 @@ type view struct {
 	pve.Members
 	ha   pve.HA
 	ceph *pve.CephStatus // nil if Ceph does not answer
+	at   time.Time       // when the last answer arrived; a wait for Ceph that ends without an answer does not count
 }
 
 // Time limits of drills.
@@ -194,8 +195,9 @@ func (d *drill) observe(ctx context.Context) error {
 	for i := range d.report.Phases {
 		p := &d.report.Phases[i]
 		if p.After == nil && p.seen(v) {
-			p.After = operation.SecondsOf(now.Sub(d.failedAt))
-			p.Slow = p.limit > 0 && now.Sub(d.failedAt) > p.limit
+			after := v.at.Sub(d.failedAt)
+			p.After = operation.SecondsOf(after)
+			p.Slow = p.limit > 0 && after > p.limit
 			d.log.Change(d.node, fmt.Sprintf("after %s: %s (%s)", p.After, p.Text, p.Name))
 		}
 	}
@@ -244,6 +246,7 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 		listed, _ := v.Has(n.Name)
 		return !listed
 	})
+	v.at = d.c.Clock.Now()
 
 	// An error leaves v.ceph nil, which means that Ceph does not answer.
 	_ = operation.Within(ctx, cephViewLimit, func(ctx context.Context) error {
@@ -251,6 +254,7 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 		if err == nil {
 			d.muteAccepted(ceph.Health.Checks)
 			v.ceph = &ceph
+			v.at = d.c.Clock.Now()
 		}
 		return err
 	})
