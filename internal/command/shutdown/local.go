@@ -44,7 +44,7 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	}
 
 	if err == nil && !state.OnlyLateNodesLeft && slices.Contains(state.Nodes, v.here) {
-		_, err = prepareNode(ctx, &c, state, v.here, storeOnNode)
+		_, err = prepareNode(ctx, &c, state, v.beganAt(state), v.here, storeOnNode)
 	}
 	v.warn(err)
 }

@@ -130,6 +130,10 @@ func nodeFiles() []string { return []string{startDropIn, unitFile, scriptFile, n
 // MetricsFile is a file on each node with the state of the last shutdown. The relay of the pager exports it.
 const MetricsFile = "/var/lib/quorate/shutdown.prom"
 
+// writeMetrics returns the commands that write MetricsFile. They replace it atomically, because a relay that read an empty file would
+// stop suppressing the alerts about the planned outage.
+func writeMetrics(text []byte) []nodes.Command { return nodes.ReplaceFile(MetricsFile, "0644", text) }
+
 // IsUnfinished reports whether MetricsFile of a node shows a shutdown whose start has not reported a result yet. Unlike the function
 // Began, it needs neither root nor the cluster file system.
 func IsUnfinished(ctx context.Context, shell nodes.Shell) (bool, error) {

@@ -3,11 +3,21 @@ package shutdown
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/parallel"
 )
+
+// beganAt returns when this shutdown began. If the start after an earlier shutdown has not ended, state has the time of that one. The
+// pagers need the new time to report the new shutdown.
+func (v *shutdownRun) beganAt(state savedState) time.Time {
+	if since := v.wanted().Since; since.After(state.Began) {
+		return since
+	}
+	return state.Began
+}
 
 // waitsForPagers reports whether the shutdown pauses, so that the pagers can report it. They need their nodes for that, and the router,
 // which can be one of the running guests. Without the pause, they could also report the planned outage as a loss of quorum.

@@ -43,6 +43,22 @@ func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
 	}
 }
 
+// The power fails again, before the start has ended.
+func TestASecondShutdownGivesThePagersItsOwnTime(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.switchOff()
+	l.Fake.Advance(2 * time.Hour)
+	l.powerOn(1, 2, 3)
+	l.Fake.Advance(time.Minute)
+
+	want := pager.ClusterOffMetric(l.Fake.Now())
+	l.shutDown(Shutdown{Within: 8 * time.Minute, Here: "pve1"})
+
+	if got, _, _ := l.Fake.FileOf(2, MetricsFile); got != string(want) {
+		t.Errorf("the metric is %q, want %q", got, want)
+	}
+}
+
 func (l *lab) removeHAAndStartupOrder() {
 	l.T.Helper()
 	for _, sid := range []string{"vm:100", "ct:110", "vm:101"} {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -108,7 +109,7 @@ func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool
 		return fingerprint, nil
 	}
 
-	written, err := prepareNode(ctx, v.Cluster, v.state, node, storeOnNode)
+	written, err := prepareNode(ctx, v.Cluster, v.state, v.beganAt(v.state), node, storeOnNode)
 	if !written {
 		return "", err
 	}
@@ -117,8 +118,10 @@ func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool
 
 // prepareNode writes the files that a node needs to continue the shutdown and to start its guests after the next boot, and starts
 // its unit. With storeOnNode, the node also gets its part of the state. written is true if all files are in place, even if the unit
-// could not be started.
-func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, node string, storeOnNode bool) (written bool, err error) {
+// could not be started. began is the time that the pagers report as the beginning of the shutdown.
+func prepareNode(
+	ctx context.Context, c *operation.Cluster, state savedState, began time.Time, node string, storeOnNode bool,
+) (written bool, err error) {
 	run := func(commands ...nodes.Command) error {
 		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
 	}
@@ -134,11 +137,11 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 	if storeOnNode {
 		ownState = nodes.ReplaceFile(nodeStateFile, "0600", part)
 	}
-	commands := []nodes.Command{
-		nodes.WriteFile(MetricsFile, "0644", pager.ClusterOffMetric(state.Began)),
+	commands := writeMetrics(pager.ClusterOffMetric(began))
+	commands = append(commands,
 		nodes.WriteFile(scriptFile, "0644", text),
 		nodes.WriteFile(unitFile, "0644", []byte(unitText)),
-	}
+	)
 	commands = append(commands, ownState...)
 	commands = append(commands,
 		// The power can fail at any time. The drop-in keeps Proxmox VE from starting the guests, so the script and the unit, which

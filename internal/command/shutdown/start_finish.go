@@ -245,7 +245,7 @@ func (v *startRun) writeResultMetric(ctx context.Context) {
 	}
 
 	metric := pager.ClusterBackMetric(v.state.Missing, v.state.Reported)
-	write := func(n string) error { return v.run(ctx, n, nodes.WriteFile(MetricsFile, "0644", metric)) }
+	write := func(n string) error { return v.run(ctx, n, writeMetrics(metric)...) }
 	if err := parallel.Each(v.answering(), write); err != nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}

@@ -267,6 +267,18 @@ func TestShutdownIsOneEvent(t *testing.T) {
 	}
 }
 
+// The power fails again at 02:42, before the start has ended.
+func TestASecondShutdownDuringTheStartIsTheSameOutage(t *testing.T) {
+	n := newNight(t)
+	first, second := float64(n.begin.Add(10*time.Minute).Unix()), float64(n.begin.Add(42*time.Minute).Unix())
+	n.add(`quorate:node_up{node="pve1"}`, at(0, 1))
+	n.add(`quorate_shutdown_timestamp_seconds{state="off"}`,
+		at(10, first), at(15, nan), at(40, first), at(42, second), at(44, nan), at(52, second), at(55, nan))
+	n.expect(t, `
+02:10  50m 0s       the cluster was switched off by `+"`quorate shutdown`"+`, until all guests ran again
+`)
+}
+
 func TestPrometheusWithoutTheRules(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs Prometheus")

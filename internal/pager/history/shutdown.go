@@ -16,13 +16,14 @@ func (b *builder) addShutdowns() error {
 		return err
 	}
 
-	// The metric has no data while the pagers are off, so one shutdown has several parts. Join the parts with the same value, which is the
-	// start of the shutdown.
+	// The metric has no data while the pagers are off, so one shutdown has several parts. The value is the start of the shutdown. If the
+	// cluster is switched off again before its start has ended, the value changes, but the outage is still the same.
 	var shutdowns []span
 	for _, part := range parts {
-		i := slices.IndexFunc(shutdowns, func(s span) bool { return s.value == part.value && s.labels.Equal(part.labels) })
+		began := time.Unix(int64(part.value), 0)
+		i := slices.IndexFunc(shutdowns, func(s span) bool { return !began.After(s.to) && s.labels.Equal(part.labels) })
 		if i < 0 {
-			part.from = time.Unix(int64(part.value), 0)
+			part.from = began
 			shutdowns = append(shutdowns, part)
 			continue
 		}
