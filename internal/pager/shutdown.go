@@ -14,6 +14,9 @@ const (
 	ShutdownReportTime = 2*RelayScrapeInterval + 5*time.Second
 )
 
+// NoticeTimeLabel is the label of ShutdownAlert and StartedAlert that distinguishes one shutdown or start from the next.
+const NoticeTimeLabel = "time"
+
 // ClusterOffMetric returns the metric that a node has from the beginning of `quorate shutdown` until the start reports its result.
 func ClusterOffMetric(began time.Time) []byte { return shutdownMetric("off", "", began) }
 

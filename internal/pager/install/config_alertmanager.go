@@ -115,7 +115,7 @@ func pagerRoutes() []any {
 	// The message about `quorate shutdown` must be sent before the router and the pager go off, so it has no group_wait.
 	shutdown := object{
 		"matchers":       []string{fmt.Sprintf(`alertname =~ "%s|%s"`, pager.ShutdownAlert, pager.StartedAlert), "severity = warning"},
-		"group_by":       []string{"cluster", "alertname"},
+		"group_by":       []string{"cluster", "alertname", pager.NoticeTimeLabel},
 		"group_wait":     "0s",
 		"group_interval": "1m",
 	}

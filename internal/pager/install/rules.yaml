@@ -34,8 +34,13 @@ groups:
             shows the reason. Correct the address with `quorate pager install --notify`, and then run `quorate pager test`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-no-message-arrives
 
+      # A failed scrape of the relay must not begin the wait anew, so the last value counts for a minute.
       - alert: ShutdownNotOver
-        expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})
+        expr: |
+          max by (cluster) (
+            quorate_shutdown_timestamp_seconds{state="off"}
+            or last_over_time(quorate_shutdown_timestamp_seconds{state="off"}[1m]) unless on (cluster) up{job="pager"} == 1
+          )
         for: 20m # in which the pager runs; the start reports what is missing after about 10 minutes of quorum
         labels:
           severity: critical
@@ -46,11 +51,13 @@ groups:
             for quorum. `quorate status` on a node shows what is missing.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#if-the-start-waits
 
-      # `quorate shutdown` writes the metric on each node when the cluster runs again. The alerts end after 15 minutes.
+      # `quorate shutdown` writes the metric on each node when the cluster runs again. The alerts end after 15 minutes. The
+      # label time gives each start its own alert.
       - alert: ClusterStarted
         expr: max by (cluster, missing) (quorate_shutdown_timestamp_seconds{state="back", missing=""}) > time() - 900
         labels:
           severity: warning
+          time: '{{ $value | printf "%.0f" }}'
         annotations:
           summary: The cluster runs again after its shutdown
           description: All nodes, OSDs and guests that ran before the shutdown are back. You do not need to do anything.
@@ -59,6 +66,7 @@ groups:
         expr: max by (cluster, missing) (quorate_shutdown_timestamp_seconds{state="back", missing!=""}) > time() - 900
         labels:
           severity: critical
+          time: '{{ $value | printf "%.0f" }}'
         annotations:
           summary: The cluster runs again after its shutdown, but not completely
           description: "Missing: {{ $labels.missing }}."
@@ -70,11 +78,13 @@ groups:
     interval: 5s
     rules:
       # `quorate shutdown` writes the metric with state="off" on each node before its first change. The value is that time. A
-      # node that boots still has it, and must not send this message again. So the alert ends before a node can be back.
+      # node that boots still has the metric, so the alert lasts only until each pager has had its turn. The label time gives each
+      # shutdown its own alert: Alertmanager would not send the same alert again just after `quorate shutdown --undo`.
       - alert: ClusterShutdown
         expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"}) > time() - 120
         labels:
           severity: warning
+          time: '{{ $value | printf "%.0f" }}'
         annotations:
           summary: The cluster is being switched off
           description: >-
@@ -83,13 +93,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#switch-off
 
       # Suppresses the alerts about what the shutdown has stopped, until the start has ended and these alerts have had two minutes
-      # to end. After a boot, the first rules can run before the relay was scraped.
+      # to end. A failed scrape of the relay must not interrupt that, so the last value counts for a minute.
       - alert: ClusterOff
         expr: |
           max by (cluster) (
             quorate_shutdown_timestamp_seconds{state="off"}
-            or quorate_shutdown_timestamp_seconds{state="back"} > time() - 120
-            or last_over_time(quorate_shutdown_timestamp_seconds{state="off"}[3d]) unless on (cluster) up{job="pager"}
+            or last_over_time(quorate_shutdown_timestamp_seconds{state="off"}[1m]) unless on (cluster) up{job="pager"} == 1
+            or last_over_time(quorate_shutdown_timestamp_seconds{state="back"}[1m]) > time() - 120
           )
           unless on (cluster) ALERTS{alertname="ShutdownNotOver", alertstate="firing"}
         labels:

@@ -17,15 +17,8 @@ import (
 )
 
 func TestAlertsOfAShutdown(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
-	rules, err := filepath.Abs("rules.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var test strings.Builder
-	fmt.Fprintf(&test, "rule_files: [%s]\ntests:\n", rules)
+	test.WriteString("tests:\n")
 	type moment struct {
 		minute int
 		firing string
@@ -40,9 +33,10 @@ func TestAlertsOfAShutdown(t *testing.T) {
 			[]moment{{9, ""}, {10, "ClusterOff ClusterShutdown"}, {61, "ClusterOff"}, {65, "ClusterOff ClusterStarted"}, {67, "ClusterStarted"}, {80, ""}},
 		},
 		{
-			"the first rules after the boot run before the relay was scraped",
+			// Prometheus would drop an alert from the time before its first scrape, and send it again only a minute later.
+			"after the boot, the alert fires with the first scrape of the relay",
 			"1x12 _x47 1x30", "_x10 600x2 _x47 600x30", "_",
-			[]moment{{59, "ClusterOff"}},
+			[]moment{{59, ""}, {60, "ClusterOff"}},
 		},
 		{
 			"the nodes are back three minutes after the shutdown began",
@@ -79,13 +73,7 @@ func TestAlertsOfAShutdown(t *testing.T) {
 `, m.minute, strings.Join(samples, ", "))
 		}
 	}
-	file := filepath.Join(t.TempDir(), "test.yaml")
-	if err := os.WriteFile(file, []byte(test.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
+	testPagerRules(t, test.String())
 }
 
 // `quorate shutdown` waits for pager.ShutdownReportTime before it stops the guests, of which one can be the router.
@@ -136,4 +124,67 @@ func evaluationInterval(t *testing.T, alert string) time.Duration {
 	}
 	t.Fatalf("no group has the alert %s", alert)
 	return 0
+}
+
+// In each case, the scrape of the relay at 60 s fails.
+func TestAFailedScrapeOfTheRelayDoesNotEndTheAlertsOfAShutdown(t *testing.T) {
+	const cases = `tests:
+  - interval: 5s
+    input_series:
+      - {series: 'up{cluster="home",job="pager"}', values: 1x11 0 1x250}
+      - {series: 'quorate_shutdown_timestamp_seconds{cluster="home",job="pager",state="off"}', values: 1x11 stale 1x250}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="ClusterOff"})
+        eval_time: 60s
+        exp_samples: [{value: 1}]
+      - expr: count(ALERTS{alertname="ShutdownNotOver", alertstate="firing"})
+        eval_time: 20m15s
+        exp_samples: [{value: 1}]
+  - interval: 5s
+    input_series:
+      - {series: 'up{cluster="home",job="pager"}', values: 1x11 0 1x5}
+      - {series: 'quorate_shutdown_timestamp_seconds{cluster="home",job="pager",state="back"}', values: 1x11 stale 1x5}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="ClusterOff"})
+        eval_time: 60s
+        exp_samples: [{value: 1}]
+`
+	testPagerRules(t, "evaluation_interval: 5s\n"+cases)
+}
+
+func TestEachShutdownAndEachStartHasItsOwnAlert(t *testing.T) {
+	testPagerRules(t, `tests:
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_shutdown_timestamp_seconds{cluster="home",state="off"}', values: 1798692749 stale 1798692869 stale}
+      - {series: 'quorate_shutdown_timestamp_seconds{cluster="home",state="back"}', values: _ 1798692809 stale 1798692929}
+    promql_expr_test:
+      - expr: count by (alertname, time) (count_over_time(ALERTS{alertname=~"ClusterShutdown|ClusterStarted"}[5m]))
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="ClusterShutdown",time="1798692749"}', value: 1}
+          - {labels: '{alertname="ClusterStarted",time="1798692809"}', value: 1}
+          - {labels: '{alertname="ClusterShutdown",time="1798692869"}', value: 1}
+          - {labels: '{alertname="ClusterStarted",time="1798692929"}', value: 1}
+`)
+}
+
+// testPagerRules runs a test file of promtool, which lacks only the key rule_files, on the pager's own rules.
+func testPagerRules(t *testing.T, tests string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs promtool")
+	}
+	rules, err := filepath.Abs("rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	file := filepath.Join(t.TempDir(), "test.yaml")
+	if err := os.WriteFile(file, fmt.Appendf(nil, "rule_files: [%s]\n%s", rules, tests), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
 }

@@ -71,3 +71,22 @@ func TestTheBootAfterAShutdownIsNoLossOfQuorum(t *testing.T) {
 		l.want(name+", later", c.then...)
 	}
 }
+
+func TestEachShutdownIsAnnouncedOnce(t *testing.T) {
+	l := newResetLab(t)
+	announce := func(began string) {
+		a := l.fire(pager.ShutdownAlert, "active")
+		a.Labels["severity"] = "warning"
+		a.Labels[pager.NoticeTimeLabel] = began
+		l.webhook(a, "firing")
+		l.pass(50 * time.Second)
+	}
+
+	announce("100")
+	l.want("at the shutdown", toBoth("home: "+pager.ShutdownAlert)...)
+	l.reset()
+	announce("100")
+	l.want("after a quick boot")
+	announce("200")
+	l.want("at the next shutdown", toBoth("home: "+pager.ShutdownAlert)...)
+}

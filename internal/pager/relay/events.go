@@ -31,6 +31,8 @@ func (a Alert) needsEndMessage() bool {
 // Prometheus does not answer, the messages of other pagers are unknown, and the event can be sent twice.
 func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState) bool {
 	switch {
+	case a.isNoticeOfOneTime():
+		return a.Status != "firing" || !state.start.IsZero()
 	case a.Labels["subject"] != EventSubject:
 		return false
 	case a.Status != "firing":
@@ -40,6 +42,14 @@ func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState)
 	}
 	// The label "boot" identifies one boot, so any earlier message about this alert was about the same boot.
 	return a.Labels["boot"] != "" && !state.start.IsZero()
+}
+
+// isNoticeOfOneTime returns whether an alert is about one particular shutdown or start. A node that boots quickly fires the alert about
+// the shutdown again, and a second message would say that the cluster goes off while it starts.
+func (a Alert) isNoticeOfOneTime() bool {
+	name := a.Labels["alertname"]
+	isNotice := name == pager.ShutdownAlert || name == pager.StartedAlert
+	return isNotice && a.Labels[pager.NoticeTimeLabel] != ""
 }
 
 // lastNearMissIsBefore returns whether the last near miss on the alert's node happened before sentAt, the time of the last message. In a
