@@ -169,10 +169,11 @@ func (c *Cluster) TaskStatus(upid string) (status string, done bool) {
 
 // AddTask records a task that began some time ago and ended with status after lasted, and returns its UPID. With the status
 // "" it still runs. Add older tasks first.
-func (c *Cluster) AddTask(i int, typ, id, user, status string, ago, lasted time.Duration) string {
+func (c *Cluster) AddTask(i int, typ, id, user, status string, ago, lasted time.Duration, log ...string) string {
 	return read(c, func() string {
 		t := c.node(i).startTask(typ, id, user, 0, func(*task) {})
 		t.start, t.due = c.now.Add(-ago).Unix(), time.Time{}
+		t.log = append(t.log, log...)
 		if status != "" {
 			c.endTask(t, status)
 			t.end = t.start + int64(lasted/time.Second)
