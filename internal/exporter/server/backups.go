@@ -26,7 +26,7 @@ type backups struct {
 	alerts      []cluster.Alert
 
 	withoutJob, failed, lastBackup     map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
-	overdue, judged, withoutEnabledJob map[string]float64            // by guest ID; see history.Latest
+	overdue, recent, withoutEnabledJob map[string]float64            // by guest ID; see history.Latest
 	replicas                           map[int][]history.Replication // by VMID
 }
 
@@ -41,11 +41,11 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 		failed:            f.By(metricname.GuestBackupFailed, "id"),
 		lastBackup:        ownBackups(f, s),
 		overdue:           latest.BackupOld,
-		judged:            latest.BackupJudged,
+		recent:            latest.BackupRecent,
 		withoutEnabledJob: latest.NoBackupJob,
 		replicas:          replicasByGuest(f, latest),
 	}
-	b.agesJudged = b.allTasks && latest.BackupOld != nil && latest.BackupJudged != nil && latest.NoBackupJob != nil
+	b.agesJudged = b.allTasks && latest.BackupOld != nil && latest.BackupRecent != nil && latest.NoBackupJob != nil
 	_, b.jobsKnown = f.One(metricname.PVENotBackedUpTotal)
 	maps.Copy(b.failed, latest.BackupFailed)
 	for id, at := range latest.Backup {

@@ -129,7 +129,7 @@ func TestBrowserRefreshKeepsWhatTheReaderChose(t *testing.T) {
 	b.expect(texts(guestNames)+".slice(0, 2)", "vm:598 (web72),vm:591 (web71)")
 
 	page.view.Store(new(sample{nodes: 20, guests: 506}.view(t, now.Add(time.Minute))))
-	b.expect(texts("h1 + p"), "seen from pve1, 2026-03-04 12:01:00 UTC")
+	b.expect(texts("h1 + p"), "seen from pve1, Wed 2026-03-04 12:01:00 UTC")
 	b.expect(texts(guestNames)+".slice(0, 2)", "vm:605 (web73),vm:598 (web72)")
 	b.expect(chosen, "700,search,web,VM")
 

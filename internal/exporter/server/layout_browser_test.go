@@ -101,7 +101,7 @@ func TestBrowserLayoutOfAMorning(t *testing.T) {
 	answers := []string{"vm:101 (web1)", "too old; last good one 3d 9h ago", "backups: full in 9 days", "7 updates", "pve2 lost contact with the cluster"}
 	for name, c := range map[string]struct {
 		sample
-		want []string // on the first screen of a laptop
+		want []string // on the first screen of a laptop, and without faults also of a phone
 	}{
 		"3":       {sample{nodes: 3, guests: 12}, answers},
 		"20":      {sample{nodes: 20, guests: 500}, answers},
@@ -117,10 +117,13 @@ func TestBrowserLayoutOfAMorning(t *testing.T) {
 				t.Errorf("%s-%s: these overflow: %.300q", name, device, elements)
 			}
 
+			if s == phone() && c.faults {
+				continue
+			}
 			first := b.eval(readableText("innerHeight"))
 			for _, text := range c.want {
-				if s != phone() && !strings.Contains(first, text) {
-					t.Errorf("%s: the first screen lacks %q", name, text)
+				if !strings.Contains(first, text) {
+					t.Errorf("%s-%s: the first screen lacks %q", name, device, text)
 				}
 			}
 		}

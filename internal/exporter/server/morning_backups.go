@@ -18,12 +18,11 @@ func (b backups) card() card {
 		return c
 	}
 
-	var unknown, stoppedWithoutBackup []string
-	var times []float64 // of the backups that are recent
+	var withoutBackup, stoppedWithoutBackup []string
+	var undecided []cluster.Line // guests with an older backup that the rules cannot check
+	var times []float64          // of the backups that are recent
 	for _, g := range b.oldestFirst() {
 		at, isKnown := b.lastBackup[g.ID().Label()]
-		node, _ := b.state.Node(g.Node)
-		isJudged := b.agesJudged && b.judged[g.ID().Label()] > 0 && g.IsOn() && node.Online
 
 		switch fault := b.fault(g); {
 		case fault != "" && isKnown:
@@ -33,14 +32,19 @@ func (b backups) card() card {
 		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
 		case g.IsOff():
 			stoppedWithoutBackup = append(stoppedWithoutBackup, g.Guest.String())
-		case isKnown && isJudged:
+		case !b.agesJudged: // the note gives the reason for all guests
+		case !isKnown:
+			withoutBackup = append(withoutBackup, g.Guest.String())
+		case b.recent[g.ID().Label()] > 0:
 			times = append(times, at)
 		default:
-			unknown = append(unknown, g.Guest.String())
+			text := "last good one " + ago(at, b.state.At).Text + "; unknown if a newer one is due"
+			undecided = append(undecided, cluster.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: text})
 		}
 	}
 
 	guestsWithFault := len(c.lines)
+	unknownGuests := len(withoutBackup) + len(undecided)
 	failedOn := b.nodesWithFailedTask()
 	switch {
 	case guestsWithFault > 0:
@@ -52,9 +56,9 @@ func (b backups) card() card {
 		c.add(cluster.Warning, human.ShortList(failedOn), "a backup task failed")
 	case !b.agesJudged:
 		c.setUnknown()
-	case unknown != nil:
+	case unknownGuests > 0:
 		c.Severity = cluster.Unknown
-		c.Answer = "unknown for " + human.Count(len(unknown), "guest")
+		c.Answer = "unknown for " + human.Count(unknownGuests, "guest")
 	case stoppedWithoutBackup != nil:
 		c.Severity = cluster.Info
 		c.Answer = "none that runs"
@@ -63,18 +67,29 @@ func (b backups) card() card {
 		c.Answer = "none"
 	}
 
-	switch {
-	case !b.agesJudged:
-		c.Note = needsPager(b.state, "Old backups, and those of other nodes,")
-	case unknown != nil:
-		c.Note = "Not checked, or no backup known: " + human.ShortList(unknown) + "."
-	case times != nil:
-		c.Note = "Recent backups: " + human.Count(len(times), "guest") + ", the oldest " + ago(slices.Min(times), b.state.At).Text + "."
-	}
-	if b.agesJudged && stoppedWithoutBackup != nil {
-		c.Note = strings.TrimSpace(c.Note + " Stopped, and no backup known: " + human.ShortList(stoppedWithoutBackup) + ".")
-	}
+	c.lines = append(c.lines, undecided...)
+	c.Note = b.cardNote(times, withoutBackup, stoppedWithoutBackup)
 	return c
+}
+
+// cardNote describes the guests that have no line on the card. recent has the Unix times of the recent backups.
+func (b backups) cardNote(recent []float64, withoutBackup, stoppedWithoutBackup []string) string {
+	if !b.agesJudged {
+		return needsPager(b.state, "Old backups, and those of other nodes,")
+	}
+
+	var sentences []string
+	if recent != nil {
+		oldest := ago(slices.Min(recent), b.state.At).Text
+		sentences = append(sentences, "Recent backups: "+human.Count(len(recent), "guest")+", the oldest "+oldest+".")
+	}
+	if withoutBackup != nil {
+		sentences = append(sentences, "No backup known: "+human.ShortList(withoutBackup)+".")
+	}
+	if stoppedWithoutBackup != nil {
+		sentences = append(sentences, "Stopped, and no backup known: "+human.ShortList(stoppedWithoutBackup)+".")
+	}
+	return strings.Join(sentences, " ")
 }
 
 // oldestFirst returns the guests in the order of their last backups. Those without a known backup are first.

@@ -16,16 +16,16 @@ import (
 // eventsCard lists the events of the last 24 hours without their effects. The worst are first, and among equal ones the newest. Migrations
 // are counted but not listed, because a cluster can have hundreds of them in a night. err is the error from reading day.
 func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
-	c := card{Title: "Last 24 hours", Tab: "history", Severity: cluster.Info}
+	c := card{Title: "Events of the last 24 hours", Tab: "history", Severity: cluster.Info}
 
 	var migrations int
 	for _, group := range slices.Backward(eventGroups(day.Events)) {
 		cause := group[0]
 		if cause.Kind == "migration" {
-			migrations++
+			migrations += cause.Migrations
 			continue
 		}
-		c.add(worstAlertOf(group), cause.When(s.At), eventText(cause, s.At))
+		c.add(worstAlertOf(group), eventStart(cause, s.At), eventText(cause, s.At))
 	}
 	slices.SortStableFunc(c.lines, func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
 
@@ -57,11 +57,37 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 	return c
 }
 
-func eventText(e history.Event, now time.Time) string {
-	if duration := e.Lasted(now); duration != "" {
-		return e.Text + " (" + duration + ")"
+func eventStart(e history.Event, now time.Time) string {
+	if e.Before {
+		return "earlier"
 	}
-	return e.Text
+	return dayAndTime(e.Start, now)
+}
+
+// eventText returns the text of an event, and whether it is over. The duration of an event that began before the 24 hours is unknown.
+func eventText(e history.Event, now time.Time) string {
+	switch duration := e.Lasted(now); {
+	case e.Lasts:
+		return e.Text + " (not over)"
+	case duration == "":
+		return e.Text
+	case e.Before:
+		return e.Text + " (until " + dayAndTime(*e.End, now) + ")"
+	default:
+		return e.Text + " (lasted " + duration + ")"
+	}
+}
+
+// dayAndTime returns a local time such as "yesterday 23:10".
+func dayAndTime(t, now time.Time) string {
+	t, now = t.Local(), now.Local()
+	switch t.Format(time.DateOnly) {
+	case now.Format(time.DateOnly):
+		return t.Format("today 15:04")
+	case now.AddDate(0, 0, -1).Format(time.DateOnly):
+		return t.Format("yesterday 15:04")
+	}
+	return t.Format("Mon 15:04")
 }
 
 // recentBoots returns a line for each node that has booted in the last 24 hours.
@@ -72,11 +98,11 @@ func recentBoots(s cluster.State) (lines []cluster.Line) {
 			continue
 		}
 
-		boot := history.Event{Start: s.At.Add(-uptime), Text: n.Name + " booted"}
+		text := n.Name + " booted"
 		if last, known := s.LastBoot(n); known {
-			boot.Text += ": " + last.Why.Sentence()
+			text += ": " + last.Why.Sentence()
 		}
-		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: boot.When(s.At), Text: boot.Text})
+		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: dayAndTime(s.At.Add(-uptime), s.At), Text: text})
 	}
 	return lines
 }

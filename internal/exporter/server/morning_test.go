@@ -90,21 +90,34 @@ and 1 more
 Recent backups: 6 guests, the oldest 9h 0m ago.`},
 		"no backup of a guest is known": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/101") }, want: `
 [unknown] unknown for 1 guest
-Not checked, or no backup known: vm:101 (web1).`},
+Recent backups: 10 guests, the oldest 9h 0m ago. No backup known: vm:101 (web1).`},
 		"the rules cannot judge an old backup": {
 			change: func(known *remembered) {
 				known.latest.Backup["qemu/101"] -= 20 * 86400
-				delete(known.latest.BackupJudged, "qemu/101")
+				delete(known.latest.BackupRecent, "qemu/101")
 			},
 			want: `
 [unknown] unknown for 1 guest
-Not checked, or no backup known: vm:101 (web1).`},
+[unknown] vm:101 (web1): last good one 20d 8h ago; unknown if a newer one is due
+Recent backups: 10 guests, the oldest 9h 0m ago.`},
 		"a stopped guest has no backup": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/110") }, want: `
 none that runs
 Recent backups: 11 guests, the oldest 9h 0m ago. Stopped, and no backup known: vm:110 (mail2).`},
-		"the alerts do not judge the guests of a lost node": {metrics: []string{`corosync_member_up{node="pve2"} 0`}, want: `
-[unknown] unknown for 3 guests
-Not checked, or no backup known: vm:101 (web1), ct:104 (dns1), vm:107 (gateway2).`},
+		"the guests of a lost node have recent backups": {metrics: []string{`corosync_member_up{node="pve2"} 0`}, want: `
+[ok] none
+Recent backups: 11 guests, the oldest 9h 0m ago.`},
+		"a guest of a lost node has an older backup": {
+			metrics: []string{`corosync_member_up{node="pve2"} 0`},
+			change: func(known *remembered) {
+				known.latest.Backup["qemu/101"] -= 3 * 86400
+				delete(known.latest.BackupRecent, "qemu/101")
+				known.latest.BackupFailed["qemu/103"] = 1
+			},
+			want: `
+[warning] 1 guest
+[warning] vm:103 (mail1): failed; last good one 8h 57m ago
+[unknown] vm:101 (web1): last good one 3d 8h ago; unknown if a newer one is due
+Recent backups: 9 guests, the oldest 9h 0m ago.`},
 		"a failed task names no guest": {change: withAlert(cluster.Alert{Code: cluster.BackupFailed, Node: "pve2"}), want: `
 [warning] unknown
 [warning] pve2: a backup task failed
@@ -207,6 +220,23 @@ func TestTheCardOfEventsHasTheWorstFirstAndCountsMigrations(t *testing.T) {
 	checkCard(t, ofEvents, map[string]cardCase{
 		"a quiet night":   {change: func(known *remembered) { known.events = nil }, want: "no events"},
 		"only migrations": {change: func(known *remembered) { known.events = known.events[3:] }, want: "only 20 migrations"},
+		"a batch of migrations": {
+			change: func(known *remembered) {
+				known.events = []history.Event{{Kind: "migration", Text: "vm:100, vm:103, vm:106 moved from pve1 to pve2", Migrations: 3}}
+			},
+			want: "only 3 migrations",
+		},
+		"a fault is not over, and one began before the 24 hours": {
+			change: func(known *remembered) {
+				known.events = []history.Event{
+					{Start: sevenOClock().Add(-24 * time.Hour), Before: true, End: new(sevenOClock().Add(-23 * time.Hour)), Text: "osd.1 was down"},
+					{Start: sevenOClock().Add(-time.Hour), Lasts: true, Text: "osd.2 is down"},
+				}
+			},
+			want: `
+2 events
+today 06:00: osd.2 is down (not over)
+earlier: osd.1 was down (until yesterday 08:00)`},
 		"a lost node and two tasks": {
 			change: func(known *remembered) {
 				known.events = append(known.events,
@@ -215,9 +245,9 @@ func TestTheCardOfEventsHasTheWorstFirstAndCountsMigrations(t *testing.T) {
 			},
 			want: `
 3 events and 20 migrations
-[critical] Tue 09:00: pve2 lost contact with the cluster (11m 0s)
-03:00: a backup failed on pve2
-02:00: a backup failed on pve1`},
+[critical] yesterday 09:00: pve2 lost contact with the cluster (lasted 11m 0s)
+today 03:00: a backup failed on pve2
+today 02:00: a backup failed on pve1`},
 		"the pager hangs": {change: func(known *remembered) { *known = remembered{historyErr: errors.New("timeout")} }, want: `
 [unknown] unknown
 The pager cannot be read, so events can be missing.`},
@@ -226,7 +256,7 @@ The pager cannot be read, so events can be missing.`},
 			change:  withoutPager,
 			want: `
 [unknown] unknown
-03:00: pve2 booted
+today 03:00: pve2 booted
 pve2: 1 fence since the exporter started
 pve1: 2 failed tasks since the exporter started
 Most events need a working pager on this node.`},

@@ -58,7 +58,7 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 	known.latest.Backup = map[string]float64{}
 	known.latest.BackupFailed = map[string]float64{}
 	known.latest.BackupOld = map[string]float64{}
-	known.latest.BackupJudged = map[string]float64{}
+	known.latest.BackupRecent = map[string]float64{}
 	known.latest.GrowingPools = map[string]float64{}
 	known.latest.NoBackupJob = map[string]float64{}
 	known.latest.Full = map[string]float64{}
@@ -74,7 +74,7 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 		id, _ := pve.ParseGuestID(m[1])
 		known.failover.DisksOn[id] = []string{"rbd"}
 		known.latest.Backup[m[1]] = float64(now.Unix() - 9*3600 + int64(60*i))
-		known.latest.BackupJudged[m[1]] = 1
+		known.latest.BackupRecent[m[1]] = 1
 		if i%11 < 7 {
 			known.failover.Guests[id.VMID] = pve.GuestNeeds{}
 			add(`pve_ha_requested_state{id=%[1]q,state="started"} 1
@@ -122,6 +122,13 @@ pve_disk_size_bytes{id="storage/pve%[1]d/backups"} 1e13
 	}
 	known.latest.Backup["qemu/103"] = float64(now.Unix() - 33*3600)
 	known.latest.BackupFailed["qemu/103"] = 1
+
+	for i, e := range known.events {
+		if e.Kind != "migration" { // the loss of pve2 was 5 hours ago
+			known.events[i].Start = e.Start.Add(17 * time.Hour)
+			known.events[i].End = new(e.End.Add(17 * time.Hour))
+		}
+	}
 
 	if c.faults {
 		lost := fmt.Sprintf("pve%d", c.nodes)

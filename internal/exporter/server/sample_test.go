@@ -126,7 +126,8 @@ func sampleEvents(now time.Time) []history.Event {
 		{Start: start.Add(2 * time.Minute), End: &end, Kind: "alert", Text: "alert NodeDown", Severity: "critical", Effect: true},
 	}
 	for i := range 20 {
-		events = append(events, history.Event{Start: start.Add(time.Duration(i+1) * time.Hour), Kind: "migration", Text: fmt.Sprintf("%d moved from pve1 to pve2", 100+i)})
+		text := fmt.Sprintf("%d moved from pve1 to pve2", 100+i)
+		events = append(events, history.Event{Start: start.Add(time.Duration(i+1) * time.Hour), Kind: "migration", Text: text, Migrations: 1})
 	}
 	return events
 }

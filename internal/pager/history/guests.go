@@ -494,5 +494,7 @@ func (b *builder) addMigrationBatch(arrivals []placement, source, target string,
 		Kind:    "migration",
 		Cluster: arrivals[0].label("cluster"),
 		Text:    fmt.Sprintf("%s moved from %s to %s", strings.Join(guests, ", "), source, target),
+
+		Migrations: len(arrivals),
 	})
 }

@@ -21,7 +21,8 @@ type Event struct {
 	Text    string `json:"text"`
 	Effect  bool   `json:"effect,omitempty"` // an effect of the node loss that precedes it in the list
 
-	Severity string `json:"-"` // of an alert: critical or warning
+	Severity   string `json:"-"` // of an alert: critical or warning
+	Migrations int    `json:"-"` // how many migrations an event of the kind migration stands for
 
 	node         string // the node that the event is about; "" for the whole cluster
 	independent  bool   // the event is never an effect of the loss of a node

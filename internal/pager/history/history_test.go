@@ -309,6 +309,8 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		t.Skip("needs Prometheus")
 	}
 	n := night{begin: time.Now().Add(-55 * time.Minute).Truncate(time.Minute)}
+	lastNight := float64(time.Now().Unix() - 7*3600)
+	threeDaysAgo := lastNight - 3*86400
 	for series, value := range map[string]float64{
 		`up{job="proxmox",cluster="home",instance="pve2:9921"}`:                                    1,
 		`quorate:node_up{cluster="home",node="pve2"}`:                                              1,
@@ -327,7 +329,11 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		`quorate:guest_up{cluster="home",id="lxc/101"}`:                                            1,
 		`quorate:guest_backup_jobs:max{cluster="home",id="lxc/101"}`:                               1,
 		`quorate:guest_up{cluster="home",id="lxc/102"}`:                                            1,
-		`quorate_guest_backup_due_timestamp_seconds{cluster="home",id="lxc/102",storage="nas"}`:    900,
+		`quorate:guest_backup_timestamp_seconds:max{cluster="home",id="lxc/102"}`:                  threeDaysAgo,
+		`pve_guest_info{cluster="home",id="lxc/104"}`:                                              1, // its node is lost
+		`quorate:guest_backup_timestamp_seconds:max{cluster="home",id="lxc/104"}`:                  lastNight,
+		`pve_guest_info{cluster="home",id="lxc/105"}`:                                              1, // so is this one's
+		`quorate:guest_backup_timestamp_seconds:max{cluster="home",id="lxc/105"}`:                  threeDaysAgo,
 		`pve_cluster_info{cluster="home",id="cluster/lab"}`:                                        1,
 		`pve_cluster_info{cluster="other",id="cluster/other"}`:                                     1,
 		`ALERTS{cluster="home",alertname="GuestBackupOld",alertstate="pending",id="lxc/102"}`:      1,
@@ -345,12 +351,13 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 	day, err := recent.Read(t.Context())
 	want := Latest{
 		BackupOld:    map[string]float64{"lxc/102": 1},
-		BackupJudged: map[string]float64{"lxc/102": 1},
+		BackupRecent: map[string]float64{"lxc/102": 1, "lxc/104": 1},
 		NoBackupJob:  map[string]float64{"lxc/103": 1},
 		WithTrend:    map[string]float64{},
 		GrowingPools: map[string]float64{"vms": 0.7},
 		Temperature:  map[string]float64{"pve2": 61}, Updates: map[string]float64{"pve2": 12},
-		Backup: map[string]float64{"lxc/101": 1000}, Full: map[string]float64{"/nas": 5000, "pve2/local": 6000},
+		Backup:       map[string]float64{"lxc/101": 1000, "lxc/102": threeDaysAgo, "lxc/104": lastNight, "lxc/105": threeDaysAgo},
+		Full:         map[string]float64{"/nas": 5000, "pve2/local": 6000},
 		BackupFailed: map[string]float64{"lxc/101": 1},
 		Replication:  map[string]Replication{"101-0": {Target: "pve1", Synced: 3000, Failures: 2}},
 	}

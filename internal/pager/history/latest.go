@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -21,7 +22,7 @@ type Latest struct {
 	Backup       map[string]float64 // Unix time at which the last backup ended; the rules remember it if its node is lost
 	BackupFailed map[string]float64 // 1 if a failed task has left the guest without a backup
 	BackupOld    map[string]float64 // 1 if the alert GuestBackupOld is pending or firing
-	BackupJudged map[string]float64 // 1 if the rules have the data to notice that the backup is too old
+	BackupRecent map[string]float64 // 1 if the backup is recent, unless BackupOld has the guest; see rulegen.RecentBackups
 	NoBackupJob  map[string]float64 // 1 if the alert GuestNotBackedUp is pending or firing
 
 	// By NODE/STORAGE, or /STORAGE for a shared one.
@@ -31,15 +32,6 @@ type Latest struct {
 	GrowingPools map[string]float64     // used share of each Ceph pool whose alert CephPoolGrowth is pending or firing, by its name
 	Replication  map[string]Replication // by the ID of the job
 }
-
-// judgedBackups has the guests for which a missing alert GuestBackupOld is evidence of a recent backup. The alert needs a guest that is known
-// to run, and the time of its last scheduled run, which only the exporter of its node reports. If no schedule was ever reported, the alert
-// uses a fixed age. A backup of the last day is never too old.
-const judgedBackups = `quorate:guest_up == 1 and on (cluster, id) (
-  quorate_guest_backup_due_timestamp_seconds > 0
-  or quorate:guest_backup_timestamp_seconds:max > time() - 86400
-  or quorate:guest_backup_timestamp_seconds:max unless on (cluster, id) quorate:guest_backup_jobs:max
-)`
 
 // latest reads the values of Latest at the end of the period. After a failed query it goes on, and returns the first error. clusterName
 // matters only if Prometheus monitors several clusters, and may be "".
@@ -55,7 +47,7 @@ func (r reader) latest(ctx context.Context, clusterName string) (l Latest, faile
 		{&l.Backup, `max by (id)`, `quorate:guest_backup_timestamp_seconds:max`},
 		{&l.BackupFailed, `max by (id)`, metricname.GuestBackupFailed},
 		{&l.BackupOld, `group by (id)`, `ALERTS{alertname="GuestBackupOld"}`},
-		{&l.BackupJudged, `group by (id)`, judgedBackups},
+		{&l.BackupRecent, `group by (id)`, rulegen.RecentBackups},
 		{&l.NoBackupJob, `group by (id)`, `ALERTS{alertname="GuestNotBackedUp"}`},
 		{&l.Full, `min by (node, storage)`, `quorate:storage_full:seconds < 365 * 86400`},
 		{&l.WithTrend, `group by (node, storage)`, `quorate:storage_used:ratio offset 1d and quorate:storage_used:ratio offset 2d`},
