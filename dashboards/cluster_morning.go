@@ -1,6 +1,10 @@
 package dashboards
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/rulegen"
+)
 
 // morningTables returns the tables for a daily check: which backups are missing, which storage is full first, and what happened in the last
 // day. The limits and the forecasts are those of the alert rules. The pending updates are in nodeUpdatesTable.
@@ -11,24 +15,16 @@ func morningTables() []Panel {
 // backupAge is the time since the last backup task that saved a guest. The rules remember that task if its node is lost.
 const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestamp_seconds:max{CLUSTER}))`
 
-// maxRecentAge is the age in seconds up to which a backup without an alert counts as recent. An older one is unknown, because the alert
-// GuestBackupOld cannot check every guest. While the exporter of the guest's node does not report its schedule, the limit is one day: such a
-// backup is never too old. Otherwise the job may not have run yet, so the limit is two usual intervals, and at least 8 days.
-const maxRecentAge = `86400 * group by (cluster, id) (quorate:guest_backup_jobs:max{CLUSTER} unless on (cluster, id) quorate_guest_backup_jobs)
-  or clamp_min(2 * max by (cluster, id) (quorate_guest_backup_interval_seconds{CLUSTER}), 8 * 86400)
-  or 8 * 86400 * group by (cluster, id) (quorate:guest_up{CLUSTER})`
-
 // backupTable lists all guests, those without a recent good backup first.
 func backupTable() Panel {
 	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
 		"A stopped guest needs no new backup. Quorate does not check that a backup still exists."
-	// The factors are the numbers of the Words below, and the first branch that has the guest wins. "recent" needs a guest that is known to
-	// run, because the alerts check only such guests.
+	// The factors are the numbers of the Words below, and the first branch that has the guest wins.
 	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
 or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
 or 2 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestBackupOld"})
-or 4 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 1 and on (cluster, id) ` + backupAge + ` < (` + maxRecentAge + `))
-or 5 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 0)`
+or 5 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 0)
+or 4 * group by (cluster, id) (` + rulegen.RecentBackups + `)`
 
 	return table("Backups, the worst first", about, []Key{{Label: "what", Title: "Guest"}},
 		Column{Title: "Backup", Expr: forEachGuest(states, 3), Words: []Word{
@@ -70,7 +66,7 @@ const fullShare = 0.98
 // fullFirstTable lists the storages, root file systems and Ceph pools in the order in which they become full.
 func fullFirstTable() Panel {
 	const about = "When each storage is full, at the growth of the last two days. A Ceph pool has a date only if it may be full in five days. " +
-		"no date: it does not grow steadily, or there are not yet two days of data."
+		"no forecast: it does not grow steadily, or there are not yet two days of data."
 	// Proxmox VE repeats the last values of a lost node for 5 minutes.
 	const storages = `(quorate:storage_used:ratio{CLUSTER} unless on (cluster, node) ` + offlineNodes + `)`
 	const pools = `pool:ceph_pool_percent_used:max{CLUSTER}`
@@ -84,13 +80,13 @@ or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTE
 		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare)
 
 	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
-		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, Words: []Word{
+		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, pixels: 92, Words: []Word{
 			{0, "now", red, "StorageFull"},
 			{poolGrowthHorizon, "~5 days", orange, "CephPoolGrowth"},
 			{notMeasured, "unknown", purple, ""},
-			{noForecast, "no date", grey, ""},
+			{noForecast, "no forecast", grey, ""},
 		}},
-		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true},
+		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true, pixels: 62},
 	).none("unknown: no storage is reported").ascending("Full in").thenDescending("Used")
 }
 
@@ -112,14 +108,17 @@ func byPlace(expr string) string {
 // lastDayTable lists the problems of the last 24 hours, whatever the time range of the dashboard is.
 func lastDayTable() Panel {
 	keys := []Key{
-		{Label: "what", Title: "Where", Width: 120},
+		{Label: "what", Title: "Where", Width: 110},
 		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
 	}
+	const about = "All problems that existed for more than 45 seconds in the last 24 hours, the newest first. " +
+		"Those that still exist are also in What is wrong."
 	starts := `max by (cluster, what, alertname) (` + namingGuests(pastProblems("max_over_time", "1d")) + `) * 1000`
 
-	return table("Problems of the last 24 hours", "All problems that existed for more than 45 seconds in the last 24 hours, the newest first.",
-		keys, Column{Title: "Since", Expr: starts, Unit: "time:ddd HH:mm"},
-	).none("no problem is reported, or the rules give no data").descending("Since").shows(WhileAlerting)
+	// The problems are older than 45 s, so the column needs no room for "a few seconds ago".
+	began := Column{Title: "Began", Expr: starts, Unit: "dateTimeFromNow", pixels: 116}
+	return table("Problems of the last 24 hours, also ended ones", about, keys, began).
+		none("no problem is reported, or the rules give no data").descending("Began").shows(WhileAlerting)
 }
 
 // nodeUpdatesTable lists the nodes that are down first, and then those with the most updates.
@@ -127,6 +126,7 @@ func nodeUpdatesTable() Panel {
 	const about = "Each node with the number of its running guests, and of its packages with an update. After an installation of packages, " +
 		"that is unknown until the next daily check. `quorate rolling-update --plan` shows which nodes need a reboot."
 	state := nodeStateColumn(".+")
+	state.pixels = 124 // so that a phone has room for the column Updates
 	updates := `max by (cluster, node) (` + withNodeLabel(`quorate_updates_pending{CLUSTER}`) + `) or 0 * (` + state.Expr + `) - 1`
 
 	return table("Nodes and updates (pending reboots are unknown)", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},

@@ -63,7 +63,7 @@ func TestTheTableOfBackupsHasTheStateAndTheAgeOfEach(t *testing.T) {
 			sample{`{what="ct:103 (nojob)"}`, 1},
 			sample{`{what="vm:101 (old)"}`, 2},
 			sample{`{what="vm:104 (new)"}`, 3},
-			sample{`{what="vm:106"}`, 3},
+			sample{`{what="vm:106"}`, 4}, // its node is lost
 			sample{`{what="vm:100 (good)"}`, 4},
 			sample{`{what="vm:105 (off)"}`, 5}),
 		columnTest(backupTable(), 1,

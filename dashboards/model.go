@@ -113,10 +113,14 @@ const cellPadding = 16
 func (k Key) minWidth() int {
 	const (
 		minCharacters      = 12
+		minCutCharacters   = 20 // of a sentence
 		pixelsPerCharacter = 7
 	)
 	longest := minCharacters
-	if k.Texts != nil && !k.mayBeCut {
+	switch {
+	case k.mayBeCut:
+		longest = minCutCharacters
+	case k.Texts != nil:
 		for _, text := range k.Texts() {
 			longest = max(longest, len(text))
 		}
@@ -134,7 +138,8 @@ type Column struct {
 	Bar   bool // a ratio from 0 to 1, drawn as a bar
 	Plain bool // the colours of Words are those of the text, not of the cell
 
-	whole bool // shown without decimals
+	whole  bool // shown without decimals
+	pixels int  // the width; with 0, it follows from the title and the longest value
 }
 
 // width returns the width in pixels that the column needs for its title and its longest value.
@@ -145,6 +150,9 @@ func (c Column) width() int {
 		pixelsPerCharacter = 8
 		durationCharacters = 10
 	)
+	if c.pixels > 0 {
+		return c.pixels
+	}
 	if c.Bar {
 		return barPixels
 	}
