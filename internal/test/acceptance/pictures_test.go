@@ -38,16 +38,32 @@ func TestLabPictures(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v (Debian package chromium)", err)
 	}
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true})
-	page := startExporters(t, l, l.ExporterArgs()...)[0]
+
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Pager: true, BackedUp: true})
+	listUpdates(t, l, 1)
+	listUpdates(t, l, 2, "pve-docs", "pve-manager", "qemu-server")
+	listUpdates(t, l, 3)
+	page := startPaging(t, l, 1).exporters[0]
+
 	for _, s := range []struct {
 		fault    string
 		says     []string // what the page has to say before it is drawn; Ceph notices a lost node later than corosync
 		pictures []picture
 	}{
-		{"", []string{": healthy"}, []picture{{"healthy", 1280, 640, false}}},
-		{"node-down 3", []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies"}, []picture{{"node-down", 1280, 679, false}, {"node-down-phone", 390, 1160, true}}},
-		{"node-down 2", []string{"has no quorum", "Ceph does not answer"}, []picture{{"no-quorum", 1280, 600, false}}},
+		{
+			says:     []string{": healthy", "Recent backups: 8 guests", "no backup job", "3 updates"},
+			pictures: []picture{{"healthy", 1280, 760, false}},
+		},
+		{
+			fault:    "node-down 3",
+			says:     []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies", "alert NodeDown fires"},
+			pictures: []picture{{"node-down", 1280, 679, false}, {"node-down-phone", 390, 1160, true}},
+		},
+		{
+			fault:    "node-down 2",
+			says:     []string{"has no quorum", "Ceph does not answer"},
+			pictures: []picture{{"no-quorum", 1280, 600, false}},
+		},
 	} {
 		if s.fault != "" {
 			words := strings.Fields(s.fault)
@@ -74,6 +90,23 @@ func TestLabPictures(t *testing.T) {
 				t.Error(err)
 			}
 		}
+	}
+}
+
+// listUpdates writes the result of Proxmox VE's daily check for updates on a node. An overlay keeps the file out of the machine's /var/lib.
+func listUpdates(t *testing.T, l *lab.Lab, node int, packages ...string) {
+	t.Helper()
+	var rows []string
+	for _, name := range packages {
+		rows = append(rows, fmt.Sprintf(`{"Package":%q}`, name))
+	}
+
+	const script = `mkdir -p "$1/files/pve-manager" "$1/work"
+mount -t overlay -o "lowerdir=/var/lib,upperdir=$1/files,workdir=$1/work" lab /var/lib
+echo "$2" >/var/lib/pve-manager/pkgupdates`
+	overlay := filepath.Join(l.NodeDir(node), "var-lib")
+	if _, err := l.Run(t.Context(), node, "sh", "-ec", script, "sh", overlay, "["+strings.Join(rows, ",")+"]"); err != nil {
+		t.Fatal(err)
 	}
 }
 
