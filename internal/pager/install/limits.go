@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -159,7 +158,7 @@ func HistoryNeeds() []HistoryNeed {
 	const day = 24 * time.Hour
 	return []HistoryNeed{
 		{"DiskWearOut", 14 * day}, {"TemperatureUnusual", 8 * day}, {"DiskErrors", 7 * day}, {"NetworkPortSlow", 7 * day},
-		{pager.OffAlert, 3 * day}, {"CephPoolGrowth", 2 * day}, {"StorageGrowth", 2 * day},
+		{"CephPoolGrowth", 2 * day}, {"StorageGrowth", 2 * day},
 	}
 }
 
