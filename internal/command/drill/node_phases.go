@@ -150,7 +150,7 @@ func (d *drill) observeGuests(ctx context.Context) {
 			}
 		}
 
-		after := operation.SecondsOf(d.observedAt.Sub(d.failedAt))
+		after := operation.SecondsOf(d.last.at.Sub(d.failedAt))
 		d.running[s.SID] = Service{SID: s.SID, Node: s.Node, Started: after}
 		d.log.Change(s.Node, fmt.Sprintf("after %s: %s is running on %s", after, g, s.Node))
 	}
