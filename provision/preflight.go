@@ -25,8 +25,8 @@ func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
 	return preflight.Run(preflight.Input{Spec: s.Spec, Facts: &found, Program: s.Program, Files: s.Files, Now: s.Clock.Now()}, s.Ignore)
 }
 
-// possibleProbes returns the network measurements that can have a result. It omits those from a node that does not answer, and those in a
-// network in which one of the two nodes does not have its address yet. The checks ignore these, and each would wait for its timeouts.
+// possibleProbes returns the network measurements of the preflight, without those from a node that does not answer, and those in a network
+// in which one of the two nodes does not have its address yet. The checks ignore these, and each would wait for its timeouts.
 func possibleProbes(c *spec.Cluster, found nodes.Inventory) (possible []nodes.Probe) {
 	for _, p := range preflight.Probes(c) {
 		from, _ := found.Node(p.From)

@@ -104,7 +104,7 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 		if pending != nil {
 			c.Text += ", with the rights that an interrupted run has saved in " + pendingTokenPath(o.Env)
 		}
-		// Without the flag or an interrupted replacement, the token has expired or was never installed, so no exporter can lose it.
+		// Without the flag or an interrupted replacement, the token has expired, or the run that created it has not saved its secret.
 		isRequested := o.RotateToken || pending != nil
 		if o.SomeNodes && old != nil && isRequested {
 			c = op.Forbidden(c, "all nodes need the new secret: run the command without --nodes")
