@@ -295,6 +295,8 @@ func (c *Cluster) runToEnd(t *task) {
 func updateCertificates(s *shell) {
 	refuseIf(!s.quorate, 255, "no quorum - unable to update files")
 	if s.certLost || s.args[1] != "" {
+		s.replacedFingerprint = s.cert.fingerprint
+		s.reloadEnds = s.c.now.Add(proxyReloadTime)
 		s.renewCert()
 		s.certLost = false
 	}

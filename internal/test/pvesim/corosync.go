@@ -344,6 +344,10 @@ func joinCluster(q *call) any {
 	return t.upid()
 }
 
+// proxyReloadTime is how long the old workers of pveproxy still answer after a new certificate was written. `systemctl reload` only sends
+// a signal, and pveproxy then starts again in the background.
+const proxyReloadTime = 10 * time.Second
+
 // findMember checks the node and logs in at the member that the request names.
 func (q *call) findMember(links map[int]string) *node {
 	c, n, host := q.c, q.n, q.str("hostname")
@@ -353,7 +357,8 @@ func (q *call) findMember(links map[int]string) *node {
 	}
 	m := c.nodeByAddress(host)
 	refuseIf(m == nil || !m.answersJoinOf(n), 500, "500 Can't connect to %s:8006 (Connection refused)", host)
-	refuseIf(!strings.EqualFold(q.str("fingerprint"), m.cert.fingerprint), 500, "fingerprint '%s' not verified, abort!", m.cert.fingerprint)
+	shown := choose(c.now.Before(m.reloadEnds) && !n.joinsBySSH, m.replacedFingerprint, m.cert.fingerprint)
+	refuseIf(!strings.EqualFold(q.str("fingerprint"), shown), 500, "fingerprint '%s' not verified, abort!", shown)
 	refuseIf(m.own().find(users, rootUser).set["password"] != q.str("password"), 500, "401 authentication failure")
 	refuseIf(!m.inCluster() || !m.quorate || n.replaced, 500, "Cluster join aborted!")
 	return m

@@ -69,7 +69,11 @@ type node struct {
 	lastOnline   time.Time       // when the HA manager last saw it
 	agentRenewed time.Time       // when its LRM last held its lock
 
-	cert        *certificate
+	cert *certificate
+	// Until reloadEnds, a joining node sees the certificate with replacedFingerprint instead of cert.
+	reloadEnds          time.Time
+	replacedFingerprint string
+
 	certifiedAt time.Time    // before that it has no certificate of the cluster
 	certLost    bool         // RealLostCertificate
 	oldCert     *certificate // from before the join

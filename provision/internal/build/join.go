@@ -182,22 +182,30 @@ func joinNode(o *op.Op, n spec.Node, listed bool) error {
 		}
 	}
 
-	upid := ""
-	if !listed || o.RepairJoin {
-		// The join can report an error although the node has become a member. The error is then ignored, because the rest of this function
-		// waits for the node and repairs the certificates.
-		if upid, err = startJoin(o, m, n); err != nil && !seesOnline(o, m.Node, n.Name) {
-			return err
-		}
+	if listed && !o.RepairJoin {
+		err = waitForJoin(o, m.Node, n.Name, "")
+	} else {
+		err = wait.Retry(o.Ctx, retryWhileAPIReloads(o, m.Node), func(context.Context) error { return joinAndWait(o, m, n) })
 	}
-
-	if err := waitForJoin(o, m.Node, n.Name, upid); err != nil {
+	if err != nil {
 		return err
 	}
+
 	if err := ensureCertificate(o, n.Name); err != nil {
 		return err
 	}
 	return renewAfterJoin(o, m)
+}
+
+// joinAndWait starts the join of a node, and waits until the node is a member.
+func joinAndWait(o *op.Op, m pve.Members, n spec.Node) error {
+	// The join can report an error although the node has become a member. The error is then ignored, because joinNode waits for the node
+	// and repairs the certificates.
+	upid, err := startJoin(o, m, n)
+	if err != nil && !seesOnline(o, m.Node, n.Name) {
+		return err
+	}
+	return waitForJoin(o, m.Node, n.Name, upid)
 }
 
 // seesOnline returns whether a member answers, has quorum, and reports a node online.

@@ -3,9 +3,11 @@ package build
 import (
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 )
@@ -28,6 +30,22 @@ func readFingerprint(o *op.Op, member string) (string, error) {
 		}
 	}
 	return "", nil
+}
+
+// retryWhileAPIReloads returns the policy that repeats a join if the member has shown another certificate than the one in its join
+// information. That happens for some seconds after a renewal, because pveproxy reloads in the background. The join ends at that check,
+// before it has changed anything.
+func retryWhileAPIReloads(o *op.Op, member string) wait.Policy {
+	return wait.Policy{
+		Clock:  o.Clock,
+		Tries:  6,
+		Pauses: []time.Duration{5 * time.Second},
+		Again: func(err error) bool {
+			task, ok := errors.AsType[*engine.TaskError](err)
+			return ok && strings.HasPrefix(task.Status, "fingerprint '") && strings.Contains(task.Status, "' not verified")
+		},
+		Report: func(error) { o.Report.Progress(member, "waiting for the API to load its current certificate") },
+	}
 }
 
 // certificateAdvice is shown if creating a certificate has failed. It does not advise running apply again, because a second run would see a
