@@ -1,8 +1,12 @@
 package dashboards
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // A line of Grafana's grid takes 38 pixels, and its bars at the top take about 130 of the 900 of a laptop.
@@ -102,6 +106,29 @@ func TestABackupIsRecentOnlyIfTheAlertCanJudgeIt(t *testing.T) {
 		sample{`{what="vm:101"}`, 4},
 		sample{`{what="vm:102"}`, 3},
 		sample{`{what="vm:103"}`, 4})})
+}
+
+func TestAnOldBackupIsRecentOnlyIfItsScheduleSaysSo(t *testing.T) {
+	const now = 40_000_000 // promtool begins at the time 0, but a run that was due has a positive time
+	day := func(ago int) string { return fmt.Sprint(now - ago*86400) }
+	series := map[string]string{
+		// Two manual backups long ago, and a new job that has not run yet.
+		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/100",storage="pbs"}`: "0",
+		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/100"}`:                    fmt.Sprint(200 * 86400),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/100"}`:               day(300),
+		// The first run of a monthly job.
+		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/101",storage="pbs"}`: day(20),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/101"}`:               day(20),
+	}
+	for _, id := range []string{"qemu/100", "qemu/101"} {
+		series[`pve_guest_info{cluster="a",id="`+id+`"}`] = "1"
+		series[`quorate:guest_up{cluster="a",id="`+id+`"}`] = "1"
+	}
+
+	recent := strings.ReplaceAll(rulegen.RecentBackups, "time()", fmt.Sprint(now))
+	promtool(t, constant(series), []exprTest{
+		{Expr: "group by (id) (" + recent + ")", At: at(5), Samples: []sample{{`{id="qemu/101"}`, 1}}},
+	})
 }
 
 func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
