@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A drill removes its VM before the message about the return of the node. If no guest is listed, it is unknown which ones exist.
+// A drill removes its VM before the message about the return of the node. At 4m the cluster has no guests, and at 5m they cannot be read.
 func TestADeletedGuestIsNotReportedAsOff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs promtool")
@@ -21,16 +21,20 @@ func TestADeletedGuestIsNotReportedAsOff(t *testing.T) {
       - {series: 'quorate:guest_off{cluster="a",node="pve3",id="qemu/101"}', values: 1 1 stale}
       - {series: 'quorate:guest_listed{cluster="a",node="pve3",id="qemu/100"}', values: 1 1 stale}
       - {series: 'quorate:guest_listed{cluster="a",node="pve3",id="qemu/101"}', values: 1 1 1 1 stale}
+      - {series: 'quorate:node_online{cluster="a",node="pve3"}', values: 1x4 stale}
     promql_expr_test:
       - expr: %[1]q
         eval_time: 3m
         exp_samples: [{labels: '{id="qemu/101"}', value: 1}]
       - expr: %[1]q
         eval_time: 4m
+        exp_samples: []
+      - expr: %[1]q
+        eval_time: 5m
         exp_samples: [{labels: '{id="qemu/100"}', value: 1}, {labels: '{id="qemu/101"}', value: 1}]
 `
 	file := filepath.Join(t.TempDir(), "test.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, test, fmt.Sprintf(guestsNotBack, "a", 0, 240)), 0o600); err != nil {
+	if err := os.WriteFile(file, fmt.Appendf(nil, test, fmt.Sprintf(guestsNotBack, "a", 0, 330)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 
