@@ -30,9 +30,11 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs, isMaster bool) {
 		startedText += ", except those that the forecast has named"
 	}
 
+	fenceExpected, fenceLimit := "60 to 80s", 90*time.Second
 	recoveryExpected, recoveryLimit := "120 to 150s", 160*time.Second
 	startedExpected, startedLimit := "120 to 180s", 180*time.Second
 	if isMaster {
+		fenceExpected, fenceLimit = "for only a moment, because the node was the HA master", 0
 		recoveryExpected, recoveryLimit = "170 to 210s, because the node was the HA master", 220*time.Second
 		startedExpected, startedLimit = "170 to 240s, because the node was the HA master", 240*time.Second
 	}
@@ -53,11 +55,11 @@ func (d *nodeDrill) addPhases(offline time.Duration, hasOSDs, isMaster bool) {
 		limit:    offline + 5*time.Second,
 		seen:     func(v view) bool { return !isOnline(v) },
 	})
-	addIf(hasHAGuests && !isMaster, Phase{
+	addIf(hasHAGuests, Phase{
 		Name:     phaseFence,
 		Text:     "the HA manager starts to fence the node",
-		Expected: "60 to 80s",
-		limit:    90 * time.Second,
+		Expected: fenceExpected,
+		limit:    fenceLimit,
 		seen: func(v view) bool {
 			return d.anyService(isFencing) || slices.Contains(v.ha.Nodes, pve.HANode{Name: d.Node, State: pve.HANodeFence})
 		},

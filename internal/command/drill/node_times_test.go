@@ -24,11 +24,11 @@ func TestTheLossOfTheHAMasterIsExpectedToTakeLonger(t *testing.T) {
 		t.Fatalf("want a failover that takes longer than that of another node:\n%s", r.Text())
 	}
 	for _, p := range r.Phases {
-		if p.Slow || p.Name == phaseFence {
-			t.Errorf("unexpected row %s:\n%s", p.Name, r.Text())
+		if p.Slow {
+			t.Errorf("the row %s is marked as slow:\n%s", p.Name, r.Text())
 		}
 	}
-	wantTexts(t, r.Text(), "expected 170 to 240s, because the node was the HA master")
+	wantTexts(t, r.Text(), "expected for only a moment", "expected 170 to 240s, because the node was the HA master")
 }
 
 // hangingCeph is a set of nodes on which the read of Ceph's status fails after cephViewLimit, as long as hangs returns true.
