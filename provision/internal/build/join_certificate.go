@@ -34,7 +34,7 @@ func readFingerprint(o *op.Op, member string) (string, error) {
 
 // retryWhileAPIReloads returns the policy that repeats a join if the member has shown another certificate than the one in its join
 // information. That happens for some seconds after a renewal, because pveproxy reloads in the background. The join ends at that check,
-// before it has changed anything.
+// before it has changed the cluster.
 func retryWhileAPIReloads(o *op.Op, member string) wait.Policy {
 	return wait.Policy{
 		Clock:  o.Clock,
