@@ -114,7 +114,7 @@ func otherForms() []form {
 		says(`the alerts of the pager: .*`, aPagerIsUnread),
 		says(`{N}: its Prometheus does not answer: connection refused`, aPagerIsUnread),
 		says(`Prometheus has not confirmed the alert \w+ for more than a minute`, dataWasMissing),
-		says(`seen from {N}, {X}-{X}-{X} {T} UTC`),
+		says(`seen from {N}, (Mon|Tue|Wed|Thu|Fri|Sat|Sun) {X}-{X}-{X} {T} UTC`),
 		says(`the alert about node {N} has ended, but the state of the node is unknown`),
 		details(
 			`Sensor temp1 of platform_coretemp_0 measures {X} °C, which is its critical temperature`,
