@@ -24,6 +24,12 @@ type placement struct {
 // A placementList has the placements of one guest, sorted by their start.
 type placementList []placement
 
+// sort puts the placements in the order of the guest's moves. Two can begin in the same step, as just after a migration, when an exporter
+// still lists the guest on its old node. The one that ends first is then the earlier one.
+func (s placementList) sort() {
+	slices.SortStableFunc(s, func(a, b placement) int { return cmp.Or(compareStarts(a, b), a.to.Compare(b.to)) })
+}
+
 // at returns the node on which the guest last arrived at or before t. If t is before all placements, it returns the first node.
 func (s placementList) at(t time.Time) string {
 	node := ""
@@ -440,7 +446,6 @@ func (b *builder) addMigrations(stays map[string]placementList, names map[string
 	arrivals := map[route][]placement{}
 	for _, id := range slices.Sorted(maps.Keys(stays)) {
 		places := stays[id]
-		slices.SortFunc(places, compareStarts)
 		for i := 1; i < len(places); i++ {
 			source, target := places[i-1], places[i]
 			if source.node != target.node && !wasAbsentAt(absences, id, target.from) {

@@ -217,6 +217,10 @@ func (f *guestFacts) setPlaces(places []span) {
 			f.names[id] = guestOf(s).Named(s.label("name"))
 		}
 	}
+
+	for _, stays := range f.placements {
+		stays.sort()
+	}
 }
 
 // readLost returns the guests that ran on a node right before its outage.

@@ -127,6 +127,18 @@ func TestGuestThatLeftRightBeforeAnOutageWasNotOff(t *testing.T) {
 `)
 }
 
+// The period begins just after the migration, when an exporter still lists the guest on its old node.
+func TestAMigrationAtTheStartOfThePeriodHasItsDirection(t *testing.T) {
+	n := newNight(t)
+	n.add(`up`, at(0, 1)) // shows that the series of the old node has ended
+	n.add(`pve_up{id="qemu/104"}`, at(0, 1))
+	n.add(`pve_guest_info{id="qemu/104",name="db",node="pve3"}`, at(0, 1), at(0.25, nan))
+	n.add(`pve_guest_info{id="qemu/104",name="db",node="pve2"}`, at(0, 1))
+	n.expect(t, `
+02:00               vm:104 (db) moved from pve3 to pve2
+`)
+}
+
 func TestPageSaysWhichPagersItLacks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs Prometheus")
