@@ -17,15 +17,18 @@ const offAlertDelay = 3 * time.Minute
 // that have this label.
 func SubjectsSentWhileOff() []string { return []string{"hardware", EventSubject} }
 
-// waitsForOffAlert returns whether an alert must wait for the inhibition by ClusterOff, because this node has just booted after `quorate
-// shutdown`. Alertmanager has no alerts after a boot, and the alert about quorum can reach it before ClusterOff. The relay would then
-// report the planned outage as a loss of quorum.
+// waitsForOffAlert returns whether an alert must wait for the inhibition by ClusterOff, because this pager has just started, and the cluster
+// is or was off on purpose. That is so in the boot after `quorate shutdown`, and if a shutdown follows a restart of the pager. A new
+// Alertmanager has no alerts, and the alert about quorum can reach it before ClusterOff. The relay would then report the planned outage.
 //
 // The wait counts from the start of the relay, not of the alert. So a start that never ends cannot delay each later alert.
 func (r *Relay) waitsForOffAlert(a Alert) bool {
 	subject := a.Labels["subject"]
 	isInhibitedByOffAlert := subject != "" && !slices.Contains(SubjectsSentWhileOff(), subject)
-	return isInhibitedByOffAlert && r.startedInShutdown && r.Now().Sub(r.startedAt) < offAlertDelay
+	if !isInhibitedByOffAlert || r.Now().Sub(r.startedAt) >= offAlertDelay {
+		return false
+	}
+	return r.startedInShutdown || isShutDown(r.Shutdown)
 }
 
 // isShutDown returns whether the file with the metrics of `quorate shutdown` shows a shutdown whose start has not ended.

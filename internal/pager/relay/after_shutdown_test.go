@@ -38,6 +38,21 @@ func TestALateWebhookFromTheBootAfterAShutdownIsNotSent(t *testing.T) {
 	l.want("after the start")
 }
 
+// After an upgrade of the pager, ClusterOff can still fire for the last start, and reach the new Alertmanager only a minute later.
+func TestAShutdownJustAfterARestartOfThePagerIsNoLossOfQuorum(t *testing.T) {
+	l := bootAfterShutdown(t, "back")
+	l.pass(25 * time.Second)
+	l.writeShutdownState("off")
+	l.pass(35 * time.Second)
+
+	a := l.fire(pager.QuorumAlert, "active")
+	a.Labels["subject"] = "quorum"
+	l.pass(5 * time.Second)
+	l.alerts[0].Status = "suppressed"
+	l.pass(10 * time.Minute)
+	l.want("in the shutdown")
+}
+
 func TestAFailingDiskDoesNotWaitInTheBootAfterAShutdown(t *testing.T) {
 	l := bootAfterShutdown(t, "off")
 	a := l.fire("DiskFailing", "active")
