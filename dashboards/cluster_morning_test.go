@@ -3,7 +3,6 @@ package dashboards
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/rulegen"
@@ -108,26 +107,23 @@ func TestABackupIsRecentOnlyIfTheAlertCanJudgeIt(t *testing.T) {
 		sample{`{what="vm:103"}`, 4})})
 }
 
-func TestAnOldBackupIsRecentOnlyIfItsScheduleSaysSo(t *testing.T) {
-	const now = 40_000_000 // promtool begins at the time 0, but a run that was due has a positive time
-	day := func(ago int) string { return fmt.Sprint(now - ago*86400) }
+func TestTheTimeBetweenTwoManualBackupsDoesNotMakeAnOldOneRecent(t *testing.T) {
+	days := func(n int) string { return fmt.Sprint(n * 86400) }
 	series := map[string]string{
 		// Two manual backups long ago, and a new job that has not run yet.
-		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/100",storage="pbs"}`: "0",
-		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/100"}`:                    fmt.Sprint(200 * 86400),
-		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/100"}`:               day(300),
-		// The first run of a monthly job.
-		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/101",storage="pbs"}`: day(20),
-		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/101"}`:               day(20),
+		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/100"}`:      days(200),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/100"}`: days(-300),
+		// A monthly job.
+		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/101"}`:      days(31),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/101"}`: days(-20),
 	}
 	for _, id := range []string{"qemu/100", "qemu/101"} {
 		series[`pve_guest_info{cluster="a",id="`+id+`"}`] = "1"
 		series[`quorate:guest_up{cluster="a",id="`+id+`"}`] = "1"
 	}
 
-	recent := strings.ReplaceAll(rulegen.RecentBackups, "time()", fmt.Sprint(now))
 	promtool(t, constant(series), []exprTest{
-		{Expr: "group by (id) (" + recent + ")", At: at(5), Samples: []sample{{`{id="qemu/101"}`, 1}}},
+		{Expr: "group by (id) (" + rulegen.RecentBackups + ")", At: at(5), Samples: []sample{{`{id="qemu/101"}`, 1}}},
 	})
 }
 
