@@ -48,7 +48,7 @@ func (s placementList) movedAway(outage span, seen time.Time) bool {
 	var last placement
 	for _, p := range s {
 		early := p.from.Before(outage.from.Add(minFailoverTime)) || p.from.Before(seen)
-		if early && p.from.After(last.from) {
+		if early && !p.from.Before(last.from) {
 			last = p
 		}
 	}
