@@ -30,13 +30,17 @@ const (
 	)`
 	// guestsNotBack selects the guests that are off now, and those of guestsThatWereOff whose uptime shows no start since the fault began.
 	// It uses the uptime because Proxmox VE repeats the last status of a guest until the node reports again. A guest that the list of
-	// guests lacks was deleted, and is left out. If that list was not read (quorate:node_online is absent), all count.
+	// guests lacks was deleted, and is left out. If that list is empty because it was not read, all count; quorate:node_online
+	// is then absent too.
 	guestsNotBack = `group by (id, name) (
 		quorate:guest_off{cluster=%[1]q}
 		or on (id) (
 			` + guestsThatWereOff + `
 			unless on (id) (0 < pve_uptime_seconds{cluster=%[1]q} < %[3]d)
-			and on (id) (quorate:guest_listed{cluster=%[1]q} or ` + guestsThatWereOff + ` unless on () quorate:node_online{cluster=%[1]q})
+			and on (id) (
+				quorate:guest_listed{cluster=%[1]q}
+				or ` + guestsThatWereOff + ` unless on () (quorate:guest_listed{cluster=%[1]q} or quorate:node_online{cluster=%[1]q})
+			)
 		)
 	)`
 	// guestsWithoutStorage selects the guests whose storage has failed and works again. Those whose storage still fails are in the

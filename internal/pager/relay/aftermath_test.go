@@ -21,7 +21,7 @@ func TestADeletedGuestIsNotReportedAsOff(t *testing.T) {
       - {series: 'quorate:guest_off{cluster="a",node="pve3",id="qemu/101"}', values: 1 1 stale}
       - {series: 'quorate:guest_listed{cluster="a",node="pve3",id="qemu/100"}', values: 1 1 stale}
       - {series: 'quorate:guest_listed{cluster="a",node="pve3",id="qemu/101"}', values: 1 1 1 1 stale}
-      - {series: 'quorate:node_online{cluster="a",node="pve3"}', values: 1x4 stale}
+      - {series: 'quorate:node_online{cluster="a",node="pve3"}', values: 1x2 stale 1 stale}
     promql_expr_test:
       - expr: %[1]q
         eval_time: 3m
