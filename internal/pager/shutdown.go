@@ -28,6 +28,9 @@ func ClusterBackMetric(missing string, at time.Time) []byte {
 // ShowsClusterOff reports whether a text of metrics has the one of ClusterOffMetric.
 func ShowsClusterOff(metrics string) bool { return strings.Contains(metrics, `{state="off"`) }
 
+// ShowsClusterBack reports whether a text of metrics has the one of ClusterBackMetric.
+func ShowsClusterBack(metrics string) bool { return strings.Contains(metrics, `{state="back"`) }
+
 func shutdownMetric(state, missing string, at time.Time) []byte {
 	return fmt.Appendf(nil, "# TYPE quorate_shutdown_timestamp_seconds gauge\nquorate_shutdown_timestamp_seconds{state=%q,missing=%s} %d\n",
 		state, labelValue(missing), at.Unix())

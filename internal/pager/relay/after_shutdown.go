@@ -31,6 +31,19 @@ func (r *Relay) waitsForOffAlert(a Alert) bool {
 	return r.startedInShutdown || isShutDown(r.Shutdown)
 }
 
+// isSupersededNotice returns whether an alert says that the cluster runs again although the next shutdown has begun, or the reverse. That
+// is possible because Alertmanager prepares a webhook before it waits for its peers.
+func (r *Relay) isSupersededNotice(a Alert) bool {
+	switch a.Labels["alertname"] {
+	case pager.StartedAlert:
+		return isShutDown(r.Shutdown)
+	case pager.ShutdownAlert:
+		metrics, err := os.ReadFile(r.Shutdown)
+		return err == nil && pager.ShowsClusterBack(string(metrics))
+	}
+	return false
+}
+
 // isShutDown returns whether the file with the metrics of `quorate shutdown` shows a shutdown whose start has not ended.
 func isShutDown(metricsFile string) bool {
 	metrics, err := os.ReadFile(metricsFile)

@@ -105,3 +105,24 @@ func TestEachShutdownIsAnnouncedOnce(t *testing.T) {
 	announce("200")
 	l.want("at the next shutdown", toBoth("home: "+pager.ShutdownAlert)...)
 }
+
+// Alertmanager prepares a webhook before it waits for its peers, so the state of the cluster can have changed when the relay gets it.
+func TestANoticeIsNotSentAfterTheOppositeHasHappened(t *testing.T) {
+	for _, c := range []struct {
+		alert, state string
+		want         []string
+	}{
+		{pager.StartedAlert, "off", nil},
+		{pager.StartedAlert, "back", toBoth("home: " + pager.StartedAlert)},
+		{pager.ShutdownAlert, "back", nil},
+		{pager.ShutdownAlert, "off", toBoth("home: " + pager.ShutdownAlert)},
+	} {
+		l := bootAfterShutdown(t, c.state)
+		a := l.fire(c.alert, "active")
+		a.Labels["severity"] = "warning"
+		a.Labels[pager.NoticeTimeLabel] = "100"
+
+		l.webhook(a, "firing")
+		l.want(c.alert+" in the state "+c.state, c.want...)
+	}
+}

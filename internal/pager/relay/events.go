@@ -31,6 +31,8 @@ func (a Alert) needsEndMessage() bool {
 // Prometheus does not answer, the messages of other pagers are unknown, and the event can be sent twice.
 func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState) bool {
 	switch {
+	case e.relay.isSupersededNotice(a):
+		return true
 	case a.isNoticeOfOneTime():
 		return a.Status != "firing" || !state.start.IsZero()
 	case a.Labels["subject"] != EventSubject:
