@@ -147,3 +147,11 @@ func (n Names) withJob(matchers, quote string) string {
 	quote = whole[len(whole)-1:]
 	return strings.Replace(matchers, whole, "job"+operator+quote+value+quote, 1)
 }
+
+// Metric returns the name under which Prometheus stores the metric with this documented name.
+func (n Names) Metric(documented string) string {
+	if compatibleMetric.MatchString(documented) {
+		return n.Prefix + documented
+	}
+	return documented
+}
