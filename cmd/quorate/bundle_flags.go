@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // A settingFlag changes a stored setting only if the user gives it. An empty value removes the setting.
@@ -41,7 +42,7 @@ func (f *settingFlag) update(setting *string) {
 // bundleFlags are the flags of `quorate bundle write` that change the stored bundle.Settings.
 type bundleFlags struct {
 	cluster, nodes, caFile, passwordFile, runbookURL, alertsFile settingFlag
-	jobs, metricPrefix, mountedAt, severity                      settingFlag
+	jobs, beside, metricPrefix, mountedAt, severity              settingFlag
 
 	labels map[string]string
 
@@ -59,7 +60,8 @@ func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 	c.Flag("severity", "Give all alerts of this cluster this severity: critical or warning.").PlaceHolder("SEVERITY").SetValue(&f.severity)
 	c.Flag("mounted-at", "Path of this directory in your containers, if they mount it at another path.").PlaceHolder("DIR").SetValue(&f.mountedAt)
 	c.Flag("jobs", "Values of the label job, separated by commas: that for the nodes, that for Ceph, and further ones that the rules read.").PlaceHolder("NAMES").SetValue(&f.jobs)
-	c.Flag("metric-prefix", "Put this before the metric names that other exporters have too. An empty value keeps these names (default for a new bundle: quorate_compat_, if your Prometheus has other jobs).").PlaceHolder("PREFIX").SetValue(&f.metricPrefix)
+	c.Flag("beside", "Rename only the metrics that these exporters have too: ceph, node, pve or smartctl, separated by commas (default for a new bundle: those that `quorate bundle prometheus` finds).").PlaceHolder("EXPORTERS").SetValue(&f.beside)
+	c.Flag("metric-prefix", "With --beside: the prefix of the renamed metrics (default: quorate_compat_). Alone: put this before all of pve_*, ceph_*, node_* and smartctl_*. An empty value renames nothing.").PlaceHolder("PREFIX").SetValue(&f.metricPrefix)
 	c.Flag("runbook-url", "Link to the runbooks of the exporter at this address (default: a node that runs).").PlaceHolder("URL").SetValue(&f.runbookURL)
 	c.Flag("alerts", "Read thresholds and switched-off alerts from this file (default for a new bundle: "+alertconfig.Path+", if it can be read).").PlaceHolder("FILE").SetValue(&f.alertsFile)
 	c.Flag("mimir", "Split the rule groups that are too large for Mimir's default limit. Some alerts then come later.").IsSetByUser(&f.mimirGiven).BoolVar(&f.mimir)
@@ -81,9 +83,10 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 		s.Mimir = f.mimir
 	}
 	f.mountedAt.update(&s.MountedAt)
-	f.metricPrefix.update(&s.MetricPrefix)
-	// If the user gives a prefix, a later merge into prometheus.yml must not choose the names itself.
-	s.ChooseNames = s.ChooseNames && !f.metricPrefix.given
+	if f.beside.given || f.metricPrefix.given {
+		s = s.WithBeside(rulegen.SplitExporters(f.beside.value))
+		f.metricPrefix.update(&s.MetricPrefix)
+	}
 	if f.jobs.given {
 		s.JobLabels = splitList(f.jobs.value)
 	}

@@ -31,8 +31,11 @@ func printKubernetesObjects(stdout, stderr io.Writer, dir string, labels map[str
 		return fmt.Errorf("%s has no bundle with nodes: first run `quorate bundle write` with --cluster and --nodes", dir)
 	}
 
-	// A Prometheus in Kubernetes also scrapes node_exporter, so the bundle needs names that cause no conflict with other exporters.
-	content, err := bundle.Render(settings.BesideOthers())
+	settings, assumption := settings.ForKubernetes()
+	if assumption != "" {
+		printText(stderr, "%s\n", assumption)
+	}
+	content, err := bundle.Render(settings)
 	if err != nil {
 		return err
 	}

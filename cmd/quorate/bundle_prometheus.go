@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
@@ -18,8 +20,16 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	file := c.Arg("file", "Your prometheus.yml.").Required().String()
 	dir := c.Flag("bundle", "Directory of `quorate bundle write` (default: quorate, beside the file).").PlaceHolder("DIR").String()
 	write := c.Flag("write", "Replace the file, and keep a backup beside it.").Bool()
-	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return 0, mergePrometheus(stdout, stderr, *file, *dir, *write)
+	chooseAgain := c.Flag("choose-names", "Choose the names of jobs and metrics again, as for a new bundle. If they change, graphs and history begin anew.").Bool()
+	address := c.Flag("prometheus", "Ask the running Prometheus which other exporters it has (default: decide by the ports, paths and job names in the file).").PlaceHolder("URL").String()
+	return subcommand{c, func(stdout, stderr io.Writer) (_ int, err error) {
+		f := bundle.PrometheusFile{ChooseAgain: *chooseAgain}
+		if *address != "" {
+			if f.Running, err = bundle.QueryOthers(context.Background(), client.Proxied(*address, "")); err != nil {
+				return exitFailed, fmt.Errorf("cannot ask Prometheus for its exporters: %w: correct --prometheus, or leave it out", err)
+			}
+		}
+		return 0, mergePrometheus(stdout, stderr, f, *file, *dir, *write)
 	}}
 }
 
@@ -27,8 +37,7 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 //
 // To avoid conflicts with the user's jobs, the merge can choose other job and metric names. The rules of the bundle then have to be
 // generated again with these names.
-func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (err error) {
-	var f bundle.PrometheusFile
+func mergePrometheus(stdout, stderr io.Writer, f bundle.PrometheusFile, file, dir string, write bool) (err error) {
 	if f.Text, err = yamledit.ReadFile(file, stdout); err != nil {
 		return err
 	}
@@ -94,8 +103,8 @@ func updateBundleNames(stdout io.Writer, dir string, before, after bundle.Settin
 
 	names := after.Names()
 	printText(stdout, "%s: the rules and dashboards now read the jobs %s.\n", dir, strings.Join(names.Jobs(), ", "))
-	if names.Prefix != "" {
-		printText(stdout, "So that your queries keep their results, metrics such as pve_up are stored as %spve_up.\n", names.Prefix)
+	for _, line := range after.DescribeRenames() {
+		printText(stdout, "%s\n", line)
 	}
 	return nil
 }

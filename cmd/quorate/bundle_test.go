@@ -100,7 +100,7 @@ func TestBundleWriteKeepsItsSettings(t *testing.T) {
 	has("rules/backups.yaml", "quorate:storage_used:ratio > 0.9")
 	save("quorate/settings.yaml", "")
 	write("", exitFailed, "settings.yaml")
-	save("quorate/settings.yaml", "version: 2\nmore: 1\n")
+	save("quorate/settings.yaml", "version: 3\nmore: 1\n")
 	write("", exitFailed, "newer version")
 }
 

@@ -134,7 +134,8 @@ func (c *Content) changeAlerts(text []byte, s Settings) error {
 func ownRuleWarnings(config alertconfig.Config, s Settings) (warnings []string, err error) {
 	unknown, err := install.Config{Alerts: config}.ListUnknownMetrics()
 	for _, m := range unknown {
-		if s.MetricPrefix != "" && slices.Contains(install.ExportedNames(), strings.TrimPrefix(m.Name, s.MetricPrefix)) {
+		documented := strings.TrimPrefix(m.Name, s.MetricPrefix)
+		if s.Names().Metric(documented) == m.Name && slices.Contains(install.ExportedNames(), documented) {
 			continue
 		}
 		if strings.HasPrefix(m.Name, "quorate:") || strings.HasPrefix(m.Name, "quorate_") {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -96,7 +97,7 @@ func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
 	dir := t.TempDir()
 	s := twoClusters()
 	s.ChooseNames = true
-	content, err := Render(s.BesideOthers())
+	content, err := Render(s.WithBeside(rulegen.Exporters()))
 	if err != nil {
 		t.Fatal(err)
 	}

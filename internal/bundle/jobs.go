@@ -3,7 +3,6 @@ package bundle
 import (
 	"cmp"
 
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/secure"
 )
 
@@ -67,7 +66,7 @@ func (s Settings) Jobs() (all []Job) {
 	}
 
 	if s.MetricPrefix != "" {
-		rename := Rename{Source: []string{"__name__"}, Regex: "(" + rulegen.CompatibleMetrics + ")", Target: "__name__", Replacement: s.MetricPrefix + "$1"}
+		rename := Rename{Source: []string{"__name__"}, Regex: "(" + s.Names().PrefixedMetrics() + ")", Target: "__name__", Replacement: s.MetricPrefix + "$1"}
 		for i := range all {
 			all[i].Renames = []Rename{rename}
 		}

@@ -1,7 +1,9 @@
 package bundle
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// The job label and the metric prefix that a bundle uses in a Prometheus that also scrapes other exporters.
+// The job label and the metric prefix that a bundle uses if another exporter has the documented name.
 const (
 	separateJob    = "quorate"
 	separatePrefix = "quorate_compat_"
@@ -24,6 +26,7 @@ const defaultCephJob = "quorate-ceph"
 func (s Settings) Names() rulegen.Names {
 	names := rulegen.DefaultNames()
 	names.Prefix = s.MetricPrefix
+	names.Beside = s.Beside
 	if len(s.JobLabels) > 0 {
 		names.NodeJob = s.JobLabels[0]
 		names.OtherJobs = []string{s.cephJob()}
@@ -44,18 +47,67 @@ func (s Settings) cephJob() string {
 	return s.JobLabels[1]
 }
 
-// BesideOthers returns the settings with a job label and a metric prefix that do not collide with those of other exporters. It changes
-// nothing if the names are already chosen.
-func (s Settings) BesideOthers() Settings {
-	if !s.ChooseNames {
-		return s
-	}
+// WithBeside returns the settings with a prefix for only the metric names that these exporters have too.
+func (s Settings) WithBeside(exporters []rulegen.Exporter) Settings {
 	s.ChooseNames = false
-	s.MetricPrefix = separatePrefix
-	if len(s.JobLabels) == 0 {
-		s.JobLabels = []string{separateJob, defaultCephJob}
+	s.Beside = exporters
+	s.MetricPrefix = cmp.Or(s.MetricPrefix, separatePrefix)
+	if len(exporters) == 0 {
+		s.MetricPrefix = ""
 	}
 	return s
+}
+
+// avoiding returns the settings with the documented names, except for those that others use. Job labels that the user has chosen stay.
+func (s Settings) avoiding(others Others) Settings {
+	defaults := rulegen.DefaultNames()
+	switch {
+	case len(s.JobLabels) > 0:
+	case others.hasJob(defaults.NodeJob):
+		s.JobLabels = []string{separateJob, defaultCephJob}
+	case slices.ContainsFunc(defaults.OtherJobs, others.hasJob): // the rules must not read the user's job "ceph"
+		s.JobLabels = []string{defaults.NodeJob, defaultCephJob}
+	}
+	return s.WithBeside(others.Exporters)
+}
+
+// withoutSeparateJobs removes the job labels if they are those that a merge chooses.
+func (s Settings) withoutSeparateJobs() Settings {
+	switch strings.Join(s.Names().Jobs(), ",") {
+	case separateJob + "," + defaultCephJob, rulegen.DefaultNames().NodeJob + "," + defaultCephJob:
+		s.JobLabels = nil
+	}
+	return s
+}
+
+// ForKubernetes returns the settings for a Prometheus of the Operator, whose jobs cannot be read from a file. If the names are not chosen
+// yet, note says what was assumed.
+func (s Settings) ForKubernetes() (_ Settings, note string) {
+	switch {
+	case !s.ChooseNames:
+		return s, ""
+	case s.PrefixAllInKubernetes:
+		s.MetricPrefix = separatePrefix
+		if len(s.JobLabels) == 0 {
+			s.JobLabels = []string{separateJob, defaultCephJob}
+		}
+		return s, ""
+	}
+
+	s = s.avoiding(Others{Exporters: []rulegen.Exporter{rulegen.NodeExporter}, JobLabels: []string{"ceph"}})
+	return s, fmt.Sprintf("Assumed: your Prometheus has no job %s, and only node_exporter has metric names of Quorate. "+
+		"If that is wrong, as with Rook, give `quorate bundle write` the flags --jobs and --beside.", s.Names().NodeJob)
+}
+
+// DescribeRenames returns a sentence for each other exporter, which says what is renamed because of it.
+func (s Settings) DescribeRenames() (lines []string) {
+	for _, e := range s.Beside {
+		lines = append(lines, fmt.Sprintf("Quorate's %s_* metrics that %s has too are stored as %s%[1]s_*.", e, e.Title(), s.MetricPrefix))
+	}
+	if lines != nil {
+		lines = append(lines, "All other metrics have their documented names.")
+	}
+	return lines
 }
 
 // withJob returns the settings with job added to the job labels that the rules read.
@@ -75,13 +127,20 @@ func (s Settings) withJob(job string) Settings {
 
 // NameFlags returns the flags of `quorate bundle write` that give a bundle these names.
 func (s Settings) NameFlags() string {
-	return fmt.Sprintf("--jobs=%s --metric-prefix=%s", strings.Join(s.JobLabels, ","), s.MetricPrefix)
+	flags := fmt.Sprintf("--jobs=%s --metric-prefix=%s", strings.Join(s.JobLabels, ","), s.MetricPrefix)
+	if len(s.Beside) > 0 {
+		flags += " --beside=" + rulegen.JoinExporters(s.Beside)
+	}
+	return flags
 }
 
 func (s Settings) validateNames() error {
 	names := s.Names()
 	if err := names.Validate(); err != nil {
 		return err
+	}
+	if len(s.Beside) > 0 && s.MetricPrefix == "" {
+		return errors.New("--beside needs a prefix: leave out --metric-prefix, or give it a value")
 	}
 
 	jobs := names.Jobs()

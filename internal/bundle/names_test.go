@@ -18,7 +18,7 @@ import (
 func TestTheFirstMergeChoosesTheNames(t *testing.T) {
 	const (
 		shipped  = "--jobs= --metric-prefix="
-		separate = "--jobs=quorate,quorate-ceph --metric-prefix=quorate_compat_"
+		separate = "--jobs= --metric-prefix=quorate_compat_ --beside=node"
 		targets  = "static_configs: [{targets: ['pve1:9921', 'pve2:9921', 'pve3:9921'], labels: {cluster: pve}}]"
 		other    = "scrape_configs:\n- job_name: node\n"
 	)
@@ -39,10 +39,10 @@ func TestTheFirstMergeChoosesTheNames(t *testing.T) {
 	}{
 		{"scrape_configs:\n- job_name: prometheus\n", true, shipped},
 		{other, true, separate},
-		{"scrape_config_files: [jobs/*.yml]\n", true, separate},
+		{"scrape_config_files: [jobs/*.yml]\n", true, shipped},
 		{other, false, shipped},
 		{string(merge(other, false).Text), true, shipped},
-		{string(merge(other, true).Text), true, "--jobs=quorate --metric-prefix=quorate_compat_"},
+		{string(merge(other, true).Text), true, separate},
 		{other + "- {job_name: ceph, metrics_path: /ceph, " + targets + "}\n", true, shipped},
 		{"scrape_configs:\n- {job_name: storage, metrics_path: /ceph, " + targets + "}\n", false, "--jobs=proxmox,quorate-ceph,ceph,storage --metric-prefix="},
 	} {
@@ -57,6 +57,8 @@ func TestNamesThatCannotWorkAreRefused(t *testing.T) {
 		{JobLabels: []string{"a", "a"}},
 		{JobLabels: []string{`a"`}},
 		{MetricPrefix: "1"},
+		{MetricPrefix: "a", Beside: []rulegen.Exporter{"nodes"}},
+		{Beside: []rulegen.Exporter{"node"}},
 		{MountedAt: "relative"},
 		{Clusters: []Cluster{{Name: "a", Nodes: []string{"a"}, Severity: "info"}}},
 		{Clusters: []Cluster{{Name: "a", Nodes: []string{"a"}, Labels: map[string]string{"node": "x"}}}},
@@ -82,7 +84,7 @@ func rulesIn(t *testing.T, files map[string][]byte) (all []alerts.Rule) {
 }
 
 func TestNothingKeepsTheShippedNames(t *testing.T) {
-	s := Settings{Clusters: twoClusters().Clusters, ChooseNames: true, Mimir: true}.BesideOthers()
+	s := Settings{Clusters: twoClusters().Clusters, JobLabels: []string{"quorate"}, MetricPrefix: "quorate_compat_", Mimir: true}
 	s.AlertsFile = writeFile(t, t.TempDir(), "a", `groups: [{name: own, rules: [{record: mine, expr: 'pve_up {id = "a",} + up{job = "proxmox"} + up + node_load1 + ceph_osd_up{job="ceph"}'}]}]`)
 	content, err := Render(s)
 	if err != nil || content.Warnings != nil {

@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // A PrometheusFile is the user's prometheus.yml.
@@ -20,6 +21,9 @@ type PrometheusFile struct {
 	Text      []byte
 	Dir       string // the absolute path of its directory, to which the paths in Text are relative
 	BundleDir string // the absolute path of the bundle
+
+	Running     Others // from QueryOthers; empty if the running Prometheus was not asked
+	ChooseAgain bool   // choose the job labels and metric names even if the bundle already has some
 
 	mountedAt string // Settings.MountedAt
 }
@@ -46,8 +50,11 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 
 	// Choose the job labels and metric names, and make our jobs.
 	f.mountedAt = s.MountedAt
-	hasOthers := f.hasOtherJobs(root, theirs)
-	s = f.chooseNames(s, hasOthers && replaced == 0)
+	others, err := f.others(root)
+	if err != nil {
+		return m, err
+	}
+	s, m.Notes = f.chooseNames(s, others, replaced > 0)
 	jobs := s.Jobs()
 	if !f.includes(root, "scrape_config_files", ScrapeFile) { // our jobs go into the user's file itself
 		jobs = f.keepCephLabels(jobs, s)
@@ -69,11 +76,6 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 	}
 	if replaced > 0 {
 		m.Notes = append(m.Notes, "The jobs of the bundle replace yours for the same exporters.")
-	}
-	if hasOthers && s.MetricPrefix == "" {
-		flags := Settings{ChooseNames: true}.BesideOthers().NameFlags()
-		m.Notes = append(m.Notes, "Quorate's metrics have the names of prometheus-pve-exporter, Ceph's module and node_exporter. If you also scrape these, "+
-			"your queries can change. To prevent that, run `quorate bundle write DIR "+flags+"`, and this command again.")
 	}
 
 	blocks, err := f.blocks(root, jobs)
@@ -112,45 +114,53 @@ func readTheirJobs(text []byte) (root *yaml.Node, jobs []Job, err error) {
 	return root, jobs, nil
 }
 
-// hasOtherJobs reports whether Prometheus scrapes anything but itself and Quorate's exporters. The configuration does not show which
-// metrics a job yields, so any other job may use the same metric names as Quorate.
-func (f PrometheusFile) hasOtherJobs(root *yaml.Node, theirs []Job) bool {
-	if slices.ContainsFunc(theirs, func(j Job) bool { return j.Name != "prometheus" }) {
-		return true
+// chooseNames chooses the job labels and the metric names of a new bundle. If Prometheus already scrapes the exporters, it keeps the names,
+// so that the stored series continue. replacesJobs says that it does so in jobs of the user.
+func (f PrometheusFile) chooseNames(s Settings, others Others, replacesJobs bool) (_ Settings, notes []string) {
+	earlier, hasEarlier := f.earlierJob()
+	switch {
+	case f.ChooseAgain:
+		return s.withoutSeparateJobs().avoiding(others), others.assumptionNotes()
+	case !s.ChooseNames:
+	case hasEarlier:
+		s = s.withNamesOf(earlier)
+	case !replacesJobs:
+		return s.avoiding(others), others.assumptionNotes()
 	}
-	ours := f.pathsOf(ScrapeFile)
-	return slices.ContainsFunc(f.patterns(root, "scrape_config_files"), func(pattern string) bool { return !slices.Contains(ours, pattern) })
+
+	s.ChooseNames = false
+	return s, others.mismatchNotes(s.Names())
 }
 
-// chooseNames chooses the job labels and the metric prefix of a new bundle. If the file has jobs of an earlier bundle, it keeps their
-// names, so that the stored series continue.
-func (f PrometheusFile) chooseNames(s Settings, besideOthers bool) Settings {
-	if !s.ChooseNames {
-		return s
-	}
-
+// earlierJob returns a job for the nodes that an earlier merge has written into the file.
+func (f PrometheusFile) earlierJob() (job Job, found bool) {
 	var file struct {
 		Jobs []Job `yaml:"scrape_configs"`
 	}
 	_ = yaml.Unmarshal(f.Text, &file) // without valid jobs, there are no names to keep
-	isOurNodeJob := func(j Job) bool {
-		return strings.HasPrefix(j.Name, JobPrefix) && j.Path != cephPath && len(j.Static) == 1
-	}
-	i := slices.IndexFunc(file.Jobs, isOurNodeJob)
-	if i < 0 && besideOthers {
-		return s.BesideOthers()
-	}
-	s.ChooseNames = false
-	if i < 0 {
-		return s
-	}
 
-	earlier := file.Jobs[i]
+	for _, j := range file.Jobs {
+		if strings.HasPrefix(j.Name, JobPrefix) && j.Path != cephPath && len(j.Static) == 1 {
+			return j, true
+		}
+	}
+	return Job{}, false
+}
+
+// withNamesOf returns the settings with the job label and the metric names of a job of an earlier bundle.
+func (s Settings) withNamesOf(earlier Job) Settings {
 	if job := earlier.Static[0].Labels["job"]; len(s.JobLabels) == 0 && job != "" && job != s.Names().NodeJob {
 		s.JobLabels = []string{job}
 	}
-	if len(earlier.Renames) == 1 {
-		s.MetricPrefix = strings.TrimSuffix(earlier.Renames[0].Replacement, "$1")
+	if len(earlier.Renames) != 1 {
+		return s
+	}
+
+	s.MetricPrefix = strings.TrimSuffix(earlier.Renames[0].Replacement, "$1")
+	for _, e := range rulegen.Exporters() {
+		if strings.Contains(earlier.Renames[0].Regex, e.SharedMetrics()) {
+			s.Beside = append(s.Beside, e)
+		}
 	}
 	return s
 }

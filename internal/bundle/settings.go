@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/packaging"
@@ -25,7 +26,7 @@ import (
 const SettingsFile = "settings.yaml"
 
 const (
-	settingsVersion = 1
+	settingsVersion = 2
 	exporterPort    = "9921"
 )
 
@@ -47,9 +48,14 @@ type Settings struct {
 	// JobLabels are the values of the label job that the rules read: first that for the nodes, then that for Ceph, then any further ones.
 	// If it is empty, the defaults apply.
 	JobLabels    []string `yaml:"jobs,flow,omitempty"`
-	MetricPrefix string   `yaml:"metric_prefix,omitempty"` // put before the metric names that other exporters use too
+	MetricPrefix string   `yaml:"metric_prefix,omitempty"` // put before the metric names that Beside selects
+	// Beside limits MetricPrefix to the names that these exporters have too. If it is empty, all rulegen.CompatibleMetrics get the prefix.
+	Beside []rulegen.Exporter `yaml:"beside,flow,omitempty"`
 	// ChooseNames is set in a new bundle, until the user or the first merge into a prometheus.yml has chosen JobLabels and MetricPrefix.
 	ChooseNames bool `yaml:"choose_names,omitempty"`
+	// PrefixAllInKubernetes is set if the settings had ChooseNames in version 1 of their format. For such a bundle, `quorate bundle
+	// kubernetes` has used separate jobs and the prefix for all names, without storing that choice.
+	PrefixAllInKubernetes bool `yaml:"prefix_all_in_kubernetes,omitempty"`
 
 	Stored bool `yaml:"-"` // the settings were read from a SettingsFile
 }
@@ -193,6 +199,9 @@ func ReadSettings(dir string) (Settings, error) {
 		return Settings{}, fmt.Errorf("%s: %w (correct the file, or remove it and give all flags again)", file, err)
 	}
 
+	if stored.Version <= 1 && stored.ChooseNames {
+		stored.PrefixAllInKubernetes = true
+	}
 	stored.Stored = true
 	return stored.Settings, nil
 }
@@ -202,6 +211,8 @@ func (s Settings) Write(dir string) error {
 	if old, err := ReadSettings(dir); err == nil && old.Stored && reflect.DeepEqual(old, s) {
 		return nil
 	}
+
+	s.PrefixAllInKubernetes = s.PrefixAllInKubernetes && s.ChooseNames // it has no effect once the names are chosen
 	text, err := marshal("# The settings of `quorate bundle write`. Run it again after you change this file.\n", storedSettings{settingsVersion, s})
 	if err != nil {
 		return err

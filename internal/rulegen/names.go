@@ -14,11 +14,13 @@ type Names struct {
 	NodeJob string
 	// OtherJobs are the job labels of further scrapes of the same exporters, such as the one for Ceph.
 	OtherJobs []string
-	// Prefix is put before each metric name that other exporters use too: all names that match CompatibleMetrics.
+	// Prefix is put before the metric names that Beside selects.
 	Prefix string
+	// Beside limits the Prefix to the names that these exporters have too. If it is empty, all CompatibleMetrics get the Prefix.
+	Beside []Exporter
 }
 
-// CompatibleMetrics is a regular expression for the names of prometheus-pve-exporter, Ceph's module, node_exporter and smartctl_exporter.
+// CompatibleMetrics is a regular expression for the names that begin like those of an Exporter. Some of them exist only in Quorate.
 const CompatibleMetrics = `(?:pve|ceph|node|smartctl)_.+`
 
 // DefaultNames returns the names that the shipped rules and dashboards use.
@@ -49,6 +51,11 @@ func (n Names) Validate() error {
 	if !namePrefix.MatchString(n.Prefix) {
 		return fmt.Errorf("%.60q cannot be the prefix of metrics: use up to 50 letters, digits and _, and no digit first", n.Prefix)
 	}
+	for _, e := range n.Beside {
+		if !slices.Contains(Exporters(), e) {
+			return fmt.Errorf("%.60q is no exporter that shares metric names with Quorate: choose from %s", e, JoinExporters(Exporters()))
+		}
+	}
 	return nil
 }
 
@@ -76,7 +83,7 @@ var (
 	templateString   = lazyregexp.New(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
 )
 
-// Query rewrites a query that was written for the DefaultNames. Each metric of the exporter gets its name with the Prefix, and a matcher
+// Query rewrites a query that was written for the DefaultNames. Each metric of the exporter gets its stored name, and a matcher
 // for the jobs of n. A selector that names the default NodeJob, or all default jobs, gets the corresponding jobs of n. A selector that
 // names any other job keeps it.
 func (n Names) Query(query string) string { return n.query(query, `"`) }
@@ -114,10 +121,7 @@ func (n Names) query(query, quote string) string {
 			return token
 		}
 
-		if compatibleMetric.MatchString(name) {
-			name = n.Prefix + name
-		}
-		return name + "{" + n.withJob(matchers, quote) + "}"
+		return n.Metric(name) + "{" + n.withJob(matchers, quote) + "}"
 	})
 }
 
@@ -146,12 +150,4 @@ func (n Names) withJob(matchers, quote string) string {
 	}
 	quote = whole[len(whole)-1:]
 	return strings.Replace(matchers, whole, "job"+operator+quote+value+quote, 1)
-}
-
-// Metric returns the name under which Prometheus stores the metric with this documented name.
-func (n Names) Metric(documented string) string {
-	if compatibleMetric.MatchString(documented) {
-		return n.Prefix + documented
-	}
-	return documented
 }

@@ -17,7 +17,11 @@ const NamesRecord = "quorate:names"
 // RecordFile returns a rule file that records NamesRecord.
 func (n Names) RecordFile() ([]byte, error) {
 	labels := map[string]string{"jobs": strings.Join(n.Jobs(), ",")}
-	if n.Prefix != "" {
+	switch {
+	case len(n.Beside) > 0: // without the label prefix, which version 0.9.0 on a node would put before all CompatibleMetrics
+		labels["beside"] = JoinExporters(n.Beside)
+		labels["beside_prefix"] = n.Prefix
+	case n.Prefix != "":
 		labels["prefix"] = n.Prefix
 	}
 	rule := alerts.Rule{Record: NamesRecord, Expr: "vector(1)", Labels: labels}
@@ -28,6 +32,11 @@ func (n Names) RecordFile() ([]byte, error) {
 func NamesOfRecord(series model.Metric) (Names, error) {
 	jobs := strings.Split(string(series["jobs"]), ",")
 	n := Names{NodeJob: jobs[0], OtherJobs: jobs[1:], Prefix: string(series["prefix"])}
+	if series["beside"] != "" {
+		n.Beside = SplitExporters(string(series["beside"]))
+		n.Prefix = string(series["beside_prefix"])
+	}
+
 	if err := n.Validate(); err != nil {
 		return n, fmt.Errorf("the series %s is not valid: %w", NamesRecord, err)
 	}
