@@ -14,6 +14,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
@@ -152,7 +153,15 @@ func (p *program) faultCommands(app *kingpin.Application) {
 	fault := app.Command("fault", "Make a fault. `quorate-lab faults` lists them.")
 	name := fault.Arg("name", "Name of the fault.").Required().String()
 	args := fault.Arg("args", "Arguments of the fault.").Strings()
-	p.inLab(fault, func(ctx context.Context, l *lab.Lab) error { return l.Inject(ctx, *name, *args...) })
+	p.inLab(fault, func(ctx context.Context, l *lab.Lab) error {
+		if err := l.Inject(ctx, *name, *args...); err != nil {
+			return err
+		}
+		if i := incidents.Named(*name); i.Name != "" && l.IsDemo() {
+			fmt.Print(i.Expectation())
+		}
+		return nil
+	})
 
 	power := app.Command("power-on", "Switch nodes on that a command of quorate has switched off. Returns at once.")
 	nodes := power.Arg("node", "Node ids; none: all.").Ints()

@@ -29,7 +29,7 @@ const (
 
 // A Fault is something that the lab can break and repair. Lab.Inject does this, in this order:
 //
-//  1. It records the fault. Cables and the simulated Proxmox VE follow the records.
+//  1. It calls choose, and records the fault. Cables and the simulated Proxmox VE follow the records.
 //  2. It calls begin.
 //  3. It sends a signal to the daemons that stops returns.
 //  4. It waits until seen returns nil.
@@ -41,7 +41,8 @@ type Fault struct {
 	Args string // names of the arguments, as checkArg knows them. "…" after the last: it can be repeated
 	Help string
 
-	needs  func(*Lab) error // returns what the lab lacks
+	needs  func(*Lab) error               // returns what the lab lacks
+	choose func(*Lab, *ActiveFault) error // sets Off and Service
 	begin  action
 	stops  func(ctx context.Context, l *Lab, args []string) ([]daemonID, error)
 	signal syscall.Signal
@@ -62,6 +63,8 @@ type ActiveFault struct {
 	Args    []string
 	Since   time.Time
 	Stops   []daemonID // that do not run as long as the fault lasts
+	Off     []int      // the nodes whose power an incident has cut
+	Service string     // the HA service that cannot start because of an incident
 	Healing bool       // its repair has begun, so that it has no effect any more
 }
 
@@ -71,7 +74,7 @@ func (f ActiveFault) String() string { return strings.Join(append([]string{f.Nam
 // Faults are all faults that a lab knows.
 func Faults() []Fault {
 	const kill, term, stop = syscall.SIGKILL, syscall.SIGTERM, syscall.SIGSTOP
-	var all []Fault
+	all := incidentFaults()
 	for _, part := range []struct {
 		needs  func(*Lab) error
 		faults []Fault
@@ -223,6 +226,11 @@ func (l *Lab) Inject(ctx context.Context, name string, args ...string) error {
 	active := l.Active()
 	if slices.ContainsFunc(active, func(a ActiveFault) bool { return a.String() == fault.String() }) {
 		return fmt.Errorf("fault %s is active already", fault)
+	}
+	if f.choose != nil {
+		if err := f.choose(l, &fault); err != nil {
+			return fmt.Errorf("%s: %w", fault, err)
+		}
 	}
 	if f.stops != nil {
 		if fault.Stops, err = f.stops(ctx, l, args); err != nil {
@@ -404,9 +412,20 @@ func (l *Lab) Active() []ActiveFault {
 	return active
 }
 
-// inEffect are the active faults whose repair has not begun. A node that has switched itself off counts as one.
+// inEffect are the active faults whose repair has not begun. A node that has switched itself off counts as one, and so do
+// the nodes that an incident has switched off.
 func (l *Lab) inEffect() []ActiveFault {
-	return append(slices.DeleteFunc(l.Active(), func(f ActiveFault) bool { return f.Healing }), l.byCommands()...)
+	var all []ActiveFault
+	for _, f := range l.Active() {
+		if f.Healing {
+			continue
+		}
+		all = append(all, f)
+		if len(f.Off) > 0 {
+			all = append(all, f.powerLoss())
+		}
+	}
+	return append(all, l.byCommands()...)
 }
 
 func (l *Lab) faultsPath() string { return filepath.Join(l.o.Dir, "faults.json") }

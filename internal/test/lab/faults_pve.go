@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -65,7 +66,7 @@ func waitHA(ctx context.Context, l *Lab, _ ActiveFault) error {
 				return fmt.Errorf("HA state of %s is %q", sid, service.State)
 			}
 		}
-		for _, g := range demoGuests() {
+		for _, g := range l.o.guests() {
 			if g.ha == "started" && status.Services[g.sid()].State != "started" {
 				return fmt.Errorf("HA has not started %s", g.sid())
 			}
@@ -111,13 +112,11 @@ func (s *pveServer) makeFault(f ActiveFault) (end func() error, err error) {
 		if err != nil {
 			return end, err
 		}
-		s.c.FailStart(g.sid(), true)
+		end = s.failStarts(g.sid())
 		s.c.KillGuest(g.VMID)
-		return func() error { // a service leaves the state "error" only if it is disabled
-			s.c.FailStart(g.sid(), false)
-			s.disabled = append(s.disabled, g.sid())
-			return s.c.SetHAState(g.sid(), "disabled")
-		}, nil
+		return end, nil
+	case incidents.FailoverFailed:
+		return s.failStarts(f.Service), nil
 	case faultHAMaintenance:
 		node := numbers(f.Args)[0]
 		s.c.SetMaintenance(node, true)
@@ -131,6 +130,16 @@ func (s *pveServer) makeFault(f ActiveFault) (end func() error, err error) {
 		return s.failBackup(numbers(f.Args)[0])
 	}
 	return end, nil
+}
+
+// failStarts lets each start of an HA service fail, and returns what ends that.
+func (s *pveServer) failStarts(sid string) (end func() error) {
+	s.c.FailStart(sid, true)
+	return func() error { // a service leaves the state "error" only if it is disabled
+		s.c.FailStart(sid, false)
+		s.disabled = append(s.disabled, sid)
+		return s.c.SetHAState(sid, "disabled")
+	}
 }
 
 // failBackup adds a task that fails for the first VM of a node, and returns what adds a good one.

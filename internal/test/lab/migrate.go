@@ -32,12 +32,17 @@ const (
 	MigrationAborted  = "migration aborted"  // it has not begun
 )
 
+// fullBandwidth is the limit of a migration for which none is set, in bytes per second.
+const fullBandwidth int64 = 16 << 30
+
 // MigrateOptions change a migration or make it fail. Without them it is like in Proxmox VE: no limit of the bandwidth,
 // auto-converge and XBZRLE on, 100 ms of downtime.
 type MigrateOptions struct {
 	Bandwidth      int64         // bytes per second; 0: no limit
 	DowntimeLimit  time.Duration // 0: 100 ms
 	NoAutoConverge bool          // do not slow down a guest that writes faster than its memory is sent
+	NoXBZRLE       bool          // send whole pages, not only their changes
+	FixedDowntime  bool          // do not raise DowntimeLimit when the migration makes no progress
 	Multifd        bool          // several connections
 	Postcopy       bool          // the guest starts on the destination before its memory has arrived
 
@@ -323,7 +328,7 @@ func (m *migration) transfer(ctx context.Context) error {
 	if err := m.startDestination(ctx); err != nil {
 		return err
 	}
-	limit, bandwidth := 100*time.Millisecond, int64(16)<<30
+	limit, bandwidth := 100*time.Millisecond, fullBandwidth
 	if m.o.Bandwidth > 0 {
 		bandwidth = m.o.Bandwidth
 		m.log("migration speed limit: %s/s", pvesim.RenderBytes(float64(bandwidth)))
@@ -397,7 +402,7 @@ func (m *migration) configure(ctx context.Context, node int, parameters map[stri
 		case "auto-converge":
 			c["state"] = !m.o.NoAutoConverge
 		case "xbzrle":
-			c["state"] = !m.o.Multifd && !m.o.Postcopy
+			c["state"] = !m.o.NoXBZRLE && !m.o.Multifd && !m.o.Postcopy
 		case "multifd":
 			c["state"] = m.o.Multifd
 		default:
@@ -475,7 +480,7 @@ func (m *migration) watch(ctx context.Context, began time.Time, limit time.Durat
 			if s.RAM.Remaining == 0 || last.RAM.Total > 0 && s.RAM.Remaining > last.RAM.Remaining {
 				stalled++
 			}
-			if stalled > 5 {
+			if stalled > 5 && !m.o.FixedDowntime {
 				stalled, limit = 0, min(2*limit, 2000*time.Second)
 				m.log("auto-increased downtime to continue migration: %d ms", limit.Milliseconds())
 				err = m.qmp(ctx, m.result.From, "migrate-set-parameters", map[string]any{"downtime-limit": limit.Milliseconds()}, nil)

@@ -187,6 +187,7 @@ func (l *Lab) Reinstall(ctx context.Context, node int) error {
 // withoutNodeDown returns faults that leave a node on.
 func withoutNodeDown(faults []ActiveFault, node int) (rest []ActiveFault) {
 	for _, f := range faults {
+		f.Off = slices.DeleteFunc(f.Off, func(off int) bool { return off == node })
 		if f.Name == faultNodeDown {
 			f.Args = slices.DeleteFunc(f.Args, func(arg string) bool { return arg == strconv.Itoa(node) })
 		}

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/test/incidents"
 )
 
 // Heal also repairs what commands of quorate have left in an operable lab, whether they have ended or were killed.
@@ -42,7 +44,7 @@ func (l *Lab) changingCommand() (string, error) {
 
 // repairMachines does the part that needs no quorum: power, firewalls and stopped daemons.
 func (l *Lab) repairMachines(ctx context.Context, names []string) error {
-	if len(names) == 0 || slices.Contains(names, faultNodeDown) {
+	if len(names) == 0 || slices.Contains(names, faultNodeDown) || slices.Contains(names, incidents.QuorumLost) {
 		if err := l.PowerOn(ctx); err != nil {
 			return err
 		}

@@ -26,6 +26,7 @@ func roles() map[string]role {
 		disturberName: disturb,
 		shellName:     runOnSimulatedNode,
 		holdName:      holdSocket,
+		stuckName:     migrateSlowly,
 	}
 }
 

@@ -188,7 +188,7 @@ func TestFaultArguments(t *testing.T) {
 		{3, "flags noout nosuch", `no OSD flag "nosuch" (one of: nobackfill `},
 		{3, "flags noout noout", "named twice"},
 		{3, "qemu-hung pve1", `VMID "pve1"`},
-		{3, "no-such-fault 1", "is unknown (one of: node-down, "},
+		{3, "no-such-fault 1", "is unknown (one of: quorum-lost, "},
 	} {
 		t.Run(test.line, func(t *testing.T) {
 			words := strings.Fields(test.line)
