@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -90,11 +91,13 @@ func (s *Session) nodes() nodes.Set {
 }
 
 func (s *Session) env(nodes nodes.Set) *steps.Env {
-	return &steps.Env{
+	e := &steps.Env{
 		Spec: s.Spec, Nodes: nodes, Clock: s.Clock, Resolver: s.Resolver, Redact: s.Redact,
 		Files: s.Files, Program: s.Program, Flags: s.Flags, SomeNodes: len(s.Options.Nodes) > 0, Stop: s.Options.Stop,
 		ShowWait: s.progressPrinter(), Waiting: s.running.Waiting,
 	}
+	(*op.Env)(e).SetSession(s.StateDir, s.Options.Target)
+	return e
 }
 
 func (s *Session) steps(nodes nodes.Set) []engine.Step {

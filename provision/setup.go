@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -42,18 +43,20 @@ func (s *Session) FindCeph(ctx context.Context) (bool, error) {
 // secret is the path of the file in which the secret of this token is saved.
 func Exporters(secret string, ceph bool) spec.Monitoring {
 	m := spec.Monitoring{
-		User: "quorate@pve", Role: "PVEAuditor", Token: spec.MonitoringToken{ID: "exporter", PrivSep: true, SecretOut: secret},
-		Exporter: spec.Exporter{Install: true, Port: 9921},
+		User:     nodes.ExporterUser,
+		Role:     nodes.ExporterRole,
+		Token:    spec.MonitoringToken{ID: nodes.ExporterTokenID, PrivSep: true, SecretOut: secret},
+		Exporter: spec.Exporter{Install: true, Port: nodes.ExporterPort},
 	}
 	if ceph {
-		m.Cephx = spec.Cephx{Name: "client.quorate", Keyring: "/etc/ceph/ceph.client.quorate.keyring"}
+		m.Cephx = spec.Cephx{Name: nodes.ExporterCephUser, Keyring: nodes.ExporterKeyring}
 	}
 	return m
 }
 
 // TokenFile returns the file on this machine in which `quorate setup` saves the API token.
 func (s *Session) TokenFile() string {
-	return filepath.Join(s.StateDir, s.Spec.Metadata.Name, "exporter.token")
+	return op.DefaultTokenFile(s.StateDir, s.Spec.Metadata.Name)
 }
 
 // PrepareSetup makes Apply do what `quorate setup` does: it installs the exporters. If the cluster has a pager, it also upgrades the

@@ -6,6 +6,8 @@ import (
 	"reflect"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/nodes"
 )
 
 // addDerivedDefaults sets the default values that depend on other fields. The constant defaults are in the struct tag `default` of each
@@ -34,14 +36,30 @@ func (c *Cluster) addDerivedDefaults() {
 		}
 	}
 
-	if m := &s.Monitoring; m.Declared() {
-		setIfZero(&m.Role, "PVEAuditor")
-		setIfZero(&m.Token.ID, "quorate")
-		m.Token.PrivSep = m.Token.PrivSep || !c.inFile("spec.monitoring.token.privsep")
-		setIfZero(&m.Exporter.Port, 9921)
-		if m.Cephx.Name != "" {
-			setIfZero(&m.Cephx.Keyring, "/etc/quorate/ceph."+m.Cephx.Name+".keyring")
-		}
+	c.addMonitoringDefaults()
+}
+
+// addMonitoringDefaults gives the exporters the API account and the Ceph user of `quorate setup`, unless the file names its own.
+func (c *Cluster) addMonitoringDefaults() {
+	m := &c.Spec.Monitoring
+	if m.Exporter.Install && m.User == "" {
+		m.User = nodes.ExporterUser
+		setIfZero(&m.Token.ID, nodes.ExporterTokenID)
+	}
+	if m.Exporter.Install && m.Cephx.Name == "" {
+		m.Cephx.Name = nodes.ExporterCephUser
+		setIfZero(&m.Cephx.Keyring, nodes.ExporterKeyring)
+	}
+	if !m.Declared() {
+		return
+	}
+
+	setIfZero(&m.Role, nodes.ExporterRole)
+	setIfZero(&m.Token.ID, "quorate")
+	m.Token.PrivSep = m.Token.PrivSep || !c.inFile("spec.monitoring.token.privsep")
+	setIfZero(&m.Exporter.Port, nodes.ExporterPort)
+	if m.Cephx.Name != "" {
+		setIfZero(&m.Cephx.Keyring, "/etc/quorate/ceph."+m.Cephx.Name+".keyring")
 	}
 }
 

@@ -146,7 +146,7 @@ type BackupJob struct {
 
 // Monitoring is the exporter, its account and the pager.
 type Monitoring struct {
-	// User for the exporter, for example monitoring@pve. Without it, no account and no exporter are installed.
+	// API user for the exporter. Default with exporter.install: quorate@pve.
 	User string `yaml:"user" form:"user"`
 	// Role of the user on /. Default: PVEAuditor.
 	Role string `yaml:"role" form:"word"`
@@ -180,25 +180,27 @@ func (m Monitoring) Declared() bool { return m.User != "" }
 
 // MonitoringToken is the API token of the exporter.
 type MonitoringToken struct {
-	// ID of the token, the part after the exclamation mark. Default: quorate.
+	// ID of the token, the part after the exclamation mark. Default: exporter, or quorate if the file names a user.
 	ID string `yaml:"id" form:"id"`
 	// Give the token separate rights instead of all rights of the user. Default: true.
 	PrivSep bool `yaml:"privsep" keep:"yes"`
-	// File on this machine for the secret of the token. Proxmox VE shows the secret only once.
+	// File on this machine for the secret of the token. Proxmox VE shows the secret only once. Default with
+	// exporter.install: CLUSTER/exporter.token in the state directory.
 	SecretOut string `yaml:"secretOut"`
 }
 
 // Cephx is the Ceph user of the exporter.
 type Cephx struct {
-	// Name of the Ceph user, for example client.quorate. Without it, no Ceph user is created.
+	// Name of the Ceph user. Default with exporter.install: client.quorate, which is created if the cluster has Ceph.
 	Name string `yaml:"name" form:"cephx"`
-	// Keyring file on every node. Default: /etc/quorate/ceph.NAME.keyring.
+	// Keyring file on every node. Default: /etc/ceph/ceph.client.quorate.keyring, or
+	// /etc/quorate/ceph.NAME.keyring if the file names a Ceph user.
 	Keyring string `yaml:"keyring" form:"path"`
 }
 
 // Exporter is `quorate serve` on every node.
 type Exporter struct {
-	// Install and start the exporter on every node.
+	// Install and start the exporter on every node, with an API token and a Ceph user, as `quorate setup` does.
 	Install bool `yaml:"install"`
 	// Debian package (.deb) on this machine to install. Without it, apply copies its own program to the nodes.
 	Package string `yaml:"package"`

@@ -92,8 +92,5 @@ spec:
     shutdownPolicy: migrate # when a node shuts down, its HA guests move to other nodes by live migration
 
   # monitoring: # installs the exporter on every node
-  #   user: monitoring@pve
-  #   token: {id: quorate, secretOut: ./monitoring.token}
-  #   cephx: {name: client.quorate}
   #   exporter: {install: true}
   #   targets: ./targets.json

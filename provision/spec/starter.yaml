@@ -111,8 +111,5 @@ spec:
   #     - {id: nightly, schedule: "02:00", storage: pbs, all: true, prune: {daily: 7, weekly: 4}}
 
   # monitoring:
-  #   user: monitoring@pve
-  #   token: {id: quorate, secretOut: ./monitoring.token}
-  #   cephx: {name: client.quorate}
   #   exporter: {install: true}    # installs the exporter on every node
   #   targets: ./targets.json      # list of exporters for file_sd_configs of Prometheus

@@ -383,10 +383,10 @@ func (v *validator) monitoring() {
 	v.require(len(m.Pager.Nodes) > 0 || !hasAddresses, at+".pager", "add nodes: [pve1, pve2, pve3]", "the pager has no nodes")
 	if !m.Declared() {
 		hasOnlyPager := reflect.DeepEqual(m, Monitoring{Pager: m.Pager})
-		v.require(hasOnlyPager, at, "add user: monitoring@pve", "monitoring needs a user")
+		v.require(hasOnlyPager, at, "add exporter: {install: true}, or user: monitoring@pve for only an API account", "monitoring needs a user or the exporter")
 		return
 	}
-	v.require(m.Token.SecretOut != "", at+".token", "add secretOut: with a file on this machine", "the API token needs a file for its secret")
+	v.require(m.Token.SecretOut != "" || m.Exporter.Install, at+".token", "add secretOut: with a file on this machine", "the API token needs a file for its secret")
 	v.require(m.Exporter.Package == "" || m.Exporter.Install, at+".exporter.package", "add install: true", "the package is not installed without install: true")
 }
 

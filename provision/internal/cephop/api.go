@@ -31,11 +31,16 @@ func Daemons(o *op.Op, node, kind string) (map[string]pve.CephDaemon, error) {
 // reports no monitors, so Node then asks the next one. It asks only members that have Ceph in the cluster file. If none reports a monitor,
 // node is the first of them that is online, or "" if none is.
 func Node(o *op.Op) (node string, monitors map[string]pve.CephDaemon, err error) {
+	return NodeAmong(o, o.Spec.CephNodes())
+}
+
+// NodeAmong is like Node, but asks the named nodes.
+func NodeAmong(o *op.Op, names []string) (node string, monitors map[string]pve.CephDaemon, err error) {
 	m, err := o.Cluster()
 	if err != nil {
 		return "", nil, err
 	}
-	for _, n := range o.Spec.CephNodes() {
+	for _, n := range names {
 		listed, online := m.Has(n)
 		isOtherStandaloneNode := m.Name == "" && n != m.Node
 		if !listed || !online || isOtherStandaloneNode {

@@ -1,8 +1,11 @@
 package op
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
+	"path/filepath"
+	"slices"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -59,8 +62,32 @@ type Env struct {
 
 	Waiting func(progress.Wait) (done func()) // makes a wait visible in `quorate status` until done is called; can be nil
 
+	stateDir string   // the state directory on the machine that runs quorate
+	targets  []string // the steps to which the run is limited; empty for all steps
+
 	rotated atomic.Bool  // this run has replaced the API token
 	reader  atomic.Value // name of the node that last answered with quorum; findCluster asks it first
+}
+
+// SetSession sets the state directory, and the steps that --target selects. It must be called before the first step is planned.
+func (e *Env) SetSession(stateDir string, targets []string) {
+	e.stateDir = stateDir
+	e.targets = targets
+}
+
+// RunsStep returns whether the step with this name is a part of the run.
+func (e *Env) RunsStep(name string) bool {
+	return len(e.targets) == 0 || slices.Contains(e.targets, name)
+}
+
+// TokenFile returns the file for the exporter's API token on the machine that runs quorate.
+func (e *Env) TokenFile() string {
+	return cmp.Or(e.Want().Monitoring.Token.SecretOut, DefaultTokenFile(e.stateDir, e.Name()))
+}
+
+// DefaultTokenFile returns the file for the exporter's API token if the cluster file names none.
+func DefaultTokenFile(stateDir, cluster string) string {
+	return filepath.Join(stateDir, cluster, "exporter.token")
 }
 
 // Want returns the section `spec` of the cluster file, which is the wanted state.

@@ -47,11 +47,6 @@ const (
 
 	// fileHeader is the first line of the systemd files that quorate writes. A file without it belongs to the user.
 	fileHeader = "# Written by `quorate provision apply`.\n"
-
-	// The default values of the flags of `quorate serve`.
-	defaultServePort = 9921
-	defaultCephUser  = "client.quorate"
-	defaultKeyring   = "/etc/ceph/ceph.client.quorate.keyring"
 )
 
 // ExportersDown lists the nodes on which the exporter does not run.
@@ -106,8 +101,12 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 		changes = append(changes, ca...)
 	}
 
+	withCeph, err := needsCephUser(o)
+	if err != nil {
+		return nil, err
+	}
 	keyring := ""
-	if m.Cephx.Name != "" {
+	if withCeph {
 		if keyring, err = cephKeyring(o); err != nil {
 			return nil, err
 		}
@@ -121,8 +120,10 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 		changes = append(changes, keyType...)
 	}
 
-	ofNodes, err := op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]engine.Change, error) {
-		key, err := planKeyring(o, node, keyring)
+	ofNodes, err := op.OnNodes(o, o.Names(), func(o *op.Op, node string) (key []engine.Change, err error) {
+		if withCeph {
+			key, err = planKeyring(o, node, keyring)
+		}
 		if err != nil || !m.Exporter.Install {
 			return key, err
 		}
@@ -186,7 +187,7 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 	isFirstToken := want.token == "" && have == "" // an earlier step creates it, so its secret is not known yet
 	isOutdated := want.token != "" && have != want.token
 	if isFirstToken || want.rotate || isOutdated {
-		to := "as in " + o.Want().Monitoring.Token.SecretOut
+		to := "as in " + o.TokenFile()
 		write := func(o *op.Op) error { return writeToken(o, node, stop) }
 		text := "write the API token to " + exporterTokenPath
 		changes = append(changes, fileChange(o.Env, node, text, "token"+exporterTokenPath, have, to, write))
@@ -203,7 +204,7 @@ func planExporter(o *op.Op, node string, want exporterInstall) ([]engine.Change,
 
 // writeToken runs the commands in stop, which stop the exporter, and then writes the API token to the node.
 func writeToken(o *op.Op, node string, stop []nodes.Command) error {
-	path := o.Want().Monitoring.Token.SecretOut
+	path := o.TokenFile()
 	token, err := knownToken(o)
 	if err != nil {
 		return err

@@ -1,9 +1,11 @@
 package setup
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/cephop"
@@ -14,9 +16,53 @@ import (
 // hang.
 var cephCaps = []string{"mon", "allow r", "mgr", "allow r"}
 
+// cephNode returns an online member through which Ceph can be read, and the monitors. The exporters also read a Ceph that the cluster file
+// does not describe, so all nodes are asked in that case.
+func cephNode(o *op.Op) (string, map[string]pve.CephDaemon, error) {
+	if o.Want().Ceph.Declared() {
+		return cephop.Node(o)
+	}
+	return cephop.NodeAmong(o, o.Names())
+}
+
+// needCephNode is like cephNode, but returns an error if there is no monitor.
+func needCephNode(o *op.Op) (string, error) {
+	node, monitors, err := cephNode(o)
+	if err == nil && len(monitors) == 0 {
+		return "", errors.New("no node with Ceph is online in the cluster: start these nodes, and run apply again")
+	}
+	return node, err
+}
+
+// runCeph runs a command on a node with Ceph, and returns its output.
+func runCeph(o *op.Op, c nodes.Command) (string, error) {
+	node, err := needCephNode(o)
+	if err != nil {
+		return "", err
+	}
+	return o.Output(node, c)
+}
+
+// needsCephUser returns whether the exporters get a Ceph user. They get the default user only if the cluster has Ceph, or gets it in
+// this run.
+func needsCephUser(o *op.Op) (bool, error) {
+	user := o.Want().Monitoring.Cephx
+	if user.Name == "" {
+		return false, nil
+	}
+	isDefault := user.Name == nodes.ExporterCephUser && user.Keyring == nodes.ExporterKeyring
+	createsCeph := o.Want().Ceph.Declared() && o.RunsStep("ceph-mons")
+	if !isDefault || createsCeph {
+		return true, nil
+	}
+
+	_, monitors, err := cephNode(o)
+	return len(monitors) > 0, err
+}
+
 // cephKeyring returns the keyring of the exporter's Ceph user, or "" if the user does not exist yet.
 func cephKeyring(o *op.Op) (string, error) {
-	node, monitors, err := cephop.Node(o)
+	node, monitors, err := cephNode(o)
 	if err != nil || len(monitors) == 0 {
 		return "", err
 	}
@@ -50,7 +96,7 @@ func planCephUser(e *op.Env) engine.Change {
 
 // createCephUser returns the keyring of the exporter's Ceph user. It creates the user if it does not exist.
 func createCephUser(o *op.Op) (string, error) {
-	keyring, err := cephop.Run(o, nodes.CreateCephClient(o.Want().Monitoring.Cephx.Name, cephCaps...))
+	keyring, err := runCeph(o, nodes.CreateCephClient(o.Want().Monitoring.Cephx.Name, cephCaps...))
 	o.Redact.Add(keyOf(keyring))
 	return keyring, err
 }
@@ -58,9 +104,6 @@ func createCephUser(o *op.Op) (string, error) {
 // planKeyring plans the keyring of the exporter on a node. keyring is "" if the Ceph user does not exist yet.
 func planKeyring(o *op.Op, node, keyring string) ([]engine.Change, error) {
 	want := o.Want().Monitoring.Cephx
-	if want.Name == "" {
-		return nil, nil
-	}
 	have, err := o.ReadFile(node, want.Keyring)
 	if err != nil {
 		return nil, err

@@ -48,7 +48,7 @@ func checkKeyReplacement(o *op.Op, keyring string) (due bool, obstacle string, e
 	if cephconf.TypeOf(keyOf(keyring)) != cephconf.AES {
 		return false, "", nil
 	}
-	node, err := cephop.NeedNode(o)
+	node, err := needCephNode(o)
 	if err != nil {
 		return false, "", err
 	}
@@ -146,7 +146,7 @@ func rotateOldKey(o *op.Op) error {
 	if err != nil || !due || obstacle != "" {
 		return err
 	}
-	keyring, err = cephop.Run(o, rotateKeyCommand(o.Want().Monitoring.Cephx.Name))
+	keyring, err = runCeph(o, rotateKeyCommand(o.Want().Monitoring.Cephx.Name))
 	o.Redact.Add(keyOf(keyring))
 	return err
 }

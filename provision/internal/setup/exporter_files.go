@@ -59,13 +59,13 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 func exporterSettings(e *op.Env, secured bool) nodeFile {
 	m := e.Want().Monitoring
 	var flags []string
-	if m.Exporter.Port != defaultServePort {
+	if m.Exporter.Port != nodes.ExporterPort {
 		flags = append(flags, fmt.Sprintf("--web.listen-address=:%d", m.Exporter.Port))
 	}
-	if m.Cephx.Name != "" && m.Cephx.Name != defaultCephUser {
+	if m.Cephx.Name != "" && m.Cephx.Name != nodes.ExporterCephUser {
 		flags = append(flags, "--ceph.user="+m.Cephx.Name)
 	}
-	if m.Cephx.Name != "" && m.Cephx.Keyring != defaultKeyring {
+	if m.Cephx.Name != "" && m.Cephx.Keyring != nodes.ExporterKeyring {
 		flags = append(flags, "--ceph.keyring="+m.Cephx.Keyring)
 	}
 	if secured {

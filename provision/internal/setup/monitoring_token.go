@@ -69,12 +69,11 @@ func isTokenRotationDue(o *op.Op) (bool, error) {
 
 // planToken plans the token of the exporter. old is nil if it does not exist.
 func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
-	want := o.Want().Monitoring.Token
 	options, err := op.From(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return nil, err
 	}
-	saved, err := o.LocalFile(want.SecretOut)
+	saved, err := o.LocalFile(o.TokenFile())
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +96,8 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 		kept := settingsToKeep(pending, old, acl, id)
 		expiry := options[""].TokenExpiry(o.Clock.Now())
 		c := engine.Change{
-			Text: "create the API token " + id + " again and save the new secret in " + want.SecretOut, Path: "token/" + id,
-			From: "another secret", To: "new secret to " + want.SecretOut, Action: engine.Update, Risk: engine.Low,
+			Text: "create the API token " + id + " again and save the new secret in " + o.TokenFile(), Path: "token/" + id,
+			From: "another secret", To: "new secret to " + o.TokenFile(), Action: engine.Update, Risk: engine.Low,
 			Do: o.Do(func(o *op.Op) error { return rotateToken(o, old != nil, kept, expiry) }),
 		}
 		if pending != nil {
@@ -120,7 +119,7 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 // It is a forbidden change if an exporter lacks the token and no node has the secret either.
 func planUnsavedSecret(o *op.Op) ([]engine.Change, error) {
 	id := tokenID(o.Env)
-	secretFile := o.Want().Monitoring.Token.SecretOut
+	secretFile := o.TokenFile()
 	installed, err := knownToken(o)
 	if err != nil {
 		return nil, err
@@ -166,8 +165,8 @@ func planNewToken(e *op.Env, options pve.Options) engine.Change {
 	}
 	expiry := options.TokenExpiry(e.Clock.Now())
 	c.Action = engine.Create
-	c.To = "secret to " + want.SecretOut
-	c.Text += " and save its secret in " + want.SecretOut
+	c.To = "secret to " + e.TokenFile()
+	c.Text += " and save its secret in " + e.TokenFile()
 	c.Do = e.Do(func(o *op.Op) error {
 		if err := o.Files.Write(pendingTokenPath(o.Env), []byte(newTokenMarker), 0o600); err != nil {
 			return err
@@ -214,7 +213,7 @@ func createToken(o *op.Op, s tokenSettings, expiry int64) error {
 	}
 	o.Redact.Add(reply.Value)
 	o.MarkTokenRotated()
-	if err := o.Files.Write(o.Want().Monitoring.Token.SecretOut, []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
+	if err := o.Files.Write(o.TokenFile(), []byte(tokenID(o.Env)+"="+reply.Value+"\n"), 0o600); err != nil {
 		return err
 	}
 
@@ -231,7 +230,7 @@ func createToken(o *op.Op, s tokenSettings, expiry int64) error {
 // nodes. These can have different secrets if a run on another machine has replaced the token. knownToken then returns the secret that
 // Proxmox VE accepts, or the first one if it accepts none.
 func knownToken(o *op.Op) (string, error) {
-	local, err := o.LocalFile(o.Want().Monitoring.Token.SecretOut)
+	local, err := o.LocalFile(o.TokenFile())
 	if err != nil {
 		return "", err
 	}

@@ -14,7 +14,7 @@ import (
 
 // pendingTokenPath returns the path of a file that exists only while the token is being created or replaced. If a later run finds it, the
 // secret may be lost, so that run replaces the token. The file has newTokenMarker, or the tokenSettings of the old token as JSON.
-func pendingTokenPath(e *op.Env) string { return e.Want().Monitoring.Token.SecretOut + ".pending" }
+func pendingTokenPath(e *op.Env) string { return e.TokenFile() + ".pending" }
 
 const newTokenMarker = "the API token is being created\n"
 

@@ -25,7 +25,7 @@ const secretPlaceholder = "not made yet"
 // pagerConfig returns the configuration of the pagers, from the cluster file and from what is installed on the nodes.
 func pagerConfig(o *op.Op) (c install.Config, err error) {
 	m := o.Want().Monitoring
-	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, defaultServePort)}
+	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, nodes.ExporterPort)}
 	if c.Program, err = installedProgram(o); err != nil {
 		return c, err
 	}

@@ -93,7 +93,7 @@ func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 		}))
 	}
 
-	for _, path := range []string{m.Token.SecretOut, pendingTokenPath(o.Env)} {
+	for _, path := range []string{o.TokenFile(), pendingTokenPath(o.Env)} {
 		text, err := o.LocalFile(path)
 		if err != nil {
 			return nil, err
