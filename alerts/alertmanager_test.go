@@ -118,7 +118,7 @@ var faults = []fault{
 			`CephOSDHostDown{node="pve3"}`, `CephPGsUndersized`, `CephPGsDegraded`, `CephHealthWarning{name="PG_NOT_SCRUBBED"}`, `CephNextHostLossInactive`,
 			`CephDaemonsAway{daemon="mon"}`, `CephDaemonsAway{daemon="osd"}`, `CephDaemonsAway{daemon="mgr"}`, `CephMgrStandbyLost`,
 			`HALRMDead{node="pve3"}`, `QuorateDown{node="pve3"}`, `CorosyncTokenLosses`},
-		told:   []string{"NodeDown", "ClusterQuorumAtRisk"},
+		told:   []string{"NodeDown", "ClusterQuorumAtRisk", "CephPGsDegraded"},
 		others: []string{`CephMonQuorumAtRisk`, `CephOSDHostDown{node="pve3"}`},
 	},
 	{
@@ -128,13 +128,19 @@ var faults = []fault{
 	},
 	{
 		name:  "a node dies and HA cannot recover its guests",
-		fires: []string{`NodeDown{node="pve3"}`, `HALRMDead{node="pve3"}`, `HAFenceNotConfirmed{node="pve3"}`, `HAFailoverFailed{node="pve3"}`, `CephPGsInactive`, `CephSlowOps`},
+		fires: []string{`NodeDown{node="pve3"}`, `HALRMDead{node="pve3"}`, `HAFenceNotConfirmed{node="pve3"}`, `HAFailoverLate{node="pve3"}`, `CephPGsInactive`, `CephSlowOps`},
 		told:  []string{"NodeDown", "HAFenceNotConfirmed", "CephPGsInactive"},
 	},
 	{
+		name: "a failover fails",
+		fires: []string{`NodeDown{node="pve3"}`, `HAFailoverFailed{node="pve3",id="qemu/100"}`, `HAServiceError{id="qemu/100"}`,
+			`HARecoveryStuck{node="pve3",id="qemu/101"}`, `HAManagerDead`},
+		told: []string{"NodeDown", "HAFailoverFailed", "HAServiceError", "HARecoveryStuck", "HAManagerDead"},
+	},
+	{
 		name:  "a node is not fenced, and the guests of another one do not start",
-		fires: []string{`HAFenceNotConfirmed{node="pve3"}`, `HAFailoverFailed{node="pve2"}`, `HAFailoverSlow{id="qemu/100"}`},
-		told:  []string{"HAFenceNotConfirmed", "HAFailoverFailed", "HAFailoverSlow"},
+		fires: []string{`HAFenceNotConfirmed{node="pve3"}`, `HAFailoverLate{node="pve2"}`, `HAFailoverSlow{id="qemu/100"}`},
+		told:  []string{"HAFenceNotConfirmed", "HAFailoverLate", "HAFailoverSlow"},
 	},
 	{
 		name: "only corosync died on a node",
@@ -213,7 +219,7 @@ var faults = []fault{
 	},
 	{
 		name:  "the cluster is dark",
-		fires: []string{`ClusterUnreachable`, `HAFailoverFailed{node="pve3"}`, `HAMigrationFailed{node="pve3"}`},
+		fires: []string{`ClusterUnreachable`, `HAFailoverLate{node="pve3"}`, `HAMigrationFailed{node="pve3"}`},
 		told:  []string{"ClusterUnreachable"}, others: []string{`QuorateDown{node="pve3"}`},
 	},
 	{

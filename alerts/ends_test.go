@@ -21,7 +21,7 @@ import (
 var endsByItself = map[string]string{
 	"HAMigrationFailed":       "tells of the past minutes",
 	"MigrationFailing":        "tells of the past hour",
-	"HAFailoverFailed":        "tells of the past minutes",
+	"HAFailoverLate":          "tells of the past minutes",
 	"CorosyncTokenLosses":     "tells of the past minutes",
 	"CorosyncStarved":         "tells of the past minutes",
 	"MigrationLongPause":      "tells of the past minutes",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -204,6 +205,13 @@ func (r *stateReader) readHA() {
 			Requested:   pve.HARequest(requested[id]),
 			FailedNodes: int(failed[id]),
 		})
+	}
+
+	r.LostWith = map[string]string{}
+	for m, lasted := range r.Each(haCondition.Name) {
+		if lasted > 0 && m.Label("condition") == string(watch.HALost) {
+			r.LostWith[pve.SIDOfLabel(m.Label("id"))] = m.Label("node")
+		}
 	}
 }
 

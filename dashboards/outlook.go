@@ -38,6 +38,7 @@ func outlooks() []outlook {
 			"no progress: nothing is sent", orange},
 		{"MigrationNotConverging", "", "no progress: a long pause may follow", orange},
 		{"HAServiceError", "", "HA has given up; start it yourself", orange},
+		{"HAFailoverFailed", `and on (cluster, id) cluster_id_state:pve_ha_state:max{state="error"}`, "HA has given up; start it yourself", orange},
 		{"GuestDown", `and on (cluster, id) (cluster_id_state:pve_ha_state:max{state="started"} == 1)`, "HA tries to start it", blue},
 		{"GuestDown", `and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)`, "see the runbook", grey},
 		{"GuestDown|GuestStillDown|VMStoppedByError|VMPausedAfterMigration", "", "no change until you start it", orange},

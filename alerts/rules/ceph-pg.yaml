@@ -13,6 +13,8 @@ groups:
           alertname: CephPGsInactive
       - record: quorate:ceph_blocked:since
         expr: (last_over_time(quorate:ceph_data_blocked:began[2h]) or last_over_time(quorate:ceph_data_blocked:began:last_1d[2h])) or (last_over_time(quorate:ceph_unreachable:began[2h]) or last_over_time(quorate:ceph_unreachable:began:last_1d[2h]))
+      - record: quorate:ceph_degraded_pgs
+        expr: cluster:ceph_pg_undersized:sum > cluster:ceph_pg_degraded:sum or cluster:ceph_pg_degraded:sum
       - record: quorate:ceph_data_blocked:seen
         expr: quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
       - record: quorate:ceph_data_blocked:lasting
@@ -30,7 +32,7 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: 'Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs: {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Guests whose storage does not work: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}{{ with printf "topk(8, quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''CephPGsInactive''})" (or $labels.cluster "") | query | sortByLabel "what" }} Other alerts, also pending ones: {{ range $i, $a := . }}{{ if $i }}, {{ end }}{{ $a.Labels.alertname }} ({{ $a.Labels.what }}){{ end }}.{{ end }}'
+          description: 'Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs: {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }}{{ with printf "quorate:ceph_degraded_pgs{cluster=%q} > 0" (or $labels.cluster "") | query }} Number of degraded PGs: {{ . | first | value }}.{{ end }} Ceph itself may report only a warning.{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Guests whose storage does not work: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}{{ with printf "topk(8, quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''CephPGsInactive''})" (or $labels.cluster "") | query | sortByLabel "what" }} Other alerts, also pending ones: {{ range $i, $a := . }}{{ if $i }}, {{ end }}{{ $a.Labels.alertname }} ({{ $a.Labels.what }}){{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
           summary: Guests cannot read or write some of the data in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_no_spare_copy
@@ -52,7 +54,7 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}. They become inactive if one more host or OSD with such a copy fails.
+          description: 'Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}. They become inactive if one more host or OSD with such a copy fails.{{ with printf "quorate:ceph_degraded_pgs{cluster=%q} > 0" (or $labels.cluster "") | query }} Number of degraded PGs: {{ . | first | value }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNextHostLossInactive.md
           summary: Guests hang if one more host or OSD fails{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_undersized
@@ -80,26 +82,29 @@ groups:
         expr: 0 * (max by (cluster) (ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}) < min by (cluster) (min_over_time(ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}[15m] offset 5m)))
       - record: quorate:ceph_degraded
         expr: |-
-          max by (cluster) (ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}) and cluster:ceph_pg_degraded:sum > cluster:ceph_pg_undersized:sum
-          unless quorate:ceph_copies_return
-          or (quorate:ceph_copies_return or cluster:ceph_pg_undersized:sum == 0 and on (cluster) ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"})
-          unless cluster:ceph_pg_inactive:sum > 0
+          quorate:ceph_degraded_pgs == 0 unless cluster:ceph_pg_inactive:sum > 0
+          or quorate:ceph_degraded_pgs > 0
+          unless on (cluster) (
+            cluster:ceph_maintenance:bool
+            or quorate:ceph_copies_return and present_over_time(cluster:ceph_maintenance:bool[2h])
+            or ceph_daemon:ceph_osd_up:max == 0 and on (cluster, node) cluster_node_state:pve_ha_state:max{state="maintenance"}
+          )
       - record: quorate:ceph_degraded:lasting
         expr: |-
-          min_over_time(quorate:ceph_degraded[30m]) == 0
-          or quorate:ceph_degraded and quorate:ceph_degraded offset 30m > 0
+          min_over_time(quorate:ceph_degraded[20m]) == 0
+          or quorate:ceph_degraded and quorate:ceph_degraded offset 20m > 0
       - alert: CephPGsDegraded
         expr: |-
           (quorate:ceph_degraded > 0
-          or 0 * ((last_over_time(quorate:ceph_degraded:lasting[2h]) or last_over_time(quorate:ceph_degraded:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~"proxmox|ceph|quorate-ceph"}
-        for: 30m
+          or ((last_over_time(quorate:ceph_degraded:lasting[2h]) or last_over_time(quorate:ceph_degraded:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~"proxmox|ceph|quorate-ceph"}
+        for: 20m
         labels:
           severity: warning
           subject: ceph
         annotations:
-          description: 'Either recovery does not run, or new writes are faster than recovery.{{ with $value }} Missing copies of objects: {{ . }}.{{ end }}'
+          description: 'The data in a degraded placement group (PG) has too few copies.{{ with printf "quorate:ceph_degraded_pgs{cluster=%q} > 0" (or $labels.cluster "") | query }} Number of degraded PGs: {{ . | first | value }}.{{ end }} {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }} Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
-          summary: Ceph does not restore missing copies of data{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Placement groups in Ceph are degraded{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_stuck
         expr: |-
           (
@@ -138,7 +143,7 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: 'No OSD that is up has the newest version of some objects{{ with $value }} (number: {{ . }}){{ end }}. Guests that read them hang. The data is lost if the OSD that has it does not come back.'
+          description: 'No OSD that is up has the newest version of some objects{{ with $value }} (number: {{ . }}){{ end }}. Guests that read them hang. The data is lost if the OSD that has it does not come back.{{ with printf "quorate:ceph_degraded_pgs{cluster=%q} > 0" (or $labels.cluster "") | query }} Number of degraded PGs: {{ . | first | value }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephObjectsUnfound.md
           summary: Ceph cannot find some of its data{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_damaged

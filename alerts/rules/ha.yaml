@@ -140,7 +140,38 @@ groups:
           description: The node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
           summary: Failover of HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} takes longer than 4 minutes{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:ha_failover_awaited
+        expr: |-
+          0 * quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
+            and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
+          or quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
+      - record: quorate:ha_failover_failed:seen
+        expr: |-
+          group by (cluster, id, node) (
+            quorate:ha_failover_awaited{condition="lost"} >= 330
+            or quorate:ha_failover_awaited{condition="lost"} > 0
+            and on (cluster, id) (quorate:ha_guest_condition:seconds{condition="error"} or quorate:ha_recovery_stuck) > 0
+          )
+      - record: quorate:ha_failover_failed:lasting
+        expr: |-
+          group without () (quorate:ha_failover_failed:seen) and quorate:ha_failover_failed:seen offset 15s and quorate:ha_failover_failed:seen offset 30s
+          or 0 * (
+            ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) present_over_time(quorate_ha_condition_seconds{condition="manager", job=~"proxmox|ceph|quorate-ceph"}[90s])
+            unless on (cluster, id) quorate:ha_failover_awaited > 0
+          ) unless quorate:ha_failover_failed:seen
       - alert: HAFailoverFailed
+        expr: |-
+          quorate:ha_failover_failed:seen
+          or ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 30s
+        labels:
+          severity: critical
+          subject: ha
+        annotations:
+          description: '{{ if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''error''} > 0" (or $labels.cluster "") $labels.id | query }}HA could not start it, and has given up. {{- else if printf "quorate:ha_condition:seconds{cluster=%q, condition=~''manager|no_master''} > 0" (or $labels.cluster "") | query }}The HA manager does not work. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''recovery''} > 0" (or $labels.cluster "") $labels.id | query }}HA finds no online node that may run it. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''disarmed''} > 0" (or $labels.cluster "") $labels.id | query }}HA was disarmed before the guest ran on another node. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''unfenced''} > 0" (or $labels.cluster "") $labels.id | query }}HA has not begun to fence its node. {{- else if printf "cluster_id_state:pve_ha_state:max{cluster=%q, id=%q, state=''fence''}" (or $labels.cluster "") $labels.id | query -}} The fencing of its node is not confirmed. {{- else }}No node has reported a successful start.{{ end }}{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
+          summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} from {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - alert: HAFailoverLate
         expr: |-
           count by (cluster, node) (
             time() - max by (cluster, node, id) (last_over_time(quorate_ha_failover_late_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[15m])) < 900
@@ -151,8 +182,8 @@ groups:
           subject: ha
         annotations:
           description: 'In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time (number: {{ $value }}).'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
-          summary: HA failover of guests of node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverLate.md
+          summary: HA failover of guests of node {{ $labels.node }} was late{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: HADisarmed
         expr: ((last_over_time(quorate:ha_disarmed[2h]) or last_over_time(quorate:ha_disarmed:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1h
@@ -210,6 +241,8 @@ groups:
         expr: last_over_time(quorate:ha_lrm_dead[22h])
       - record: quorate:ha_failover_slow:last_1d
         expr: last_over_time(quorate:ha_failover_slow[22h])
+      - record: quorate:ha_failover_failed:lasting:last_14d
+        expr: last_over_time(quorate:ha_failover_failed:lasting[13d22h])
       - record: quorate:ha_disarmed:last_1d
         expr: last_over_time(quorate:ha_disarmed[22h])
       - record: quorate:ha_maintenance:last_1d

@@ -1,4 +1,11 @@
 # Data in Ceph: placement groups (PGs), copies and recovery.
+macros:
+  # A sentence with the number of degraded PGs, after a space.
+  - name: degraded_pgs
+    text: >-
+      {{ with printf "quorate:ceph_degraded_pgs{cluster=%q} > 0" (or $labels.cluster "") | query }}
+      Number of degraded PGs: {{ . | first | value }}.{{ end }}
+
 groups:
   - name: ceph-pg
     interval: 15s
@@ -15,6 +22,10 @@ groups:
       - record: quorate:ceph_blocked:since
         expr: $last_known(quorate:ceph_data_blocked:began, 1d) or $last_known(quorate:ceph_unreachable:began, 1d)
 
+      # The number of PGs that lack a copy. Ceph calls such a PG only undersized if it has no objects, but raises PG_DEGRADED for it too.
+      - record: quorate:ceph_degraded_pgs
+        expr: cluster:ceph_pg_undersized:sum > cluster:ceph_pg_degraded:sum or cluster:ceph_pg_degraded:sum
+
       # It does not begin during an outage that explains it.
       - alert: CephPGsInactive
         fault: quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
@@ -29,7 +40,8 @@ groups:
         end: all data in Ceph is available again
         description: >-
           Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
-          {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.$storage_guests()$other_alerts(CephPGsInactive)
+          {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }}$degraded_pgs()
+          Ceph itself may report only a warning.$storage_guests()$other_alerts(CephPGsInactive)
 
       # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, or during a maintenance (noout).
       # Pools with different failure domains give one alert.
@@ -48,7 +60,7 @@ groups:
         end: the data in Ceph no longer lacks a spare copy
         description: >-
           Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}.
-          They become inactive if one more host or OSD with such a copy fails.
+          They become inactive if one more host or OSD with such a copy fails.$degraded_pgs()
 
       # Silent while recovery makes progress, however long it takes. It does not begin during a maintenance (noout).
       - alert: CephPGsUndersized
@@ -72,24 +84,29 @@ groups:
       - record: quorate:ceph_copies_return
         expr: 0 * (max by (cluster) (ceph_num_objects_degraded) < min by (cluster) (min_over_time(ceph_num_objects_degraded[15m] offset 5m)))
 
-      # PGs that are degraded but not undersized have a place for each copy, but some copies are incomplete. Worse states hide that.
+      # It does not begin during a maintenance (noout, or the maintenance mode of HA), or while the OSDs catch up after noout. Inactive PGs
+      # can hide that they are degraded, so it does not end while there are some.
       - alert: CephPGsDegraded
         fault: |
-          max by (cluster) (ceph_num_objects_degraded) and cluster:ceph_pg_degraded:sum > cluster:ceph_pg_undersized:sum
-          unless quorate:ceph_copies_return
-          or (quorate:ceph_copies_return or cluster:ceph_pg_undersized:sum == 0 and on (cluster) ceph_num_objects_degraded)
-          unless cluster:ceph_pg_inactive:sum > 0
+          quorate:ceph_degraded_pgs == 0 unless cluster:ceph_pg_inactive:sum > 0
+          or quorate:ceph_degraded_pgs > 0
+          unless on (cluster) (
+            cluster:ceph_maintenance:bool
+            or quorate:ceph_copies_return and present_over_time(cluster:ceph_maintenance:bool[2h])
+            or ceph_daemon:ceph_osd_up:max == 0 and on (cluster, node) cluster_node_state:pve_ha_state:max{state="maintenance"}
+          )
         recorded_as: quorate:ceph_degraded
         hold: 7d
         while: on (cluster) up
         expr: $firing() unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
-        for: 30m # each new lowest number begins this time again
+        for: 20m # the reboot of a node may take 15 minutes, as in NodeNotBack; then its OSDs catch up
         severity: warning
-        title: "Ceph does not restore missing copies of data"
-        end: the recovery of Ceph is no longer stalled
+        title: "Placement groups in Ceph are degraded"
+        end: Ceph no longer reports degraded placement groups
         description: >-
-          Either recovery does not run, or new writes are faster than recovery.{{ with $value }} Missing copies of
-          objects: {{ . }}.{{ end }}
+          The data in a degraded placement group (PG) has too few copies.$degraded_pgs()
+          {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }}
+          Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}
 
       # No copy is missing, but PGs are not in their final place and no data moves. Worse states hide that.
       - alert: CephPGsStuck
@@ -122,7 +139,7 @@ groups:
         end: Ceph no longer reports unfound objects
         description: >-
           No OSD that is up has the newest version of some objects{{ with $value }} (number: {{ . }}){{ end }}. Guests
-          that read them hang. The data is lost if the OSD that has it does not come back.
+          that read them hang. The data is lost if the OSD that has it does not come back.$degraded_pgs()
 
       # Ceph raises PG_DAMAGED also for unfound objects, which have their own alert.
       # A warning only, because Ceph reads from a good copy until the repair.

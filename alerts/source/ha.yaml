@@ -8,6 +8,12 @@
 # "for" is added to that limit. The alert continues for up to a day without data, while its cluster has a target.
 #
 # A Prometheus that was off for long has only old values at first. So critical alerts with "for: 0s" do not use these for 75 s.
+macros:
+  # For an "if" in a text: the guest of the alert has this condition.
+  - name: guest_has
+    parameters: [KIND]
+    text: printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition='KIND'} > 0" (or $labels.cluster "") $labels.id | query
+
 groups:
   - name: quorate-ha
     interval: 15s
@@ -187,16 +193,51 @@ groups:
           The node of $id($labels.id) was lost
           at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
 
-      # Failovers that were late, but went on before a critical alert fired.
+      # Above 0 for a guest that is not back after the loss of its node. An exporter that has restarted may not know that node, and then
+      # reports only the condition "failover". A guest that runs on an online node gets 0, whatever its HA state is.
+      - record: quorate:ha_failover_awaited
+        expr: |
+          0 * quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
+            and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
+          or quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
+
+      # HA has given up, finds no node, or has needed twice the usual time. The label node is the lost node.
       - alert: HAFailoverFailed
+        fault: |
+          group by (cluster, id, node) (
+            quorate:ha_failover_awaited{condition="lost"} >= 330
+            or quorate:ha_failover_awaited{condition="lost"} > 0
+            and on (cluster, id) (quorate:ha_guest_condition:seconds{condition="error"} or quorate:ha_recovery_stuck) > 0
+          )
+        recorded_as: quorate:ha_failover_failed:seen
+        healthy: |
+          $held() and on (cluster) present_over_time(quorate_ha_condition_seconds{condition="manager"}[90s])
+          unless on (cluster, id) quorate:ha_failover_awaited > 0
+        hold: 14d
+        for: 30s # as HARecoveryStuck; 6 minutes with the limit in the fault
+        severity: critical
+        title: Failover of $id($labels.id)$name_of($labels.id) from {{ $labels.node }} failed
+        end: HA guest $id($labels.id) no longer waits for its failover from {{ $labels.node }}
+        description: >-
+          {{ if $guest_has(error) }}HA could not start it, and has given up.
+          {{- else if printf "quorate:ha_condition:seconds{cluster=%q, condition=~'manager|no_master'} > 0" (or $labels.cluster "") | query }}The HA manager does not work.
+          {{- else if $guest_has(recovery) }}HA finds no online node that may run it.
+          {{- else if $guest_has(disarmed) }}HA was disarmed before the guest ran on another node.
+          {{- else if $guest_has(unfenced) }}HA has not begun to fence its node.
+          {{- else if printf "cluster_id_state:pve_ha_state:max{cluster=%q, id=%q, state='fence'}" (or $labels.cluster "") $labels.id | query -}}
+          The fencing of its node is not confirmed.
+          {{- else }}No node has reported a successful start.{{ end }}$with_guest_failure(){{ end }}
+
+      # Failovers that were late, but went on before a critical alert fired.
+      - alert: HAFailoverLate
         expr: |
           count by (cluster, node) (
             time() - max by (cluster, node, id) (last_over_time(quorate_ha_failover_late_timestamp_seconds[15m])) < 900
           )
         for: 1m # the guests of a node start one after the other
         severity: warning
-        title: HA failover of guests of node {{ $labels.node }} failed
-        end: no further failover of guests of node {{ $labels.node }} has failed for 15 minutes
+        title: HA failover of guests of node {{ $labels.node }} was late
+        end: no further failover of guests of node {{ $labels.node }} has been late for 15 minutes
         description: >-
           In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time (number: {{ $value }}).
 

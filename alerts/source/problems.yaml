@@ -66,7 +66,7 @@ groups:
               quorate:alert:since{subject="ceph", alertname!~"CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"}
               and on (cluster) quorate:alert:since{alertname="CephNotRead"}
               or
-              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized"}
+              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"}
               and on (cluster) quorate:alert:since{alertname="CephInOutage"}
               or
               quorate:alert:since{subject="exporter", source="ceph_mgr"}
@@ -135,7 +135,7 @@ groups:
               quorate:alert:since{alertname="CephMgrStandbyLost"}
               and on (cluster) quorate:alert:since{alertname="CephDaemonsAway", daemon="mgr"}
               or
-              quorate:alert:since{alertname=~"CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"}
+              quorate:alert:since{alertname=~"CephNextHostLossInactive|CephPGsUndersized"}
               and on (cluster) quorate:alert:since{alertname="CephDaemonsAway", daemon="osd"}
               or
               quorate:alert:since{alertname="CephPGsUndersized"}
@@ -198,10 +198,10 @@ groups:
               quorate:alert:since{alertname="HAFailoverSlow"}
               and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|GuestDown"}
               or
-              quorate:alert:since{alertname="HAFailoverFailed"}
+              quorate:alert:since{alertname="HAFailoverLate"}
               and on (cluster, node) quorate:alert:since{alertname=~"HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFenceNotConfirmed"}
               or
-              quorate:alert:since{alertname=~"HAFailoverSlow|HAFailoverFailed"}
+              quorate:alert:since{alertname=~"HAFailoverSlow|HAFailoverLate"}
               and on (cluster) quorate:alert:since{alertname="HAManagerDead"}
               or
               quorate:alert:since{alertname=~"HADisarmed|HALRMDead"}
@@ -280,7 +280,7 @@ groups:
       - record: quorate:problem:since
         expr: |
           quorate:problem:start
-          or 0 * quorate:problem:cause{alertname=~"Guest(Still)?Down|HAFailoverSlow"}
+          or 0 * quorate:problem:cause{alertname=~"Guest(Still)?Down|HAFailover(Slow|Failed)"}
           + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running)
           or min without (from) (
             label_replace(quorate:problem:cause, "from", "alert", "", "")
@@ -289,7 +289,7 @@ groups:
               0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
               or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
               or 0 * quorate:problem:cause{alertname="CephOSDFlapping"} + on (cluster, ceph_daemon) group_left () quorate:osd_flaps:since
-              or 0 * quorate:problem:cause{alertname="HAFailoverSlow"} + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_node_lost)
+              or 0 * quorate:problem:cause{alertname=~"HAFailover(Slow|Failed)"} + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_node_lost)
               or 0 * quorate:problem:cause{alertname="HAServiceError"} + on (cluster, id) group_left () quorate:ha_error:since
               or 0 * quorate:problem:cause{alertname="MigrationFailing"}
               + on (cluster, node) group_left () min by (cluster, node) (quorate_migration_failed_timestamp_seconds)

@@ -118,7 +118,7 @@ tests:
           - exp_labels: {severity: critical, subject: ceph, cluster: east}
             exp_annotations:
               summary: 'Guests cannot read or write some of the data in Ceph (east)'
-              description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 32. Ceph itself may report only a warning.'
+              description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 32. Number of degraded PGs: 32. Ceph itself may report only a warning.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md'
       - eval_time: 100m
         alertname: CephNextHostLossInactive
@@ -399,7 +399,7 @@ tests:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
               summary: 'Guests hang if one more host or OSD fails'
-              description: 'Some placement groups (PGs) have only the minimum number of copies (min_size), and no recovery runs. They become inactive if one more host or OSD with such a copy fails.'
+              description: 'Some placement groups (PGs) have only the minimum number of copies (min_size), and no recovery runs. They become inactive if one more host or OSD with such a copy fails. Number of degraded PGs: 32.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNextHostLossInactive.md'
       - eval_time: 34m
         alertname: CephPGsUndersized
@@ -417,7 +417,12 @@ tests:
         exp_alerts: []
       - eval_time: 100m
         alertname: CephPGsDegraded
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 32.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 100m
         alertname: CephPGsStuck
         exp_alerts: []
@@ -450,7 +455,12 @@ tests:
         exp_alerts: []
       - eval_time: 30m
         alertname: CephPGsDegraded
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 20. Recovery moves 1MiB/s.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 70m
         alertname: CephNextHostLossInactive
         exp_alerts: []
@@ -459,7 +469,12 @@ tests:
         exp_alerts: []
       - eval_time: 70m
         alertname: CephPGsDegraded
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 10. Recovery moves 1MiB/s.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 100m
         alertname: CephNextHostLossInactive
         exp_alerts: []
@@ -468,7 +483,12 @@ tests:
         exp_alerts: []
       - eval_time: 100m
         alertname: CephPGsDegraded
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 5. Recovery moves 1MiB/s.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 100m
         alertname: CephPGsStuck
         exp_alerts: []
@@ -592,7 +612,12 @@ tests:
         exp_alerts: []
       - eval_time: 90m
         alertname: CephPGsDegraded
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 5.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 40m
         alertname: CephPGsUndersized
         exp_alerts:
@@ -656,7 +681,7 @@ tests:
       - {series: 'quorate_ceph_osd_down_survivable{job="proxmox",instance="pve2:9221",failure_domain="host"}', values: '1x100'}
       - {series: 'quorate_ceph_osd_down_survivable{job="proxmox",instance="pve3:9221",failure_domain="host"}', values: '1x100'}
     alert_rule_test:
-      - eval_time: 25m
+      - eval_time: 19m
         alertname: CephPGsDegraded
         exp_alerts: []
       - eval_time: 35m
@@ -664,8 +689,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: 'Ceph does not restore missing copies of data'
-              description: 'Either recovery does not run, or new writes are faster than recovery. Missing copies of objects: 480.'
+              summary: 'Placement groups in Ceph are degraded'
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 12.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md'
       - eval_time: 90m
         alertname: CephPGsUndersized
@@ -696,7 +721,12 @@ tests:
     alert_rule_test:
       - eval_time: 90m
         alertname: CephPGsDegraded
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 12. Recovery moves 1000B/s.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
   - name: 'remapped PGs do not move'
     interval: 1m
     input_series:

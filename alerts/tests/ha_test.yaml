@@ -294,23 +294,23 @@ tests:
       - {series: 'quorate_ha_failover_late_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",node="pve3"}', values: '_x5 70x5 stale'}
       - {series: 'quorate_ha_failover_late_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/101",node="pve3"}', values: '_x5 72x59 stale'}
     alert_rule_test:
-      - {eval_time: 1m, alertname: HAFailoverFailed, exp_alerts: []}
+      - {eval_time: 1m, alertname: HAFailoverLate, exp_alerts: []}
       - eval_time: 5m
-        alertname: HAFailoverFailed
+        alertname: HAFailoverLate
         exp_alerts:
           - exp_labels: {severity: warning, subject: ha, cluster: east, node: pve3}
             exp_annotations:
-              summary: 'HA failover of guests of node pve3 failed (east)'
+              summary: 'HA failover of guests of node pve3 was late (east)'
               description: 'In the last 15 minutes, guests of pve3 were not restarted on another node in time (number: 2).'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
-      - {eval_time: 20m, alertname: HAFailoverFailed, exp_alerts: []}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverLate.md
+      - {eval_time: 20m, alertname: HAFailoverLate, exp_alerts: []}
 
-  - name: a counter that jumps across a gap is no failed failover
+  - name: a counter that jumps across a gap is no late failover
     interval: 15s
     input_series:
       - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 _x30 1x30'}
     promql_expr_test:
-      - {eval_time: 12m, expr: 'count(ALERTS{alertname=~"HAFailoverFailed", alertstate="firing"})', exp_samples: []}
+      - {eval_time: 12m, expr: 'count(ALERTS{alertname=~"HAFailoverLate", alertstate="firing"})', exp_samples: []}
 
   - name: alerts continue without quorum and after a restart of the exporter, until it no longer reports their conditions
     interval: 15s

@@ -36,6 +36,7 @@ const (
 	GuestStorageLost          Code = "GuestStorageLost"
 	HADisarmed                Code = "HADisarmed"
 	HAFailoverDisarmed        Code = "HAFailoverDisarmed"
+	HAFailoverFailed          Code = "HAFailoverFailed"
 	HAFailoverSlow            Code = "HAFailoverSlow"
 	HAFenceNotConfirmed       Code = "HAFenceNotConfirmed"
 	HAManagerDead             Code = "HAManagerDead"

@@ -218,7 +218,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 		Severity:    Warning,
 		Subject:     "Ceph",
 		Cause:       soleCause(causes),
-		Text:        fmt.Sprintf("%d of %d placement groups have too few copies", c.Degraded, c.PGs),
+		Text:        fmt.Sprintf("%d of %d placement groups are degraded", c.Degraded, c.PGs),
 		Next:        c.recoveryOutlook(),
 		otherAlerts: []Code{CephPGsUndersized},
 	})

@@ -360,7 +360,7 @@ func (s State) guestCondition(g pve.Guest, p Problem) Condition {
 		return Condition{Critical, "paused"}
 	case !s.HasQuorum():
 		return Condition{Unknown, "unknown"}
-	case p.Code == HAServiceError:
+	case p.Code == HAServiceError, slices.Contains(p.otherAlerts, HAServiceError):
 		return Condition{Critical, "HA error"}
 	case s.isOffline(g.Node) && g.IsOff() && p.Code == "":
 		return Condition{Text: "stopped"}

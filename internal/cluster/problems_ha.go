@@ -54,6 +54,9 @@ func (s State) haProblems() []Problem {
 				p.Next = "HA tries to start it"
 			}
 		}
+		if from := s.failedFailoverFrom(v); from != "" {
+			p = s.asFailedFailover(p, v, from)
+		}
 		all = append(all, p)
 	}
 	return all
@@ -132,7 +135,7 @@ func (s State) failoverProblems() (all []Problem) {
 		if i < 0 {
 			i = len(all)
 			all = append(all, Problem{Code: o.code, Severity: Critical, Subject: v.Node, Cause: nodeDown(v.Node), Next: o.next})
-			all[i].otherAlerts = []Code{HAFailoverSlow, HAFenceNotConfirmed, GuestDown}
+			all[i].otherAlerts = []Code{HAFailoverSlow, HAFailoverFailed, HAFenceNotConfirmed, GuestDown}
 		}
 		all[i].Guests = append(all[i].Guests, s.haGuest(v))
 	}

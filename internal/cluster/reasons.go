@@ -75,7 +75,7 @@ func (s State) addGuestReasons(problems []Problem) {
 		all = slices.Concat(all, s.Pager.Failures)
 	}
 	for i, p := range problems {
-		if !slices.Contains([]Code{GuestDown, GuestStillDown, HAServiceError, HAGuestNotAsRequested}, p.Code) {
+		if !slices.Contains([]Code{GuestDown, GuestStillDown, HAServiceError, HAFailoverFailed, HAGuestNotAsRequested}, p.Code) {
 			continue
 		}
 		g, _ := s.guestByID(p.Subject)

@@ -52,6 +52,8 @@ type State struct {
 
 	Boots         []Boot // in the exporter, Boots and GuestFailures cover only the node Reader
 	GuestFailures []GuestFailure
+	// LostWith has the lost node of each HA guest that has not run since that loss, by SID. Only an exporter sets it.
+	LostWith map[string]string
 
 	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
 

@@ -74,7 +74,7 @@ pve3 is offline
 - Ceph monitor mon.pve3 is not in quorum
 - osd.2 on pve3 is down
 osd.1 on pve2 is down
-32 of 32 placement groups have too few copies; Ceph has no place for a second copy until OSDs are back
+32 of 32 placement groups are degraded; Ceph has no place for a second copy until OSDs are back
 the cluster does not survive the loss of pve1 or pve2
 Affected (storage rbd: I/O is blocked): 1 guest: vm:100 (web)`},
 		{"a loss of quorum names the guests that the watchdog ends", func(s *State) { loseQuorum(s, 20*time.Second) }, quorum, false, noQuorum + `
@@ -84,7 +84,7 @@ Affected (storage rbd: I/O is blocked): 1 guest: vm:100 (web)`},
 			stopOSD(s, 1)
 			s.Pager = &Pager{Alerts: []Alert{hot}}
 		}, Alert{Code: CephOSDDown, Severity: Warning, Node: "pve2", Daemon: "osd.1"}, false, `
-32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back`},
+32 of 32 placement groups are degraded; Ceph has no place for a third copy until OSDs are back`},
 		{"an alert that the state does not show keeps its description", func(s *State) { s.Pager = &Pager{Alerts: []Alert{hot}} }, hot, false, ""},
 		{"and its guest is not listed again", func(s *State) { s.Pager = &Pager{Alerts: []Alert{stopped}} }, stopped, false, ""},
 		{"an alert keeps its description if its fault is over", func(*State) {}, nodeDown, false, ""},

@@ -113,7 +113,7 @@ func rank(p Problem) int {
 	switch {
 	case p.Accepted:
 		return 4
-	case p.Severity == Critical && slices.Contains([]Code{ClusterQuorumLost, CephPGsInactive, HAServiceError}, p.Code):
+	case p.Severity == Critical && slices.Contains([]Code{ClusterQuorumLost, CephPGsInactive, HAServiceError, HAFailoverFailed}, p.Code):
 		return 0
 	case p.Severity == Critical:
 		return 1

@@ -104,7 +104,7 @@ warning CephOSDDown: osd.1 on pve2 is down and out; Ceph does without it until y
 		}, `
 warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
   warning CephOSDDown: osd.1 on pve2 is down
-  warning CephPGsDegraded: 32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back
+  warning CephPGsDegraded: 32 of 32 placement groups are degraded; Ceph has no place for a third copy until OSDs are back
   warning NodeLossNotTolerated: the cluster does not survive the loss of pve1 or pve3
 `},
 		{"each lost disk has its own OSDs, and another OSD stands alone", func(s *State) {
@@ -150,7 +150,7 @@ critical NodeDown: pve1 is offline [for 40s since 11:59:20]
   warning HAManagerDead: the HA master was on pve1; another node becomes HA master in about 90 s
   warning CephMonDown: Ceph monitor mon.pve1 is not in quorum
   warning CephOSDDown: osd.0 on pve1 is down
-  warning CephPGsDegraded: 32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back
+  warning CephPGsDegraded: 32 of 32 placement groups are degraded; Ceph has no place for a third copy until OSDs are back
   warning NodeLossNotTolerated: the cluster does not survive the loss of pve2 or pve3
 warning NodeAway: pve2 is in maintenance mode
 `},
@@ -178,7 +178,7 @@ critical NodeDown: pve3 is offline [for 6m 0s since 11:54:00]
   warning CephMonDown: Ceph monitor mon.pve3 is not in quorum
   warning CephOSDDown: osd.2 on pve3 is down
 warning CephOSDDown: osd.1 on pve2 is down
-warning CephPGsDegraded: 32 of 32 placement groups have too few copies; Ceph has no place for a second copy until OSDs are back
+warning CephPGsDegraded: 32 of 32 placement groups are degraded; Ceph has no place for a second copy until OSDs are back
 warning NodeLossNotTolerated: the cluster does not survive the loss of pve1 or pve2
 `},
 		{"the monitors hold an election", func(s *State) {

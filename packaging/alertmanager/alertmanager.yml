@@ -83,7 +83,7 @@ inhibit_rules:
     target_matchers: [subject = ceph, 'alertname !~ "CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"']
     equal: [cluster]
   - source_matchers: [alertname = CephInOutage]
-    target_matchers: ['alertname =~ "CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized"']
+    target_matchers: ['alertname =~ "CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"']
     equal: [cluster]
   - source_matchers: [alertname = CephNoActiveMgr]
     target_matchers: [subject = exporter, source = ceph_mgr]
@@ -155,7 +155,7 @@ inhibit_rules:
     target_matchers: [alertname = CephHealthWarning, name = MDS_INSUFFICIENT_STANDBY]
     equal: [cluster]
   # Effects on the whole of Ceph, but only if all daemons that are missing are on such nodes. Worse effects, such as inactive
-  # PGs, are not in these lists, so their alerts are sent.
+  # PGs, are not in these lists, so their alerts are sent. Nor is CephPGsDegraded: NodeDown is sent before Ceph has counted these PGs.
   - source_matchers: [alertname = CephDaemonsAway, daemon = mon]
     target_matchers: ['alertname =~ "CephMonQuorumAtRisk|CephSlowOps"']
     equal: [cluster]
@@ -163,7 +163,7 @@ inhibit_rules:
     target_matchers: [alertname = CephMgrStandbyLost]
     equal: [cluster]
   - source_matchers: [alertname = CephDaemonsAway, daemon = osd]
-    target_matchers: ['alertname =~ "CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"']
+    target_matchers: ['alertname =~ "CephNextHostLossInactive|CephPGsUndersized"']
     equal: [cluster]
   # Effects of OSDs that are down, for whatever reason. An OSD can be dead for weeks, so these are only the lasting ones.
   - source_matchers: ['alertname =~ "CephOSDHostDown|CephOSDDown"']
@@ -234,16 +234,16 @@ inhibit_rules:
     target_matchers: [alertname = CephPGsDamaged]
     equal: [cluster]
 
-  # HA. The cause of a slow or failed failover is more useful than the failover alert.
+  # HA. The cause of a slow or late failover is more useful than the warning about it. No cause suppresses HAFailoverFailed.
   # The state of a guest explains only its own failover.
   - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|GuestDown"']
     target_matchers: [alertname = HAFailoverSlow]
     equal: [cluster, id]
   - source_matchers: ['alertname =~ "HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFenceNotConfirmed"']
-    target_matchers: [alertname = HAFailoverFailed]
+    target_matchers: [alertname = HAFailoverLate]
     equal: [cluster, node]
   - source_matchers: [alertname = HAManagerDead]
-    target_matchers: ['alertname =~ "HAFailoverSlow|HAFailoverFailed"']
+    target_matchers: ['alertname =~ "HAFailoverSlow|HAFailoverLate"']
     equal: [cluster]
   - source_matchers: ['alertname =~ "HAManagerDead|HANoMaster"']
     target_matchers: ['alertname =~ "HADisarmed|HALRMDead"']

@@ -30,7 +30,7 @@ func parts() map[string][]part {
 			"cluster:ceph_pg_failed_repair:sum", "quorate:ceph_unfound", "pool:ceph_pool_*",
 		}}},
 		"quorate-ha": {{name: "failovers", rules: []string{
-			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover*", "HAFailoverFailed",
+			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover*", "HAFailoverLate",
 		}}},
 		"quorate-disks": {{name: "wear", rules: []string{"quorate:disk_wear:*"}}},
 		// The rules that lead to CephNetworkOutage and CephNetworkDown stay in the original group.

@@ -90,7 +90,7 @@ func TestStatusProblems(t *testing.T) {
 	}{
 		{"a node is offline", lost(3), []string{
 			"! pve3 is offline (for 22s since 00:00:38)\n    ! Ceph monitor mon.pve3 is not in quorum\n    ! osd.4, osd.5 on pve3 are down\n" +
-				"    ! 128 of 128 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back\n" +
+				"    ! 128 of 128 placement groups are degraded; Ceph has no place for a third copy until OSDs are back\n" +
 				"    ! the cluster does not survive the loss of pve1 or pve2\n",
 			"Quorum     yes, 2 of 3 votes; 2 are needed", "pve3  OFFLINE", "OSD_DOWN          2 osds down", "Node loss  the cluster does NOT survive the loss of pve1 or pve2\n",
 			"pve1, pve2  quorum would be lost: 1 of 3 votes would remain, and 2 are needed\n", "pve1, pve2  the Ceph monitors would lose quorum",

@@ -58,7 +58,7 @@ const (
 
 	withoutQuorum = "no guest can start, and nothing can be changed; nodes with HA guests reset themselves 60 s after the loss"
 	oneMoreVote   = ", and quorum returns only with 1 more vote"
-	fewCopies     = ">128 of 128 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back"
+	fewCopies     = ">128 of 128 placement groups are degraded; Ceph has no place for a third copy until OSDs are back"
 )
 
 var clusterStates = []clusterState{

@@ -17,6 +17,7 @@ type HAConditionKind string
 const (
 	HAError    HAConditionKind = "error"     // a service is in the state "error": the manager has given up on it
 	HAFailover HAConditionKind = "failover"  // a service of a lost node does not run yet
+	HALost     HAConditionKind = "lost"      // a service has not run since the loss of the node, even if the manager has given up
 	HAUnfenced HAConditionKind = "unfenced"  // the manager has not begun to fence the lost node of a service
 	HAFence    HAConditionKind = "fence"     // the fencing of a node is not confirmed
 	HARecovery HAConditionKind = "recovery"  // a service of a fenced node has no new node

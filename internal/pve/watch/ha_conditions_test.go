@@ -79,26 +79,26 @@ func TestHAConditionsAfterFiveMinutes(t *testing.T) {
 		{"an agent that has never run", func(h *pve.HA) { h.Nodes = append(h.Nodes[:3:3], pve.HANode{Name: "pve4", State: "online"}) }, "agent pve4 4m50s"},
 		{"a dead agent in maintenance", both(agent2Stops, func(h *pve.HA) { h.Nodes[1].State = "maintenance" }), "agent pve2 1s"},
 		{"the master is lost", both(agent2Stops, managerStops), "agent pve2 1s, manager 3m10s"},
-		{"only the guest is in fence", both(lost, guest("fence", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, fence pve3 3m50s"},
+		{"only the guest is in fence", both(lost, guest("fence", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, fence pve3 3m50s, lost qemu/1 pve3 4m50s"},
 		{"only the node is in fence", both(lost, node3("fence"), guest("stopped", "pve3")), "agent pve3 1s, fence pve3 3m50s"},
-		{"no other node", both(lost, guest("recovery", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, recovery qemu/1 pve3 4m50s"},
-		{"frozen on a lost node", both(lost, guest("freeze", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, unfenced qemu/1 pve3 4m50s"},
-		{"started on a node that is gone", both(lost, node3("gone")), "failover qemu/1 4m50s, unfenced qemu/1 pve3 4m50s"},
+		{"no other node", both(lost, guest("recovery", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, lost qemu/1 pve3 4m50s, recovery qemu/1 pve3 4m50s"},
+		{"frozen on a lost node", both(lost, guest("freeze", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, lost qemu/1 pve3 4m50s, unfenced qemu/1 pve3 4m50s"},
+		{"started on a node that is gone", both(lost, node3("gone")), "failover qemu/1 4m50s, lost qemu/1 pve3 4m50s, unfenced qemu/1 pve3 4m50s"},
 		{"frozen for a reboot", both(lost, guest("freeze", "pve3"), func(h *pve.HA) { h.LRMs[2].Mode = "restart" }), "agent pve3 1s"},
-		{"lost while disarmed", both(lost, disarmedWithAgent3("disarm")), "agent pve3 1s, disarmed qemu/1 1s, failover qemu/1 1s"},
-		{"lost before it was disarmed", both(lost, disarmedWithAgent3("active")), "agent pve3 1s, disarmed qemu/1 4m50s, failover qemu/1 1s"},
+		{"lost while disarmed", both(lost, disarmedWithAgent3("disarm")), "agent pve3 1s, disarmed qemu/1 1s, failover qemu/1 1s, lost qemu/1 pve3 1s"},
+		{"lost before it was disarmed", both(lost, disarmedWithAgent3("active")), "agent pve3 1s, disarmed qemu/1 4m50s, failover qemu/1 1s, lost qemu/1 pve3 4m50s"},
 	} {
 		t.Run(c.name, func(t *testing.T) { newHAStory(t).keep(5*time.Minute, c.change).has(c.want) })
 	}
 }
 
 func TestHAConditionsOfAFailoverEndWhenTheGuestRuns(t *testing.T) {
-	s := newHAStory(t).lossToFence().has("agent pve3 1s, failover qemu/1 2m0s, fence pve3 20s")
-	s.see(10*time.Second, both(node3("unknown"), guest("started", "pve1"))).has("agent pve3 1s, failover qemu/1 2m10s")
+	s := newHAStory(t).lossToFence().has("agent pve3 1s, failover qemu/1 2m0s, fence pve3 20s, lost qemu/1 pve3 2m0s")
+	s.see(10*time.Second, both(node3("unknown"), guest("started", "pve1"))).has("agent pve3 1s, failover qemu/1 2m10s, lost qemu/1 pve3 2m10s")
 	s.tracker = NewHATracker()
-	s.hold(time.Minute).has("agent pve3 1s, failover qemu/1 1s")
+	s.hold(time.Minute).has("agent pve3 1s, failover qemu/1 1s, lost qemu/1 pve3 50s")
 	s.see(10*time.Second, running).hold(2 * time.Minute).has("agent pve3 1s")
-	if all := s.tracker.Counts().Conditions; len(all) != alwaysReported+1 {
+	if all := s.tracker.Counts().Conditions; len(all) != alwaysReported+2 {
 		t.Errorf("the end is not reported: %v", all)
 	}
 	if all := s.hold(10 * time.Second).tracker.Counts().Conditions; len(all) != alwaysReported {
@@ -107,9 +107,9 @@ func TestHAConditionsOfAFailoverEndWhenTheGuestRuns(t *testing.T) {
 }
 
 func TestHAConditionsDoNotEndWithTheManager(t *testing.T) {
-	s := newHAStory(t).lossToFence().keep(50*time.Second, managerStops).has("agent pve3 1s, failover qemu/1 1s, fence pve3 1s, manager 1s")
+	s := newHAStory(t).lossToFence().keep(50*time.Second, managerStops).has("agent pve3 1s, failover qemu/1 1s, fence pve3 1s, lost qemu/1 pve3 2m50s, manager 1s")
 	s.see(10*time.Second, func(h *pve.HA) { h.Master, h.Nodes, h.Services[0].State = "", nil, "" })
-	s.has("agent pve3 1s, failover qemu/1 1s, fence pve3 1s, manager 1s, no_master 1s")
+	s.has("agent pve3 1s, failover qemu/1 1s, fence pve3 1s, lost qemu/1 pve3 1s, manager 1s, no_master 1s")
 }
 
 func TestAnAgentThatFlapsDoesNotHideADeadManager(t *testing.T) {

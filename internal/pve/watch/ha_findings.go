@@ -42,6 +42,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 	for _, service := range s.ha.Services {
 		c.findOfService(found, s, service, lost[service.Node])
 	}
+	c.findLost(found, s, lost)
 	return found
 }
 
@@ -79,14 +80,8 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 	case c.holds(failover), c.at.IsZero():
 		// The tracker has no failover for this service, but the previous snapshot had one, or this is the first snapshot. A pending start
 		// may then be the last step of a failover, so the condition holds, but its timer does not run.
-		if awaitsStart(service) {
+		if pve.AwaitsStart(service) {
 			found[failover] = false
 		}
 	}
-}
-
-// awaitsStart reports whether a service is requested to run, but its start has not succeeded yet.
-func awaitsStart(service pve.HAService) bool {
-	starts := slices.Contains([]pve.HAState{pve.HAServiceStarted, pve.HAServiceRelocate, pve.HAServiceError}, service.State)
-	return starts && service.Requested == pve.HARequestStarted && !service.Running && !service.Confirmed
 }

@@ -48,6 +48,7 @@ type HATracker struct {
 	wasDisarmed bool      // HA was disarmed in the last trusted snapshot
 	nodes       map[string]*haNode
 	services    map[string]*haService
+	origins     map[string]haOrigin // by SID
 	counts      HACounts
 	conditions  *haConditions
 }

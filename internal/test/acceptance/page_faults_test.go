@@ -78,7 +78,7 @@ var cephPages = []pageFault{
 	{name: "backfillfull", faults: []string{"backfillfull"}, pages: []string{`CephOSDBackfillFull`}},
 	{
 		name: "PGs undersized, nearfull", faults: []string{"pgs-undersized 5", "nearfull"},
-		pages: []string{`CephPGsUndersized`, `CephOSDNearFull`},
+		pages: []string{`CephPGsDegraded`, `CephPGsUndersized`, `CephOSDNearFull`},
 	},
 	{name: "OSD out, backfill", faults: []string{"osd-out-backfill 0"}},
 	{name: "PGs misplaced", faults: []string{"pgs-misplaced 3"}},

@@ -71,7 +71,8 @@ var claims = map[string]claim{
 	"HANoMaster":                of("", noMaster),
 	"HALRMDead":                 of("node", agentDead),
 	"HAFailoverSlow":            of("id", guestOff, guestLost),
-	"HAFailoverFailed":          of("", guestOff, guestLost).within(15 * time.Minute),
+	"HAFailoverFailed":          of("id", failoverFailed),
+	"HAFailoverLate":            of("", guestOff, guestLost).within(15 * time.Minute),
 	"HAFailoverImpossible":      of("id", pinned, badTarget),
 	"HADisarmed":                of("", disarmed),
 	"HAMaintenanceLeftOn":       of("node", forgotten),
@@ -106,7 +107,7 @@ var claims = map[string]claim{
 	"CephPGsInactive":            of("", dataBlocked),
 	"CephNextHostLossInactive":   of("", copyMissing),
 	"CephPGsUndersized":          of("", copyMissing, pgsUndersized),
-	"CephPGsDegraded":            of("", pgsDegraded),
+	"CephPGsDegraded":            of("", pgsDegraded, pgsUndersized, copyMissing),
 	"CephPGsStuck":               of("", pgsStuck),
 	"CephObjectsUnfound":         of("", unfound),
 	"CephPGsDamaged":             of("", pgsDamaged, repairFailed),
@@ -134,10 +135,14 @@ var claims = map[string]claim{
 // isWorseThan returns whether an alert is news after another one about the same trouble.
 func isWorseThan(alert, first string) bool {
 	switch alert {
-	case "HAFailoverFailed": // it says afterwards that the failover was late
+	case "HAFailoverLate": // it says afterwards that the failover was late
 		return slices.Contains([]string{"NodeDown", "HAFailoverSlow", "ClusterQuorumLost"}, first)
 	case "CephOSDDown", "CephOSDHostDown": // the OSD no longer comes back
 		return first == "CephOSDFlapping"
+	case "CephPGsDegraded": // it says that the copies stay away, which no message about the cause can
+		return first == "CephNextHostLossInactive"
+	case "CephPGsUndersized", "CephNextHostLossInactive": // they say why the PGs stay degraded, or what the next fault does
+		return first == "CephPGsDegraded"
 	case "CephClientsBlocked":
 		return first == "CephSlowOps"
 	case "MigrationFailing":
@@ -153,7 +158,7 @@ func about(labels map[string]string, t *trouble) bool {
 	switch {
 	case !slices.Contains(c.kinds, t.kind), c.label != "" && !t.isOfCluster() && t.label(c.label) != labels[c.label]:
 		return false
-	case name == "HAFailoverFailed":
+	case name == "HAFailoverLate":
 		return t.diedWith != nil && t.guest.ha && t.diedWith.name == labels["node"]
 	case t.kind == guestHalted:
 		return (t.how == pausedByMigration) == (name != "VMStoppedByError")

@@ -237,7 +237,7 @@ func (r *reader) readStart(a relay.Alert) {
 		if first := troubles[0].announcedBy; !isWorseThan(name, first) {
 			r.report(needlessMessage, name+" after "+first+r.blindSpot(a.Labels), "%q is a second message about: %s", summary, troubles[0])
 		}
-	case troubles[0].kind == copyMissing && name != "CephNextHostLossInactive": // only that alert says what the next fault does
+	case troubles[0].kind == copyMissing && name == "CephPGsUndersized": // the other alerts say that it lasts, or what the next fault does
 		r.report(needlessMessage, name+" after its cause", "%q is a second message about a fault", summary)
 	}
 }

@@ -40,6 +40,8 @@ const (
 	badTarget     kind = "an HA node cannot start guests"
 	frozen        kind = "HA guest frozen on a dead node"
 	notRecovered  kind = "HA guest lost while HA is disarmed"
+
+	failoverFailed kind = "failover failed"
 )
 
 // limit returns the time within which a message must name a trouble, 0 if none is needed. Limits of 8 minutes and more are for
@@ -347,6 +349,24 @@ func (t *truth) observeHAGuest(g *guest) {
 	isMoved := g.diedWith != nil && g.diedWith != n && g.haRequested == "started"
 	waitsForHA := !g.running && g.haState == "freeze" && w.has(disarmed) && n.lrmMode != "restart"
 	t.addIf(waitsForHA && (isLeft || isMoved), subject{kind: notRecovered, guest: g})
+
+	t.observeFailover(g)
+}
+
+// observeFailover adds the failed failover of an HA guest. It lasts until the guest runs, or need not run.
+func (t *truth) observeFailover(g *guest) {
+	const longestFailover = 5 * time.Minute
+	if g.running || g.haRequested != "started" {
+		return
+	}
+
+	// A guest that was off before the loss of its node needs a failover too.
+	failed := subject{kind: failoverFailed, guest: g}
+	hasFailed := slices.ContainsFunc(t.open, func(o *trouble) bool { return o.subject == failed })
+	isStuck := g.haState == "error" || (g.haState == "recovery" && t.world.nodeFor(g) == nil)
+	isOverdue := g.diedWith != nil && t.world.now-g.diedAt >= longestFailover
+	isLeft := !g.node.inRing && t.world.now-g.node.inRingAt >= longestFailover && g.haState != "error"
+	t.addIf(hasFailed || isOverdue || isLeft || (isStuck && (g.diedWith != nil || g.wasFenced)), failed)
 }
 
 func (t *truth) observeCeph(c *cephCluster) {

@@ -126,16 +126,17 @@ const (
 type guest struct {
 	guestState
 	guestJournal
-	vmid     int
-	kind     string // qemu or lxc
-	name     string
-	haID     string // vm:100
-	ha       bool
-	onBoot   bool
-	runs     []time.Duration // when it was started
-	diedWith *node           // its node was lost while it ran, and it has not run since
-	diedAt   time.Duration
-	resets   []time.Duration // when the watchdog of its node has ended it
+	vmid      int
+	kind      string // qemu or lxc
+	name      string
+	haID      string // vm:100
+	ha        bool
+	onBoot    bool
+	runs      []time.Duration // when it was started
+	wasFenced bool            // HA has fenced its node, and it has not run since
+	diedWith  *node           // its node was lost while it ran, and it has not run since
+	diedAt    time.Duration
+	resets    []time.Duration // when the watchdog of its node has ended it
 
 	startsAfter    time.Duration // the start delays of the guests before it
 	copyTime       time.Duration // of its memory in a migration, if that is longer than migrationTime
@@ -552,6 +553,7 @@ func (w *world) run(g *guest) {
 	g.startedAt = w.now
 	g.runs = append(g.runs, w.now)
 	g.diedWith = nil
+	g.wasFenced = false
 	g.failedHere = 0
 	g.failedNodes = 0
 }

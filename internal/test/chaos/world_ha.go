@@ -154,6 +154,7 @@ func (w *world) manageNode(n *node) {
 		for _, g := range w.guestsOn(n) {
 			if g.haState == "fence" {
 				g.haState = "recovery"
+				g.wasFenced = true
 			}
 		}
 	case n.inRing && n.lrmMode == "maintenance":

@@ -139,7 +139,7 @@ func Faults() []Fault {
 		{
 			Name: "lost nodes suppress CephPGsInactive",
 			File: "packaging/alertmanager/alertmanager.yml",
-			Old:  `"CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"`,
+			Old:  `"CephNextHostLossInactive|CephPGsUndersized"`,
 			New:  `"CephNextHostLossInactive|CephPGs.+"`,
 		},
 		{

@@ -1,0 +1,88 @@
+rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml]
+evaluation_interval: 1m
+group_eval_order: [ceph-recording, ceph-pg, ceph-usual]
+tests:
+  - name: a host is lost for half an hour, and some of its PGs are empty
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x100'}
+      - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x4 9x29 0x5'}
+      - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x4 16x29 0x5'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: CephPGsDegraded, exp_alerts: []}
+      - eval_time: 25m
+        alertname: CephPGsDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph, cluster: a}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded (a)
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 16.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+      - {eval_time: 36m, alertname: CephPGsDegraded, exp_alerts: []}
+
+  - name: a slow reboot
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x100'}
+      - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x4 16x14 3x2 0x9'}
+      - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x4 16x14 0x12'}
+    alert_rule_test:
+      - {eval_time: 22m, alertname: CephPGsDegraded, exp_alerts: []}
+      - {eval_time: 26m, alertname: CephPGsDegraded, exp_alerts: []}
+
+  - name: OSDs catch up after a maintenance, until the recovery stops
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x100'}
+      - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 4x70'}
+      - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 0x70'}
+      - {series: 'ceph_osd_flag_noout{cluster="a",job="proxmox",instance="pve1"}', values: '1x29 0x70'}
+      - {series: 'ceph_num_objects_degraded{cluster="a",job="proxmox",instance="pve1"}', values: '4000x29 4000-100x30 1000x40'}
+    alert_rule_test:
+      - {eval_time: 29m, alertname: CephPGsDegraded, exp_alerts: []}
+      - {eval_time: 60m, alertname: CephPGsDegraded, exp_alerts: []}
+      - eval_time: 90m
+        alertname: CephPGsDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph, cluster: a}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded (a)
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 4.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+
+  - name: a node is off in the maintenance mode of HA
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x100'}
+      - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x30'}
+      - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x30'}
+      - {series: 'ceph_daemon:ceph_osd_up:max{cluster="a",ceph_daemon="osd.2",node="pve3"}', values: '0x30'}
+      - {series: 'cluster_node_state:pve_ha_state:max{cluster="a",node="pve3",state="maintenance"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: CephPGsDegraded, exp_alerts: []}
+
+  - name: neither noout nor PGs in an unknown state end it
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x100'}
+      - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 0x5'}
+      - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 0x5'}
+      - {series: 'ceph_osd_flag_noout{cluster="a",job="proxmox",instance="pve1"}', values: '0x24 1x10'}
+      - {series: 'cluster:ceph_pg_inactive:sum{cluster="a"}', values: '0x29 16x5'}
+    alert_rule_test:
+      - eval_time: 29m
+        alertname: CephPGsDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph, cluster: a}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded (a)
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 16.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+      - eval_time: 33m
+        alertname: CephPGsDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: ceph, cluster: a}
+            exp_annotations:
+              summary: Placement groups in Ceph are degraded (a)
+              description: 'The data in a degraded placement group (PG) has too few copies.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
