@@ -77,6 +77,7 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 	if replaced > 0 {
 		m.Notes = append(m.Notes, "The jobs of the bundle replace yours for the same exporters.")
 	}
+	m.Notes = append(m.Notes, f.userRuleNotes(s.Names(), jobs, others)...)
 
 	blocks, err := f.blocks(root, jobs)
 	if err != nil {

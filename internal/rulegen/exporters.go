@@ -60,8 +60,8 @@ func (e Exporter) Title() string {
 	return string(e) + "_exporter"
 }
 
-// exporterOf returns the Exporter that also has this metric of Quorate, or "" if there is none.
-func exporterOf(metric string) Exporter {
+// ExporterOf returns the Exporter that also has this metric of Quorate, or "" if there is none.
+func ExporterOf(metric string) Exporter {
 	if !sharedMetric.MatchString(metric) {
 		return ""
 	}
@@ -99,7 +99,7 @@ func (n Names) Avoids(e Exporter) bool {
 
 // Metric returns the name under which Prometheus stores the metric with this documented name.
 func (n Names) Metric(documented string) string {
-	if compatibleMetric.MatchString(documented) && n.Avoids(exporterOf(documented)) {
+	if compatibleMetric.MatchString(documented) && n.Avoids(ExporterOf(documented)) {
 		return n.Prefix + documented
 	}
 	return documented

@@ -42,7 +42,7 @@ func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
 func prefixIn(text string) (prefix string, beside []Exporter) {
 	matches := map[Exporter][][]string{}
 	for _, m := range sampleMetric.FindAllStringSubmatch(text, -1) {
-		e := exporterOf(m[2])
+		e := ExporterOf(m[2])
 		matches[e] = append(matches[e], m)
 	}
 	if ofOwnMetric := mostFrequent(matches[""]); ofOwnMetric != "" {
