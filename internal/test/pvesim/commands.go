@@ -77,8 +77,8 @@ func commands() []command {
 		{`nft delete table inet quorate_drill`, do(mendLinks)},
 
 		{`pgrep --list-full --full quorate\[ \]serve`, exporterProcess},
-		{`curl .* http://localhost:9921/metrics\?collect\[\]=disk`, diskMetrics},
-		{`curl .* (http://(?:localhost:9921/metrics(?:\?collect\[\]=(?:migration|pools|boot|network))?|127\.0\.0\.1:992[23]/\S*))`, getLocal},
+		{`curl .* (http://127\.0\.0\.1:992[23]/\S*)`, func(s *shell) string { return s.getLocal(s.args[1]) }},
+		{`curl .* (https?)://[^/\s]+/metrics(\?collect\[\]=(?:disk|migration|pools|boot|network))?`, scrapeExporter},
 
 		// Services and power.
 		{`systemctl is-active (\S+)`, isActive},

@@ -294,13 +294,8 @@ type unit struct {
 	program   string // that it ran when it was last started
 	transient bool   // made by systemd-run: it is gone after a boot
 	failed    bool   // it stays loaded
-}
 
-func exporterProcess(s *shell) string {
-	if s.units["quorate"] == nil {
-		return s.end("", 1, "")
-	}
-	return "1234 /usr/bin/quorate serve\n"
+	exporter exporterStart // only for the unit quorate
 }
 
 // diskMetrics has what the exporter says about the disks.
@@ -378,6 +373,9 @@ func startUnits(s *shell) {
 		}
 		delete(s.halted, name)
 		s.units[name] = &unit{program: s.programOf(name)}
+		if name == "quorate" {
+			s.units[name].exporter = s.startExporter()
+		}
 	}
 }
 

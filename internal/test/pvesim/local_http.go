@@ -12,12 +12,12 @@ func (c *Cluster) ServeLocal(i int, get func(url string) (body string, err error
 	c.update(func() { c.node(i).localHTTP = get })
 }
 
-func getLocal(s *shell) string {
+func (s *shell) getLocal(url string) string {
 	const cannotConnect = 7
 	if s.localHTTP == nil {
 		return s.end("", cannotConnect, "curl: (7) Failed to connect\n")
 	}
-	body, err := s.localHTTP(s.args[1])
+	body, err := s.localHTTP(url)
 	if err != nil {
 		return s.end("", cannotConnect, "curl: (7) "+err.Error()+"\n")
 	}
