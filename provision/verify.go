@@ -202,7 +202,7 @@ func (v *verifier) checkServices(ctx context.Context) {
 		v.addProblems(ctx, "backup-jobs", "enabled, with a next run time", "", e.Problems(steps.JobsOff))
 	}
 	if file.Monitoring.Exporter.Install {
-		v.addProblems(ctx, "exporters", "running on all nodes", "not running on ", e.Problems(steps.ExportersDown))
+		v.checkExporters(ctx)
 	}
 }
 

@@ -162,8 +162,12 @@ func afterApply(c *spec.Cluster, clusterFlags string, isPartial bool) string {
 
 // afterSetup returns the next step for the user of a cluster that has exporters, but no pager.
 func afterSetup(c *spec.Cluster, clusterFlags string) string {
-	address := net.JoinHostPort(c.Spec.Nodes[0].Host(), strconv.Itoa(c.Spec.Monitoring.Exporter.Port))
-	return "open the status page http://" + address + "/, then run `quorate pager install" + clusterFlags + " --notify ADDRESS` to receive alerts"
+	return "open the status page " + statusPageURL(c) + ", then run `quorate pager install" + clusterFlags + " --notify ADDRESS` to receive alerts"
+}
+
+// statusPageURL returns the address of the first node's status page without TLS.
+func statusPageURL(c *spec.Cluster) string {
+	return "http://" + net.JoinHostPort(c.Spec.Nodes[0].Host(), strconv.Itoa(c.Spec.Monitoring.Exporter.Port)) + "/"
 }
 
 // readPlan reads a plan that `provision plan --out` has saved. It returns nil if name is empty.

@@ -26,6 +26,8 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 	secured := c.Flag("secure", "Turn on TLS and a login for the status page and the metrics of all nodes. Later runs keep them. --no-secure turns them off.").IsSetByUser(&secureGiven).Bool()
 	rotateCA := rotateCAFlag(c)
 	dropOldCA := c.Flag("drop-old-ca", "Finish what --rotate-ca has begun: give all exporters a certificate from the new CA, and remove the old CA from the nodes.").Bool()
+	var prometheusGiven bool
+	prometheus := c.Flag("prometheus", "Let the status pages read alerts, history and charts from your own Prometheus. All nodes must reach this URL without a login. Later runs keep it; none removes it.").IsSetByUser(&prometheusGiven).PlaceHolder("URL").String()
 	deb := c.Flag("package", "Install this Debian package of quorate on the nodes. The default is the program that runs.").PlaceHolder("FILE").String()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -35,6 +37,14 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 		installsAllNodes := *f.nodes == "" && !*undo
 		if secureGiven && !installsAllNodes {
 			return exitSyntax, errors.New("--secure and --no-secure change all nodes: use them without --nodes and --undo")
+		}
+		if prometheusGiven {
+			if !installsAllNodes {
+				return exitSyntax, errors.New("--prometheus changes all nodes: use it without --nodes and --undo")
+			}
+			if _, err := nodes.ParsePrometheusFlag(*prometheus); err != nil {
+				return exitSyntax, err
+			}
 		}
 		if *rotateCA && *dropOldCA {
 			return exitSyntax, errors.New("use --rotate-ca first, and --drop-old-ca when your browsers and your own Prometheus have the new CA")
@@ -56,6 +66,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			if err := s.PrepareSetup(ctx, *deb); err != nil {
 				return exitUnreachable, err
 			}
+			s.Prometheus = *prometheus
 			s.RotateToken = *rotate
 			s.RotateCA = *rotateCA
 			s.DropOldCA = *dropOldCA
@@ -92,6 +103,9 @@ func nextAfterSetup(s *provisionSession, clusterFlags string, isSecure bool) str
 	next := afterSetup(s.Spec, clusterFlags)
 	if len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0 {
 		next = "`quorate pager test" + clusterFlags + "` sends a test alert"
+	}
+	if s.Prometheus != "" && s.Prometheus != "none" {
+		next = "open the status page " + statusPageURL(s.Spec) + ", and check that it shows alerts and history"
 	}
 	if isSecure {
 		next = strings.Replace(next, "http://", "https://", 1) +

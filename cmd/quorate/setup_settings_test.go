@@ -171,3 +171,20 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 	c.expectGone(t, install.SettingsFile, install.TargetsUnitFile)
 	c.sh(t, 1, "cat "+alertconfig.Path, "") // it is the user's
 }
+
+func TestSetupTakesTheURLOfPrometheus(t *testing.T) {
+	testkit.Slow(t)
+	const url = "http://127.0.0.1:9090"
+	c := newPagedCluster(t)
+	c.expectRefusal(t, "the URL has a login", "setup", "--prometheus=http://me:secret@127.0.0.1:9090")
+	c.expectRefusal(t, "use it without --nodes", "setup", "--prometheus", url, "--nodes=pve1")
+
+	c.run(t, 0, "setup", "--prometheus", url)
+	c.expectNoChange(t)
+	if flags := c.sh(t, 3, "cat "+exporterFlags, ""); !strings.Contains(flags, "--web.prometheus-url="+url) {
+		t.Errorf("the flags of pve3 are\n%s", flags)
+	}
+
+	c.run(t, 0, "setup", "--prometheus=none")
+	c.expectGone(t, exporterFlags)
+}

@@ -3,6 +3,7 @@ package provisionproof
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
@@ -90,5 +91,68 @@ func TestARunForSomeNodesKeepsTheTokenOfTheOthersValid(t *testing.T) {
 	t.Run("an interrupted replacement is not continued", func(t *testing.T) {
 		must(t, w.Files.Write(w.Spec.Spec.Monitoring.Token.SecretOut+".pending", []byte("{}"), 0o600))
 		refused(t, w, onlyPVE1(steps.Flags{}), "all nodes need the new secret: run the command without --nodes")
+	})
+}
+
+func TestATokenIsReplacedOnlyIfAllExportersGetTheNewOne(t *testing.T) {
+	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
+	w.Fake.SetTokenPolicy("max-lifetime=7776000")
+	apply(t, w)
+	const path = "/access/users/quorate@pve/token/exporter"
+	runAsRoot(t, w, 1, fmt.Sprintf("pvesh set %s --expire %d", path, w.Now().AddDate(0, 0, 10).Unix()), "")
+
+	target := func(names ...string) func(*provision.Session) {
+		return func(s *provision.Session) { s.Options.Target = names }
+	}
+	both := target("monitoring", "exporter")
+	rotate := func(s *provision.Session) { s.RotateToken = true }
+
+	for advice, limit := range map[string]func(*provision.Session){
+		"use --target monitoring,exporter": target("monitoring"),
+		"without --nodes":                  func(s *provision.Session) { s.Options.Nodes = []string{"pve1"} },
+		"add exporter: {install: true}":    func(s *provision.Session) { s.Spec.Spec.Monitoring.Exporter.Install = false },
+		"a cluster file that has pve4":     omitLastNode,
+	} {
+		t.Run(advice, func(t *testing.T) {
+			refused(t, w, applyEdited(both, limit, rotate), advice)
+			expect(t, w, applyEdited(both, limit), engine.ExitOK, "this run does not renew it", advice, "0 changes made")
+		})
+	}
+
+	t.Run("only the step exporter", func(t *testing.T) {
+		refused(t, w, applyEdited(target("exporter"), rotate), "use --target monitoring,exporter")
+		expect(t, w, applyEdited(target("exporter")), engine.ExitOK, "Nothing to change")
+	})
+
+	failing := func(t *testing.T, node, file string) {
+		start(t.Context(), t, w, applyEdited(both, rotate), func(what string, _ bool) error {
+			if strings.HasPrefix(what, node) && strings.Contains(what, file) {
+				return errors.New("input/output error")
+			}
+			return nil
+		})
+	}
+	old, _, _ := w.Fake.FileOf(4, installedToken)
+
+	t.Run("a node cannot be read", func(t *testing.T) {
+		failing(t, "pve3", installedToken)
+		allNodesHave(t, w, installedToken, old)
+		sourcesAre(t, w, provision.OK, "all")
+	})
+
+	t.Run("the upgrade of the first exporter fails", func(t *testing.T) {
+		w.Program = built("newer")
+		failing(t, "pve1", theProgram+".new")
+		if now, _, _ := w.Fake.FileOf(4, installedToken); now == old {
+			t.Error("pve4 has the old token")
+		}
+		sourcesAre(t, w, provision.OK, "all")
+	})
+
+	t.Run("the token was deleted", func(t *testing.T) {
+		apply(t, w)
+		runAsRoot(t, w, 1, "pvesh delete "+path, "")
+		apply(t, w)
+		sourcesAre(t, w, provision.OK, "all")
 	})
 }

@@ -37,6 +37,8 @@ type Flags struct {
 
 	Secure *bool      // turn TLS and the login of the exporters on or off; nil keeps what the cluster has
 	Pager  PagerFlags // the settings of the pager that change
+
+	Prometheus string // URL of the Prometheus that the status pages read; "none" removes it, and "" keeps what the cluster has
 }
 
 // PagerFlags are the flags of `quorate pager install` whose values are stored in the cluster. An empty field keeps the stored value.

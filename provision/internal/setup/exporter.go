@@ -2,6 +2,7 @@ package setup
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -63,19 +64,29 @@ func ExportersDown(o *op.Op) ([]string, error) {
 type exporterInstall struct {
 	files  []nodeFile
 	token  string // the API token with its secret; "" if the secret is not known yet
-	rotate bool   // the step "monitoring", which runs earlier, replaces the token in this run
+	rotate bool   // the step "monitoring", which runs earlier, creates or replaces the token in this run
 
 	security securityState
 }
 
 func readExporterInstall(o *op.Op) (want exporterInstall, err error) {
-	if want.rotate, err = isTokenRotationDue(o); err != nil {
+	renewal, err := readTokenRenewal(o)
+	if err != nil {
+		return want, err
+	}
+	if renewal.required && !o.RunsStep("monitoring") {
+		return want, errors.New("the API token needs a new secret, which the step monitoring creates: use --target monitoring,exporter")
+	}
+	want.rotate = renewal.due && renewal.obstacle == "" && o.RunsStep("monitoring")
+
+	prometheus, err := prometheusURL(o)
+	if err != nil {
 		return want, err
 	}
 	if want.security, err = readSecurity(o); err != nil {
 		return want, err
 	}
-	if want.files, err = exporterFiles(o.Env, want.security.on); err != nil {
+	if want.files, err = exporterFiles(o.Env, want.security.on, prometheus); err != nil {
 		return want, err
 	}
 	want.token, err = knownToken(o)

@@ -76,16 +76,11 @@ func whyKeyUsersWouldBreak(o *op.Op, keyring string) (string, error) {
 		return "all nodes need the new key; run this command without --nodes", nil
 	}
 
-	members, err := o.Cluster()
-	if err != nil {
+	unlisted, err := unlistedMember(o)
+	if err != nil || unlisted == "" {
 		return "", err
 	}
-	for _, n := range members.Nodes {
-		if !slices.Contains(o.Names(), n.Name) {
-			return "all nodes need the new key; add " + n.Name + " to the file", nil
-		}
-	}
-	return "", nil
+	return "all nodes need the new key; add " + unlisted + " to the file", nil
 }
 
 // hasOnlyExporterCaps returns whether the user in a keyring has exactly the capabilities in cephCaps.

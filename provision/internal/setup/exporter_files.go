@@ -28,7 +28,7 @@ func absentFile(kind, path string) nodeFile {
 }
 
 // exporterFiles returns the program or the Debian package, and the configuration of its service.
-func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
+func exporterFiles(e *op.Env, secured bool, prometheus string) ([]nodeFile, error) {
 	name, deb, program, err := exporterProgram(e)
 	if err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 	if deb == nil {
 		unit := []byte(fileHeader + packaging.Unit(programPath))
 		return []nodeFile{
-			exporterSettings(e, secured),
+			exporterSettings(e, secured, prometheus),
 			{kind: "program", path: programPath, mode: "0755", to: "this quorate", data: program, text: "copy this quorate to " + programPath},
 			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
 		}, nil
@@ -47,7 +47,7 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 	// The unit is removed last, because systemd needs a unit to stop the service.
 	link := "link to " + packagedPath
 	return []nodeFile{
-		exporterSettings(e, secured),
+		exporterSettings(e, secured, prometheus),
 		{kind: "package", path: packagePath, to: name, data: deb, text: "install " + name},
 		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
 		absentFile("unit", unitPath),
@@ -55,8 +55,8 @@ func exporterFiles(e *op.Env, secured bool) ([]nodeFile, error) {
 }
 
 // exporterSettings returns the systemd drop-in with those flags of the exporter that differ from their default values. If there are none,
-// the drop-in must not exist.
-func exporterSettings(e *op.Env, secured bool) nodeFile {
+// the drop-in must not exist. prometheus is the URL of the user's Prometheus, or "".
+func exporterSettings(e *op.Env, secured bool, prometheus string) nodeFile {
 	m := e.Want().Monitoring
 	var flags []string
 	if m.Exporter.Port != nodes.ExporterPort {
@@ -71,13 +71,20 @@ func exporterSettings(e *op.Env, secured bool) nodeFile {
 	if secured {
 		flags = append(flags, secure.Flag)
 	}
+	to := "port, user and keyring of the file"
+	text := "write the flags of the exporter to " + dropInPath
+	if prometheus != "" {
+		flags = append(flags, prometheusFlag+"="+prometheus)
+		to += ", Prometheus " + prometheus
+		text += ", with the Prometheus " + prometheus
+	}
 
 	if flags == nil {
 		return absentFile("settings", dropInPath)
 	}
 	return nodeFile{
 		kind: "settings", path: dropInPath, mode: "0644", data: []byte(fileHeader + packaging.ClusterArguments(flags...)),
-		to: "port, user and keyring of the file", text: "write the flags of the exporter to " + dropInPath,
+		to: to, text: text,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	proxmox "github.com/luthermonson/go-proxmox"
 
@@ -30,39 +31,57 @@ func tokenPath(e *op.Env) string {
 	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
 }
 
-// isTokenRotationDue returns whether this run still has to replace the token. That is so after an interrupted attempt, with --rotate-token,
-// and if the token expires soon. "Soon" is a third of the lifetime that the cluster's token policy gives a new token: for 90 days, the last
-// 30. Without such a policy, or in a run for only some nodes, only a token that has expired is replaced.
-func isTokenRotationDue(o *op.Op) (bool, error) {
-	if pending, err := o.LocalFile(pendingTokenPath(o.Env)); err != nil || pending != "" {
-		return err == nil, err
+// A tokenRenewal says whether the token needs a new secret.
+type tokenRenewal struct {
+	due      bool
+	required bool   // the run must not continue with the old secret
+	obstacle string // why this run cannot replace the token, and what to do; "" if it can
+}
+
+// readTokenRenewal returns whether this run still has to create a secret. That is so if the token does not exist, after an interrupted
+// attempt, with --rotate-token, and if the token expires soon.
+func readTokenRenewal(o *op.Op) (r tokenRenewal, err error) {
+	pending, err := o.LocalFile(pendingTokenPath(o.Env))
+	if err != nil {
+		return r, err
 	}
-	if o.TokenRotated() {
-		return false, nil
-	}
-	if o.RotateToken {
-		return true, nil
+	if pending == "" && o.TokenRotated() {
+		return r, nil
 	}
 
 	user, err := readAccount(o)
 	if err != nil {
-		return false, err
+		return r, err
 	}
 	old := tokenOf(user, o.Want().Monitoring.Token.ID)
-	if old == nil || old.Expire.V == 0 {
+	if old == nil && pending == "" {
+		return tokenRenewal{due: true}, nil
+	}
+
+	r.required = pending != "" || o.RotateToken
+	if !r.required {
+		if soon, err := expiresSoon(o, old); err != nil || !soon {
+			return r, err
+		}
+	}
+	r.due = true
+	r.obstacle, err = tokenObstacle(o)
+	return r, err
+}
+
+// expiresSoon returns whether a token has less than a third left of the lifetime that the cluster's token policy gives a new token: for 90
+// days, the last 30. Without such a policy, it returns whether the token has expired.
+func expiresSoon(o *op.Op, t *pve.Token) (bool, error) {
+	if t.Expire.V == 0 {
 		return false, nil
 	}
-
-	now := o.Clock.Now()
-	remaining := old.Expire.V - now.Unix()
-	if o.SomeNodes { // the exporters of the other nodes need the old secret for as long as it is valid
-		return remaining < 0, nil
-	}
-
 	options, err := op.From(o, "", pve.ClusterOptions().ByName)
 	if err != nil {
 		return false, err
 	}
+
+	now := o.Clock.Now()
+	remaining := t.Expire.V - now.Unix()
 	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix()) // seconds that a new token would be valid; 0 without a token policy
 	return remaining < lifetime/3, nil
 }
@@ -85,14 +104,18 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 		return []engine.Change{planNewToken(o.Env, options[""])}, nil
 	}
 
-	rotate, err := isTokenRotationDue(o)
+	renewal, err := readTokenRenewal(o)
 	if err != nil {
 		return nil, err
 	}
 
 	id := tokenID(o.Env)
 	switch {
-	case rotate:
+	case renewal.obstacle != "" && !renewal.required:
+		end := time.Unix(old.Expire.V, 0).UTC().Format(time.DateOnly)
+		text := "the API token " + id + " has the expiry date " + end + ", and this run does not renew it"
+		return []engine.Change{{Text: text, Path: "token/" + id, Action: engine.Noop, Note: renewal.obstacle}}, nil
+	case renewal.due:
 		kept := settingsToKeep(pending, old, acl, id)
 		expiry := options[""].TokenExpiry(o.Clock.Now())
 		c := engine.Change{
@@ -103,10 +126,8 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 		if pending != nil {
 			c.Text += ", with the rights that an interrupted run has saved in " + pendingTokenPath(o.Env)
 		}
-		// Without the flag or an interrupted replacement, the token has expired, or the run that created it has not saved its secret.
-		isRequested := o.RotateToken || pending != nil
-		if o.SomeNodes && old != nil && isRequested {
-			c = op.Forbidden(c, "all nodes need the new secret: run the command without --nodes")
+		if renewal.obstacle != "" {
+			c = op.Forbidden(c, renewal.obstacle)
 		}
 		return []engine.Change{c}, nil
 	case saved == "":
@@ -176,8 +197,14 @@ func planNewToken(e *op.Env, options pve.Options) engine.Change {
 	return c
 }
 
-// rotateToken deletes the token if it exists, and creates it again with the settings and the rights in kept.
+// rotateToken deletes the token if it exists, and creates it again with the settings and the rights in kept. It then writes the new
+// secret to all exporters that had the old one.
 func rotateToken(o *op.Op, exists bool, kept tokenSettings, expiry int64) error {
+	holders, err := tokenHolders(o)
+	if err != nil {
+		return err
+	}
+
 	// Proxmox VE deletes the ACL entries of a token together with the token. After an interruption, only this file has them.
 	if err := writePendingToken(o, kept); err != nil {
 		return err
@@ -195,7 +222,10 @@ func rotateToken(o *op.Op, exists bool, kept tokenSettings, expiry int64) error 
 	if expiry == 0 && kept.Expire > o.Clock.Now().Unix() {
 		expiry = kept.Expire
 	}
-	return createToken(o, kept, expiry)
+	if err := createToken(o, kept, expiry); err != nil {
+		return err
+	}
+	return distributeToken(o, holders)
 }
 
 // createToken creates the token, saves its secret and gives it its rights. It then removes the file at pendingTokenPath, which the caller
