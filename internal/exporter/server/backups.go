@@ -130,11 +130,11 @@ func (b backups) table() table {
 	t.Note = "The times are from the task logs. Quorate does not check that a backup still exists."
 	switch {
 	case !b.allTasks && !b.allReplicas:
-		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need the pager on this node."
+		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
 	case !b.allTasks:
-		t.Note = "A query to the pager failed, so backup tasks of other nodes can be missing."
+		t.Note = "A query to Prometheus failed, so backup tasks of other nodes can be missing."
 	case !b.allReplicas:
-		t.Note += " A query to the pager failed, so the replication jobs of other nodes are missing."
+		t.Note += " A query to Prometheus failed, so the replication jobs of other nodes are missing."
 	}
 
 	for _, g := range b.guests {

@@ -47,7 +47,7 @@ func TestTheTableOfBackupsNamesWhatWasNotRead(t *testing.T) {
 	facts := told(t, sample{nodes: 3, guests: 3}.metrics())
 	read := map[string]float64{}
 	for want, latest := range map[string]history.Latest{
-		"need the pager on this node.":                     {},
+		"need a Prometheus: " + wantAdvice:                 {},
 		"the replication jobs of other nodes are missing.": {Backup: read, BackupFailed: read},
 		"backup tasks of other nodes can be missing.":      {Backup: read, Replication: map[string]history.Replication{}},
 	} {

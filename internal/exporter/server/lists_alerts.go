@@ -22,7 +22,7 @@ func alertTable(s cluster.State) table {
 		t.Unknown = true
 		return t
 	case s.Pager == nil:
-		t.Note = "Alerts need a pager. Run `quorate pager install`."
+		t.Note = "Alerts need a Prometheus. Run `quorate setup --prometheus URL` to use your own, or `quorate pager install`."
 		return t
 	case s.Pager.Broken != "":
 		t.Note = "Unknown whether alerts are sent or silenced: " + s.Pager.Broken

@@ -26,7 +26,7 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 	}
 	switch {
 	case errors.Is(err, history.ErrNoPrometheus):
-		t.Note = "Events and charts need the pager on this node. Open this page on a node with the pager, or run `quorate pager install`."
+		t.Note = "Events and charts need a working Prometheus: " + prometheusAdvice
 	case err != nil:
 		t.Note = err.Error()
 		t.Unknown = true

@@ -33,12 +33,14 @@ func (c *card) setUnknown() {
 	c.Answer = "unknown"
 }
 
-// needsPager returns the note for values that could not be read from the Prometheus of this node. The argument what names these values in
-// the plural, such as "Forecasts".
-func needsPager(s cluster.State, what string) string {
-	note := what + " need a working pager on this node."
+// prometheusAdvice names the two ways in which the page gets a Prometheus.
+const prometheusAdvice = "your own (`quorate setup --prometheus URL`), or a pager on this node."
+
+// needsPrometheus returns the note for values that could not be read from a Prometheus. The argument what names these values in the
+// plural, such as "Forecasts".
+func needsPrometheus(s cluster.State, what string) string {
 	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {
-		note += " Open the page of " + s.Pager.Node + "."
+		return what + " need a working pager on this node. Open the page of " + s.Pager.Node + "."
 	}
-	return note
+	return what + " need a working Prometheus: " + prometheusAdvice
 }

@@ -75,7 +75,7 @@ func (b backups) card() card {
 // cardNote describes the guests that have no line on the card. recent has the Unix times of the recent backups.
 func (b backups) cardNote(recent []float64, withoutBackup, stoppedWithoutBackup []string) string {
 	if !b.agesJudged {
-		return needsPager(b.state, "Old backups, and those of other nodes,")
+		return needsPrometheus(b.state, "Old backups, and those of other nodes,")
 	}
 
 	var sentences []string

@@ -32,10 +32,10 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 	switch {
 	case errors.Is(err, history.ErrNoPrometheus):
 		c.setUnknown()
-		c.Note = needsPager(s, "Most events")
+		c.Note = needsPrometheus(s, "Most events")
 	case err != nil:
 		c.setUnknown()
-		c.Note = "The pager cannot be read, so events can be missing."
+		c.Note = "Prometheus cannot be read, so events can be missing."
 	case c.lines == nil && day.Note != "":
 		c.setUnknown()
 	case c.lines != nil && migrations > 0:

@@ -61,7 +61,7 @@ func spaceCard(s cluster.State, latest history.Latest) card {
 
 	switch {
 	case latest.Full == nil || latest.WithTrend == nil || latest.GrowingPools == nil:
-		c.Note = needsPager(s, "Forecasts")
+		c.Note = needsPrometheus(s, "Forecasts")
 	case len(latest.WithTrend) == 0:
 		c.Note = "Forecasts need two days of data."
 	default:

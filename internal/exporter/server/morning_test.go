@@ -124,7 +124,7 @@ Recent backups: 9 guests, the oldest 9h 0m ago.`},
 Recent backups: 11 guests, the oldest 9h 0m ago.`},
 		"no pager": {change: withoutPager, want: `
 [unknown] unknown
-Old backups, and those of other nodes, need a working pager on this node.`},
+Old backups, and those of other nodes, need a working Prometheus: ` + wantAdvice},
 		"the pager is on another node": {
 			change: func(known *remembered) {
 				*known = remembered{pager: &cluster.Pager{Node: "pve2"}}
@@ -149,11 +149,11 @@ root disk of pve2: 20 % used
 	checkCard(t, ofSpace, map[string]cardCase{
 		"nothing grows": {want: steady + "From the growth of the last two days."},
 		"a new pager":   {change: func(known *remembered) { clear(known.latest.WithTrend) }, want: steady + "Forecasts need two days of data."},
-		"no pager":      {change: withoutPager, want: steady + "Forecasts need a working pager on this node."},
+		"no pager":      {change: withoutPager, want: steady + "Forecasts need a working Prometheus: " + wantAdvice},
 		"no quorum":     {metrics: []string{`pve_cluster_quorum 0`}, want: "[unknown] unknown"},
 		"the query for pools fails": {
 			change: func(known *remembered) { known.latest.GrowingPools = nil },
-			want:   steady + "Forecasts need a working pager on this node.",
+			want:   steady + "Forecasts need a working Prometheus: " + wantAdvice,
 		},
 		"no quorum, and a pool grows": {
 			metrics: []string{`pve_cluster_quorum 0`},
@@ -212,7 +212,7 @@ pve1: 1 update
 1 node
 [unknown] pve2, pve3: unknown
 pve1: 3 updates
-The updates of other nodes need a working pager on this node. ` + reboots},
+The updates of other nodes need a working Prometheus: ` + wantAdvice + " " + reboots},
 	})
 }
 
@@ -250,7 +250,7 @@ today 03:00: a backup failed on pve2
 today 02:00: a backup failed on pve1`},
 		"the pager hangs": {change: func(known *remembered) { *known = remembered{historyErr: errors.New("timeout")} }, want: `
 [unknown] unknown
-The pager cannot be read, so events can be missing.`},
+Prometheus cannot be read, so events can be missing.`},
 		"no pager": {
 			metrics: []string{`pve_uptime_seconds{id="node/pve2"} 14400`, `pve_ha_fence_total{node="pve2"} 1`, `pve_task_failed_total{type="vzdump"} 2`},
 			change:  withoutPager,
@@ -259,7 +259,7 @@ The pager cannot be read, so events can be missing.`},
 today 03:00: pve2 booted
 pve2: 1 fence since the exporter started
 pve1: 2 failed tasks since the exporter started
-Most events need a working pager on this node.`},
+Most events need a working Prometheus: ` + wantAdvice},
 	})
 }
 
@@ -270,3 +270,5 @@ func TestANightIsNotQuietIfAPagerWasNotRead(t *testing.T) {
 		t.Errorf("the card is %q, want %q", got, want)
 	}
 }
+
+const wantAdvice = "your own (`quorate setup --prometheus URL`), or a pager on this node."

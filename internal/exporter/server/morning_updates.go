@@ -19,7 +19,7 @@ const rebootNote = "Pending reboots are unknown. To list them, run `quorate roll
 func updatesCard(f collector.Facts, s cluster.State, latest history.Latest) card {
 	c := card{Title: "Nodes that wait for updates", Tab: "nodes", Severity: cluster.Info, Note: rebootNote}
 	if latest.Updates == nil {
-		c.Note = needsPager(s, "The updates of other nodes") + " " + rebootNote
+		c.Note = needsPrometheus(s, "The updates of other nodes") + " " + rebootNote
 	}
 
 	pending := map[string]float64{}
