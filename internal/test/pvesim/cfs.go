@@ -75,7 +75,7 @@ func (n *node) etcPVE() map[string]string {
 	rules := choose(c.opt.Version == V84, haGroups, haRules)
 	files := map[string]string{
 		".members": n.membersFile(), ".vmlist": f.vmlistFile(), "datacenter.cfg": settingLines("%s: %s\n", f.options), "ha/crm_commands": "",
-		"pve-root-ca.pem": n.authority().pem(),
+		"pve-root-ca.pem": n.authority().pem(), "user.cfg": f.userFile(),
 	}
 	for _, table := range []string{storages, backupJobs, haResources, rules} {
 		files[table] = f.text(table)

@@ -46,6 +46,7 @@ func commands() []command {
 		{`bash -c if test -e .* (\S+)`, testFile},
 		{`bash -c for p in .* exist (.+)`, pathsExist},
 		{`bash -c shopt .* usb-ids (.+)`, usbIDs},
+		{`find /etc/pve/ -ignore_readdir_race -type f -not -name \.\* -size \+3c -printf %P\\0`, findClusterFiles},
 		{`grep -RhsE .+`, grepFiles},
 		{`(/\S+) --version`, programVersion},
 
@@ -65,6 +66,10 @@ func commands() []command {
 			return "pve-manager/" + s.c.opt.Version.release() + " (running kernel: " + s.kernel + ")"
 		})},
 		{`lsblk .*`, text(`{"blockdevices":[]}`)},
+		{`zfs list -H -t filesystem -o name`, line(func(s *shell) string { return strings.Join(s.volumes.datasets, "\n") })},
+		{`zpool create (\w+) /dev/\S+`, do(func(s *shell) { s.volumes.datasets = append(s.volumes.datasets, s.args[1]) })},
+		{`vgs --noheadings -o vg_name`, line(func(s *shell) string { return "  " + strings.Join(s.volumes.groups, "\n  ") })},
+		{`lvs --noheadings -o lv_full_name`, line(func(s *shell) string { return "  " + strings.Join(s.volumes.thinPools, "\n  ") })},
 		{`ip -json address`, showAddresses},
 		{`ping -n (?:-M do -s (\d+) )?-c (\d+) .*?(\S+)`, ping},
 		{`ip neighbor show (\S+)`, neighbor},

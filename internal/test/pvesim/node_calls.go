@@ -19,6 +19,8 @@ const (
 
 // machine is the state of a node that is not in pmxcfs.
 type machine struct {
+	volumes localVolumes
+
 	snapshots []string // of ZFS
 
 	files        map[string]nodeFile

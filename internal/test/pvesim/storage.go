@@ -38,6 +38,7 @@ const (
 // storageTypes are the types that the program and its tests create.
 var storageTypes = map[string]storageType{
 	"dir":     {"images rootdir vztmpl iso backup snippets none import", "path", "format is_mountpoint preallocation" + mountSettings + backupSettings, false},
+	"btrfs":   {"images rootdir vztmpl iso backup snippets none import", "path", "format is_mountpoint nocow preallocation mkdir create-base-path create-subdirs" + backupSettings, false},
 	"nfs":     {"images rootdir vztmpl iso backup snippets import", "server export", "path options format preallocation" + mountSettings + backupSettings, true},
 	"cifs":    {"images rootdir vztmpl iso backup snippets import", "server share", "path subdir username password domain options" + mountSettings + backupSettings, true},
 	"lvm":     {"images rootdir", "vgname", "base saferemove tagged_only bwlimit", false},
@@ -77,6 +78,13 @@ func checkStorage(q *call, s, before *object) {
 	}
 	if t.shared {
 		s.set["shared"] = "1"
+	}
+
+	if s.id == "local" { // parse_config in PVE::Storage::Plugin drops its node list
+		delete(s.set, "nodes")
+	}
+	if before == nil && q.n.enables(s) {
+		q.n.volumes.add(s)
 	}
 }
 
@@ -156,7 +164,7 @@ func (q *call) storageRow(s *object) obj {
 		u = q.c.space(s)
 	}
 	return obj{
-		"type": s.kind, "content": s.set["content"], "shared": bit(s.on("shared")), "enabled": bit(!s.on("disable")), "active": bit(active),
+		"type": s.kind, "content": s.set["content"], "shared": bit(s.on("shared")), "enabled": bit(q.n.enables(s)), "active": bit(active),
 		"total": u.total, "used": u.used, "avail": u.total - u.used,
 	}
 }

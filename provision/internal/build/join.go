@@ -24,9 +24,17 @@ func Join(e *op.Env) engine.Step {
 		Title:  "other nodes join the cluster",
 		Needs:  []string{"cluster-create"},
 		Resume: e.Resume("clusterjoin"),
-		Plan:   e.Plan(PlanMembers),
+		Plan:   e.Plan(planJoins),
 		Wait:   e.Do(waitForAllOnline),
 	}
+}
+
+func planJoins(o *op.Op) ([]engine.Change, error) {
+	changes, err := PlanMembers(o)
+	if err != nil {
+		return nil, err
+	}
+	return WithJoinEffects(o, changes, false)
 }
 
 // PlanMembers plans the joins of the nodes in the cluster file. It also checks the certificates and the corosync links of the members.

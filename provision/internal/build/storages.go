@@ -138,8 +138,7 @@ func InactiveStorages(o *op.Op) ([]string, error) {
 		for _, st := range o.Want().Storage {
 			active := slices.ContainsFunc(onNode, func(s pve.Settings) bool { return s["storage"] == st.ID && pve.On(s["active"]) })
 			s, exists := have[st.ID]
-			isForNode := len(s.Nodes) == 0 || slices.Contains(s.Nodes, n)
-			enabledOnNode := isForNode && !s.Disabled.V
+			enabledOnNode := s.IsFor(n) && !s.Disabled.V
 			expected := !exists || enabledOnNode // a storage that was not created yet is listed for every node
 			if expected && !active {
 				problems = append(problems, st.ID+" on "+n)

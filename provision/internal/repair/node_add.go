@@ -210,6 +210,15 @@ func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error
 }
 
 func (a *NodeAddition) planJoin(o *op.Op, v nodeView) ([]engine.Change, error) {
+	changes, err := a.planNewMember(o, v)
+	if err != nil {
+		return nil, err
+	}
+	reinstalled := a.replacesOldSystem(v) || v.Backup != "" // the record keeps the backup after the old installation is removed
+	return build.WithJoinEffects(o, changes, reinstalled)
+}
+
+func (a *NodeAddition) planNewMember(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if !a.replacesOldSystem(v) {
 		return build.PlanMembers(o)
 	}

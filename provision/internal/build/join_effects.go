@@ -1,0 +1,57 @@
+package build
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// WithJoinEffects completes a plan of PlanMembers or PlanJoin. A join replaces all of /etc/pve on the new node. So each join is preceded by
+// the changes that keep the local storages of the node, and followed by a line for everything else that the node loses. reinstalled is
+// true if the node replaces an old installation with its name.
+func WithJoinEffects(o *op.Op, changes []engine.Change, reinstalled bool) ([]engine.Change, error) {
+	if !slices.ContainsFunc(changes, isNewJoin) {
+		return changes, nil
+	}
+	m, err := o.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	storages, err := newStorageMerge(o, m.Node, reinstalled)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []engine.Change
+	for _, c := range changes {
+		if !isNewJoin(c) {
+			all = append(all, c)
+			continue
+		}
+
+		before, lostStorages, err := storages.plan(o, c.Node)
+		if err != nil {
+			return nil, err
+		}
+		lostFiles, err := lostConfiguration(o, m.Node, c.Node)
+		if err != nil {
+			return nil, err
+		}
+
+		all = slices.Concat(all, before, []engine.Change{c}, lostStorages, lostFiles)
+		if len(lostStorages)+len(lostFiles) > 0 {
+			const advice = "copy what you still need before the join; afterwards the old /etc/pve is only in a database dump in /var/lib/pve-cluster/backup"
+			all = append(all, joinNotice(c.Node, "backup", advice))
+		}
+	}
+	return all, nil
+}
+
+// isNewJoin returns whether a change joins a node that the cluster does not list yet.
+func isNewJoin(c engine.Change) bool { return c.Action == engine.Create && c.Path == "member/"+c.Node }
+
+// joinNotice returns a line of the plan that states an effect of the join of a node.
+func joinNotice(node, object, text string) engine.Change {
+	return engine.Change{Node: node, Path: "member/" + node + "/" + object, Action: engine.Noop, Text: text}
+}
