@@ -59,7 +59,7 @@ func TestBundlePrometheusRewritesTheBundleOnlyForNewNames(t *testing.T) {
 	}
 
 	bundle("write quorate --cluster pve --nodes a --alerts=")
-	if out := bundle("prometheus prometheus.yml --write"); !strings.Contains(out, "now read the jobs quorate, quorate-ceph") {
+	if out := bundle("prometheus prometheus.yml --write"); !strings.Contains(out, "now read the jobs proxmox, quorate-ceph") {
 		t.Error(out)
 	}
 
