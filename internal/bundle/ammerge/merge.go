@@ -155,7 +155,7 @@ func (r *Result) describe(theirs, example config, all []alert) error {
 	r.describeRoutes(merged, all, "critical")
 	r.describeRoutes(merged, all, "warning")
 	inhibitions, err := inhibitionWarnings(theirs.root, all)
-	r.Warnings = slices.Concat(r.Warnings, groupWaitWarnings(merged, example, all), inhibitions)
+	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, example, all), inhibitions)
 	return err
 }
 

@@ -113,6 +113,16 @@ func (c config) selectsOnlyOtherSeverities() bool {
 	return other
 }
 
+// delayWarnings warns about each setting of a route that mutes or delays critical alerts.
+func delayWarnings(merged config, all []alert) (warnings []string) {
+	for _, delay := range merged.route.CriticalDelays(all) {
+		if merged.hasAddress(delay.Route.Receiver()) {
+			warnings = append(warnings, delay.Problem+": "+delay.Repair)
+		}
+	}
+	return warnings
+}
+
 // groupWaitWarnings warns about routes whose group_wait is too short. Such a route can send an alert before the alert for its cause has
 // fired and inhibits it. A route needs minGroupWait, or the group_wait that the example configuration has for that alert if it is shorter.
 func groupWaitWarnings(merged, example config, all []alert) []string {

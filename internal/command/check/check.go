@@ -37,6 +37,9 @@ const (
 	// Untested means that the result is known only after a further test that the user has to request. It is no fault: a healthy setup has
 	// untested items too.
 	Untested State = "untested"
+
+	// Warning means that Quorate works, but that a setting of the user has an effect that may not be intended. It is no fault.
+	Warning State = "warning"
 )
 
 // An Item is one line of a report: what was checked, the result, and how to repair a fault.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 )
@@ -31,7 +32,7 @@ func Overview(reports []Report, verbose bool) string {
 // Highlights returns the parts of Text and Overview that a terminal shows in color.
 func (r Report) Highlights() []ui.Highlight {
 	switch {
-	case r.OK() && r.count()[Untested] == 0:
+	case r.OK() && r.count()[Untested]+r.count()[Warning] == 0:
 		return []ui.Highlight{{Text: r.summary(), Color: ui.Green}}
 	case r.count()[Failed] == 0:
 		return []ui.Highlight{{Text: r.summary(), Color: ui.Yellow}}
@@ -45,7 +46,7 @@ func itemLines(items []Item, indent string) string {
 	for _, i := range items {
 		width = max(width, len(i.Name))
 	}
-	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?", Untested: "?"}
+	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?", Untested: "?", Warning: "warn"}
 	for _, i := range items {
 		fmt.Fprintf(&b, "%s%-4s %-*s  %s\n", indent, marks[i.State], width, plaintext.Line(i.Name), plaintext.Line(i.Found))
 		if i.Repair != "" {
@@ -63,6 +64,9 @@ func (r Report) summary() string {
 	}
 	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.State == Unknown && strings.HasPrefix(i.Repair, "sudo ") }) {
 		text += " without root"
+	}
+	if n[Warning] > 0 {
+		text += ", " + human.Count(n[Warning], "warning")
 	}
 	if n[Untested] > 0 {
 		text += fmt.Sprintf(", %d not tested", n[Untested])

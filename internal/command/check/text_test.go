@@ -28,3 +28,10 @@ func TestWhatIsNotTestedIsShownButIsNoFault(t *testing.T) {
 		t.Errorf("got %q, OK is %t", got, r.OK())
 	}
 }
+
+func TestAWarningIsShownButIsNoFault(t *testing.T) {
+	r := Report{"a", []Item{{"rules", OK, "loaded", ""}, {"times", Warning, "muted", ""}}}
+	if got, want := r.Text(), "ok   rules  loaded\nwarn times  muted\na: 1 ok, 0 failed, 1 warning\n"; got != want || !r.OK() {
+		t.Errorf("got %q, OK is %t", got, r.OK())
+	}
+}

@@ -18,11 +18,13 @@ const alertmanagerItem = "Alertmanager"
 
 // A deliveryCheck holds the inputs for checking an Alertmanager.
 type deliveryCheck struct {
-	example   routing          // the Alertmanager configuration that Quorate ships
-	alerts    []amroute.Labels // the labels of all alerts that Quorate ships
-	samples   []amroute.Labels // a few alerts, with the labels that the checked Prometheus would give them
-	testAlert bool
-	show      func(line string)
+	example             routing          // the Alertmanager configuration that Quorate ships
+	alerts              []amroute.Labels // the labels of all alerts that Quorate ships
+	samples             []amroute.Labels // a few alerts, with the labels that the checked Prometheus would give them; nil if these are unknown
+	loaded              []amroute.Labels // all loaded alerts, with such labels
+	lacksExternalLabels bool             // the external labels of Prometheus could not be read
+	testAlert           bool
+	show                func(line string)
 }
 
 // checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts. If the user has named one in p.Alertmanager, it checks
@@ -42,7 +44,11 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 		items = append(items, untested("external labels", "unknown, so the routes are checked without them: "+err.Error(),
 			"allow access to /api/v1/status/config of Prometheus"))
 	}
-	d.samples = s.sampleAlerts(d.alerts, external)
+	d.lacksExternalLabels = err != nil
+	if s.hasRulesAndTargets() {
+		d.samples = s.sampleAlerts(d.alerts, external)
+		d.loaded = s.loadedAlerts(external)
+	}
 
 	if p.Alertmanager != "" {
 		const mustListen = true // the user has given this address
@@ -93,11 +99,21 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 			"check that Alertmanager runs; then use --alertmanager URL, or run this check on the machine of Prometheus")}
 	}
 
-	items := slices.Concat([]check.Item{
-		good(alertmanagerItem, address+" answers"),
-		config.checkRoutes(d.samples),
-		config.checkInhibitions(d.example, d.alerts),
-	}, config.checkReceivers(d.example, d.samples))
+	answers := good(alertmanagerItem, address+" answers")
+	inhibitions := config.checkInhibitions(d.example, d.alerts)
+	if d.samples == nil {
+		items := append([]check.Item{answers, inhibitions}, notChecked("routes", "receivers", "notifications")...)
+		if d.testAlert {
+			items = append(items, notChecked("test alert")...)
+		}
+		return items
+	}
+
+	receivers := config.checkReceivers(d.example, d.samples)
+	if d.lacksExternalLabels && receivers[0].State == check.Failed {
+		receivers = []check.Item{unknown("receivers", "without the external labels: "+receivers[0].Found, "")}
+	}
+	items := slices.Concat([]check.Item{answers, config.checkRoutes(d.samples)}, config.checkDelays(d.loaded), []check.Item{inhibitions}, receivers)
 	if d.testAlert {
 		items = append(items, config.sendTestAlerts(ctx, p, d.samples, d.show)...)
 	} else {

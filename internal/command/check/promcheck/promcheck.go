@@ -14,6 +14,7 @@ import (
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/rulegen"
@@ -49,7 +50,8 @@ func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line str
 		return report, nil
 	}
 	delivery := deliveryCheck{example: example, alerts: alertLabels(shipped), testAlert: testAlert, show: show}
-	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkAlertmanagers(ctx, p, delivery))
+	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkOverlap(ctx, p),
+		s.checkAlertmanagers(ctx, p, delivery))
 	return report, nil
 }
 
@@ -67,7 +69,9 @@ type snapshot struct {
 	targetsErr error
 
 	rules        []rule
+	userRules    []userrules.Rule
 	names        rulegen.Names // the job names and the metric prefix that the loaded rules use
+	namesKnown   bool          // the loaded rules show their names; otherwise names has only defaults
 	readsAllJobs bool          // the rules are from an older version, which reads metrics of any job
 	rulesErr     error
 }
@@ -82,11 +86,14 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	}
 	s.now = clock[0].Timestamp.Time()
 	s.loadedAt, s.reloadSucceeded, s.reloadErr = p.LastReload(ctx)
-	s.rules, s.rulesErr = readRules(ctx, p, shipped)
+	s.rules, s.userRules, s.rulesErr = readRules(ctx, p, shipped)
 	s.names, s.readsAllJobs = namesIn(s.rules)
+	s.namesKnown = selectsNodeJob(s.rules, s.names)
 	s.targets, s.cephIn, s.targetsErr = s.readTargets(ctx, p)
 	return s, nil
 }
+
+func (s snapshot) hasRulesAndTargets() bool { return s.namesKnown && len(s.targets) > 0 }
 
 // settledSnapshot returns a snapshot in which the last reload of Prometheus has taken effect. Reaching the time limit is not an error:
 // it then returns the last snapshot, and the report shows what is still pending as unknown.
@@ -168,6 +175,18 @@ func unknown(name, found, repair string) check.Item {
 
 func untested(name, found, repair string) check.Item {
 	return check.Item{Name: name, State: check.Untested, Found: found, Repair: repair}
+}
+
+func warning(name, found, repair string) check.Item {
+	return check.Item{Name: name, State: check.Warning, Found: found, Repair: repair}
+}
+
+// notChecked returns the items of checks that lack their input. They have no repair, because the item of that input has it.
+func notChecked(names ...string) (items []check.Item) {
+	for _, name := range names {
+		items = append(items, unknown(name, "not checked: needs the rules and the targets of Quorate", ""))
+	}
+	return items
 }
 
 // unreadable returns the item for a failed request to Prometheus.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"os"
 	"os/exec"
 	"path"
 	"regexp"
@@ -47,7 +48,7 @@ func expect(t *testing.T, items []check.Item, patterns ...string) {
 // withoutUntestedDelivery removes the item that each new Alertmanager must cause.
 func withoutUntestedDelivery(t *testing.T, s *site, items []check.Item) []check.Item {
 	t.Helper()
-	if s.alertmanager == "" || s.routing == "" {
+	if s.alertmanager == "" || s.routing == "" || s.rules == nil {
 		return items
 	}
 	last := len(items) - 1
@@ -73,7 +74,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		})
 	}
 
-	run("none with two clusters and the changes of a user", func(s *site) {
+	run("only a rule on up with two clusters and the changes of a user", func(s *site) {
 		lab := s.cluster("lab")
 		lab.Labels = map[string]string{"env": "test"}
 		lab.Severity = "warning"
@@ -90,7 +91,43 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		own := fmt.Appendf(nil, "route:\n  receiver: me\nreceivers:\n  - {name: me, webhook_configs: [{url: 'http://%s'}]}\n", testkit.Address(s))
 		s.routing = string(must(ammerge.Merge(own, ammerge.Choice{}, "")).Text)
 		s.rules["user.yaml"] = []byte("groups: [{name: user, rules: [{alert: NodeDown, expr: up == 0}]}]")
+	},
+		`warning your rules: your rule NodeDown in .*user.yaml also reads .* => replace up with up\{job!~"mine\|mine-ceph"\}`)
+
+	copied := must(os.ReadFile("../../../../alerts/testdata/copied_rules.yaml"))
+	run("none with copied rules that have the names of our alerts", func(s *site) {
+		s.rules["user.yaml"] = copied
 	})
+
+	run("copied rules with renamed metrics, beside Ceph's module", func(s *site) {
+		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}, MetricPrefix: "my_"})
+		s.addJob("ceph", s.cephModule())
+		s.rules["user.yaml"] = copied
+		s.rules["mixin.yaml"] = []byte("groups: [{name: ceph, rules: [{alert: Check, expr: ceph_health_detail == 1}]}]")
+	},
+		"warning your rules: your rule ClusterQuorumLost .* => replace pve_cluster_quorum with my_pve_cluster_quorum",
+		"warning your rules: your rule NodeDown .* another job label",
+		"warning your rules: your rule HAMigrationFailed")
+
+	run("doubled series, quiet hours", func(s *site) {
+		s.addJob("mgr", s.cephModule())
+		s.addJob("old", s.jobs[0].Static[0].Targets[0])
+		s.routing = strings.Replace(s.routing, "  routes:\n", "  routes:\n"+
+			"    - {match: {alertname: CephOSDFull, cluster: home}, group_wait: 10m, routes: [{receiver: page, mute_time_intervals: [rest]}]}\n", 1)
+		s.routing += "\ntime_intervals: [{name: rest, time_intervals: [{weekdays: [sunday]}]}]\n"
+	},
+		"warning doubled series: .* scraped twice, by old, quorate/home",
+		`warning doubled series: both Quorate and your job "mgr" have ceph_health_status,.* => .*quorate bundle write`,
+		`warning routes: your route to "page" mutes critical alerts during "rest" \(CephOSDFull\)`,
+		`warning routes: your route to "page" delays critical alerts by 10m`)
+
+	run("no rules, other job names", func(s *site) {
+		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}})
+		s.rules = nil
+	},
+		"unknown job name", "unknown labels", "unknown nodes", "unknown Ceph job",
+		"failed rules: Prometheus has no rules.*quorate bundle write",
+		"unknown doubled series", "unknown your rules", "unknown routes", "unknown receivers", "unknown notifications")
 
 	run("none with the rules and routes of a pager", func(s *site) {
 		nodes := []install.Node{{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}}
@@ -105,15 +142,13 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		}
 	})
 
-	run("missing node, no Ceph job, no rules, placeholder", func(s *site) {
+	run("missing node, no Ceph job, placeholder", func(s *site) {
 		s.jobs = s.jobs[:1]
 		s.jobs[0].Static[0].Targets = s.jobs[0].Static[0].Targets[:2]
-		s.rules = nil
 		s.routing = exampleRouting()
 	},
 		"failed nodes: no target for pve3 => add each node",
 		"failed Ceph job: no job scrapes the metrics of Ceph.*metrics_path: /ceph",
-		"failed rules: Prometheus has no rules.*quorate bundle write",
 		"failed receivers: the placeholder .* day, page =>")
 
 	run("job name, no cluster label, label node, partly loaded, no Alertmanager", func(s *site) {
@@ -175,24 +210,21 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		foreign := s.serve(false, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `pve_storage_info{plugintype="dir"} 1`) })
 		s.jobs = s.jobs[:1]
 		s.jobs[0].Static[0].Targets = append(s.jobs[0].Static[0].Targets, s.cluster("home").Nodes[0], foreign)
-		s.rules = nil
 		s.failReload = true
 	},
 		"failed configuration: the last reload failed",
 		"failed job name: no metrics of Quorate from",
 		"failed nodes: more than one target for pve1",
-		"failed rules: Prometheus has no rules")
+		"warning doubled series: the same metrics of .* are scraped twice")
 
 	run("interval, one label for two clusters, a route in front", func(s *site) {
 		s.render(bundle.Settings{Clusters: []bundle.Cluster{{Name: "home", Nodes: append(s.cluster("home").Nodes, s.cluster("work").Nodes...)}}})
 		s.jobs[1].Interval = "1y" // so that no scrape falls into the test
-		s.rules = nil
 		s.routing = strings.Replace(s.routing, "  routes:\n", "  routes:\n    - {match_re: {alertname: Node.own}, receiver: nobody}\n", 1)
 	},
 		"unknown targets: not scraped yet",
 		"failed scrape interval: 1y in job quorate/home/ceph.*scrape_interval: 15s",
 		"failed labels: nodes of different clusters",
-		"failed rules: Prometheus has no rules",
 		"failed receivers: no address in nobody")
 }
 
@@ -212,7 +244,7 @@ func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 		fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[1800000000,"1"]}]}}`)
 	})
 	expect(t, must(Run(t.Context(), client.Direct(onlyQueries, ""), false, nil)).Items,
-		"unknown configuration", "unknown targets", "unknown rules", "unknown Alertmanager")
+		"unknown configuration", "unknown targets", "unknown rules", "unknown doubled series", "unknown your rules", "unknown Alertmanager")
 }
 
 func TestAHiddenURLIsNoMistake(t *testing.T) {

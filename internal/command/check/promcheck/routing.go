@@ -90,6 +90,29 @@ func alertLabels(rules []rule) (all []amroute.Labels) {
 // sampleAlerts returns a few typical alerts of each severity for each cluster, with the labels that Prometheus would give them. Routes are
 // checked only with these samples, because a user may route other single alerts elsewhere on purpose.
 func (s snapshot) sampleAlerts(alerts []amroute.Labels, external map[string]string) (all []amroute.Labels) {
+	loaded := byName(s.rules)
+	for _, name := range []string{testModel, "NodeDown", "CephPGsInactive", "CorosyncLinkDown", "NodeAway"} {
+		labels := alerts[slices.IndexFunc(alerts, func(a amroute.Labels) bool { return a["alertname"] == name })]
+		if rules := loaded[name]; rules != nil {
+			labels = rules[0].Labels
+		}
+		all = append(all, s.inEachCluster(name, labels, external)...)
+	}
+	return all
+}
+
+// loadedAlerts returns each alert of Quorate that Prometheus has loaded, for each cluster.
+func (s snapshot) loadedAlerts(external map[string]string) (all []amroute.Labels) {
+	for _, r := range s.rules {
+		if !r.isRecord() {
+			all = append(all, s.inEachCluster(r.Name, r.Labels, external)...)
+		}
+	}
+	return all
+}
+
+// inEachCluster returns the labels that Prometheus would give to an alert in each cluster.
+func (s snapshot) inEachCluster(name string, labels, external map[string]string) (all []amroute.Labels) {
 	var clusters []string
 	for _, t := range s.targets {
 		clusters = append(clusters, t.cluster)
@@ -98,19 +121,12 @@ func (s snapshot) sampleAlerts(alerts []amroute.Labels, external map[string]stri
 		clusters = []string{""}
 	}
 
-	loaded := byName(s.rules)
-	for _, name := range []string{testModel, "NodeDown", "CephPGsInactive", "CorosyncLinkDown", "NodeAway"} {
-		labels := alerts[slices.IndexFunc(alerts, func(a amroute.Labels) bool { return a["alertname"] == name })]
-		if rules := loaded[name]; rules != nil {
-			labels = rules[0].Labels
-		}
-		for _, cluster := range distinct(clusters) {
-			sample := amroute.Labels{}
-			maps.Copy(sample, external)
-			maps.Copy(sample, expandLabels(labels, cluster))
-			sample["alertname"] = name
-			all = append(all, sample)
-		}
+	for _, cluster := range distinct(clusters) {
+		sample := amroute.Labels{}
+		maps.Copy(sample, external)
+		maps.Copy(sample, expandLabels(labels, cluster))
+		sample["alertname"] = name
+		all = append(all, sample)
 	}
 	return all
 }
@@ -156,6 +172,16 @@ func (c routing) checkRoutes(samples []amroute.Labels) check.Item {
 		}
 	}
 	return good("routes", "alerts that only suppress others are not sent")
+}
+
+// checkDelays warns about each setting of a route that mutes or delays critical alerts.
+func (c routing) checkDelays(alerts []amroute.Labels) (items []check.Item) {
+	for _, delay := range c.route.CriticalDelays(alerts) {
+		if c.hasAddress(delay.Route) {
+			items = append(items, warning("routes", delay.Problem, delay.Repair))
+		}
+	}
+	return items
 }
 
 // checkTemplates returns an untested item if receivers of Quorate's alerts need a template file of the bundle. Alertmanager does not report

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
@@ -57,23 +58,23 @@ func byName(rules []rule) map[string][]rule {
 }
 
 // readRules returns the rules of Quorate that Prometheus has loaded, from any group and file. An alert of the user can have the same name
-// as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL.
-func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule, err error) {
+// as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL. users are the user's rules.
+func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule, users []userrules.Rule, err error) {
 	groups, err := p.RuleGroups(ctx)
 	known := byName(shipped)
 	for _, g := range groups {
 		for _, loaded := range g.Rules {
 			r := rule{LoadedRule: loaded, file: g.File, group: g.Name, frequent: g.Interval <= 15}
 			isOurAlert := r.Labels["subject"] != "" && r.Annotations["runbook_url"] != "" && path.Base(g.File) != alertconfig.OwnFile
-			if known[r.Name] == nil {
-				continue
-			}
-			if r.isRecord() || isOurAlert {
+			switch {
+			case known[r.Name] != nil && (r.isRecord() || isOurAlert):
 				ours = append(ours, r)
+			case !userrules.IsFromQuorate(r.Name, r.Labels, r.Annotations):
+				users = append(users, userrules.Rule{File: g.File, Name: r.Name, Expr: r.Query})
 			}
 		}
 	}
-	return ours, err
+	return ours, users, err
 }
 
 func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
@@ -82,6 +83,12 @@ func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
 		expressions = append(expressions, r.Query)
 	}
 	return rulegen.NamesIn(expressions)
+}
+
+// selectsNodeJob reports whether a rule confirms the name of the job for the nodes.
+func selectsNodeJob(rules []rule, names rulegen.Names) bool {
+	selector := fmt.Sprintf("up{job=%q}", names.NodeJob)
+	return slices.ContainsFunc(rules, func(r rule) bool { return strings.Contains(r.Query, selector) })
 }
 
 // expectedSignatures returns the valid signatures (see signature) for each shipped rule, by the name of the rule. If the user changes the

@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -77,6 +76,16 @@ func (s *site) cluster(name string) bundle.Cluster {
 	return c
 }
 
+func (s *site) cephModule() string {
+	return s.serve(false, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ceph_health_status 0") })
+}
+
+// addJob adds a job of the user.
+func (s *site) addJob(name, address string) {
+	targets := bundle.TargetGroup{Targets: []string{address}, Labels: map[string]string{"cluster": "home"}}
+	s.jobs = append(s.jobs, bundle.Job{Name: name, Interval: "15s", Timeout: "10s", Scheme: "http", Path: "/metrics", Static: []bundle.TargetGroup{targets}})
+}
+
 func (s *site) serve(withTLS bool, handler http.HandlerFunc) string {
 	server := httptest.NewUnstartedServer(handler)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -129,12 +138,12 @@ func (s *site) start() client.Pager {
 	}
 	config := "rule_files: ['*.yaml']\nscrape_configs:\n" + faster.Replace(string(must(yaml.Marshal(s.jobs))))
 	if s.alertmanager != "" {
-		config += fmt.Sprintf("alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}\n", s.alertmanager)
+		// No alert may leave, because the webhooks of the example and of the pager are not servers of this test.
+		const dropAll = "alert_relabel_configs: [{action: drop, source_labels: [alertname]}]"
+		config += fmt.Sprintf("alerting: {"+dropAll+", alertmanagers: [{static_configs: [{targets: [%q]}]}]}\n", s.alertmanager)
 	}
 	if s.alertmanager != "" && s.routing != "" {
-		// No message may leave, because the webhooks of the example and of the pager are not servers of this test.
-		held := regexp.MustCompile(`group_wait: \w+`).ReplaceAllString(s.routing, "group_wait: 1h")
-		s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", held),
+		s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", s.routing),
 			"--storage.path="+s.dir, "--cluster.listen-address=")
 	}
 	address := testkit.Address(s)

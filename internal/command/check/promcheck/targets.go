@@ -82,7 +82,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 		if t.url, err = url.Parse(a.ScrapeURL); err != nil {
 			t.url = &url.URL{} // Prometheus cannot scrape this URL either, so LastError reports it
 		}
-		t.inNodeJob = t.job == s.names.NodeJob
+		t.inNodeJob = s.namesKnown && t.job == s.names.NodeJob
 		t.isRead = s.readsAllJobs || slices.Contains(s.names.Jobs(), t.job)
 
 		// Use only the series that belong to this active target. Those of a removed target remain in query results for some minutes.
@@ -143,11 +143,23 @@ func (s snapshot) checkTargets() []check.Item {
 	if s.targetsErr != nil {
 		return []check.Item{unreadable("targets", s.targetsErr)}
 	}
+	if !s.namesKnown {
+		return s.checkTargetsWithoutNames()
+	}
 	if !slices.ContainsFunc(s.targets, func(t target) bool { return !t.isForCeph() }) {
 		return []check.Item{failed("job name", "Prometheus has no job "+s.names.NodeJob+" that scrapes the exporters",
 			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
 	}
 	return slices.Concat(s.checkJobName(), s.checkHealth(), s.checkInterval(), s.checkClusters())
+}
+
+// checkTargetsWithoutNames runs only the checks that do not depend on the jobs and metric names that the rules read. Advice for the
+// default names would break a bundle that has others.
+func (s snapshot) checkTargetsWithoutNames() []check.Item {
+	if len(s.targets) == 0 {
+		return notChecked("targets")
+	}
+	return slices.Concat(notChecked("job name"), s.checkHealth(), s.checkInterval(), notChecked("labels", "nodes", "Ceph job"))
 }
 
 // targetNames returns the names of the targets that meet a condition.

@@ -1,0 +1,120 @@
+package promcheck
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+const doubledItem = "doubled series"
+
+// A family stands for the series of one metric from one job and cluster.
+type family struct {
+	metric, job, cluster string
+}
+
+// families lists what Prometheus stores under "up" and under the documented names of Quorate's metrics.
+type families struct {
+	ours, others []family
+}
+
+// checkOverlap checks how Quorate's series fit with the user's other jobs and rules.
+func (s snapshot) checkOverlap(ctx context.Context, p client.Pager) []check.Item {
+	if !s.hasRulesAndTargets() {
+		return notChecked(doubledItem, userRulesItem)
+	}
+	stored, err := s.readFamilies(ctx, p)
+	if err != nil {
+		return []check.Item{unreadable(doubledItem, err), unreadable(userRulesItem, err)}
+	}
+
+	doubled := slices.Concat(s.checkDoubleScrapes(), s.checkSharedNames(stored))
+	return slices.Concat(orGood(doubled, doubledItem, "none"), s.checkUserRules(stored))
+}
+
+func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored families, err error) {
+	var jobs, instances []string
+	for _, t := range s.targets {
+		jobs = append(jobs, regexp.QuoteMeta(t.job))
+		instances = append(instances, regexp.QuoteMeta(t.instance))
+	}
+	ourTargets := fmt.Sprintf("up{job=~%q, instance=~%q}", strings.Join(distinct(jobs), "|"), strings.Join(distinct(instances), "|"))
+	series := fmt.Sprintf(`{__name__=~"up|%s"}`, strings.Join(install.ExportedNames(), "|"))
+
+	stored.ours, err = queryFamilies(ctx, p, series+" and on (job, instance) "+ourTargets)
+	if err != nil {
+		return stored, err
+	}
+
+	// The series of a removed target of Quorate can remain for some minutes. They are not from another exporter.
+	stored.others, err = queryFamilies(ctx, p, series+" unless on (job, instance) ("+ourTargets+" or "+metricname.SourceUp+")")
+	return stored, err
+}
+
+func queryFamilies(ctx context.Context, p client.Pager, series string) (all []family, err error) {
+	samples, err := p.Query(ctx, "group by (__name__, job, cluster) ("+series+")", time.Time{})
+	for _, sample := range samples {
+		m := sample.Metric
+		all = append(all, family{metric: string(m["__name__"]), job: string(m["job"]), cluster: string(m["cluster"])})
+	}
+	return all, err
+}
+
+// checkSharedNames warns if another exporter has a metric under the same name as Quorate.
+func (s snapshot) checkSharedNames(stored families) []check.Item {
+	var jobs, metrics []string
+	for _, other := range stored.others {
+		if other.metric != "up" && slices.ContainsFunc(stored.ours, func(f family) bool { return f.metric == other.metric }) {
+			jobs = append(jobs, fmt.Sprintf("%q", other.job))
+			metrics = append(metrics, other.metric)
+		}
+	}
+	if metrics == nil {
+		return nil
+	}
+	return []check.Item{warning(doubledItem,
+		fmt.Sprintf("both Quorate and your job %s have %s, so a query without a job reads both", list(jobs), list(metrics)),
+		s.renameRepair(metrics))}
+}
+
+func (s snapshot) renameRepair(metrics []string) string {
+	return "run `quorate bundle write DIR --metric-prefix=quorate_compat_`"
+}
+
+// checkDoubleScrapes warns if two targets scrape the same collector of one exporter.
+func (s snapshot) checkDoubleScrapes() []check.Item {
+	var pools, instances []string
+	for i, t := range s.targets {
+		for _, other := range s.targets[i+1:] {
+			if t.overlaps(other) {
+				pools = append(pools, t.ScrapePool, other.ScrapePool)
+				instances = append(instances, t.instance)
+			}
+		}
+	}
+	if instances == nil {
+		return nil
+	}
+	return []check.Item{warning(doubledItem, fmt.Sprintf("the same metrics of %s are scraped twice, by %s", list(instances), list(pools)),
+		"remove the second job or target; beside a job for /ceph, the job for /metrics needs `params: {'exclude[]': [ceph]}`")}
+}
+
+// overlaps reports whether two targets scrape a common collector of one exporter, which can have several addresses.
+func (t target) overlaps(other target) bool {
+	isSame := t.sameExporter(other)
+	if t.node != "" && other.node != "" {
+		labelsAgree := t.cluster == other.cluster || t.cluster == "" || other.cluster == ""
+		inOneCluster := labelsAgree && !(cluster{t, other}).mixesClusters()
+		isSame = t.node == other.node && (isSame || inOneCluster)
+	}
+	return isSame && slices.ContainsFunc(collector.Specs(), func(c collector.Spec) bool { return t.collects(c.Name) && other.collects(c.Name) })
+}
