@@ -40,6 +40,8 @@ var (
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
 	guestNotMoved = NewGauge("quorate_guest_migration_failed_timestamp_seconds",
 		"End of the last failed migration of the guest from this node. Present for 10 minutes.", "node", "id")
+	guestNotMovedTo = NewGauge("quorate_guest_migration_failed_target_info",
+		"1, with the target node of the last failed migration of the guest, if its task log names one. Present for 10 minutes.", "node", "id", "target")
 	migrationFailedAt = NewGauge("quorate_migration_failed_timestamp_seconds",
 		"End of each failed migration from this node. Label task has the guest and the start of its task. Present for an hour.", "node", "task")
 	guestRestarted = NewGauge("quorate_guest_restart_timestamp_seconds",
@@ -63,7 +65,7 @@ func TasksSpec() Spec {
 		Help: "Finished tasks of this node: migrations, backups, starts of guests, replication.",
 		Families: []*Family{
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,
-			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved,
+			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved, guestNotMovedTo,
 			guestRestarted, guestInterrupted, tasksRunning, guestStartFailed, migrationFailedAt, nodeBackupFailed, guestBackupFailed,
 		},
 		Has:   func(s Sources) bool { return s.Tasks != nil },
@@ -103,6 +105,9 @@ func TasksSpec() Spec {
 			}
 			for id, at := range t.NotMoved {
 				m.Add(guestNotMoved, float64(at.Unix()), t.Node, id)
+				if target := t.NotMovedTo[id]; target != "" {
+					m.Add(guestNotMovedTo, 1, t.Node, id, target)
+				}
 			}
 			for task, at := range t.FailedMigrations {
 				m.Add(migrationFailedAt, float64(at.Unix()), t.Node, task)

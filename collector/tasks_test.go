@@ -30,12 +30,14 @@ pve_vm_migrate_duration_seconds_count 2
 pve_vm_migrate_duration_seconds_sum 55
 pve_vm_migrate_failed_total{node="pve1"} 1
 pve_vm_migrate_total{node="pve1"} 3
+quorate_guest_migration_failed_target_info{id="qemu/100",node="pve1",target="pve2"} 1
 quorate_guest_migration_failed_timestamp_seconds{id="qemu/100",node="pve1"} 1000
 `
 
 func TestTasksExposition(t *testing.T) {
 	counts := watch.TaskCounts{
 		Node: "pve1", Migrations: 3, MigrationsFail: 1, NotMoved: map[string]time.Time{"qemu/100": time.Unix(1000, 0)},
+		NotMovedTo:       map[string]string{"qemu/100": "pve2"},
 		FailedMigrations: map[string]time.Time{"qemu/100@990": time.Unix(1000, 0)},
 		Total:            map[string]uint64{"vzdump": 4, "qmstart": 9}, Failed: map[string]uint64{"vzdump": 1, "qmstart": 0},
 		Durations: []time.Duration{25 * time.Second, 30 * time.Second}, Downtimes: []time.Duration{33 * time.Millisecond},

@@ -22,7 +22,7 @@ groups:
           severity: warning
           subject: migration
         annotations:
-          description: 'Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }} {{- $cluster := or $labels.cluster "" }} {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''})" $cluster $labels.node }} {{- range $i, $guest := $failed | query | sortByLabel "id" }} {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~''|(VM |CT)[1-9][0-9][0-9]+'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") .Labels.id | query }} ({{ . | first | label "name" }}){{ end }} {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.'
+          description: 'Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }} {{- $cluster := or $labels.cluster "" }} {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''})" $cluster $labels.node }} {{- range $i, $guest := $failed | query | sortByLabel "id" }} {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~''|(VM |CT)[1-9][0-9][0-9]+'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") .Labels.id | query }} ({{ . | first | label "name" }}){{ end }} {{- with printf "quorate_guest_migration_failed_target_info{cluster=%q, node=%q, id=%q, job=~''proxmox|ceph|quorate-ceph''}" $cluster $labels.node .Labels.id | query }} to {{ . | first | label "target" }}{{ end }} {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
           summary: A migration away from node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationFailing
@@ -94,7 +94,7 @@ groups:
         annotations:
           description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
-          summary: vm:{{ $labels.vmid }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") (print "qemu/" $labels.vmid) | query }} ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: vm:{{ $labels.vmid }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") (print "qemu/" $labels.vmid) | query }} ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ $from := printf "group by (node) (quorate_node_info{cluster=%q, job=~'proxmox|ceph|quorate-ceph'} and on (cluster, instance) (quorate:vm_left{vmid=%q} unless on (cluster, vmid) (qemu_paused_after_migration_seconds{job=~'proxmox|ceph|quorate-ceph'} and qemu_migration_destination_running_timestamp_seconds{job=~'proxmox|ceph|quorate-ceph'})))" (or $labels.cluster "") $labels.vmid | query }}{{ $to := printf "group by (node) (quorate_node_info{cluster=%q, job=~'proxmox|ceph|quorate-ceph'} and on (cluster, instance) (qemu_paused_after_migration_seconds{vmid=%q, job=~'proxmox|ceph|quorate-ceph'} unless quorate:vm_left))" (or $labels.cluster "") $labels.vmid | query }} {{- if eq (len $from) 1 }} from {{ $from | first | label "node" }} {{- if eq (len $to) 1 }} to {{ $to | first | label "node" }}{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:vm_halted
         expr: |-
           qemu_vm_halted{status!~"debug|paused|suspended", job=~"proxmox|ceph|quorate-ceph"}
@@ -140,19 +140,33 @@ groups:
         annotations:
           description: vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
-          summary: vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: vm:{{ $labels.vmid }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") (print "qemu/" $labels.vmid) | query }} ({{ . | first | label "name" }}){{ end }} can freeze for a long time at the end of its migration{{ $from := printf "group by (node) (quorate_node_info{cluster=%q, job=~'proxmox|ceph|quorate-ceph'} and on (cluster, instance) (qemu_migration_active{vmid=%q, job=~'proxmox|ceph|quorate-ceph'}))" (or $labels.cluster "") $labels.vmid | query }}{{ $to := printf "group by (node) (quorate_node_info{cluster=%q, job=~'proxmox|ceph|quorate-ceph'} and on (cluster, instance) (qemu_migration_incoming{vmid=%q, job=~'proxmox|ceph|quorate-ceph'}))" (or $labels.cluster "") $labels.vmid | query }} {{- if eq (len $from) 1 }} from {{ $from | first | label "node" }} {{- if eq (len $to) 1 }} to {{ $to | first | label "node" }}{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:vm_pause_parts:seconds
+        expr: sum by (cluster, vmid) (topk by (cluster, vmid) (2, qemu_migration_longest_pause_seconds{job=~"proxmox|ceph|quorate-ceph"}))
+      - record: quorate:vm_last_pause:seconds
+        expr: |-
+          max by (cluster, vmid) (
+            label_replace(
+                max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+              - max by (cluster, vmid) (qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+              < quorate:vm_pause_parts:seconds + 2,
+              "measured_by", "clocks", "", ""
+            )
+            or quorate:vm_pause_parts:seconds
+              unless count by (cluster, vmid) (last_over_time(qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[2m])) > 1
+          )
       - alert: MigrationLongPause
         expr: |-
-          max by (cluster, vmid) (qemu_migration_longest_pause_seconds{job=~"proxmox|ceph|quorate-ceph"}) > 2.5
+          max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds{job=~"proxmox|ceph|quorate-ceph"}) > 2.5
           unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m])
         for: 30s
         labels:
           severity: warning
           subject: migration
         annotations:
-          description: vm:{{ $labels.vmid }} did not answer for at least {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.
+          description: vm:{{ $labels.vmid }} did not answer for about {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
-          summary: vm:{{ $labels.vmid }} was paused for more than 2.5 s by its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: vm:{{ $labels.vmid }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") (print "qemu/" $labels.vmid) | query }} ({{ . | first | label "name" }}){{ end }} was paused for more than 2.5 s by its migration{{ $from := printf "group by (node) (quorate_node_info{cluster=%q, job=~'proxmox|ceph|quorate-ceph'} and on (cluster, instance) (topk by (cluster) (1, qemu_migration_source_stopped_timestamp_seconds{vmid=%q, job=~'proxmox|ceph|quorate-ceph'}) and on (cluster, vmid) quorate:vm_last_pause:seconds > 2.5))" (or $labels.cluster "") $labels.vmid | query }}{{ $to := printf "group by (node) (quorate_node_info{cluster=%q, job=~'proxmox|ceph|quorate-ceph'} and on (cluster, instance) (topk by (cluster) (1, qemu_migration_destination_running_timestamp_seconds{vmid=%q, job=~'proxmox|ceph|quorate-ceph'})))" (or $labels.cluster "") $labels.vmid | query }} {{- if eq (len $from) 1 }} from {{ $from | first | label "node" }} {{- if eq (len $to) 1 }} to {{ $to | first | label "node" }}{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-migration-last-known
     interval: 4m
     rules:

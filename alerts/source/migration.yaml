@@ -1,6 +1,25 @@
 # VMs and their migrations. Failed migrations come from the task log of the old node of the guest, qemu_* from the QEMU processes.
 #
 # A series that ends during a restart of Prometheus stays for 5 minutes. It is older than the last scrape of its target then.
+macros:
+  # vm:100 (mail), for an alert with the label vmid.
+  - name: migrated_vm
+    text: 'vm:{{ $labels.vmid }}$name_of((print "qemu/" $labels.vmid))'
+
+  # The nodes whose exporters have a result for a query. In that query, %q stands for the vmid.
+  - name: nodes_reporting
+    parameters: [QUERY]
+    text: >-
+      printf "group by (node) (quorate_node_info{cluster=%q} and on (cluster, instance) (QUERY))" (or $labels.cluster "") $labels.vmid | query
+
+  # " from pve1 to pve2", as far as each query finds exactly one node.
+  - name: from_to
+    parameters: [SOURCE, TARGET]
+    text: >-
+      {{ $from := $nodes_reporting(SOURCE) }}{{ $to := $nodes_reporting(TARGET) }}
+      {{- if eq (len $from) 1 }} from {{ $from | first | label "node" }}
+      {{- if eq (len $to) 1 }} to {{ $to | first | label "node" }}{{ end }}{{ end }}
+
 groups:
   - name: quorate-migration
     interval: 15s
@@ -21,6 +40,8 @@ groups:
           {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }}
           {{- range $i, $guest := $failed | query | sortByLabel "id" }}
           {{- if $i }},{{ else }}, of{{ end }} $id(.Labels.id)$name_of(.Labels.id)
+          {{- with printf "quorate_guest_migration_failed_target_info{cluster=%q, node=%q, id=%q}" $cluster $labels.node .Labels.id | query }}
+          to {{ . | first | label "target" }}{{ end }}
           {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.
 
       - alert: MigrationFailing
@@ -100,7 +121,12 @@ groups:
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         severity: critical
-        title: vm:{{ $labels.vmid }}$name_of((print "qemu/" $labels.vmid)) has been paused since its migration
+        # If the VM has already run on the node where it is paused, the node that it has left belongs to an earlier migration.
+        title: >-
+          $migrated_vm() has been paused since its migration$from_to(
+          quorate:vm_left{vmid=%q} unless on (cluster, vmid)
+          (qemu_paused_after_migration_seconds and qemu_migration_destination_running_timestamp_seconds),
+          qemu_paused_after_migration_seconds{vmid=%q} unless quorate:vm_left)
         end: vm:{{ $labels.vmid }} is no longer paused
         description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
 
@@ -150,18 +176,44 @@ groups:
             and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
         for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
         severity: warning
-        title: 'vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration'
+        title: >-
+          $migrated_vm() can freeze for a long time at the end of its migration$from_to(
+          qemu_migration_active{vmid=%q}, qemu_migration_incoming{vmid=%q})
         end: the migration of vm:{{ $labels.vmid }} makes progress, or has ended
         description: 'vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
 
-      # Each of the two nodes reports the part of the pause that it has measured, for 10 minutes. A VM that was paused before is left out.
+      # Each of the two nodes reports the part of the pause that it has measured, for 10 minutes.
+      - record: quorate:vm_pause_parts:seconds
+        expr: sum by (cluster, vmid) (topk by (cluster, vmid) (2, qemu_migration_longest_pause_seconds))
+
+      # The whole pause of a VM's last migration: from its stop on the old node until it ran on the new one. If that is far from the
+      # sum of the parts, the clocks differ or the VM was resumed by hand, and the sum counts. After several migrations the parts can
+      # belong to different ones, so their sum is only an upper limit.
+      - record: quorate:vm_last_pause:seconds
+        expr: |
+          max by (cluster, vmid) (
+            label_replace(
+                max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
+              - max by (cluster, vmid) (qemu_migration_source_stopped_timestamp_seconds)
+              < quorate:vm_pause_parts:seconds + 2,
+              "measured_by", "clocks", "", ""
+            )
+            or quorate:vm_pause_parts:seconds
+              unless count by (cluster, vmid) (last_over_time(qemu_migration_source_stopped_timestamp_seconds[2m])) > 1
+          )
+
+      # Of an earlier migration, only the longer part of the pause is known. A VM that was paused before is left out.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid) (qemu_migration_longest_pause_seconds) > $threshold(MigrationLongPause)
+          max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds) > $threshold(MigrationLongPause)
           unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
         threshold: {value: 2.5, min: 0.1, max: 300, meaning: 'pause, in seconds'}
         severity: warning
-        title: 'vm:{{ $labels.vmid }} was paused for more than $threshold_text(MigrationLongPause) s by its migration'
+        title: >-
+          $migrated_vm() was paused for more than $threshold_text(MigrationLongPause) s by its migration$from_to(
+          topk by (cluster) (1, qemu_migration_source_stopped_timestamp_seconds{vmid=%q})
+          and on (cluster, vmid) quorate:vm_last_pause:seconds > $threshold(MigrationLongPause),
+          topk by (cluster) (1, qemu_migration_destination_running_timestamp_seconds{vmid=%q}))
         end: the long pause of vm:{{ $labels.vmid }} in its migration is over
-        description: 'vm:{{ $labels.vmid }} did not answer for at least {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'
+        description: 'vm:{{ $labels.vmid }} did not answer for about {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'

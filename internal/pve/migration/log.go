@@ -19,7 +19,6 @@ const sizePattern = `(\d{1,4}(?:\.\d+)? (?:[KMGT]i)?B)`
 // memoryLine comes in each second in which something was sent. Its rate is computed from the number of pages, so it counts empty and
 // compressed pages at their full size.
 var (
-	targetLine    = lazyregexp.New(`^starting migration of (?:VM|CT) \d+ to node '([^']+)'`)
 	diskLine      = lazyregexp.New(`^(?:drive|mirror)-(\S+): transferred ` + sizePattern + ` of ` + sizePattern + ` \([\d.]+%\) in ([^,]*)`)
 	memoryLine    = lazyregexp.New(`^migration (?:active|device), transferred ` + sizePattern + ` of ` + sizePattern + ` VM-state, ` + sizePattern + `/s`)
 	dirtySuffix   = lazyregexp.New(`, VM dirties lots of memory: ` + sizePattern + `/s`)
@@ -101,8 +100,8 @@ func (p *parser) addTransferLine(text string) bool {
 // addValueLine reads a line with a single value: the target, the allowed pause, the memory sent in total, or the downtime. It
 // returns false for any other line.
 func (p *parser) addValueLine(text string) bool {
-	if found := targetLine.FindStringSubmatch(text); found != nil {
-		p.progress.Target = found[1]
+	if target, ok := watch.ParseTaskTarget(text); ok {
+		p.progress.Target = target
 		return true
 	}
 	if found := limitLine.FindStringSubmatch(text); found != nil {

@@ -64,6 +64,17 @@ func ParseTasks(text string) (tasks []NodeTask) {
 	return tasks
 }
 
+var targetText = regexp.MustCompile(`starting migration of (?:VM|CT) \d+ to node '([\w.-]+)'`)
+
+// ParseTaskTarget returns the target node in the log of a migration, or in one of its lines.
+func ParseTaskTarget(log string) (node string, ok bool) {
+	found := targetText.FindStringSubmatch(log)
+	if found == nil {
+		return "", false
+	}
+	return found[1], true
+}
+
 // downtimeText is in the line "average migration speed: 40.3 MiB/s - downtime 33 ms".
 var downtimeText = regexp.MustCompile(` - downtime (\d+) ms`)
 

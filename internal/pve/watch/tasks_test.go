@@ -135,6 +135,19 @@ func TestGuestsOfFailedMigrationsAreKeptForTenMinutes(t *testing.T) {
 	}
 }
 
+func TestAFailedMigrationHasTheTargetOfItsLog(t *testing.T) {
+	u := upid(1, 10, "qmigrate", "100")
+	w := newTaskWatch(fstest.MapFS{
+		"var/log/pve/tasks/index":  {Data: []byte(indexLine(u, 40, "migration aborted"))},
+		"var/log/pve/tasks/A/" + u: {Data: []byte("2026-03-04 10:00:00 starting migration of VM 100 to node 'pve-2' (192.0.2.2)\n")},
+	}, 0)
+	w.now = func() time.Time { return taskEpoch.Add(time.Minute) }
+
+	if c, err := w.Tasks(t.Context()); err != nil || c.NotMovedTo["qemu/100"] != "pve-2" {
+		t.Errorf("got %v, %v", c.NotMovedTo, err)
+	}
+}
+
 func TestTaskIdentitiesAreBoundedAndNeverCountAgain(t *testing.T) {
 	ended, n := NewEndedTasks(taskEpoch), 0
 	var all []NodeTask

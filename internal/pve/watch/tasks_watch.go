@@ -43,6 +43,8 @@ type TaskCounts struct {
 
 	// NotMoved has, by guest, the end time of its last failed migration, if that was in the last 10 minutes.
 	NotMoved map[string]time.Time
+	// NotMovedTo has the target node of each migration in NotMoved, or "" if its log names none.
+	NotMovedTo map[string]string
 	// FailedMigrations has the end times of the failed migrations of the last hour. The key is the guest and the start time of the task,
 	// such as qemu/100@1795219962.
 	FailedMigrations map[string]time.Time
@@ -123,6 +125,7 @@ func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *sou
 		Backups:          map[string]Backups{},
 		Stored:           map[StoredGuest]time.Time{},
 		NotMoved:         map[string]time.Time{},
+		NotMovedTo:       map[string]string{},
 		FailedMigrations: map[string]time.Time{},
 	}
 	for _, kind := range taskTypes { // the counters start at 0, so that the first task is an increase
@@ -168,10 +171,12 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	c.Durations = slices.Clip(c.Durations)
 	c.Downtimes = slices.Clip(c.Downtimes)
 	c.NotMoved = maps.Clone(c.NotMoved)
+	c.NotMovedTo = maps.Clone(c.NotMovedTo)
 	c.FailedMigrations = maps.Clone(c.FailedMigrations)
 
 	now := w.now()
 	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedRetention })
+	maps.DeleteFunc(c.NotMovedTo, func(id, _ string) bool { return c.NotMoved[id].IsZero() })
 	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsRetention })
 
 	for _, t := range w.ended.Next(tasks, now) {
@@ -219,6 +224,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		if !t.OK() {
 			c.MigrationsFail++
 			c.NotMoved[guestOfTask(t).Label()] = t.End
+			c.NotMovedTo[guestOfTask(t).Label()] = w.migrationTarget(t)
 			c.FailedMigrations[fmt.Sprintf("%s@%d", guestOfTask(t).Label(), t.Start.Unix())] = t.End
 			return
 		}
@@ -238,6 +244,16 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 	if slices.Contains(taskTypes, t.Type) {
 		c.add(string(t.Type), t.OK())
 	}
+}
+
+// migrationTarget returns the target node in the log of a migration, or "". A migration that was refused has none.
+func (w *TaskWatch) migrationTarget(t NodeTask) string {
+	log, err := w.files.Log(t)
+	if err != nil {
+		w.log.Warn("cannot read the target of a migration", "task", t.UPID, "err", err)
+	}
+	target, _ := ParseTaskTarget(log)
+	return target
 }
 
 func (c *TaskCounts) add(kind string, ok bool) {

@@ -148,6 +148,7 @@ func (s standIn) labelValues() map[string][]string {
 	all := map[string][]string{
 		"cluster":      {clusterName},
 		"node":         {"pve1"},
+		"target":       {"pve2"},
 		"id":           {"qemu/100", "lxc/101"},
 		"vmid":         {"100"},
 		"name":         {"web", ""},
@@ -173,7 +174,8 @@ func (s standIn) labelValues() map[string][]string {
 		all["node"] = []string{"pve1", ""}
 	case "StorageFull":
 		all["storage"] = []string{"local", "/"}
-	case "GuestRestartLoop", "HAMigrationFailed", "VMPausedAfterMigration", "VMStoppedByError": // their queries leave out other names
+	case "GuestRestartLoop", "HAMigrationFailed", "VMPausedAfterMigration", "VMStoppedByError",
+		"MigrationNotConverging", "MigrationLongPause": // their queries leave out other names
 		all["name"] = []string{"web"}
 	case "HAFailoverImpossible":
 		all["name"] = []string{"web"}
