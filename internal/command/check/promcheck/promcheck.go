@@ -86,9 +86,17 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	}
 	s.now = clock[0].Timestamp.Time()
 	s.loadedAt, s.reloadSucceeded, s.reloadErr = p.LastReload(ctx)
-	s.rules, s.userRules, s.rulesErr = readRules(ctx, p, shipped)
+
+	groups, err := p.RuleGroups(ctx)
+	s.rulesErr = err
+	s.rules, s.userRules = splitRules(groups, shipped)
 	s.names, s.readsAllJobs = namesIn(s.rules)
 	s.namesKnown = selectsNodeJob(s.rules, s.names)
+	if recorded, found := recordedNames(groups); found && len(recorded.Beside) > 0 {
+		s.names.Prefix = recorded.Prefix
+		s.names.Beside = recorded.Beside
+	}
+
 	s.targets, s.cephIn, s.targetsErr = s.readTargets(ctx, p)
 	return s, nil
 }

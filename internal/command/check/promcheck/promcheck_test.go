@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -110,6 +111,9 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"warning your rules: your rule HAMigrationFailed")
 
 	run("doubled series, quiet hours", func(s *site) {
+		beside := []rulegen.Exporter{rulegen.NodeExporter, rulegen.SmartctlExporter}
+		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}}.WithBeside(beside))
+		s.rules["user.yaml"] = copied
 		s.addJob("mgr", s.cephModule())
 		s.addJob("old", s.jobs[0].Static[0].Targets[0])
 		s.routing = strings.Replace(s.routing, "  routes:\n", "  routes:\n"+
@@ -117,7 +121,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		s.routing += "\ntime_intervals: [{name: rest, time_intervals: [{weekdays: [sunday]}]}]\n"
 	},
 		"warning doubled series: .* scraped twice, by old, quorate/home",
-		`warning doubled series: both Quorate and your job "mgr" have ceph_health_status,.* => .*quorate bundle write`,
+		`warning doubled series: both Quorate and your job "mgr" have ceph_health_status,.* => .*--beside ceph,node,smartctl`,
 		`warning routes: your route to "page" mutes critical alerts during "rest" \(CephOSDFull\)`,
 		`warning routes: your route to "page" delays critical alerts by 10m`)
 

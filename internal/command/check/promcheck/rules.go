@@ -13,6 +13,7 @@ import (
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
@@ -57,10 +58,9 @@ func byName(rules []rule) map[string][]rule {
 	return named
 }
 
-// readRules returns the rules of Quorate that Prometheus has loaded, from any group and file. An alert of the user can have the same name
+// splitRules returns the rules of Quorate that Prometheus has loaded, from any group and file. An alert of the user can have the same name
 // as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL. users are the user's rules.
-func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule, users []userrules.Rule, err error) {
-	groups, err := p.RuleGroups(ctx)
+func splitRules(groups []client.RuleGroup, shipped []rule) (ours []rule, users []userrules.Rule) {
 	known := byName(shipped)
 	for _, g := range groups {
 		for _, loaded := range g.Rules {
@@ -74,7 +74,7 @@ func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule
 			}
 		}
 	}
-	return ours, users, err
+	return ours, users
 }
 
 func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
@@ -83,6 +83,24 @@ func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
 		expressions = append(expressions, r.Query)
 	}
 	return rulegen.NamesIn(expressions)
+}
+
+// recordedNames returns the names in the rule rulegen.NamesRecord. Only they show the prefix of metrics that no rule reads.
+func recordedNames(groups []client.RuleGroup) (names rulegen.Names, found bool) {
+	for _, g := range groups {
+		for _, r := range g.Rules {
+			if r.Name != rulegen.NamesRecord {
+				continue
+			}
+			series := model.Metric{}
+			for name, value := range r.Labels {
+				series[model.LabelName(name)] = model.LabelValue(value)
+			}
+			names, err := rulegen.NamesOfRecord(series)
+			return names, err == nil
+		}
+	}
+	return names, false
 }
 
 // selectsNodeJob reports whether a rule confirms the name of the job for the nodes.

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -20,6 +21,17 @@ const doubledItem = "doubled series"
 // A family stands for the series of one metric from one job and cluster.
 type family struct {
 	metric, job, cluster string
+	sharedWith           rulegen.Exporter // "" if no known exporter has this name too
+}
+
+// exporterWith returns the exporter that also has a metric of Quorate, or "".
+func exporterWith(metric string) rulegen.Exporter {
+	word, _, _ := strings.Cut(metric, "_")
+	e := rulegen.Exporter(word)
+	if regexp.MustCompile("^(?:" + e.SharedMetrics() + ")$").MatchString(metric) {
+		return e
+	}
+	return ""
 }
 
 // families lists what Prometheus stores under "up" and under the documented names of Quorate's metrics.
@@ -64,7 +76,8 @@ func queryFamilies(ctx context.Context, p client.Pager, series string) (all []fa
 	samples, err := p.Query(ctx, "group by (__name__, job, cluster) ("+series+")", time.Time{})
 	for _, sample := range samples {
 		m := sample.Metric
-		all = append(all, family{metric: string(m["__name__"]), job: string(m["job"]), cluster: string(m["cluster"])})
+		name := string(m["__name__"])
+		all = append(all, family{metric: name, job: string(m["job"]), cluster: string(m["cluster"]), sharedWith: exporterWith(name)})
 	}
 	return all, err
 }
@@ -86,8 +99,22 @@ func (s snapshot) checkSharedNames(stored families) []check.Item {
 		s.renameRepair(metrics))}
 }
 
+// renameRepair says how to rename these metrics, and keep the names of those that are renamed already.
 func (s snapshot) renameRepair(metrics []string) string {
-	return "run `quorate bundle write DIR --metric-prefix=quorate_compat_`"
+	const selectJob = "select a job in your queries"
+	beside := slices.Clone(s.names.Beside)
+	for _, metric := range metrics {
+		if e := exporterWith(metric); e != "" && !s.names.Avoids(e) && !slices.Contains(beside, e) {
+			beside = append(beside, e)
+		}
+	}
+	if len(beside) == len(s.names.Beside) {
+		return selectJob
+	}
+
+	slices.Sort(beside)
+	return selectJob + "; or rename these metrics of Quorate: run `quorate bundle write DIR --beside " + rulegen.JoinExporters(beside) +
+		"` and `quorate bundle prometheus --write FILE`, and reload Prometheus"
 }
 
 // checkDoubleScrapes warns if two targets scrape the same collector of one exporter.

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -90,8 +91,8 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 			if !t.ownsSeries(sample.Metric) {
 				continue
 			}
-			t.add(sample.Metric, s.names.Prefix)
-			if t.isRead && string(sample.Metric[model.MetricNameLabel]) == s.names.Prefix+metricname.CephHealthStatus {
+			t.add(sample.Metric, s.names)
+			if t.isRead && string(sample.Metric[model.MetricNameLabel]) == s.names.Metric(metricname.CephHealthStatus) {
 				cephIn[t.cluster] = true
 			}
 		}
@@ -119,7 +120,7 @@ func (t target) ownsSeries(m model.Metric) bool {
 }
 
 // add notes in the target what one of its series says about it.
-func (t *target) add(m model.Metric, prefix string) {
+func (t *target) add(m model.Metric, names rulegen.Names) {
 	node := string(cmp.Or(m["exported_node"], m["node"])) // if the target has a label "node", the exporter's is exported_node
 	switch string(m[model.MetricNameLabel]) {
 	case "quorate_build_info", metricname.SourceUp:
@@ -130,11 +131,11 @@ func (t *target) add(m model.Metric, prefix string) {
 		t.recordedNode = node
 	case metricname.CorosyncMemberUp:
 		t.members = distinct(append(t.members, node))
-	case prefix + metricname.PVENodeInfo:
+	case names.Metric(metricname.PVENodeInfo):
 		t.members = distinct(append(t.members, string(cmp.Or(m["exported_name"], m["name"]))))
-	case prefix + metricname.PVEStorageInfo:
+	case names.Metric(metricname.PVEStorageInfo):
 		t.storageTypes = distinct(append(t.storageTypes, string(m["plugintype"])))
-	case prefix + metricname.PVEClusterInfo:
+	case names.Metric(metricname.PVEClusterInfo):
 		t.clusterName = string(m["id"])
 	}
 }

@@ -23,13 +23,24 @@ func (s snapshot) checkUserRules(stored families) (items []check.Item) {
 	}
 
 	for _, f := range setup.Check(s.userRules) {
-		items = append(items, warning(userRulesItem, f.Problem(), f.Repair()))
+		repair := f.Repair()
+		renamesAll := len(s.names.Beside) == 0
+		if f.Kind == userrules.ReadsRenamedMetric && renamesAll {
+			repair += "; or rename only what other exporters have too, with `quorate bundle prometheus --choose-names --write FILE`"
+		}
+		items = append(items, warning(userRulesItem, f.Problem(), repair))
 	}
 	return orGood(items, userRulesItem, fmt.Sprintf("%s, no conflict with the bundle", human.Count(len(s.userRules), "rule")))
 }
 
 // serve reports whether a job that the selector accepts has its metric. That can also be the user's own scrape of Quorate.
 func (f families) serve(selector userrules.Selector) bool {
+	// Some metrics exist only during a fault or with certain hardware, so any metric of the same exporter counts.
+	e := exporterWith(selector.Metric)
+	if e != "" && slices.ContainsFunc(f.others, func(one family) bool { return one.sharedWith == e && one.isAcceptedBy(selector) }) {
+		return true
+	}
+
 	return slices.ContainsFunc(slices.Concat(f.ours, f.others), func(one family) bool {
 		return one.metric == selector.Metric && one.isAcceptedBy(selector)
 	})
