@@ -38,6 +38,8 @@ groups:
           description: 'Failed migrations in the last hour: {{ $value | printf "%.0f" }}. The guests continue to run on {{ $labels.node }}, but you cannot empty this node for maintenance.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationFailing.md
           summary: Migrations away from node {{ $labels.node }} fail again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:vm_hangs:seen
+        expr: qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"} > 600
       - record: quorate:vm_accounted_for
         expr: |-
           group by (cluster, vmid) (label_replace(
@@ -50,6 +52,12 @@ groups:
               and on (cluster, node) ((quorate_node_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
+      - record: quorate:vm_state_unknown
+        expr: |-
+          qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
+          or ((last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_paused_after_migration_seconds:last_1d[2h])) or (last_over_time(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_vm_halted:last_1d[2h])) or (last_over_time(quorate:vm_hangs:seen[2h]) or last_over_time(quorate:vm_hangs:seen:last_1d[2h])))
+            and on (cluster, instance) up{job="proxmox"} == 0
+            unless on (cluster, vmid) quorate:vm_accounted_for
       - record: quorate:vm_arrived
         expr: |-
           group by (cluster, vmid) (
@@ -62,11 +70,7 @@ groups:
             unless timestamp(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
             unless on (cluster, vmid) quorate:vm_arrived
           or 0 * (last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_paused_after_migration_seconds:last_1d[2h]))
-            unless on (cluster, instance, vmid) (qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"} or qemu_vm_halted{status="paused", job=~"proxmox|ceph|quorate-ceph"})
-            unless (
-              (last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_paused_after_migration_seconds:last_1d[2h])) and on (cluster, instance) up{job="proxmox"} == 0
-              unless on (cluster, vmid) quorate:vm_accounted_for
-            )
+            unless on (cluster, instance, vmid) (quorate:vm_state_unknown or qemu_vm_halted{status="paused", job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:vm_left
         expr: |-
           bottomk by (cluster, vmid) (1,
@@ -100,22 +104,12 @@ groups:
           qemu_vm_halted{status!~"debug|paused|suspended", job=~"proxmox|ceph|quorate-ceph"}
             unless timestamp(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
           or 0 * (last_over_time(qemu_vm_halted{status!~"debug|paused|suspended", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_vm_halted:last_1d{status!~"debug|paused|suspended"}[2h]))
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
-            unless (
-              (last_over_time(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_vm_halted:last_1d[2h])) and on (cluster, instance) up{job="proxmox"} == 0
-              unless on (cluster, vmid) quorate:vm_accounted_for
-            )
-      - record: quorate:vm_hangs:seen
-        expr: qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"} > 600
+            unless on (cluster, instance, vmid) quorate:vm_state_unknown
       - record: quorate:vm_hangs
         expr: |-
           quorate:vm_hangs:seen
           or 0 * (last_over_time(quorate:vm_hangs:seen[2h]) or last_over_time(quorate:vm_hangs:seen:last_1d[2h]))
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
-            unless (
-              (last_over_time(quorate:vm_hangs:seen[2h]) or last_over_time(quorate:vm_hangs:seen:last_1d[2h])) and on (cluster, instance) up{job="proxmox"} == 0
-              unless on (cluster, vmid) quorate:vm_accounted_for
-            )
+            unless on (cluster, instance, vmid) quorate:vm_state_unknown
       - alert: VMStoppedByError
         expr: |-
           max by (cluster, vmid, status) ((last_over_time(quorate:vm_halted[2h]) or last_over_time(quorate:vm_halted:last_1d[2h]))) == 1
@@ -172,16 +166,16 @@ groups:
     rules:
       - record: quorate:qemu_paused_after_migration_seconds:last_1d
         expr: last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:qemu_vm_halted:last_1d
+        expr: last_over_time(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:vm_hangs:seen:last_1d
+        expr: last_over_time(quorate:vm_hangs:seen[22h])
       - record: quorate:vm_paused:seconds:last_1d
         expr: last_over_time(quorate:vm_paused:seconds[22h])
       - record: quorate:qemu_migration_source_paused_timestamp_seconds:last_30d
         expr: last_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[29d22h])
       - record: quorate:vm_paused_on_purpose:last_30d
         expr: last_over_time(quorate:vm_paused_on_purpose[29d22h])
-      - record: quorate:qemu_vm_halted:last_1d
-        expr: last_over_time(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}[22h])
-      - record: quorate:vm_hangs:seen:last_1d
-        expr: last_over_time(quorate:vm_hangs:seen[22h])
       - record: quorate:vm_halted:last_1d
         expr: last_over_time(quorate:vm_halted[22h])
       - record: quorate:vm_hangs:last_1d

@@ -56,6 +56,10 @@ groups:
         end: migrations away from node {{ $labels.node }} no longer fail again and again
         description: 'Failed migrations in the last hour: {{ $value | printf "%.0f" }}. The guests continue to run on {{ $labels.node }}, but you cannot empty this node for maintenance.'
 
+      # A QEMU that hangs has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
+      - record: quorate:vm_hangs:seen
+        expr: qemu_vm_silent_seconds > 600
+
       # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
       # answer, and its alert then continues for up to a day: a node that is cut off still has its VMs. That does not apply to these VMs,
       # which are on a node whose exporter answers, for example after a failover. The tracker has the new node of an HA guest first.
@@ -71,6 +75,14 @@ groups:
               and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
+
+      # VMs whose QEMU does not answer, and VMs that had a fault on a node whose exporter does not answer.
+      - record: quorate:vm_state_unknown
+        expr: |
+          qemu_vm_silent_seconds
+          or ($last_known(qemu_paused_after_migration_seconds, 1d) or $last_known(qemu_vm_halted, 1d) or $last_known(quorate:vm_hangs:seen, 1d))
+            and on (cluster, instance) up{job="proxmox"} == 0
+            unless on (cluster, vmid) quorate:vm_accounted_for
 
       # VMs that have begun to run on a node in the last 10 minutes, after a migration, and have not left it.
       - record: quorate:vm_arrived
@@ -88,11 +100,7 @@ groups:
             unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
             unless on (cluster, vmid) quorate:vm_arrived
           or 0 * $last_known(qemu_paused_after_migration_seconds, 1d)
-            unless on (cluster, instance, vmid) (qemu_vm_silent_seconds or qemu_vm_halted{status="paused"})
-            unless (
-              $last_known(qemu_paused_after_migration_seconds, 1d) and on (cluster, instance) up{job="proxmox"} == 0
-              unless on (cluster, vmid) quorate:vm_accounted_for
-            )
+            unless on (cluster, instance, vmid) (quorate:vm_state_unknown or qemu_vm_halted{status="paused"})
 
       # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
       - record: quorate:vm_left
@@ -136,25 +144,13 @@ groups:
           qemu_vm_halted{status!~"debug|paused|suspended"}
             unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
           or 0 * $last_known(qemu_vm_halted{status!~"debug|paused|suspended"}, 1d)
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
-            unless (
-              $last_known(qemu_vm_halted, 1d) and on (cluster, instance) up{job="proxmox"} == 0
-              unless on (cluster, vmid) quorate:vm_accounted_for
-            )
-
-      # A QEMU that hangs has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
-      - record: quorate:vm_hangs:seen
-        expr: qemu_vm_silent_seconds > 600
+            unless on (cluster, instance, vmid) quorate:vm_state_unknown
 
       - record: quorate:vm_hangs
         expr: |
           quorate:vm_hangs:seen
           or 0 * $last_known(quorate:vm_hangs:seen, 1d)
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
-            unless (
-              $last_known(quorate:vm_hangs:seen, 1d) and on (cluster, instance) up{job="proxmox"} == 0
-              unless on (cluster, vmid) quorate:vm_accounted_for
-            )
+            unless on (cluster, instance, vmid) quorate:vm_state_unknown
 
       # Proxmox VE lists such a status too. So the alert also comes for a node whose exporter does not answer.
       - alert: VMStoppedByError
