@@ -55,12 +55,13 @@ groups:
           description: The HA manager has tried to fence {{ $labels.node }} for more than 3 minutes. The node may still run and write to shared disks, so its HA guests are not started on other nodes.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFenceNotConfirmed.md
           summary: Fencing of node {{ $labels.node }} is not confirmed{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:ha_failover_disarmed
+      - record: quorate:ha_failover_awaited
         expr: |-
-          0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
+          0 * quorate:ha_guest_condition:seconds{condition=~"lost|failover|disarmed"}
             and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
-          or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
-          or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
+          or quorate:ha_guest_condition:seconds{condition=~"lost|failover|disarmed"}
+      - record: quorate:ha_failover_disarmed
+        expr: quorate:ha_failover_awaited{condition="disarmed"} >= 60 or quorate:ha_failover_awaited{condition="disarmed"} == 0
       - alert: HAFailoverDisarmed
         expr: |-
           max by (cluster, id) (
@@ -140,11 +141,6 @@ groups:
           description: The node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
           summary: Failover of HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} takes longer than 4 minutes{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:ha_failover_awaited
-        expr: |-
-          0 * quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
-            and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
-          or quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
       - record: quorate:ha_failover_failed:seen
         expr: |-
           group by (cluster, id, node) (

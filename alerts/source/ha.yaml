@@ -84,15 +84,18 @@ groups:
           The HA manager has tried to fence {{ $labels.node }} for more than 3 minutes. The node may still run and write
           to shared disks, so its HA guests are not started on other nodes.
 
-      # If HA is disarmed during a failover, the guest may have a new node already, but is not started there. If HA is armed again
-      # within a minute, there is nothing to do. Guests that run on an online node were started by hand, so they get 0. The online
-      # node matters: Proxmox VE shows the guests of a lost node as running for 5 more minutes.
-      - record: quorate:ha_failover_disarmed
+      # Above 0 for a guest that is not back after the loss of its node. Guests that run on an online node were started by hand, so they
+      # get 0. The online node matters: Proxmox VE shows the guests of a lost node as running for 5 more minutes.
+      - record: quorate:ha_failover_awaited
         expr: |
-          0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
+          0 * quorate:ha_guest_condition:seconds{condition=~"lost|failover|disarmed"}
             and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
-          or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
-          or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
+          or quorate:ha_guest_condition:seconds{condition=~"lost|failover|disarmed"}
+
+      # If HA is disarmed during a failover, the guest may have a new node already, but is not started there. If HA is armed again
+      # within a minute, there is nothing to do.
+      - record: quorate:ha_failover_disarmed
+        expr: quorate:ha_failover_awaited{condition="disarmed"} >= 60 or quorate:ha_failover_awaited{condition="disarmed"} == 0
 
       - alert: HAFailoverDisarmed
         expr: |
@@ -193,15 +196,8 @@ groups:
           The node of $id($labels.id) was lost
           at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
 
-      # Above 0 for a guest that is not back after the loss of its node. An exporter that has restarted may not know that node, and then
-      # reports only the condition "failover". A guest that runs on an online node gets 0, whatever its HA state is.
-      - record: quorate:ha_failover_awaited
-        expr: |
-          0 * quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
-            and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
-          or quorate:ha_guest_condition:seconds{condition=~"lost|failover"}
-
-      # HA has given up, finds no node, or has needed twice the usual time. The label node is the lost node.
+      # HA has given up, finds no node, or has needed twice the usual time. The label node is the lost node. An exporter that has
+      # restarted may not know that node. It then reports only the condition "failover", with which the alert goes on.
       - alert: HAFailoverFailed
         fault: |
           group by (cluster, id, node) (

@@ -94,6 +94,8 @@ func TestOnlyKnownValuesAreOld(t *testing.T) {
 		// The wear changes over months.
 		"quorate-disks": {"disk_wear:ratio", "disk_wear:in90d"},
 		// It changes when a person edits a job, and its alert waits for a day.
+		"ceph-pg":                     {"ceph_degraded_pgs"},    // only in texts
+		"quorate-ha-failovers":        {"ha_condition:seconds"}, // only in a text
 		"quorate-backup-ages-cluster": {"guest_backup_jobs:max"},
 		// All are from the same evaluation.
 		"quorate-guests-other": {"ha_requested", "guest_up", "guest_listed", "guest_excused", "guest_interrupted"},

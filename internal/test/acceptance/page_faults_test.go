@@ -52,8 +52,8 @@ const ofAFlappingLink = `CorosyncLinkLossy|CorosyncLinkSlow{node="pve2",link="1"
 var cephPages = []pageFault{
 	{name: "MON quorum lost", faults: []string{"mon-quorum-lost"}, pages: []string{`CephMonitorsUnreachable`}},
 	{name: "node down", faults: []string{"node-down 3"}, pages: []string{`NodeDown{node="pve3"}`}, later: []string{`ClusterQuorumAtRisk`}, may: regrouping, most: 4},
-	{name: "OSD down", faults: []string{"osd-down 0"}, pages: []string{`CephOSDDown{ceph_daemon="osd.0",node="pve1"}`}, later: []string{`CephNextHostLossInactive`}},
-	{name: "host down", faults: []string{"host-down 3"}, pages: []string{`CephOSDHostDown{node="pve3"}`}, later: []string{`CephNextHostLossInactive`}},
+	{name: "OSD down", faults: []string{"osd-down 0"}, pages: []string{`CephOSDDown{ceph_daemon="osd.0",node="pve1"}`}, later: []string{`CephNextHostLossInactive`, `CephPGsDegraded`}},
+	{name: "host down", faults: []string{"host-down 3"}, pages: []string{`CephOSDHostDown{node="pve3"}`}, later: []string{`CephNextHostLossInactive`, `CephPGsDegraded`}},
 	{name: "two hosts down", faults: []string{"hosts-down 2 3"}, pages: []string{`CephPGsInactive`, `CephOSDHostDown{node="pve2"}`, `CephOSDHostDown{node="pve3"}`}},
 	{name: "MON down", faults: []string{"mon-down 3"}, pages: []string{`CephMonDown{ceph_daemon="mon.pve3",node="pve3"}`}, later: []string{`CephMonQuorumAtRisk`}},
 	{name: "MON hung", faults: []string{"mon-hang 1"}, pages: []string{`CephMonDown{ceph_daemon="mon.pve1",node="pve1"}`}, later: []string{`CephMonQuorumAtRisk`}},
@@ -64,10 +64,10 @@ var cephPages = []pageFault{
 	{name: "slow ops", faults: []string{"slow-ops"}, pages: []string{`CephSlowOps`, `CephClientsBlocked`}},
 	{
 		name: "storage link down", faults: []string{"link-down 3 2"}, pages: []string{`CephOSDHostDown{node="pve3"}`, `CephMonDown{node="pve3"}`},
-		later: []string{`CephMonQuorumAtRisk`, `CephNextHostLossInactive`},
+		later: []string{`CephMonQuorumAtRisk`, `CephNextHostLossInactive`, `CephPGsDegraded`},
 		// Ceph takes 20 s of its own to miss the OSDs, at the tests' pace longer than the exporter's rule waits, and
 		// elects again when the link is back.
-		may: regrouping + "|QuorateSourceDown", most: 7,
+		may: regrouping + "|QuorateSourceDown", most: 8,
 	},
 	{name: "PGs inactive", faults: []string{"pgs-inactive 5"}, pages: []string{`CephPGsInactive`}},
 	{

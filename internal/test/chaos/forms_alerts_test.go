@@ -121,6 +121,9 @@ func (s standIn) query(_ context.Context, expr string, _ time.Time) (promql.Vect
 	var answer promql.Vector
 	for range sizes[s.random.IntN(len(sizes))] {
 		sample := s.sample()
+		if sample.F < 0 && strings.HasSuffix(expr, "> 0") {
+			continue
+		}
 		if sample.Metric.Get("name") != "" || !strings.Contains(expr, "name!~") { // that query finds only guests with a name
 			answer = append(answer, sample)
 		}

@@ -76,6 +76,16 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			events: []event{{at: 10 * minute, lasts: never, action: "guest-crash", pick: 27}},
 			want:   "ct:100 (srv-aa) does not run",
 		},
+		{
+			name: "the guest of a lost node starts nowhere, and the exporters restart", shape: withHA, first: underHA,
+			prepare: func(w *world) { w.guests[0].broken = true },
+			events: []event{
+				{at: 10 * minute, lasts: never, action: "power-loss"},
+				{at: 17 * minute, action: "exporter-restart"},
+				{at: 18 * minute, action: "exporter-restart", pick: 1},
+			},
+			want: "CRITICAL Failover of ct:100 (srv-aa) from pve1 failed",
+		},
 		{name: "an HA guest crashes again and again", shape: withHA, first: underHA, events: crashes, want: "ct:100 (srv-aa) ends again and again"},
 		{
 			name: "an OSD fails on a node in maintenance mode", shape: withCeph, first: underHA,

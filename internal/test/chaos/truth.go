@@ -70,7 +70,9 @@ func (k kind) limit() time.Duration {
 		return 18 * minute
 	case nodeOverdue, osdSlow:
 		return 22 * minute
-	case osdNearFull, pgsUndersized, pgsDegraded, pgsStuck:
+	case pgsUndersized, pgsDegraded:
+		return 27 * minute
+	case osdNearFull, pgsStuck:
 		return 37 * minute
 	case disarmed, serviceFlaps, qdeviceFlaps:
 		return 67 * minute
@@ -223,7 +225,7 @@ func (t *truth) originOf(s subject) time.Duration {
 		return in[len(in)-1].to
 	}
 	for _, before := range t.open {
-		ofGuest := s.kind.in(guestLost, guestOff) && before.kind.in(guestLost, guestOff) && before.guest == s.guest
+		ofGuest := s.kind.in(guestLost, guestOff, failoverFailed) && before.kind.in(guestLost, guestOff) && before.guest == s.guest
 		ofCluster := s.kind.in(quorumLost, allOff) && before.kind.in(quorumLost, allOff)
 		if before.subject != s && (ofGuest || ofCluster) {
 			return before.origin

@@ -121,8 +121,8 @@ func Faults() []Fault {
 		{
 			Name: "HARecoveryStuck waits for an hour",
 			File: "alerts/rules/ha.yaml",
-			Old:  `for: 30s`,
-			New:  `for: 1h`,
+			Old:  `{condition="recovery"} >= 30`,
+			New:  `{condition="recovery"} >= 3600`,
 		},
 		{
 			Name: "GuestDown does not end when the guest runs again",
