@@ -56,7 +56,7 @@ func TestLabPictures(t *testing.T) {
 		},
 		{
 			fault:    "node-down 3",
-			says:     []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies", "alert NodeDown fires"},
+			says:     []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "placement groups are degraded", "alert NodeDown fires"},
 			pictures: []picture{{"node-down", 1280, 679, false}, {"node-down-phone", 390, 1160, true}},
 		},
 		{
