@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/incidents"
 )
 
 const faultTimeout = 10 * time.Minute // to make or repair one fault; Ceph recovers slowly on a busy machine
@@ -284,14 +286,23 @@ func (l *Lab) Heal(ctx context.Context, names ...string) error {
 			return err
 		}
 	}
+
+	lostQuorum := slices.ContainsFunc(l.Active(), func(f ActiveFault) bool { return f.Name == incidents.QuorumLost })
 	if err := l.endFaults(ctx, names); err != nil {
 		return err
 	}
 	if len(names) == 0 && len(l.outsiders()) > 0 {
 		return l.needAllMembers()
 	}
-	if l.o.Operable && len(l.inEffect()) == 0 {
-		return l.repairCluster(ctx)
+	if !l.o.Operable || len(l.inEffect()) > 0 {
+		return nil
+	}
+
+	if err := l.repairCluster(ctx); err != nil {
+		return err
+	}
+	if lostQuorum {
+		return l.restoreGuests(ctx)
 	}
 	return nil
 }

@@ -135,10 +135,9 @@ func (s *pveServer) makeFault(f ActiveFault) (end func() error, err error) {
 // failStarts lets each start of an HA service fail, and returns what ends that.
 func (s *pveServer) failStarts(sid string) (end func() error) {
 	s.c.FailStart(sid, true)
-	return func() error { // a service leaves the state "error" only if it is disabled
+	return func() error {
 		s.c.FailStart(sid, false)
-		s.disabled = append(s.disabled, sid)
-		return s.c.SetHAState(sid, "disabled")
+		return s.restartService(sid)
 	}
 }
 

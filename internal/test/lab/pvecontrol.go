@@ -84,6 +84,8 @@ func (s *pveServer) control(w http.ResponseWriter, r *http.Request) {
 			s.c.KillGuest(q.VM.ID)
 		case "start":
 			s.c.StartGuest(q.VM.ID)
+		case "start-all":
+			err = s.startGuests()
 		case "reinstall":
 			err = s.reinstall(q.Node)
 		case "journal":
