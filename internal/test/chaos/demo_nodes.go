@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// demoNodes also answer the requests of `quorate status` that no check needs. No fault of the demo breaks the network between them.
+// demoNodes also answer the requests of `quorate status` and `what-if` that no check needs.
+// No fault of the demo breaks the network between them.
 type demoNodes struct {
 	productNodes
 	demo *Demo
@@ -48,6 +49,8 @@ func (a demoAPI) Do(ctx context.Context, method, path string, params pve.Params,
 		var all []pve.Resource
 		all, err = a.Resources(ctx)
 		rows = resourceRows(all, u.Query())
+	case isNodeStatus(u.Path):
+		return a.siteAPI.Do(ctx, method, path, params, out)
 	case strings.HasSuffix(u.Path, "/time"):
 		return json.Unmarshal(fmt.Appendf(nil, `{"time":%d}`, a.clock(a.viewpoint.now).Unix()), out)
 	case strings.HasSuffix(u.Path, "/log"):
@@ -67,6 +70,13 @@ func (a demoAPI) Do(ctx context.Context, method, path string, params pve.Params,
 		return err
 	}
 	return json.Unmarshal(text, out)
+}
+
+// isNodeStatus returns whether a path is /nodes/NAME/status, which has the CPU of the node.
+func isNodeStatus(path string) bool {
+	rest, isNode := strings.CutPrefix(path, "/nodes/")
+	_, what, _ := strings.Cut(rest, "/")
+	return isNode && what == "status"
 }
 
 // logRows returns the lines of a task log from the parameter start on.
