@@ -205,6 +205,7 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	port := c.takePort()
 	printed = c.run(start(fmt.Sprint("--healthy --port ", port-1)), 0, "Removed the running", fmt.Sprint("Another program uses port ", port))
 	c.get(c.addressOf("status page of pve1", printed), http.StatusOK, "lab: healthy")
+	c.run("bin/quorate-lab fault failover-failed", 0, "Expect the alert HAFailoverFailed within")
 	c.run("make demo-down && test ! -e state", 0, "Removed the running")
 	c.run("bin/quorate-lab heal", exitError, "start it with `make demo`")
 }

@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/incidents"
 )
 
 // A DemoFault is a fault that a person can choose. Names and arguments are those of the lab.
 type DemoFault struct {
 	Name, Args, Help string
-	// begin makes the fault. Each job that it gives to the world is a part of the repair.
+	// begin makes the fault. Each job that it gives to the world with the delay never is a part of the repair.
 	begin func(d *Demo, args []string) error
 }
 
@@ -21,6 +23,10 @@ func (f DemoFault) Usage() string { return strings.TrimSpace(f.Name + " " + f.Ar
 // DemoFaults returns all faults of a Demo.
 func DemoFaults() []DemoFault {
 	return []DemoFault{
+		incidentFault(incidents.QuorumLost, (*Demo).loseQuorum),
+		incidentFault(incidents.PGsDegraded, (*Demo).degradePGs),
+		incidentFault(incidents.FailoverFailed, (*Demo).failFailover),
+		incidentFault(incidents.MigrationStuck, (*Demo).startStuckMigration),
 		{"node-down", "NODE", "Cut the power of a node.", onNode(func(w *world, n *node) { w.cutPower(n, never) })},
 		{"link-down", "NODE LINK", "Cut a corosync link of a node. Only link 1 is simulated.", (*Demo).cutLink},
 		{"corosync-kill", "NODE", "Kill corosync on a node. The watchdog resets a node with HA guests.", onNode(killCorosync)},
@@ -135,12 +141,13 @@ func (d *Demo) Inject(name string, args ...string) error {
 		return ErrFaultIsActive
 	}
 	w := d.week.world
-	before := len(w.jobs)
 	if err := found[0].begin(d, args); err != nil {
 		return err
 	}
-	d.faults = append(d.faults, activeFault{StartedFault{text, d.clock.now}, name, slices.Clone(w.jobs[before:])})
-	w.jobs = w.jobs[:before]
+
+	isRepair := func(j job) bool { return j.at == w.now+never }
+	d.faults = append(d.faults, activeFault{StartedFault{text, d.clock.now}, name, where(w.jobs, isRepair)})
+	w.jobs = slices.DeleteFunc(w.jobs, isRepair)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -23,6 +24,7 @@ type demoMigration struct {
 	from, to *node
 	memory   float64 // in bytes
 	task     int     // index in the tasks of from
+	stuck    bool    // the guest writes its memory again as fast as it is sent
 	ended    bool
 	logged   time.Duration // since the start
 }
@@ -145,6 +147,12 @@ func (m *demoMigration) measure(r *qemu.Running) {
 	r.ExpectedDowntime = knownFloat(0.1)
 	r.Iterations = knownFloat(2)
 	r.CPUThrottle = knownFloat(0)
+	if m.stuck {
+		r.RAMRemaining = knownFloat(m.memory - math.Mod(sent, m.memory))
+		r.DirtyRate = r.Throughput
+		r.Iterations = knownFloat(1 + math.Floor(sent/m.memory))
+		r.ExpectedDowntime = knownFloat(m.memory / m.throughput())
+	}
 	if sent <= m.memory { // QEMU has no dirty rate in the first pass
 		r.Iterations = knownFloat(1)
 		r.RAMRemaining = knownFloat(m.memory - sent)

@@ -26,6 +26,7 @@ type cephCluster struct {
 	pgs              []*placementGroup
 	cephState
 	electionEnds time.Duration
+	keepsOSDsIn  bool // as with a very long mon_osd_down_out_interval; only the demo sets it
 }
 
 type cephState struct {
@@ -199,7 +200,7 @@ func (c *cephCluster) backfillLasts() time.Duration {
 func (c *cephCluster) canMarkOut() bool {
 	all := c.existingOSDs()
 	in := where(all, func(o *daemon) bool { return o.in })
-	return !c.noout && float64(len(in)) >= minInRatio*float64(len(all))
+	return !c.noout && !c.keepsOSDsIn && float64(len(in)) >= minInRatio*float64(len(all))
 }
 
 func (c *cephCluster) stepMonitors() {

@@ -34,7 +34,7 @@ func All() []Incident {
 		{
 			Name: PGsDegraded, Alert: "CephPGsDegraded", Within: 22 * time.Minute,
 			Help: "Kill all OSDs of one node, so that PGs stay degraded.",
-			Note: "The message comes earlier, and is about the cause: the lost OSDs or their node.",
+			Note: "The status page shows the PGs within a minute. A message about the lost OSDs or their node comes before this alert.",
 		},
 		{
 			Name: FailoverFailed, Alert: "HAFailoverFailed", Within: 6 * time.Minute,

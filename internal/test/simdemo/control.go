@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/test/chaos"
 	"github.com/quorate/quorate/internal/test/inbox"
+	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/operate"
 )
@@ -90,6 +91,9 @@ func (s *server) fault(_ context.Context, r Request) (Output, error) {
 	err := s.cluster.Inject(r.Name, r.Args...)
 	if errors.Is(err, chaos.ErrFaultIsActive) {
 		return Output{Text: "This fault is already active.\n"}, nil
+	}
+	if i := incidents.Named(r.Name); i.Name != "" {
+		return Output{Text: i.Expectation()}, err
 	}
 	return Output{Text: "The fault is active. The status pages show it within a minute.\n"}, err
 }
