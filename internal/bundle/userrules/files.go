@@ -21,9 +21,10 @@ type Rule struct {
 
 // IsFromQuorate reports whether a rule is from any version of Quorate. The name of an alert does not show that, because the user can
 // have one with the same name.
-func IsFromQuorate(name string, labels, annotations map[string]string) bool {
+func IsFromQuorate(group, name string, labels, annotations map[string]string) bool {
 	isOurAlert := labels["subject"] != "" && annotations["runbook_url"] != ""
-	return isOurAlert || strings.HasPrefix(name, "quorate:")
+	isRecordOfOurGroup := strings.HasPrefix(group, "quorate-") && strings.Contains(name, ":")
+	return isOurAlert || isRecordOfOurGroup || strings.HasPrefix(name, "quorate:")
 }
 
 // ReadFiles returns the user's rules in the rule_files of config, which is a prometheus.yml in the directory dir. It skips the rules of
@@ -83,7 +84,7 @@ func readFile(file string) (rules []Rule, err error) {
 	for _, g := range content.Groups {
 		for _, r := range g.Rules {
 			name := cmp.Or(r.Alert, r.Record)
-			if !IsFromQuorate(name, r.Labels, r.Annotations) {
+			if !IsFromQuorate(g.Name, name, r.Labels, r.Annotations) {
 				rules = append(rules, Rule{File: file, Name: name, Expr: r.Expr})
 			}
 		}

@@ -69,7 +69,7 @@ func splitRules(groups []client.RuleGroup, shipped []rule) (ours []rule, users [
 			switch {
 			case known[r.Name] != nil && (r.isRecord() || isOurAlert):
 				ours = append(ours, r)
-			case !userrules.IsFromQuorate(r.Name, r.Labels, r.Annotations):
+			case !userrules.IsFromQuorate(g.Name, r.Name, r.Labels, r.Annotations):
 				users = append(users, userrules.Rule{File: g.File, Name: r.Name, Expr: r.Query})
 			}
 		}
