@@ -76,7 +76,7 @@ func TestRecordedClusterPagesForWhatHADoesNotRecover(t *testing.T) {
 		"quorum is lost, with an error from before":       {"HAServiceError qemu/102"},
 		"all is well": nil,
 		"a node in maintenance, and an error from before": {"HAServiceError qemu/103"},
-		"a node dies just after HA was armed":             {"HAServiceFrozenOnDeadNode qemu/102 pve3", "HAFailoverFailed qemu/102 pve3"},
+		"a node dies just after HA was armed":             {"HAServiceFrozenOnDeadNode qemu/102 pve3"},
 	}
 	pages := firing(t, haRules(t), map[string][]haStep{
 		"a node loses power and its guest runs elsewhere": timeline(t, "node3-power-loss.jsonl"),

@@ -85,6 +85,8 @@ func TestHAConditionsAfterFiveMinutes(t *testing.T) {
 		{"frozen on a lost node", both(lost, guest("freeze", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, lost qemu/1 pve3 4m50s, unfenced qemu/1 pve3 4m50s"},
 		{"started on a node that is gone", both(lost, node3("gone")), "failover qemu/1 4m50s, lost qemu/1 pve3 4m50s, unfenced qemu/1 pve3 4m50s"},
 		{"frozen for a reboot", both(lost, guest("freeze", "pve3"), func(h *pve.HA) { h.LRMs[2].Mode = "restart" }), "agent pve3 1s"},
+		{"lost while disarmed, and armed again", both(lost, guest("freeze", "pve3"), func(h *pve.HA) { h.LRMs[2].Mode = "disarm" }),
+			"agent pve3 1s, failover qemu/1 4m50s, lost qemu/1 pve3 1s, unfenced qemu/1 pve3 4m50s"},
 		{"lost while disarmed", both(lost, disarmedWithAgent3("disarm")), "agent pve3 1s, disarmed qemu/1 1s, failover qemu/1 1s, lost qemu/1 pve3 1s"},
 		{"lost before it was disarmed", both(lost, disarmedWithAgent3("active")), "agent pve3 1s, disarmed qemu/1 4m50s, failover qemu/1 1s, lost qemu/1 pve3 4m50s"},
 	} {

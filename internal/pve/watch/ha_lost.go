@@ -26,9 +26,11 @@ func (c *haConditions) findLost(found haFindings, s haSnapshot, lost map[string]
 			continue
 		}
 
-		// A node that is lost while HA is disarmed does not reset itself, so its guests may still run, and no failover is due.
-		isDue := !s.disarmed || found[HASubject{Kind: HADisarmed, ID: service.ID()}]
-		found[HASubject{Kind: HALost, ID: service.ID(), Node: origin.lostWith}] = isDue
+		// A node that is lost while HA is disarmed does not reset itself, so its guests may still run, and no failover is due. If they are
+		// frozen, they stay so after HA is armed again.
+		lostWhileDisarmed := s.disarmed && !found[HASubject{Kind: HADisarmed, ID: service.ID()}]
+		staysFrozen := service.Node == origin.lostWith && service.State == pve.HAServiceFreeze && s.lrms[service.Node].Mode == pve.LRMModeDisarm
+		found[HASubject{Kind: HALost, ID: service.ID(), Node: origin.lostWith}] = !lostWhileDisarmed && !staysFrozen
 	}
 	s.origins = origins
 }

@@ -107,7 +107,7 @@ var claims = map[string]claim{
 	"CephPGsInactive":            of("", dataBlocked),
 	"CephNextHostLossInactive":   of("", copyMissing),
 	"CephPGsUndersized":          of("", copyMissing, pgsUndersized),
-	"CephPGsDegraded":            of("", pgsDegraded, pgsUndersized, copyMissing),
+	"CephPGsDegraded":            of("", pgsDegraded, pgsUndersized, copyMissing, copiesReturn),
 	"CephPGsStuck":               of("", pgsStuck),
 	"CephObjectsUnfound":         of("", unfound),
 	"CephPGsDamaged":             of("", pgsDamaged, repairFailed),

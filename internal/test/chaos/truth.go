@@ -33,6 +33,7 @@ const (
 	votesAtRisk  kind = "quorum at risk"
 	monsAtRisk   kind = "monitors at risk"
 	copyMissing  kind = "copies missing"
+	copiesReturn kind = "copies not yet restored"
 
 	haError       kind = "HA guest in error"
 	recoveryStuck kind = "HA recovery stuck"
@@ -391,6 +392,8 @@ func (t *truth) observeCeph(c *cephCluster) {
 	t.addIf(!slices.ContainsFunc(c.mgrs, isRunning), subject{kind: noManager})
 	t.addIf(slices.ContainsFunc(c.mons, faulty), subject{kind: monsAtRisk})
 	t.addIf(slices.ContainsFunc(c.osds, faulty) && c.fewestCopies(c.osdsThat(isRunning)) < poolSize, subject{kind: copyMissing})
+	wasRepaired := t.has(tick, copyMissing, copiesReturn) && !t.has(0, copyMissing)
+	t.addIf(wasRepaired && c.countPGs(poolSize) > 0, subject{kind: copiesReturn})
 	if !c.clean() {
 		t.workAt = t.world.now
 	}
