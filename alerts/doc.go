@@ -20,6 +20,7 @@
 //   - Series of different clusters are never combined: each by (…) and on (…) has the label cluster, which may be absent
 //     from all series. A value that several exporters report is aggregated, so that it gives one alert.
 //   - Only up{job="proxmox"} names a job. The generator adds our jobs to each other selector.
+//     The shipped rules read Quorate's metrics of Ceph from any job.
 //
 // A fault is 1, known health is 0, and unknown is absent. The states of the whole cluster come from source/witness.yaml.
 //

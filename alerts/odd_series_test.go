@@ -13,6 +13,10 @@ func TestOtherJobsAndLabelsDoNotStopRules(t *testing.T) {
 	runPromtool(t, need(t, "promtool", "prometheus"), "testdata/other-jobs_test.yaml", "testdata/other-hosts_test.yaml", "testdata/relabel_test.yaml")
 }
 
+func TestTheJobForCephCanHaveAnyName(t *testing.T) {
+	runPromtool(t, need(t, "promtool", "prometheus"), "testdata/ceph-job_test.yaml")
+}
+
 // promtool evaluates each group in each step. A real Prometheus begins with a slow group only minutes after its start.
 func TestRulesWorkBeforeTheSlowGroupsHaveRun(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")

@@ -246,9 +246,9 @@ groups:
         expr: |-
           (quorate:storage_up == 0) + 1
           unless on (cluster, node, storage) (
-            quorate:storage_listed{plugintype=~"rbd|cephfs"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5
+            quorate:storage_listed{plugintype=~"rbd|cephfs"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~".+"}) < 0.5
             or quorate:storage_listed{plugintype=~"rbd|cephfs"}
-            and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}[1h]) == 0)
+            and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~".+"}[1h]) == 0)
           )
       - record: quorate:storage_missed
         expr: |-
@@ -358,7 +358,7 @@ groups:
                 (pve_disk_usage_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"})
                 / (pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} > 0)
                 < on (cluster) group_left ()
-                (max by (cluster) (ceph_pool_percent_used{job=~"proxmox|ceph|quorate-ceph"}) + 0.1)
+                (max by (cluster) ((ceph_pool_percent_used{job=~".+"} unless (ceph_pool_percent_used{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))) + 0.1)
               )
               unless on (cluster, id)
               (

@@ -4,15 +4,15 @@ groups:
     interval: 15s
     rules:
       - record: quorate:ceph_unreachable
-        expr: avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < bool 0.5
+        expr: avg by (cluster) (quorate_source_up{source="ceph", job=~".+"}) < bool 0.5
       - record: quorate:ceph_unreachable:began
         expr: time() * (quorate:ceph_unreachable == 1 unless quorate:ceph_unreachable offset 15s == 1)
         labels:
           alertname: CephMonitorsUnreachable
       - record: quorate:ceph_no_login
         expr: |-
-          group by (cluster) (quorate_source_login_failed{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 1)
-          unless on (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 0 unless quorate_source_login_failed{job=~"proxmox|ceph|quorate-ceph"} == 1)
+          group by (cluster) (quorate_source_login_failed{source="ceph", job=~".+"} == 1)
+          unless on (cluster) (quorate_source_up{source="ceph", job=~".+"} == 0 unless quorate_source_login_failed{source="ceph", job=~".+"} == 1)
       - record: quorate:ceph_unreachable:seen
         expr: quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
       - record: quorate:ceph_unreachable:lasting
@@ -30,13 +30,13 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all. {{- else -}} {{ with printf "avg(quorate_source_up{cluster=%q, source=''ceph'', job=~''proxmox|ceph|quorate-ceph''}) > 0" (or $labels.cluster "") | query -}} Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach Ceph monitors that have quorum. No guest can start or migrate. {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }} {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job=''proxmox''} == 0)" }} {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }} Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. If one of them is down, all guests with disks in Ceph hang. {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''monitors'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} These guests have disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }} The values in Ceph''s own dashboard are old. {{- end }}'
+          description: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all. {{- else -}} {{ with printf "avg(quorate_source_up{cluster=%q, source=''ceph'', job=~''.+''}) > 0" (or $labels.cluster "") | query -}} Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach Ceph monitors that have quorum. No guest can start or migrate. {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }} {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job=''proxmox''} == 0)" }} {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }} Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. If one of them is down, all guests with disks in Ceph hang. {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''monitors'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} These guests have disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }} The values in Ceph''s own dashboard are old. {{- end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
           summary: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} The exporters cannot log in to Ceph {{- else }}Ceph monitors do not answer or have no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_reached
         expr: |-
           max by (cluster, node) (
-            (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0) * on (cluster, instance) group_left (node)
+            (quorate_source_up{source="ceph", job=~".+"} unless on (cluster, job, instance) up{job=~".+"} == 0) * on (cluster, instance) group_left (node)
             topk by (cluster, instance) (1, quorate:instance_node)
           )
       - record: quorate:ceph_storage_not_up
@@ -103,7 +103,7 @@ groups:
         expr: |-
           (quorate:ceph_mon_down:seen
           or ((last_over_time(quorate:ceph_mon_down:lasting[2h]) or last_over_time(quorate:ceph_mon_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless ceph_daemon:ceph_mon_quorum_status:max == 1
-          unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN", job=~"proxmox|ceph|quorate-ceph"}
+          unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN", job=~".+"}
         for: 5m
         labels:
           severity: warning
@@ -161,7 +161,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskCritical.md
           summary: A Ceph monitor is about to stop because its disk is almost full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_no_mgr
-        expr: max by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"})
+        expr: max by (cluster) (quorate_source_up{source="ceph", job=~".+"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr", job=~".+"})
       - record: quorate:ceph_no_mgr:lasting
         expr: |-
           min_over_time(quorate:ceph_no_mgr[5m]) == 0
@@ -199,7 +199,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
           summary: A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonFlapping
-        expr: max by (cluster, node, ceph_daemon) ((last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:ceph_daemon_failure_periods:last_1d{ceph_daemon!~"osd.+"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
+        expr: max by (cluster, node, ceph_daemon) ((last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+", job=~".+"}[2h]) or last_over_time(quorate:ceph_daemon_failure_periods:last_1d{ceph_daemon!~"osd.+"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
@@ -336,7 +336,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephKeysInsecure.md
           summary: Ceph uses or allows keys of an insecure type{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephHealthMuted
-        expr: max by (cluster, name) (quorate_ceph_health_muted{job=~"proxmox|ceph|quorate-ceph"})
+        expr: max by (cluster, name) (quorate_ceph_health_muted{job=~".+"})
         for: 5m
         labels:
           severity: info
@@ -357,7 +357,7 @@ groups:
           summary: A Ceph daemon has crashed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_flag
         expr: |-
-          0 * cluster:ceph_osd_flag:max and on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS", job=~"proxmox|ceph|quorate-ceph"}
+          0 * cluster:ceph_osd_flag:max and on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS", job=~".+"}
           or cluster:ceph_osd_flag:max{flag!~"noscrub|nodeep_scrub"}
           or label_replace(max by (cluster) (quorate:ceph_check{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "")
       - record: quorate:ceph_flag:lasting
@@ -377,7 +377,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
           summary: '{{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag {{ $labels.flag }}{{ end }} has been set for over 4 hours{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_paused
-        expr: max by (cluster) (quorate_ceph_paused{job=~"proxmox|ceph|quorate-ceph"})
+        expr: max by (cluster) (quorate_ceph_paused{job=~".+"})
       - record: quorate:ceph_paused:lasting
         expr: |-
           min_over_time(quorate:ceph_paused[3m]) == 0
@@ -416,7 +416,7 @@ groups:
       - record: quorate:ceph_mgrs_missing:lasting:last_1d
         expr: last_over_time(quorate:ceph_mgrs_missing:lasting[22h])
       - record: quorate:ceph_daemon_failure_periods:last_1d
-        expr: last_over_time(quorate_ceph_daemon_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[22h])
+        expr: last_over_time(quorate_ceph_daemon_failure_periods{job=~".+"}[22h])
       - record: quorate:ceph_mgr_check:last_1d
         expr: last_over_time(quorate:ceph_mgr_check[22h])
       - record: quorate:ceph_daemons_away:seen:last_1d

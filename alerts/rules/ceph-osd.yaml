@@ -19,7 +19,7 @@ groups:
         expr: |-
           (quorate:osd_down:seen
           or ((last_over_time(quorate:osd_down:lasting[2h]) or last_over_time(quorate:osd_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless ceph_daemon:ceph_osd_up:max == 1
-          unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN", job=~"proxmox|ceph|quorate-ceph"}
+          unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN", job=~".+"}
         for: 5m
         labels:
           severity: warning
@@ -40,7 +40,7 @@ groups:
         expr: |-
           (quorate:osd_host_down:seen
           or 0 * ((last_over_time(quorate:osd_host_down:lasting[2h]) or last_over_time(quorate:osd_host_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
-          unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN", job=~"proxmox|ceph|quorate-ceph"}
+          unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN", job=~".+"}
         for: 5m
         labels:
           severity: warning
@@ -52,14 +52,14 @@ groups:
       - record: quorate:osd_flaps:seen
         expr: changes(ceph_daemon:ceph_osd_up:max[30m]) >= 5 unless on (cluster, node) changes(quorate:node_up[30m]) > 0
       - record: quorate:osd_unstable
-        expr: max by (cluster, node, ceph_daemon) ((last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:ceph_daemon_failure_periods:last_1d{ceph_daemon=~"osd.+"}[2h]))) >= bool 4
+        expr: max by (cluster, node, ceph_daemon) ((last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+", job=~".+"}[2h]) or last_over_time(quorate:ceph_daemon_failure_periods:last_1d{ceph_daemon=~"osd.+"}[2h]))) >= bool 4
       - record: quorate:osd_flaps
         expr: |-
           quorate:osd_flaps:seen
           or quorate:osd_unstable == 1
           or 0 * ((last_over_time(quorate:osd_flaps:seen[2h]) or last_over_time(quorate:osd_flaps:seen:last_7d[2h])) or (last_over_time(quorate:osd_unstable[2h]) or last_over_time(quorate:osd_unstable:last_7d[2h])))
           and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
-          unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[27m]) > 0
+          unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods{job=~".+"}[27m]) > 0
       - record: quorate:osd_flaps:began
         expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless (last_over_time(quorate:osd_flaps[2h] offset 15s) or last_over_time(quorate:osd_flaps:last_7d[2h] offset 15s)) > 0
       - record: quorate:osd_flaps:since
@@ -114,7 +114,7 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Guests whose storage does not work: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) (ceph_osd_full_ratio{cluster=%[1]q, job=~''.+''} unless (ceph_osd_full_ratio{job!~''proxmox|ceph|quorate-ceph''} unless on (cluster, job, instance) quorate_source_up{job!~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Guests whose storage does not work: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
           summary: An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDBackfillFull
@@ -124,7 +124,7 @@ groups:
           severity: warning
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) (ceph_osd_nearfull_ratio{cluster=%[1]q, job=~''.+''} unless (ceph_osd_nearfull_ratio{job!~''proxmox|ceph|quorate-ceph''} unless on (cluster, job, instance) quorate_source_up{job!~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md
           summary: An OSD is too full for recovery{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDNearFull
@@ -134,7 +134,7 @@ groups:
           severity: warning
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses writes.'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) (ceph_osd_nearfull_ratio{cluster=%[1]q, job=~''.+''} unless (ceph_osd_nearfull_ratio{job!~''proxmox|ceph|quorate-ceph''} unless on (cluster, job, instance) quorate_source_up{job!~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses writes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
           summary: An OSD is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_quota_used
@@ -163,7 +163,7 @@ groups:
       - record: quorate:ceph_pool_near_full:seen
         expr: |-
           (pool:ceph_pool_quota_used:max < 1) > 0.85
-          or pool:ceph_pool_percent_used:max > 0.85 unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL", job=~"proxmox|ceph|quorate-ceph"} == 1
+          or pool:ceph_pool_percent_used:max > 0.85 unless on (cluster) (ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL", job=~".+"} unless (ceph_health_detail{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})) == 1
       - record: quorate:ceph_pool_near_full:lasting
         expr: |-
           group without () (quorate:ceph_pool_near_full:seen) and quorate:ceph_pool_near_full:seen offset 15m and quorate:ceph_pool_near_full:seen offset 30m

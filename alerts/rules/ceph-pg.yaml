@@ -6,7 +6,7 @@ groups:
       - record: quorate:ceph_data_blocked
         expr: |-
           cluster:ceph_pg_inactive:sum
-          or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies{job=~"proxmox|ceph|quorate-ceph"}))
+          or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies{job=~".+"}))
       - record: quorate:ceph_data_blocked:began
         expr: time() * group by (cluster) (quorate:ceph_data_blocked != 0 unless quorate:ceph_data_blocked offset 15s != 0)
         labels:
@@ -38,8 +38,8 @@ groups:
       - record: quorate:ceph_no_spare_copy
         expr: |-
           cluster:ceph_pg_undersized:sum == 0
-          or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable{job=~"proxmox|ceph|quorate-ceph"}) > 0)
-          or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable{job=~"proxmox|ceph|quorate-ceph"}) == 0
+          or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable{job=~".+"}) > 0)
+          or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable{job=~".+"}) == 0
           unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool)
       - record: quorate:ceph_no_spare_copy:lasting
         expr: |-
@@ -69,7 +69,7 @@ groups:
       - alert: CephPGsUndersized
         expr: |-
           (quorate:ceph_undersized > 0
-          or 0 * ((last_over_time(quorate:ceph_undersized:lasting[2h]) or last_over_time(quorate:ceph_undersized:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~"proxmox|ceph|quorate-ceph"}
+          or 0 * ((last_over_time(quorate:ceph_undersized:lasting[2h]) or last_over_time(quorate:ceph_undersized:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~".+"}
         for: 30m
         labels:
           severity: warning
@@ -79,7 +79,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md
           summary: Some data in Ceph has too few copies{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_copies_return
-        expr: 0 * (max by (cluster) (ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}) < min by (cluster) (min_over_time(ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}[15m] offset 5m)))
+        expr: 0 * (max by (cluster) ((ceph_num_objects_degraded{job=~".+"} unless (ceph_num_objects_degraded{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))) < min by (cluster) ((min_over_time(ceph_num_objects_degraded{job=~".+"}[15m] offset 5m) unless (min_over_time(ceph_num_objects_degraded{job!~"proxmox|ceph|quorate-ceph"}[15m] offset 5m) unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))))
       - record: quorate:ceph_degraded
         expr: |-
           quorate:ceph_degraded_pgs == 0 unless cluster:ceph_pg_inactive:sum > 0
@@ -96,7 +96,7 @@ groups:
       - alert: CephPGsDegraded
         expr: |-
           (quorate:ceph_degraded > 0
-          or ((last_over_time(quorate:ceph_degraded:lasting[2h]) or last_over_time(quorate:ceph_degraded:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~"proxmox|ceph|quorate-ceph"}
+          or ((last_over_time(quorate:ceph_degraded:lasting[2h]) or last_over_time(quorate:ceph_degraded:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~".+"}
         for: 20m
         labels:
           severity: warning
@@ -149,7 +149,7 @@ groups:
       - record: quorate:ceph_damaged
         expr: |-
           max by (cluster) (
-            quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) ceph_num_objects_unfound{job=~"proxmox|ceph|quorate-ceph"} > 0
+            quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) (ceph_num_objects_unfound{job=~".+"} unless (ceph_num_objects_unfound{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})) > 0
           )
       - alert: CephPGsDamaged
         expr: ((last_over_time(quorate:ceph_damaged[2h]) or last_over_time(quorate:ceph_damaged:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
@@ -175,7 +175,7 @@ groups:
         expr: |-
           max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[2m])
           and (
-            max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"}) > 0
+            max by (cluster) ((ceph_healthcheck_slow_ops{job=~".+"} unless (ceph_healthcheck_slow_ops{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))) > 0
             or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * quorate:ceph_usual_latency:ms
           )
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
@@ -197,8 +197,8 @@ groups:
           summary: Ceph recovery slows down guests{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_slow_ops
         expr: |-
-          max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"}) == 0
-          or max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"})
+          max by (cluster) ((ceph_healthcheck_slow_ops{job=~".+"} unless (ceph_healthcheck_slow_ops{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))) == 0
+          or max by (cluster) ((ceph_healthcheck_slow_ops{job=~".+"} unless (ceph_healthcheck_slow_ops{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})))
           unless on (cluster) changes(ceph_daemon:ceph_osd_up:max[10m]) > 0
       - record: quorate:ceph_slow_ops:lasting
         expr: |-
@@ -207,7 +207,7 @@ groups:
       - alert: CephSlowOps
         expr: |-
           (quorate:ceph_slow_ops > 0
-          or 0 * ((last_over_time(quorate:ceph_slow_ops:lasting[2h]) or last_over_time(quorate:ceph_slow_ops:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS", job=~"proxmox|ceph|quorate-ceph"}
+          or 0 * ((last_over_time(quorate:ceph_slow_ops:lasting[2h]) or last_over_time(quorate:ceph_slow_ops:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS", job=~".+"}
         for: 2m
         labels:
           severity: warning
@@ -218,8 +218,8 @@ groups:
           summary: Some requests to Ceph are slow{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_clients_blocked
         expr: |-
-          sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*", job=~"proxmox|ceph|quorate-ceph"}))
-          or 0 * max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"})
+          sum by (cluster) (max by (cluster, ceph_daemon) ((ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*", job=~".+"} unless (ceph_daemon_health_metrics{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))))
+          or 0 * max by (cluster) ((ceph_healthcheck_slow_ops{job=~".+"} unless (ceph_healthcheck_slow_ops{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})))
       - record: quorate:ceph_clients_blocked:lasting
         expr: |-
           min_over_time(quorate:ceph_clients_blocked[10m]) == 0

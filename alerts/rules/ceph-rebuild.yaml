@@ -11,17 +11,17 @@ groups:
       - record: quorate:ceph_rebuild_excess
         expr: |-
           max by (cluster, device_class) (
-            quorate_ceph_rebuild_fill_ratio{job=~"proxmox|ceph|quorate-ceph"} - on (cluster, job, instance) group_left () quorate_ceph_backfillfull_ratio{job=~"proxmox|ceph|quorate-ceph"}
+            quorate_ceph_rebuild_fill_ratio{job=~".+"} - on (cluster, job, instance) group_left () quorate_ceph_backfillfull_ratio{job=~".+"}
           )
       - record: quorate:ceph_no_room
         expr: |-
           0 * group by (cluster, device_class) (quorate:ceph_rebuild_excess < -0.02)
           or (
             quorate:ceph_rebuild_excess > 0
-            or 0 * (last_over_time(quorate:ceph_rebuild_excess[2h]) or last_over_time(quorate:ceph_rebuild_excess:last_7d[2h])) and on (cluster) quorate_ceph_backfillfull_ratio{job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, device_class) quorate_ceph_rebuild_fill_ratio{job=~"proxmox|ceph|quorate-ceph"}
+            or 0 * (last_over_time(quorate:ceph_rebuild_excess[2h]) or last_over_time(quorate:ceph_rebuild_excess:last_7d[2h])) and on (cluster) quorate_ceph_backfillfull_ratio{job=~".+"}
+            unless on (cluster, device_class) quorate_ceph_rebuild_fill_ratio{job=~".+"}
           )
-          unless on (cluster) (ceph_osd_up{job=~"proxmox|ceph|quorate-ceph"} == 0 and ceph_osd_in{job=~"proxmox|ceph|quorate-ceph"} == 1)
+          unless on (cluster) ((ceph_osd_up{job=~".+"} unless (ceph_osd_up{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})) == 0 and (ceph_osd_in{job=~".+"} unless (ceph_osd_in{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})) == 1)
       - record: quorate:ceph_no_room:lasting
         expr: |-
           min_over_time(quorate:ceph_no_room[1h]) == 0

@@ -21,6 +21,7 @@ groups:
         expr: |-
           group by (cluster, job) (
             quorate_scrape_collector_success{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, collector) quorate_scrape_collector_success{job=~"proxmox|ceph|quorate-ceph"}
+            unless quorate_scrape_collector_success{collector="ceph", job=~".+"}
           )
         for: 10m
         labels:
@@ -31,11 +32,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateJobNotRead.md
           summary: The alert rules do not read the job {{ $labels.job }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_target
-        expr: group by (cluster, job, instance) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"})
+        expr: group by (cluster, job, instance) (quorate_source_up{source="ceph", job=~".+"})
       - record: quorate:ceph_scrape_fails
         expr: |-
           max by (cluster) (
-            max_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[5m])
+            max_over_time(up{job=~".+"}[5m])
             and on (cluster, job, instance) (last_over_time(quorate:ceph_target[2h]) or last_over_time(quorate:ceph_target:last_7d[2h]))
             and on (cluster, instance) min_over_time(up{job="proxmox"}[5m]) == 1
           ) == bool 0

@@ -62,22 +62,22 @@ groups:
           summary: Prometheus does not monitor node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:source_down:seen
         expr: |-
-          quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0 unless quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
+          quorate_source_up{job=~".+"} == 0 unless quorate_source_stuck_seconds{job=~".+"} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
-          unless (quorate_source_up{source=~"ceph|ceph_mgr", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5)
-          unless (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"}) == 0)
+          unless (quorate_source_up{source=~"ceph|ceph_mgr", job=~".+"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~".+"}) < 0.5)
+          unless (quorate_source_up{source="ceph_mgr", job=~".+"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr", job=~".+"}) == 0)
           unless (last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0
       - record: quorate:source_down:lasting
         expr: |-
           group without () (quorate:source_down:seen) and quorate:source_down:seen offset 3m30s and quorate:source_down:seen offset 7m
           or 0 * (
-            ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1 unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
+            ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"} == 1 unless quorate_source_up{job=~".+"} == 0
           ) unless quorate:source_down:seen
       - alert: QuorateSourceDown
         expr: |-
           max by (cluster, node, source) (
             ((quorate:source_down:seen
-          or ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node
+          or ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"}) unless quorate_source_up{job=~".+"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
         labels:
@@ -89,20 +89,20 @@ groups:
           summary: The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:source_stuck:seen
         expr: |-
-          quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
+          quorate_source_stuck_seconds{job=~".+"} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
           unless (last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0
       - record: quorate:source_stuck:lasting
         expr: |-
           group without () (quorate:source_stuck:seen) and quorate:source_stuck:seen offset 3m30s and quorate:source_stuck:seen offset 7m
           or 0 * (
-            ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1 unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
+            ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"} == 1 unless quorate_source_up{job=~".+"} == 0
           ) unless quorate:source_stuck:seen
       - alert: QuorateSourceStuck
         expr: |-
           max by (cluster, node, source) (
             ((quorate:source_stuck:seen
-          or 0 * ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless (quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
+          or 0 * ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"}) unless (quorate_source_up{job=~".+"} == 1 and quorate_source_stuck_seconds{job=~".+"} <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
         labels:
@@ -114,15 +114,15 @@ groups:
           summary: '{{ $labels.source }} hangs on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:collector_failing:seen
         expr: |-
-          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk", job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0.5)
+          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk", job=~".+"}[10m]) > 0.5)
           * on (cluster, instance) group_left (node) quorate:instance_node
-          unless on (cluster, instance) min_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m]) == 0
+          unless on (cluster, instance) min_over_time(quorate_source_up{job=~".+"}[10m]) == 0
       - record: quorate:collector_failing:lasting
         expr: |-
           group without () (quorate:collector_failing:seen) and quorate:collector_failing:seen offset 2m30s and quorate:collector_failing:seen offset 5m
           or 0 * (
-            ((last_over_time(quorate:collector_failing:lasting[2h]) or last_over_time(quorate:collector_failing:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1
-            unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{job=~"proxmox|ceph|quorate-ceph"}[10m]) < 0.5
+            ((last_over_time(quorate:collector_failing:lasting[2h]) or last_over_time(quorate:collector_failing:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"} == 1
+            unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{job=~".+"}[10m]) < 0.5
           ) unless quorate:collector_failing:seen
       - alert: QuorateCollectorFailing
         expr: |-

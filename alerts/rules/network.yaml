@@ -43,7 +43,7 @@ groups:
           )
           and on (cluster, node) quorate:network_reports == 1
       - record: quorate:ceph_network_small_only
-        expr: 1 - quorate:ceph_network_path_up == 1 and quorate:ceph_network_peer_state == 3
+        expr: quorate:ceph_network_peer_state == 3 and quorate:ceph_network_path_up == 0
       - record: quorate:ceph_network_works
         expr: |-
           (
@@ -65,7 +65,7 @@ groups:
           group by (cluster, node) (quorate:ceph_network_small_only)
           and on (cluster, node)
           (
-            quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}[90s]) == 0)
+            quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up{source="ceph", job=~".+"}[90s]) == 0)
             or max by (cluster, node) (ceph_daemon:ceph_osd_up:max) == 0
             or changes(ceph_daemon:ceph_osd_up:max[10m]) > 2
           )
@@ -219,9 +219,11 @@ groups:
             or quorate:ceph_network_drops_large and on (cluster, node, network) quorate:ceph_network_peer_state == 3
           )
           and on (cluster, node) quorate:network_reports == 1
-          or 0 * (quorate:ceph_network_works == 1)
-          or 0 * (changes(quorate:ceph_network_mtu[2m]) > 0) and on (cluster, node) quorate:network_reports == 1
-          unless (last_over_time(quorate:ceph_network_drops_large[2h]) or last_over_time(quorate:ceph_network_drops_large:last_1d[2h]))
+          or 0 * (
+            quorate:ceph_network_works == 1
+            or changes(quorate:ceph_network_mtu[2m]) > 0 and on (cluster, node) quorate:network_reports == 1
+            unless (last_over_time(quorate:ceph_network_drops_large[2h]) or last_over_time(quorate:ceph_network_drops_large:last_1d[2h]))
+          )
       - record: quorate:ceph_network_mtu_wrong:lasting
         expr: |-
           quorate:ceph_network_mtu_wrong and quorate:ceph_network_mtu_wrong offset 2m > 0 and min_over_time(quorate:ceph_network_mtu_wrong[2m]) > 0
@@ -238,7 +240,7 @@ groups:
           severity: warning
           subject: network
         annotations:
-          description: '{{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }} {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. {{- if printf "ceph_healthcheck_slow_ops{cluster=%q, job=~''proxmox|ceph|quorate-ceph''} > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }} {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The monitor of {{ $labels.node }} is not in quorum.{{ end }}'
+          description: '{{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }} {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. {{- if printf "(ceph_healthcheck_slow_ops{cluster=%q, job=~''.+''} unless (ceph_healthcheck_slow_ops{job!~''proxmox|ceph|quorate-ceph''} unless on (cluster, job, instance) quorate_source_up{job!~''proxmox|ceph|quorate-ceph''})) > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }} {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The monitor of {{ $labels.node }} is not in quorum.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
           summary: 'The MTU of {{ $labels.node }} on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is wrong: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }} {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes {{- else }}full-size packets are lost{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:port_up

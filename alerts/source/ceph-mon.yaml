@@ -15,7 +15,7 @@ groups:
       - record: quorate:ceph_no_login
         expr: |
           group by (cluster) (quorate_source_login_failed{source="ceph"} == 1)
-          unless on (cluster) (quorate_source_up{source="ceph"} == 0 unless quorate_source_login_failed == 1)
+          unless on (cluster) (quorate_source_up{source="ceph"} == 0 unless quorate_source_login_failed{source="ceph"} == 1)
 
       - alert: CephMonitorsUnreachable
         fault: quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
@@ -51,7 +51,7 @@ groups:
       - record: quorate:ceph_reached
         expr: |
           max by (cluster, node) (
-            (quorate_source_up{source="ceph"} unless on (cluster, job, instance) up == 0) * on (cluster, instance) group_left (node)
+            (quorate_source_up{source="ceph"} unless on (cluster, job, instance) up{$any_job()} == 0) * on (cluster, instance) group_left (node)
             topk by (cluster, instance) (1, quorate:instance_node)
           )
       # Nodes with a storage in Ceph that is not known to be available.

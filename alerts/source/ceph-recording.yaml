@@ -2,6 +2,9 @@
 # these copies with "max by (cluster, ...)", so the restart of one exporter does not restart an alert.
 # The label node is the host of a daemon, with the name that it has in Proxmox VE.
 #
+# In the shipped rules, the job for Ceph can have any name. The generator arranges that for ceph_*, quorate_ceph_* and the sources of
+# Ceph. Any other metric of that job, such as up, needs the matcher $any_job(). In a bundle with own names, that means its jobs.
+#
 # The alerts about Ceph go on without data while any job of ours has a target in their cluster, also if that is only the job for Ceph.
 macros:
   # The health checks that only say that keys of the type aes are used or allowed. Two of them are errors for Ceph.

@@ -18,11 +18,12 @@ groups:
         end: Prometheus scrapes the exporters often enough
         description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need at least 10. Alerts can come late, be false, or not end.'
 
-      # Only this rule reads other jobs. A further scrape of what the rules already get does no harm.
+      # A further scrape of what the rules already get does no harm.
       - alert: QuorateJobNotRead
         expr: |
           group by (cluster, job) (
             quorate_scrape_collector_success{job!~"$jobs()"} unless on (cluster, collector) quorate_scrape_collector_success
+            unless quorate_scrape_collector_success{collector="ceph", $any_job()}
           )
         for: 10m # after a job was renamed, Prometheus keeps its old series for 5 minutes
         severity: critical # it hides critical alerts, such as those about Ceph
@@ -38,7 +39,7 @@ groups:
       - alert: QuorateCephScrapeFails
         fault: |
           max by (cluster) (
-            max_over_time(up[5m])
+            max_over_time(up{$any_job()}[5m])
             and on (cluster, job, instance) $last_known(quorate:ceph_target, 7d)
             and on (cluster, instance) min_over_time(up{job="proxmox"}[5m]) == 1
           ) == bool 0

@@ -58,19 +58,19 @@ groups:
       # A source that fails and then hangs, or the other way round, is still the same fault, and keeps its first alert.
       - alert: QuorateSourceDown
         fault: |
-          quorate_source_up == 0 unless quorate_source_stuck_seconds > 30
+          quorate_source_up{$any_job()} == 0 unless quorate_source_stuck_seconds{$any_job()} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
           unless (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
           unless (quorate_source_up{source="ceph_mgr"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr"}) == 0)
           unless $last_known(quorate:source_stuck:lasting, 7d) > 0
         recorded_as: quorate:source_down:seen
         # The source answers, or the exporter no longer has it.
-        healthy: $held() and on (cluster, job, instance) up == 1 unless quorate_source_up == 0
+        healthy: $held() and on (cluster, job, instance) up{$any_job()} == 1 unless quorate_source_up{$any_job()} == 0
         hold: 7d
-        while: on (cluster, job, instance) up
+        while: on (cluster, job, instance) up{$any_job()}
         expr: |
           max by (cluster, node, source) (
-            ($firing() unless quorate_source_up == 1) * on (cluster, instance) group_left (node) quorate:instance_node
+            ($firing() unless quorate_source_up{$any_job()} == 1) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one
         # that names the cause and suppresses it. CephOSDHostDown, for example, needs 5 minutes, and Ceph up to one more to
@@ -84,16 +84,16 @@ groups:
       # A call normally takes less than 3 s. If it has not returned after 30 s, the service hangs.
       - alert: QuorateSourceStuck
         fault: |
-          quorate_source_stuck_seconds > 30
+          quorate_source_stuck_seconds{$any_job()} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
           unless $last_known(quorate:source_down:lasting, 7d) > 0
         recorded_as: quorate:source_stuck:seen
-        healthy: $held() and on (cluster, job, instance) up == 1 unless quorate_source_up == 0
+        healthy: $held() and on (cluster, job, instance) up{$any_job()} == 1 unless quorate_source_up{$any_job()} == 0
         hold: 7d
-        while: on (cluster, job, instance) up
+        while: on (cluster, job, instance) up{$any_job()}
         expr: |
           max by (cluster, node, source) (
-            ($firing() unless (quorate_source_up == 1 and quorate_source_stuck_seconds <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
+            ($firing() unless (quorate_source_up{$any_job()} == 1 and quorate_source_stuck_seconds{$any_job()} <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must
         # fire first, because it suppresses this one.
@@ -107,13 +107,13 @@ groups:
       # QuorateSourceDown fires. For disks, DisksNotRead fires.
       - alert: QuorateCollectorFailing
         fault: |
-          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk"}[10m]) > 0.5)
+          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk", $any_job()}[10m]) > 0.5)
           * on (cluster, instance) group_left (node) quorate:instance_node
-          unless on (cluster, instance) min_over_time(quorate_source_up[10m]) == 0
+          unless on (cluster, instance) min_over_time(quorate_source_up{$any_job()}[10m]) == 0
         recorded_as: quorate:collector_failing:seen
         healthy: |
-          $held() and on (cluster, job, instance) up == 1
-          unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success[10m]) < 0.5
+          $held() and on (cluster, job, instance) up{$any_job()} == 1
+          unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{$any_job()}[10m]) < 0.5
         hold: 7d
         while: on (cluster, instance) up
         expr: max by (cluster, node, collector) ($firing())

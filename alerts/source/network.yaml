@@ -66,9 +66,9 @@ groups:
           )
           and on (cluster, node) quorate:network_reports == 1
 
-      # Paths that lose only full-size packets.
+      # Paths that lose only full-size packets. No rule reads the value.
       - record: quorate:ceph_network_small_only
-        expr: 1 - quorate:ceph_network_path_up == 1 and quorate:ceph_network_peer_state == 3
+        expr: quorate:ceph_network_peer_state == 3 and quorate:ceph_network_path_up == 0
 
       # 1 if a node has a working port and reaches another node, else 0. If it has had no probes for a minute, the port decides.
       - record: quorate:ceph_network_works
@@ -293,9 +293,11 @@ groups:
             or quorate:ceph_network_drops_large and on (cluster, node, network) quorate:ceph_network_peer_state == 3
           )
           and on (cluster, node) quorate:network_reports == 1
-          or 0 * (quorate:ceph_network_works == 1)
-          or 0 * (changes(quorate:ceph_network_mtu[2m]) > 0) and on (cluster, node) quorate:network_reports == 1
-          unless $last_known(quorate:ceph_network_drops_large, 1d)
+          or 0 * (
+            quorate:ceph_network_works == 1
+            or changes(quorate:ceph_network_mtu[2m]) > 0 and on (cluster, node) quorate:network_reports == 1
+            unless $last_known(quorate:ceph_network_drops_large, 1d)
+          )
         recorded_as: quorate:ceph_network_mtu_wrong
         zero_without_fault: true
         healthy: |

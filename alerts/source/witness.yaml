@@ -8,10 +8,10 @@
 # A state is evaluated at the start of its group, whose rules then get it without delay. To conclude that something was removed, a rule
 # must take the evidence that the list was read from the same group as the list.
 macros:
-  # The series of the targets that answer, and export the copies.
+  # The series of the targets that answer, and export the copies. It also serves the job for Ceph, which can have any name.
   - name: answering
     parameters: [SERIES]
-    text: (SERIES unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+    text: (SERIES unless on (cluster, job, instance) (up{$any_job()} == 0 or quorate_scrape_copies_omitted{$any_job()} == 1))
 
   # Those of them that have quorum, and can read the API. Empty while no node has quorum.
   - name: witnessed

@@ -95,14 +95,14 @@ tests:
     alert_rule_test:
       - {eval_time: 35m, alertname: QuorateCephScrapeFails, exp_alerts: []}
 
-  - name: the job for Ceph has a name that the rules do not read, until it is renamed; a further scrape of corosync does no harm
+  - name: a job for the disks has a name that the rules do not read, until it is renamed; a further scrape of corosync does no harm
     interval: 1m
     input_series:
       - {series: 'quorate_scrape_collector_success{cluster="a",job="proxmox",instance="pve1:9921",collector="corosync"}', values: '1x30'}
       - {series: 'quorate_scrape_collector_success{cluster="a",job="long-term",instance="pve1:9921",collector="corosync"}', values: '1x30'}
-      - {series: 'quorate_scrape_collector_success{cluster="a",job="storage",instance="pve1:9921",collector="ceph"}', values: '1x19 stale'}
-      - {series: 'quorate_scrape_collector_success{cluster="a",job="ceph",instance="pve1:9921",collector="ceph"}', values: '_x20 1x10'}
-      - {series: 'quorate_scrape_collector_success{cluster="b",job="ceph",instance="pve9:9921",collector="ceph"}', values: '1x30'}
+      - {series: 'quorate_scrape_collector_success{cluster="a",job="storage",instance="pve1:9921",collector="disk"}', values: '1x19 stale'}
+      - {series: 'quorate_scrape_collector_success{cluster="a",job="ceph",instance="pve1:9921",collector="disk"}', values: '_x20 1x10'}
+      - {series: 'quorate_scrape_collector_success{cluster="b",job="ceph",instance="pve9:9921",collector="disk"}', values: '1x30'}
     alert_rule_test:
       - eval_time: 11m
         alertname: QuorateJobNotRead

@@ -87,6 +87,7 @@ func newGenerator(files []sourceFile, s Settings) generator {
 	}
 
 	g.functions["jobs"] = constant(DefaultNames().jobPattern())
+	g.functions["any_job"] = constant(`job=~"` + anyJob + `"`)
 	g.functions["last_known"] = g.memory.lastKnown
 	g.functions["threshold"], g.functions["threshold_text"] = thresholdFunctions(thresholdsOf(files), s.Changes)
 	return g
@@ -127,14 +128,14 @@ func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) 
 		if err != nil {
 			return nil, err
 		}
-		rules[i].Expr = g.Names.Query(expr)
+		rules[i].Expr = g.Names.fromAnyCephJob(g.Names.Query(expr), `"`)
 
 		for _, name := range slices.Sorted(maps.Keys(rule.Annotations)) {
 			text, err := expand(rule.Annotations[name], functions, 0)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
-			rule.Annotations[name] = g.Names.Template(text)
+			rule.Annotations[name] = g.Names.fromAnyCephJob(g.Names.Template(text), "'")
 		}
 	}
 	return rules, nil

@@ -8,7 +8,7 @@ import (
 
 var (
 	nodeJobSelector = lazyregexp.New(`\bup\{job="([^"]+)"\}`)
-	allJobsSelector = lazyregexp.New(`\bjob=~"([^"]+)"`)
+	allJobsSelector = lazyregexp.New(`\bjob=~"(\w[^"]*)"`) // does not match anyJob
 
 	// sampleMetric matches the prefix and the name of one metric of each Exporter, and of one that only Quorate has.
 	sampleMetric = lazyregexp.New(`(?:^|[^\w:])(\w*)(ceph_health_status|node_hwmon_temp_celsius|pve_guest_info|pve_cluster_quorum)\{`)

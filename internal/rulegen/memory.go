@@ -96,7 +96,7 @@ func (m *memory) addGroups(files map[string][]alerts.Group, names Names) {
 		if !isRecorded {
 			file = c.firstCallerFile
 		}
-		byFile[file] = append(byFile[file], alerts.Rule{Record: c.Record, Expr: names.Query(c.Expr)})
+		byFile[file] = append(byFile[file], alerts.Rule{Record: c.Record, Expr: names.fromAnyCephJob(names.Query(c.Expr), `"`)})
 	}
 
 	for file, rules := range byFile {

@@ -115,6 +115,10 @@ func (n Names) Template(text string) string {
 }
 
 func (n Names) query(query, quote string) string {
+	if !n.IsDefault() {
+		query = otherCephFilter.ReplaceAllString(query, "") // not needed, because withJob replaces anyJob
+	}
+
 	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
 		name, matchers, _ := strings.Cut(strings.TrimSuffix(token, "}"), "{")
 		if !isExported(name) {
@@ -147,6 +151,10 @@ func (n Names) withJob(matchers, quote string) string {
 		value = n.NodeJob
 	case DefaultNames().jobPattern():
 		value = n.jobPattern()
+	case anyJob:
+		if !n.IsDefault() {
+			value = n.jobPattern()
+		}
 	}
 	quote = whole[len(whole)-1:]
 	return strings.Replace(matchers, whole, "job"+operator+quote+value+quote, 1)

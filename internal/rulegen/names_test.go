@@ -67,6 +67,25 @@ func strangers(t *testing.T, query string, n Names) (all []string) {
 	return all
 }
 
+// withoutAnyCephJob checks what a shipped rule reads from any job, and limits that to the default jobs.
+func withoutAnyCephJob(t *testing.T, r alerts.Rule) alerts.Rule {
+	t.Helper()
+	allowed := regexp.MustCompile(`\b((?:up|ceph_\w+|quorate_(?:ceph|source|scrape)_\w+)\{[^{}]*job=~.)\.\+`)
+	shared := regexp.MustCompile(`[^\w:]ceph_\w+\{[^{}]*job=~`)
+	limit := func(text string) string {
+		if len(shared.FindAllString(" "+text, -1)) != len(otherCephFilter.FindAllString(text, -1)) {
+			t.Errorf("%s%s has a metric of Ceph without the filter for other exporters", r.Alert, r.Record)
+		}
+		return allowed.ReplaceAllString(otherCephFilter.ReplaceAllString(text, ""), "${1}"+DefaultNames().jobPattern())
+	}
+
+	r.Expr = limit(r.Expr)
+	for name, text := range r.Annotations {
+		r.Annotations[name] = limit(text)
+	}
+	return r
+}
+
 func TestRulesReadOnlyOurJobs(t *testing.T) {
 	// In a template, each name of a metric must be followed by matchers with a job.
 	inTemplate := regexp.MustCompile(`[\w:]*(?:\b(?:pve|ceph|node|corosync|qemu|quorate|my)_\w+|\bup\b)[\w:]*(\{[^}]*\})?`)
@@ -79,6 +98,9 @@ func TestRulesReadOnlyOurJobs(t *testing.T) {
 				want := "[]"
 				if r.Alert == "QuorateJobNotRead" {
 					want = "[quorate_scrape_collector_success]"
+				}
+				if n.IsDefault() {
+					r = withoutAnyCephJob(t, r)
 				}
 				if got := fmt.Sprint(strangers(t, r.Expr, n)); got != want {
 					t.Errorf("%v: %s%s reads %s of other jobs", n, r.Alert, r.Record, got)

@@ -61,7 +61,7 @@ func Faults() []Fault {
 		{
 			Name: "old OSD values of a dead exporter count",
 			File: "alerts/rules/ceph-recording.yaml",
-			Old: `(up{` + jobs + `} == 0 or quorate_scrape_copies_omitted{` + jobs + `} == 1))
+			Old: `(up{job=~".+"} == 0 or quorate_scrape_copies_omitted{job=~".+"} == 1))
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info`,
 			New: `(quorate_scrape_copies_omitted == 1))
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info`,

@@ -166,10 +166,15 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed rules: partly loaded: rules of backups.yaml",
 		"failed Alertmanager: Prometheus has no Alertmanager")
 
+	run("none with the shipped rules and any job for Ceph", func(s *site) {
+		s.jobs[1].Static[0].Labels["job"] = "storage"
+	})
+
 	run("a job for Ceph that the rules do not read", func(s *site) {
+		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}})
 		s.jobs[1].Static[0].Labels["job"] = "storage"
 	},
-		`failed job name: the rules do not read the job "storage".* => give the targets one of these job labels: ceph, quorate-ceph`)
+		`failed job name: the rules do not read the job "storage".* => give the targets one of these job labels: mine-ceph`)
 
 	run("TLS, login, old rules, dead Alertmanager", func(s *site) {
 		secured := s.serve(true, needsLogin)

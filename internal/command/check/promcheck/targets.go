@@ -84,7 +84,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 			t.url = &url.URL{} // Prometheus cannot scrape this URL either, so LastError reports it
 		}
 		t.inNodeJob = s.namesKnown && t.job == s.names.NodeJob
-		t.isRead = s.readsAllJobs || slices.Contains(s.names.Jobs(), t.job)
+		t.isRead = s.reads(t)
 
 		// Use only the series that belong to this active target. Those of a removed target remain in query results for some minutes.
 		for _, sample := range series {
@@ -107,6 +107,14 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 
 	slices.SortFunc(targets, func(a, b target) int { return strings.Compare(a.String(), b.String()) })
 	return targets, cephIn, nil
+}
+
+// reads reports whether the loaded rules read the metrics of a target.
+func (s snapshot) reads(t target) bool {
+	if s.readsAllJobs || slices.Contains(s.names.Jobs(), t.job) {
+		return true
+	}
+	return t.isForCeph() && slices.ContainsFunc(s.rules, func(r rule) bool { return rulegen.ReadsAnyCephJob(r.Query) })
 }
 
 // ownsSeries reports whether a series was scraped from the target, or recorded for it by the rule quorate:instance_node.
