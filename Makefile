@@ -136,13 +136,13 @@ LABTEST     := QUORATE_LAB=required $(TIED) $(GO) test -vet=off -p 4 -parallel 4
 # get the message, keep the data. Go cannot know that a test depends on a program that it builds, so no result comes from the cache.
 GOLDEN      := ^TestLabTheGoldenPath$$
 TOUR        := ^TestLabTour$$
-PROVISION   := ^TestLabProvisionEndsWithARealQuorumAndARealHealthyCeph$$/^9\.2
+MAINJOB     := ^TestLabTheMainJob$$
 LABPACKAGES  = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestLab' .)))
 
-.PHONY: lab-golden lab-tour lab-provision
+.PHONY: lab-main-job lab-golden lab-tour
 
 main-labs:
-	@$(TIED) $(MAKE) --no-print-directory -j 2 lab-golden lab-tour lab-provision
+	@$(TIED) $(MAKE) --no-print-directory -j 2 lab-main-job lab-golden lab-tour
 
 lab-golden:
 	$(LABTEST) -count=1 -run '$(GOLDEN)' ./internal/test/acceptance
@@ -150,11 +150,11 @@ lab-golden:
 lab-tour:
 	$(LABTEST) -count=1 -run '$(TOUR)' ./internal/test/democheck
 
-lab-provision:
-	$(LABTEST) -count=1 -run '$(PROVISION)' ./internal/test/acceptance
+lab-main-job:
+	$(LABTEST) -count=1 -run '$(MAINJOB)' ./internal/test/acceptance
 
 other-labs:
-	$(LABTEST) -count=1 -run '^TestLab' -skip '$(GOLDEN)|$(TOUR)|$(PROVISION)' $(LABPACKAGES)
+	$(LABTEST) -count=1 -run '^TestLab' -skip '$(GOLDEN)|$(TOUR)|$(MAINJOB)' $(LABPACKAGES)
 
 long:
 	$(LABTEST) -skip '^TestLab' ./...

@@ -40,7 +40,7 @@ func TestMakeTestNamesEachOfItsPackages(t *testing.T) {
 // go test passes if -run matches nothing. So a renamed test would leave make test without notice.
 func TestMakeTestNamesTestsThatExist(t *testing.T) {
 	commands := commandsOf(t, "core-rules")
-	for _, target := range []string{"lab-golden", "lab-tour", "lab-provision"} {
+	for _, target := range []string{"lab-golden", "lab-tour", "lab-main-job"} {
 		commands += commandsOf(t, target)
 	}
 

@@ -1,9 +1,7 @@
 package acceptance
 
 import (
-	"encoding/json"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
@@ -13,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
@@ -68,9 +65,7 @@ type usersSetup struct {
 	paging
 	dir   string            // instead of /etc/prometheus
 	local *strings.Replacer // from the paths and addresses of the manual to those of the test
-
-	mu    sync.Mutex
-	slack []string
+	slack slackMock
 }
 
 // The fault is the power of a node with guests. It is the first one in --nodes.
@@ -110,7 +105,7 @@ func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
 	}
 
 	u.nextOwnMessages(t)
-	for _, m := range u.messages() {
+	for _, m := range u.slack.messages() {
 		if !slices.Contains(own, m) && (strings.Contains(m, "archive") || !strings.Contains(m, "First step: ")) {
 			t.Errorf("a message about the user's alerts has changed:\n%s\nbefore: %s", m, own)
 		}
@@ -120,12 +115,7 @@ func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
 
 // manualCommands returns the first block of the page. The test edits no file, so these are all that a user has to do.
 func manualCommands(t *testing.T) []string {
-	page, err := os.ReadFile("../../../docs/04-prometheus.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, block, _ := strings.Cut(string(page), "```\n")
-	block, _, _ = strings.Cut(block, "\n```")
+	block := manualBlock(t, "04-prometheus.md", "In five commands")
 	commands := strings.Split(block, "\n")
 	if len(commands) > 5 || strings.ContainsAny(block, ";&|") {
 		t.Fatalf("the manual needs more than five commands:\n%s", block)
@@ -141,7 +131,7 @@ func startUsersSetup(t *testing.T) *usersSetup {
 		nodes = append(nodes, strings.TrimPrefix(x.url, "http://"))
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST /slack", u.receive)
+	mux.Handle("POST /slack", &u.slack)
 	receiver := httptest.NewServer(mux)
 	t.Cleanup(receiver.Close)
 	prometheus := testkit.Address(t)
@@ -190,33 +180,11 @@ func (u *usersSetup) follow(t *testing.T, commands []string) {
 	}
 }
 
-// receive is the webhook of Slack.
-func (u *usersSetup) receive(w http.ResponseWriter, r *http.Request) {
-	var m struct {
-		Channel     string
-		Attachments []struct{ Title, Text, Fallback, Color string }
-	}
-	if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.slack = append(u.slack, fmt.Sprintf("%+v", m))
-	_, _ = io.WriteString(w, "ok")
-}
-
-func (u *usersSetup) messages() []string {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return slices.Clone(u.slack)
-}
-
 // awaitMessage returns the first message with a text, after it has skipped some.
 func (u *usersSetup) awaitMessage(t *testing.T, skip int, text string) (message string) {
 	t.Helper()
 	polling.Eventually(t, func() error {
-		all := u.messages()[skip:]
+		all := u.slack.messages()[skip:]
 		for _, message = range all {
 			if strings.Contains(message, text) {
 				return nil
@@ -230,7 +198,7 @@ func (u *usersSetup) awaitMessage(t *testing.T, skip int, text string) (message 
 // nextOwnMessages waits for a new message about each alert of the user.
 func (u *usersSetup) nextOwnMessages(t *testing.T) []string {
 	t.Helper()
-	old := len(u.messages())
+	old := len(u.slack.messages())
 	return []string{u.awaitMessage(t, old, "[FIRING:1] NodeDown (office"), u.awaitMessage(t, old, "[FIRING:1] SlowQueries (office")}
 }
 

@@ -34,7 +34,7 @@ func EmptyDemo(ctx context.Context, o Options, out io.Writer) (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = l.startRole(ctx, emptyName, emptyName, "")
+	err = l.pveUp(ctx)
 	if err == nil {
 		_, err = io.WriteString(out, l.EmptyText())
 	}

@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
@@ -15,45 +14,49 @@ import (
 
 const emptyName = "empty-machines"
 
-// serveEmpty is a role: it simulates a new installation of Proxmox VE on each node of a bare lab.
+// serveEmpty is a role: it simulates a new installation of Proxmox VE on each node of a bare lab. With Options.PVE and
+// Options.Services, the members of the new cluster also run the exporters that are installed on them, and real VMs.
 func (l *Lab) serveEmpty(ctx context.Context, ready func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	logf := func(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
-	coupling := l.NewCoupling(ctx, logf)
+	l.log = slog.New(slog.NewTextHandler(os.Stderr, nil))
+	s := &pveServer{l: l, faults: map[string]func() error{}}
+
 	o := l.emptyMachines(ctx)
+	o.Migrate = func(r pvesim.MigrationRequest) { s.migrate(ctx, r) }
+	coupling := l.NewCoupling(ctx, logf)
 	coupling.Configure(&o)
-	sim, err := pvesim.New(o)
+	services := s.addServices(ctx, &o)
+
+	var err error
+	if l.o.PVESSH {
+		if o.RootKey, err = l.makeRootKey(); err != nil {
+			return err
+		}
+	}
+	if s.c, err = pvesim.New(o); err != nil {
+		return err
+	}
+	defer s.c.Close()
+	s.c.Inject(pvesim.Rule{Command: "pvecm qdevice setup", Status: 1,
+		Reason: cannotBuild + "it has no quorum device (remove corosync.qdevice from the cluster file)"})
+
+	stop, err := s.serveControl(ctx)
 	if err != nil {
 		return err
 	}
-	defer sim.Close()
-	sim.Inject(pvesim.Rule{Command: "pvecm qdevice setup", Status: 1,
-		Reason: cannotBuild + "it has no quorum device (remove corosync.qdevice from the cluster file)"})
+	defer stop()
 
-	var tasks sync.WaitGroup
-	defer tasks.Wait()
+	defer s.tasks.Wait()
 	defer cancel()
-	tasks.Go(func() { coupling.Run(sim, func(err error) { logf("%v", err) }) })
-	sim.Start(ctx)
-	ready()
-
-	tick := time.NewTicker(500 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-		if err := l.exists(); err != nil {
-			return err
-		}
-		done := coupling.Done()
-		if err := l.followMachines(sim, done[taskCreateCluster]+done[taskJoinCluster]); err != nil {
-			logf("%v", err)
-		}
+	s.tasks.Go(func() { coupling.Run(s.c, s.report) })
+	for _, m := range services {
+		s.tasks.Go(func() { m.supervise(ctx) })
 	}
+	s.c.Start(ctx)
+	ready()
+	return s.run(ctx)
 }
 
 // emptyMachines describes the nodes as the installer leaves them, with an address on the second network card.
@@ -64,6 +67,7 @@ func (l *Lab) emptyMachines(ctx context.Context) pvesim.Options {
 		Start:        time.Now(),
 		RootPassword: PVEPassword,
 		DelayScale:   1,
+		HAPace:       l.o.HAPace,
 		Listen:       func(node int) (net.Listener, error) { return l.Listen(ctx, node, "tcp4", "0.0.0.0:"+pvePort) },
 		ListenSSH:    func(node int) (net.Listener, error) { return l.Listen(ctx, node, "tcp4", "0.0.0.0:22") },
 	}
@@ -77,20 +81,17 @@ func (l *Lab) emptyMachines(ctx context.Context) pvesim.Options {
 	return o
 }
 
-// followMachines gives the simulator the power and the cables of the lab's nodes, and the membership that corosync reports.
-// The nodes 1 to members are in the simulator's cluster.
-func (l *Lab) followMachines(sim *pvesim.Cluster, members int) error {
-	sim.Partition(apiGroups(l.Nodes(), l.inEffect())...)
-	up := l.nodesUp()
+// writeFilesOfMembers is writeFiles for a bare lab. A machine outside the cluster gets no files, so it can be a workstation.
+func (s *pveServer) writeFilesOfMembers() error {
+	if !s.l.o.PVE {
+		return nil
+	}
+
 	var errs []error
-	for _, node := range l.Nodes() {
-		errs = append(errs, sim.SetNodeDown(node, !slices.Contains(up, node)))
-		if node > members {
-			continue
+	for _, node := range s.l.nodesUp() {
+		if s.c.InCluster(node) {
+			errs = append(errs, s.c.WriteEtcPVE(node, s.l.PVEDir(node)), s.c.WriteTaskFiles(node, s.l.pveTasksDir(node)))
 		}
-		view, err := (&pveServer{l: l}).view(node)
-		joined := slices.DeleteFunc(view.members, func(other int) bool { return other > members }) // its task has not ended yet
-		errs = append(errs, err, sim.SetMembership(node, joined, view.quorate))
 	}
 	return errors.Join(errs...)
 }

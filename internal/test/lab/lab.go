@@ -52,7 +52,8 @@ type Options struct {
 	// NoErasure leaves out the erasure-coded pool, which needs three nodes.
 	NoErasure bool
 	// Bare starts nodes without daemons. MakeCluster and JoinCluster then make the cluster, and MakeMon, MakeMgr and
-	// MakeOSD the daemons of Ceph, which uses corosync's second link.
+	// MakeOSD the daemons of Ceph, which uses corosync's second link. With PVE, the nodes are new installations, whose
+	// tasks call these methods.
 	Bare       bool
 	PVE        bool   // add a simulated Proxmox VE: API, /etc/pve, guests, HA
 	PVEVersion string // "8.4" or "9.2"; empty: "9.2"
@@ -63,7 +64,7 @@ type Options struct {
 	// needs PVESSH.
 	Operable bool
 	Program  string        // the quorate that units run; empty: the one in the directory of Self
-	Services bool          // the services that quorate installs over SSH run as real processes; needs Operable
+	Services bool          // the services that quorate installs over SSH run as real processes; needs Operable or Bare
 	Pace     Pace          // of the alert rules that these services get
 	HAPace   int           // how many times faster than in reality the HA manager works; 0: 1
 	Token    time.Duration // corosync's token timeout; 0: corosync's default

@@ -56,7 +56,12 @@ func (l *Lab) ExporterArgs() []string {
 	return args
 }
 
-func (l *Lab) pveUp(ctx context.Context) error { return l.startRole(ctx, pveName, pveName, "") }
+func (l *Lab) pveUp(ctx context.Context) error {
+	if l.o.Bare {
+		return l.startRole(ctx, emptyName, emptyName, "")
+	}
+	return l.startRole(ctx, pveName, pveName, "")
+}
 
 // pveServer simulates Proxmox VE for a lab.
 type pveServer struct {
@@ -162,13 +167,7 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 		Start: time.Now().Add(-pvePast), RootPassword: PVEPassword, DelayScale: 1, Watchdog: true, HAPace: s.l.o.HAPace,
 		Listen:    func(node int) (net.Listener, error) { return s.l.Listen(ctx, node, "tcp4", "0.0.0.0:"+pvePort) },
 		ListenSSH: func(node int) (net.Listener, error) { return s.l.Listen(ctx, node, "tcp4", "0.0.0.0:22") },
-		Migrate: func(r pvesim.MigrationRequest) { // by the API or the HA manager
-			s.tasks.Go(func() {
-				s.report(s.writeFiles()) // Proxmox VE lists a task at once
-				_, err := s.l.migrate(ctx, r.VMID, r.To, MigrateOptions{Bandwidth: r.Bandwidth}, r.UPID)
-				s.report(err)
-			})
-		},
+		Migrate:   func(r pvesim.MigrationRequest) { s.migrate(ctx, r) },
 	}
 	for _, node := range s.l.Nodes() {
 		o.Addresses = append(o.Addresses, s.l.Addr(node, Link0).AsSlice())
@@ -191,6 +190,15 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 		}
 	}
 	return o
+}
+
+// migrate begins the migration of a real VM that the API or the HA manager has asked for.
+func (s *pveServer) migrate(ctx context.Context, r pvesim.MigrationRequest) {
+	s.tasks.Go(func() {
+		s.report(s.writeFiles()) // Proxmox VE lists a task at once
+		_, err := s.l.migrate(ctx, r.VMID, r.To, MigrateOptions{Bandwidth: r.Bandwidth}, r.UPID)
+		s.report(err)
+	})
 }
 
 // run updates the simulation and the files.
@@ -240,6 +248,10 @@ func (s *pveServer) writeAccess() error {
 func (s *pveServer) writeFiles() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
+	if s.l.o.Bare {
+		return s.writeFilesOfMembers()
+	}
+
 	conf, err := os.ReadFile(s.l.confPath(s.l.listed()[0]))
 	if err != nil {
 		return err
@@ -266,6 +278,9 @@ func (s *pveServer) follow() error {
 		view, err := s.view(node)
 		if !s.c.InCluster(node) {
 			view = membership{} // it needs no corosync
+		}
+		if s.l.o.Bare { // corosync has a new member before the task of its join has ended
+			view.members = slices.DeleteFunc(view.members, func(other int) bool { return !s.c.InCluster(other) })
 		}
 		errs = append(errs, err,
 			s.c.SetNodeDown(node, !slices.Contains(up, node)), // it also boots a node that its watchdog has reset

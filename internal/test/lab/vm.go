@@ -30,6 +30,7 @@ type VMOptions struct {
 	WorkingSetPages int    // pages of 4 KiB that the guest uses; 0: 4096
 	DirtyPagesPerMs int    // pages of these that it writes each millisecond
 	MigrateSpeed    int64  // limits the migrations that Proxmox VE starts, in MiB per second; 0: no limit
+	Pool            string // of its disk in Ceph; empty: rbd
 	LocalDisk       bool   // the disk is a file, also if the lab has Ceph
 }
 
@@ -234,7 +235,7 @@ func (l *Lab) makeDisk(ctx context.Context, o VMOptions) (drive string, err erro
 	if !l.o.Ceph || o.LocalDisk || !qemuHasRBD() {
 		return path, nil
 	}
-	image := fmt.Sprintf("%s/vm-%d-disk-0", cephRBDPool, o.ID)
+	image := fmt.Sprintf("%s/vm-%d-disk-0", cmp.Or(o.Pool, cephRBDPool), o.ID)
 	_, _ = l.cephTool(ctx, "rbd", "rm", "--no-progress", image) // of an earlier VM
 	if _, err := l.cephTool(ctx, "rbd", "import", "--no-progress", path, image); err != nil {
 		return "", err
