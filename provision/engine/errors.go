@@ -98,7 +98,7 @@ func (e *BlockedError) Error() string {
 
 var (
 	// ErrChanged means that the cluster or the cluster file has changed since the plan was made.
-	ErrChanged = errors.New("the cluster or the file has changed since the plan was made; run the plan command again")
+	ErrChanged = errors.New("the cluster or the file has changed since the plan was made, or another version of quorate made it; run the plan command again")
 	// ErrInterrupted means that the user stopped the run.
 	ErrInterrupted = operation.ErrInterrupted
 	// ErrLocked means that another run of this user on this machine has the lock file for the cluster.
