@@ -35,13 +35,21 @@ func HasStorageLocation(ctx context.Context, shell Shell, s pve.Storage) (bool, 
 		return slices.Contains(exist, true), err
 	}
 
-	const notInstalled = 127 // ZFS is optional if Proxmox VE was installed on top of Debian
 	out, err := Run(ctx, shell, list)
-	if failed, ok := errors.AsType[*CommandError](err); ok && failed.Code == notInstalled {
+	if lacksStorageSoftware(err) {
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
 	return slices.Contains(strings.Fields(out), s.Location()), nil
+}
+
+// lacksStorageSoftware reports whether a command has failed because its program, or the kernel module of ZFS, is missing. Both are optional
+// if Proxmox VE was installed on top of Debian.
+func lacksStorageSoftware(err error) bool {
+	const notInstalled = 127
+	const noModule = "The ZFS modules " // "are not loaded" or "cannot be auto-loaded"
+	failed, ok := errors.AsType[*CommandError](err)
+	return ok && (failed.Code == notInstalled || strings.Contains(failed.Stderr, noModule))
 }

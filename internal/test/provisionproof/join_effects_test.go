@@ -203,3 +203,46 @@ func TestJoinOfAReinstalledNodeKeepsTheStoragesOfItsDataDisks(t *testing.T) {
 	expect(t, w, addNode(3, 3, "pve3"), engine.ExitOK, "storage tank (zfspool tank) stays enabled for this node")
 	hasStorages(t, w, "local-lvm[pve1 pve2] local-zfs[pve3] local[] tank[]")
 }
+
+func TestJoinOfANodeWhoseKernelHasNoZFS(t *testing.T) {
+	w := machinesWithStorages(t, installedOnZFS, installedOnLVM, installedOnLVM)
+	w.Fake.Inject(pvesim.Rule{Command: "zfs list", Status: 1, Reason: "The ZFS modules cannot be auto-loaded."})
+	apply(t, w)
+	hasStorages(t, w, "local-lvm[pve2 pve3] local-zfs[pve1] local[]")
+}
+
+func TestJoinDoesNotStartIfThePoolsCannotBeListed(t *testing.T) {
+	w := machinesWithStorages(t, installedOnZFS, installedOnLVM, installedOnLVM)
+	w.Fake.Inject(pvesim.Rule{Command: "zfs list", Status: 1, Reason: "pool I/O is currently suspended"})
+	refused(t, w, applyEdited(), "pool I/O is currently suspended")
+}
+
+func TestJoinNamesTheBackupJobsOfAStorageThatItLimits(t *testing.T) {
+	w := machinesWithStorages(t, "usb --type dir --path /mnt/usb --content backup", installedOnLVM)
+	for _, job := range []string{"nightly --storage usb", "own --storage usb --node pve1", "off --storage usb --enabled 0", "other --storage local"} {
+		output(t, w, 1, "pvesh create /cluster/backup --schedule 02:00 --all 1 --id "+job)
+	}
+	w.Spec.Spec.Backup.Jobs = []spec.BackupJob{{ID: "weekly", Schedule: "sun 03:00", Storage: "usb", All: true, Enabled: true}}
+
+	plansJoinEffects(t, w,
+		"pve2: keep its storage local-lvm (lvmthin pve/data) in the cluster",
+		"pve2: exclude this node from storage usb (dir /mnt/usb), which it does not have; "+
+			"these backup jobs use it, and cannot back up guests on this node: nightly, weekly")
+}
+
+func TestJoinWithLossesSaysSoInItsOwnLine(t *testing.T) {
+	w := machinesWithStorages(t, installedOnLVM, installedOnLVM, installedOnLVM)
+	output(t, w, 3, "pvesh create /access/users --userid ann@pve")
+	p, err := w.Plan(t.Context())
+	must(t, err)
+
+	var warned []string
+	for _, c := range p.Changes(engine.Create) {
+		if strings.Contains(c.String(), "the node loses settings") {
+			warned = append(warned, c.Path)
+		}
+	}
+	if !slices.Equal(warned, []string{"member/pve3"}) {
+		t.Errorf("the warning is at %v, want only member/pve3", warned)
+	}
+}

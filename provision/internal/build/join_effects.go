@@ -39,11 +39,13 @@ func WithJoinEffects(o *op.Op, changes []engine.Change, reinstalled bool) ([]eng
 			return nil, err
 		}
 
-		all = slices.Concat(all, before, []engine.Change{c}, lostStorages, lostFiles)
-		if len(lostStorages)+len(lostFiles) > 0 {
+		lost := slices.Concat(lostStorages, lostFiles)
+		if len(lost) > 0 {
+			c.Text += "; the node loses settings: read the next lines" // a terminal shows those lines dimmed
 			const advice = "copy what you still need before the join; afterwards the old /etc/pve is only in a database dump in /var/lib/pve-cluster/backup"
-			all = append(all, joinNotice(c.Node, "backup", advice))
+			lost = append(lost, joinNotice(c.Node, "backup", advice))
 		}
+		all = slices.Concat(all, before, []engine.Change{c}, lost)
 	}
 	return all, nil
 }

@@ -116,7 +116,11 @@ func (m *storageMerge) planInherited(o *op.Op, node string, own map[string]pve.S
 			text := storageText(s) + " stays enabled for this node, which does not have " + s.Location() + " now: import, mount or create it"
 			changes = append(changes, joinNotice(node, "storage/"+id, text))
 		default:
-			changes = append(changes, limitStorage(o.Env, node, s))
+			jobs, err := backupJobsTo(o, node, id)
+			if err != nil {
+				return nil, err
+			}
+			changes = append(changes, limitStorage(o.Env, node, s, jobs))
 		}
 	}
 	return changes, nil
@@ -173,10 +177,38 @@ func createStorageFor(o *op.Op, node string, s pve.Storage) error {
 	return o.Write("", func(ctx context.Context, api pve.API) (string, error) { return pve.Storages().Create(ctx, api, s, nil) })
 }
 
-// limitStorage plans to exclude a node from the storage s of the cluster.
-func limitStorage(e *op.Env, node string, s pve.Storage) engine.Change {
+// backupJobsTo returns the sorted IDs of the backup jobs that run on a node and write to a storage, after the cluster file is applied.
+func backupJobsTo(o *op.Op, node, storage string) (ids []string, err error) {
+	jobs, err := op.From(o, "", pve.BackupJobs().ByName)
+	if err != nil {
+		return nil, err
+	}
+
+	usesStorage := map[string]bool{}
+	for id, job := range jobs {
+		isEnabled := !job.Enabled.Known || job.Enabled.V
+		usesStorage[id] = isEnabled && job.Storage == storage
+	}
+	for _, job := range o.Want().Backup.Jobs {
+		usesStorage[job.ID] = job.Enabled && job.Storage == storage
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(usesStorage)) {
+		runsOnNode := jobs[id].Node == "" || jobs[id].Node == node
+		if usesStorage[id] && runsOnNode {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// limitStorage plans to exclude a node from the storage s of the cluster. jobs are the backup jobs that need s on that node.
+func limitStorage(e *op.Env, node string, s pve.Storage, jobs []string) engine.Change {
 	c := engine.Change{Node: node, Path: "member/" + node + "/storage/" + s.ID, From: "enabled", To: "excluded", Action: engine.Update}
 	c.Text = "exclude this node from " + storageText(s) + ", which it does not have"
+	if len(jobs) > 0 {
+		c.Text += "; these backup jobs use it, and cannot back up guests on this node: " + strings.Join(jobs, ", ")
+	}
 	c.Do = e.Do(func(o *op.Op) error {
 		have, err := op.From(o, "", pve.Storages().ByName)
 		if err != nil || !have[s.ID].IsFor(node) { // the change for an earlier node can have excluded this one too
