@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
@@ -159,47 +158,6 @@ func (m Message) writeStartBody(b *bodyBuilder, firing, ended []Alert, now time.
 	b.listEnds("Solved:", "Ended:", ended)
 }
 
-// endTitle returns the title of a message about ended alerts. It names the first of them, and says "Solved" only for a verified repair.
-func (m Message) endTitle(ended []Alert) string {
-	var title string
-	switch a := ended[0]; {
-	case a.end != endSolved:
-		title = "Ended: " + a.endSummary()
-	case m.Truncated > 0:
-		title = "Partly solved: " + a.endSummary()
-	default:
-		title = "Solved: " + a.endSummary()
-	}
-
-	if len(ended) > 1 {
-		title += fmt.Sprintf(" (and %d more)", len(ended)-1)
-	}
-	return title
-}
-
-// writeEndBody describes the first ended alert in detail, says what is still wrong, and then lists the other alerts.
-func (m Message) writeEndBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
-	b.line("%s", ended[0].periodText(now))
-	for _, boot := range m.boots {
-		b.line("%s", plaintext.Line(boot.Annotations["summary"]))
-		// The label "before" is set if a fault, such as a hung driver, preceded the boot. Only the description names that fault.
-		if boot.Labels["before"] != "" {
-			b.line("%s", plaintext.Line(boot.Annotations["description"]))
-		}
-	}
-	for _, text := range m.aftermath {
-		b.line("%s", plaintext.Line(text))
-	}
-
-	b.story("\nStill wrong:", m.story)
-	if m.lacksStory {
-		b.line("The pager could not read whether other problems remain: run `quorate status`.")
-	}
-
-	b.listEnds("Also solved:", "Also ended:", ended[1:])
-	b.list("Not solved:", firing, Alert.summary)
-}
-
 // A bodyBuilder collects the lines of the body of a message.
 type bodyBuilder struct{ strings.Builder }
 
@@ -265,21 +223,6 @@ func (a Alert) sinceText(now time.Time) string {
 	return "Seen since " + since
 }
 
-// periodText returns the line that says when the fault of a resolved alert began or was first seen, and when it ended if that is known.
-func (a Alert) periodText(now time.Time) string {
-	withoutEnd := "It was seen at %s."
-	withEnd := "Seen from %s to %s (%s)."
-	if a.faultTime.Kind == collector.FaultStart {
-		withoutEnd = "It began at %s."
-		withEnd = "From %s to %s (%s)."
-	}
-	from := human.Clock(a.faultStart(), now)
-	if a.EndsAt.IsZero() {
-		return fmt.Sprintf(withoutEnd, from)
-	}
-	return fmt.Sprintf(withEnd, from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.faultStart())))
-}
-
 // summary is one line about the alert, with the name of the cluster.
 func (a Alert) summary() string {
 	text := cmp.Or(a.Annotations["summary"], a.Labels["alertname"])
@@ -289,38 +232,6 @@ func (a Alert) summary() string {
 	}
 	return cluster + ": " + text
 }
-
-// endSummary is one line about the end of the alert. It claims a repair only if one was verified.
-func (a Alert) endSummary() string {
-	text := a.endText().Title
-	switch a.end {
-	case endUnknown:
-		return "Prometheus no longer reports this, and it may not be solved: " + a.summary()
-	case endWithoutRepair:
-		return "the alert has ended, but no repair was seen: " + a.summary()
-	case endNodeRemoved:
-		text = "node " + a.Labels["node"] + " was removed from the cluster"
-	case endNodeUnknown:
-		text = "the alert about node " + a.Labels["node"] + " has ended, but the state of the node is unknown"
-	}
-	if text == "" {
-		return a.summary()
-	}
-	if cluster := a.Labels["cluster"]; cluster != "" {
-		text += " (" + cluster + ")"
-	}
-	return text
-}
-
-// endText returns the text that the shipped rules define for the end of the alert. It is zero for other alerts, such as those of the user's
-// own rules.
-func (a Alert) endText() rulegen.End {
-	all, _ := shippedEnds()    // cannot fail: the source is embedded, and tests read it
-	end, _ := all.Of(a.Labels) // cannot fail: tests run each template
-	return end
-}
-
-var shippedEnds = sync.OnceValues(rulegen.ReadEnds)
 
 // faultStart returns when the fault began. If a.faultTime is not set, it estimates that: the time at which the alert fired, minus the "for"
 // of its rule.
