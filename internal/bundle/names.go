@@ -65,7 +65,8 @@ func (s Settings) avoiding(others Others) Settings {
 	case len(s.JobLabels) > 0:
 	case others.hasJob(defaults.NodeJob):
 		s.JobLabels = []string{separateJob, defaultCephJob}
-	case slices.ContainsFunc(defaults.OtherJobs, others.hasJob): // the rules must not read the user's job "ceph"
+	// The rules must not read the user's job "ceph". A user who has other exporters may also add that job later.
+	case slices.ContainsFunc(defaults.OtherJobs, others.hasJob), len(others.Exporters) > 0:
 		s.JobLabels = []string{defaults.NodeJob, defaultCephJob}
 	}
 	return s.WithBeside(others.Exporters)
@@ -94,7 +95,7 @@ func (s Settings) ForKubernetes() (_ Settings, note string) {
 		return s, ""
 	}
 
-	s = s.avoiding(Others{Exporters: []rulegen.Exporter{rulegen.NodeExporter}, JobLabels: []string{"ceph"}})
+	s = s.avoiding(Others{Exporters: []rulegen.Exporter{rulegen.NodeExporter}})
 	return s, fmt.Sprintf("Assumed: your Prometheus has no job %s, and only node_exporter has metric names of Quorate. "+
 		"If that is wrong, as with Rook, give `quorate bundle write` the flags --jobs and --beside.", s.Names().NodeJob)
 }

@@ -18,7 +18,7 @@ import (
 func TestTheFirstMergeChoosesTheNames(t *testing.T) {
 	const (
 		shipped  = "--jobs= --metric-prefix="
-		separate = "--jobs= --metric-prefix=quorate_compat_ --beside=node"
+		separate = "--jobs=proxmox,quorate-ceph --metric-prefix=quorate_compat_ --beside=node"
 		targets  = "static_configs: [{targets: ['pve1:9921', 'pve2:9921', 'pve3:9921'], labels: {cluster: pve}}]"
 		other    = "scrape_configs:\n- job_name: node\n"
 	)

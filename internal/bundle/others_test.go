@@ -30,6 +30,7 @@ func mustMerge(t *testing.T, f PrometheusFile, s Settings) MergedPrometheus {
 }
 
 func TestEachExporterIsDecidedApart(t *testing.T) {
+	const onlyOurs = "proxmox,quorate-ceph" // without "ceph", which the user can add later
 	dir := t.TempDir()
 	writeFile(t, dir, "targets.json", `[{"targets": ["a:9633"]}]`)
 	writeFile(t, dir, "more.yml", "scrape_configs: [{job_name: proxmox, metrics_path: /pve}]")
@@ -38,19 +39,19 @@ func TestEachExporterIsDecidedApart(t *testing.T) {
 		job, beside, jobs, assumed string
 		running                    Others
 	}{
-		{job: "{job_name: ceph-hosts, static_configs: [{targets: ['a:9100', '[::1]:9100']}]}", beside: "node"},
-		{job: "{job_name: a, static_configs: [{targets: ['a:9100', 'a:9283']}]}", beside: "ceph,node"},
-		{job: "{job_name: ceph, static_configs: [{targets: ['a:9283']}]}", beside: "ceph", jobs: "proxmox,quorate-ceph"},
-		{job: "{job_name: pve, metrics_path: /pve}", beside: "pve"},
+		{job: "{job_name: ceph-hosts, static_configs: [{targets: ['a:9100', '[::1]:9100']}]}", beside: "node", jobs: onlyOurs},
+		{job: "{job_name: a, static_configs: [{targets: ['a:9100', 'a:9283']}]}", beside: "ceph,node", jobs: onlyOurs},
+		{job: "{job_name: ceph, static_configs: [{targets: ['a:9283']}]}", beside: "ceph", jobs: onlyOurs},
+		{job: "{job_name: pve, metrics_path: /pve}", beside: "pve", jobs: onlyOurs},
 		{job: "{job_name: a, static_configs: [{targets: ['a:9100'], labels: {job: proxmox}}]}", beside: "node", jobs: "quorate,quorate-ceph"},
-		{job: "{job_name: a, relabel_configs: [{target_label: __address__, replacement: '${1}:9100'}]}", beside: "node"},
-		{job: "{job_name: a, file_sd_configs: [{files: ['*.json']}]}", beside: "smartctl"},
+		{job: "{job_name: a, relabel_configs: [{target_label: __address__, replacement: '${1}:9100'}]}", beside: "node", jobs: onlyOurs},
+		{job: "{job_name: a, file_sd_configs: [{files: ['*.json']}]}", beside: "smartctl", jobs: onlyOurs},
 		{job: "{job_name: prometheus}\nscrape_config_files: [more.yml]", beside: "pve", jobs: "quorate,quorate-ceph"},
 		{job: "{job_name: prometheus}\nscrape_config_files: [absent.yml]", assumed: "cannot be read here"},
 		{job: "{job_name: ceph-ping, metrics_path: /probe, static_configs: [{targets: ['a:9283']}]}"},
-		{job: "{job_name: pve-nodes}", beside: "node", assumed: `job "pve-nodes" scrapes node_exporter`},
+		{job: "{job_name: pve-nodes}", beside: "node", jobs: onlyOurs, assumed: `job "pve-nodes" scrapes node_exporter`},
 		{job: "{job_name: consul}", assumed: `job "consul" have none`},
-		{job: "{job_name: ceph-hosts}", beside: "node", running: Others{Exporters: []rulegen.Exporter{"node"}, JobLabels: []string{"ceph-hosts"}}},
+		{job: "{job_name: ceph-hosts}", beside: "node", jobs: onlyOurs, running: Others{Exporters: []rulegen.Exporter{"node"}, JobLabels: []string{"ceph-hosts"}}},
 	} {
 		f := PrometheusFile{Text: []byte("scrape_configs:\n- " + c.job + "\n"), Dir: dir, Running: c.running}
 		m := mustMerge(t, f, Settings{ChooseNames: true})
@@ -147,7 +148,7 @@ func TestAReleasedBundleKeepsItsNamesUntilTheyAreChosenAgain(t *testing.T) {
 	expect(kept.Settings, released)
 	expect(mustMerge(t, PrometheusFile{Text: kept.Text}, Settings{ChooseNames: true}).Settings, released)
 	expect(mustMerge(t, PrometheusFile{Text: kept.Text, ChooseAgain: true}, s).Settings,
-		`pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} and quorate_compat_node_bonding_active{job="proxmox"}`)
+		`pve_cluster_quorum{job=~"proxmox|quorate-ceph"} and quorate_compat_node_bonding_active{job="proxmox"}`)
 
 	s, _ = upgraded(t, "{version: 1, choose_names: true}").ForKubernetes()
 	expect(s, released)

@@ -163,6 +163,9 @@ func (s Settings) withNamesOf(earlier Job) Settings {
 			s.Beside = append(s.Beside, e)
 		}
 	}
+	if len(s.Beside) > 0 {
+		return s.avoiding(Others{Exporters: s.Beside})
+	}
 	return s
 }
 

@@ -256,6 +256,15 @@ func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 		"unknown configuration", "unknown targets", "unknown rules", "unknown doubled series", "unknown your rules", "unknown Alertmanager")
 }
 
+func TestAnotherExporterInAJobOfTheRulesIsNamed(t *testing.T) {
+	s := snapshot{names: rulegen.DefaultNames()}
+	stored := families{
+		ours:   []family{{metric: "ceph_osd_up", job: "quorate-ceph"}},
+		others: []family{{metric: "ceph_osd_up", job: "ceph"}},
+	}
+	expect(t, s.checkSharedNames(stored), `warning doubled series: .*"ceph" .* the alerts of Quorate read both.* => run .*--choose-names`)
+}
+
 func TestAHiddenURLIsNoMistake(t *testing.T) {
 	hidden := must(parseRouting([]byte(strings.ReplaceAll(exampleRouting(), "http://127.0.0.1:9095/page", "<secret>"))))
 	expect(t, hidden.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}))

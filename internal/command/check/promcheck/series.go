@@ -85,18 +85,24 @@ func queryFamilies(ctx context.Context, p client.Pager, series string) (all []fa
 // checkSharedNames warns if another exporter has a metric under the same name as Quorate.
 func (s snapshot) checkSharedNames(stored families) []check.Item {
 	var jobs, metrics []string
+	var isReadByRules bool
 	for _, other := range stored.others {
 		if other.metric != "up" && slices.ContainsFunc(stored.ours, func(f family) bool { return f.metric == other.metric }) {
 			jobs = append(jobs, fmt.Sprintf("%q", other.job))
 			metrics = append(metrics, other.metric)
+			isReadByRules = isReadByRules || slices.Contains(s.names.Jobs(), other.job)
 		}
 	}
 	if metrics == nil {
 		return nil
 	}
-	return []check.Item{warning(doubledItem,
-		fmt.Sprintf("both Quorate and your job %s have %s, so a query without a job reads both", list(jobs), list(metrics)),
-		s.renameRepair(metrics))}
+
+	found := fmt.Sprintf("both Quorate and your job %s have %s", list(jobs), list(metrics))
+	if isReadByRules {
+		return []check.Item{warning(doubledItem, found+", and the alerts of Quorate read both, so they can be false or come twice",
+			"run `quorate bundle prometheus --choose-names --prometheus URL --write FILE`, and reload Prometheus")}
+	}
+	return []check.Item{warning(doubledItem, found+", so a query without a job reads both", s.renameRepair(metrics))}
 }
 
 // renameRepair says how to rename these metrics, and keep the names of those that are renamed already.
