@@ -125,6 +125,12 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		`warning routes: your route to "page" mutes critical alerts during "rest" \(CephOSDFull\)`,
 		`warning routes: your route to "page" delays critical alerts by 10m`)
 
+	run("rules with renamed metrics, jobs without", func(s *site) {
+		settings := bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}}
+		s.rules = must(bundle.Render(settings.WithBeside([]rulegen.Exporter{rulegen.CephModule}))).Rules
+	},
+		"failed metric names: the rules read quorate_compat_ceph_health_status.* => .*quorate bundle prometheus")
+
 	run("no rules, other job names", func(s *site) {
 		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}})
 		s.rules = nil
@@ -263,6 +269,15 @@ func TestAnotherExporterInAJobOfTheRulesIsNamed(t *testing.T) {
 		others: []family{{metric: "ceph_osd_up", job: "ceph"}},
 	}
 	expect(t, s.checkSharedNames(stored), `warning doubled series: .*"ceph" .* the alerts of Quorate read both.* => run .*--choose-names`)
+}
+
+func TestSeriesFromBeforeARenameAreNoMistake(t *testing.T) {
+	s := snapshot{names: bundle.Settings{MetricPrefix: "my_"}.Names()}
+	stored := families{
+		ours:   s.withoutOldNames([]family{{metric: "ceph_osd_up", job: "quorate-ceph"}, {metric: "my_ceph_osd_up", job: "quorate-ceph"}}),
+		others: []family{{metric: "ceph_osd_up", job: "mgr"}},
+	}
+	expect(t, append(s.checkSharedNames(stored), s.checkRenames(stored)...))
 }
 
 func TestAHiddenURLIsNoMistake(t *testing.T) {

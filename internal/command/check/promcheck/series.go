@@ -34,7 +34,7 @@ func exporterWith(metric string) rulegen.Exporter {
 	return ""
 }
 
-// families lists what Prometheus stores under "up" and under the documented names of Quorate's metrics.
+// families lists what Prometheus stores under "up" and under the documented or prefixed names of Quorate's metrics.
 type families struct {
 	ours, others []family
 }
@@ -50,7 +50,7 @@ func (s snapshot) checkOverlap(ctx context.Context, p client.Pager) []check.Item
 	}
 
 	doubled := slices.Concat(s.checkDoubleScrapes(), s.checkSharedNames(stored))
-	return slices.Concat(orGood(doubled, doubledItem, "none"), s.checkUserRules(stored))
+	return slices.Concat(s.checkRenames(stored), orGood(doubled, doubledItem, "none"), s.checkUserRules(stored))
 }
 
 func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored families, err error) {
@@ -60,12 +60,13 @@ func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored fami
 		instances = append(instances, regexp.QuoteMeta(t.instance))
 	}
 	ourTargets := fmt.Sprintf("up{job=~%q, instance=~%q}", strings.Join(distinct(jobs), "|"), strings.Join(distinct(instances), "|"))
-	series := fmt.Sprintf(`{__name__=~"up|%s"}`, strings.Join(install.ExportedNames(), "|"))
+	series := fmt.Sprintf(`{__name__=~"up|(%s)?(%s)"}`, s.names.Prefix, strings.Join(install.ExportedNames(), "|"))
 
 	stored.ours, err = queryFamilies(ctx, p, series+" and on (job, instance) "+ourTargets)
 	if err != nil {
 		return stored, err
 	}
+	stored.ours = s.withoutOldNames(stored.ours)
 
 	// The series of a removed target of Quorate can remain for some minutes. They are not from another exporter.
 	stored.others, err = queryFamilies(ctx, p, series+" unless on (job, instance) ("+ourTargets+" or "+metricname.SourceUp+")")
@@ -80,6 +81,36 @@ func queryFamilies(ctx context.Context, p client.Pager, series string) (all []fa
 		all = append(all, family{metric: name, job: string(m["job"]), cluster: string(m["cluster"]), sharedWith: exporterWith(name)})
 	}
 	return all, err
+}
+
+// withoutOldNames removes the families that their job now stores with the prefix. They remain for some minutes after that change.
+func (s snapshot) withoutOldNames(ours []family) (current []family) {
+	for _, f := range ours {
+		renamed := family{metric: s.names.Metric(f.metric), job: f.job, cluster: f.cluster}
+		if renamed.metric == f.metric || !slices.Contains(ours, renamed) {
+			current = append(current, f)
+		}
+	}
+	return current
+}
+
+// checkRenames fails if the rules read a metric with the prefix, and a job of theirs stores it without.
+func (s snapshot) checkRenames(stored families) []check.Item {
+	var jobs, missing []string
+	for _, f := range stored.ours {
+		expected := s.names.Metric(f.metric)
+		lacksPrefix := expected != f.metric && !strings.HasPrefix(f.metric, s.names.Prefix)
+		if lacksPrefix && slices.Contains(s.names.Jobs(), f.job) {
+			jobs = append(jobs, fmt.Sprintf("%q", f.job))
+			missing = append(missing, expected)
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	return []check.Item{failed("metric names",
+		fmt.Sprintf("the rules read %s, but job %s does not add the prefix, so these alerts cannot fire", list(missing), list(jobs)),
+		"run `quorate bundle prometheus --write FILE`, or copy metric_relabel_configs from the bundle's scrape.yaml, and reload Prometheus")}
 }
 
 // checkSharedNames warns if another exporter has a metric under the same name as Quorate.
