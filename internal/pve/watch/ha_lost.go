@@ -19,6 +19,7 @@ type haOrigin struct {
 // nodes that the manager has lost.
 func (c *haConditions) findLost(found haFindings, s haSnapshot, lost map[string]bool) {
 	origins := make(map[string]haOrigin, len(s.ha.Services))
+	progressing := c.nodesThatStartedLostServices(s, lost)
 	for _, service := range s.ha.Services {
 		origin := c.nextOrigin(s, service, lost[service.Node])
 		origins[service.SID] = origin
@@ -30,9 +31,23 @@ func (c *haConditions) findLost(found haFindings, s haSnapshot, lost map[string]
 		// frozen, they stay so after HA is armed again.
 		lostWhileDisarmed := s.disarmed && !found[HASubject{Kind: HADisarmed, ID: service.ID()}]
 		staysFrozen := service.Node == origin.lostWith && service.State == pve.HAServiceFreeze && s.lrms[service.Node].Mode == pve.LRMModeDisarm
-		found[HASubject{Kind: HALost, ID: service.ID(), Node: origin.lostWith}] = !lostWhileDisarmed && !staysFrozen
+		// An LRM starts only a few services at a time. So the time of those that wait begins again with each start on their node.
+		isQueued := progressing[service.Node] && service.State == pve.HAServiceStarted
+		found[HASubject{Kind: HALost, ID: service.ID(), Node: origin.lostWith}] = !lostWhileDisarmed && !staysFrozen && !isQueued
 	}
 	s.origins = origins
+}
+
+// nodesThatStartedLostServices returns the nodes on which a service of a lost node has started since the previous snapshot.
+func (c *haConditions) nodesThatStartedLostServices(s haSnapshot, lost map[string]bool) map[string]bool {
+	nodes := map[string]bool{}
+	for _, service := range s.ha.Services {
+		wasLost := s.origins[service.SID].lostWith != ""
+		if wasLost && hasStarted(service) && !lost[service.Node] && c.agents[service.Node].alive {
+			nodes[service.Node] = true
+		}
+	}
+	return nodes
 }
 
 // nextOrigin returns the origin of a service after a snapshot.

@@ -66,3 +66,34 @@ func TestAGuestIsLostAlthoughNoManagerNoticesIt(t *testing.T) {
 	diedAt := s.h.At
 	s.keep(time.Minute, both(managerStops, func(h *pve.HA) { h.LRMs[2].Updated = diedAt })).lostWith("pve3")
 }
+
+// An LRM starts only a few guests at a time.
+func TestTheTimeOfALostGuestBeginsAgainWhileItsNewNodeStartsOthers(t *testing.T) {
+	for otherNode, want := range map[string]time.Duration{"pve1": 50 * time.Second, "pve2": 380 * time.Second} {
+		s := newHAStory(t)
+		s.h.Services = append(s.h.Services, pve.HAService{SID: "ct:2", Known: true, State: "started", Node: "pve3", Running: true, Requested: "started"})
+		s.recovered().see(10*time.Second, func(h *pve.HA) { h.Services[1].Node, h.Services[1].Running = otherNode, false })
+		s.hold(170*time.Second).see(10*time.Second, func(h *pve.HA) { h.Services[1].Running = true }).lostWith("pve3")
+		s.hold(time.Minute)
+
+		if got := s.tracker.conditions.lasted(HASubject{Kind: HALost, ID: "qemu/1", Node: "pve3"}); got != want {
+			t.Errorf("a minute after a start on %s: lost for %s, want %s", otherNode, got, want)
+		}
+	}
+}
+
+func TestAGuestThatNeedNotRunIsNeverLost(t *testing.T) {
+	for _, requested := range []pve.HARequest{"stopped", "disabled", "ignored"} {
+		s := newHAStory(t)
+		s.h.Services[0].Requested = requested
+		s.lossToFence().lostWith("").see(10*time.Second, both(node3("unknown"), guest("recovery", "pve3"))).lostWith("")
+	}
+}
+
+func TestAContainerIsLostUntilItsSecondNodeStartsIt(t *testing.T) {
+	s := newHAStory(t)
+	s.h.Services[0].SID, s.h.LRMs[2].Started = "ct:1", []string{"ct:1"}
+	s.recovered().see(10*time.Second, guest("relocate", "pve1")).lostWith("pve3")
+	s.see(10*time.Second, guest("started", "pve2")).lostWith("pve3")
+	s.see(10*time.Second, running).lostWith("")
+}
