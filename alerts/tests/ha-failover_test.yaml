@@ -10,7 +10,7 @@ tests:
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x23 0x7 stale'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103"}', values: '_x12 1+15x11 0x7 stale'}
-      - {series: 'quorate:guest_failure:timestamp_seconds{cluster="a",id="qemu/103",node="pve2",cause="storage"}', values: '170x24'}
+      - {series: 'quorate:guest_failure:timestamp_seconds{cluster="a",id="qemu/103",node="pve2",cause="other"}', values: '170x24'}
     alert_rule_test:
       - {eval_time: 3m15s, alertname: HAFailoverFailed, exp_alerts: []}
       - eval_time: 3m30s
@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: critical, subject: ha, cluster: a, id: qemu/103, node: pve3}
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
-              description: 'HA could not start it, and has given up. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
+              description: 'HA could not start it, and has given up. Its start on pve2 failed. `quorate status` shows the error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 6m15s, alertname: HAFailoverFailed, exp_alerts: []}
 

@@ -64,6 +64,8 @@ func (f GuestFailure) sentence() string {
 		return "the kernel of " + f.Node + " killed it for lack of memory"
 	case f.Error != "":
 		return "its start on " + f.Node + " failed: " + f.Error
+	case f.Cause == pve.OtherStartError:
+		return "its start on " + f.Node + " failed"
 	}
 	return "its start on " + f.Node + " failed, class of the error: " + f.Cause
 }

@@ -49,7 +49,8 @@ func TestAProblemOfAGuestHasItsLastFailure(t *testing.T) {
 	for want, failures := range map[string][]GuestFailure{
 		"off (the kernel of pve1 killed it for lack of memory)":       {kill},
 		"off (its start on pve1 failed, class of the error: storage)": {kill, start},
-		"off": {NewGuestFailure("qemu/100", "pve2", "storage", time.Unix(20, 0)), NewGuestFailure("qemu/101", "pve1", "lock", time.Unix(20, 0))},
+		"off (its start on pve1 failed)":                              {NewGuestFailure("qemu/100", "pve1", pve.OtherStartError, time.Unix(20, 0))},
+		"off":                                                         {NewGuestFailure("qemu/100", "pve2", "storage", time.Unix(20, 0)), NewGuestFailure("qemu/101", "pve1", "lock", time.Unix(20, 0))},
 	} {
 		s := State{Guests: []pve.Guest{{VMID: 100, Kind: "qemu", Node: "pve1", Status: "stopped"}}, GuestFailures: failures}
 		problems := []Problem{{Code: GuestDown, Subject: "vm:100", Text: "off"}}

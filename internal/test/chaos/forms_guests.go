@@ -73,7 +73,7 @@ func guestForms() []form {
 		// Only a guest without HA keeps a lock in the model.
 		says(`{G} has the lock "snapshot", although no task runs, so it cannot be backed up or migrated`, underHA(false)),
 		says(`the kernel of {N} killed it for lack of memory`, guestsWereKilled),
-		says(`its start on {N} failed(, class of the error: \w+|: start failed: .*)`, startsHaveFailed),
+		says(`its start on {N} failed(, class of the error: \w+|: start failed: .*)?`, startsHaveFailed),
 
 		says(`HA guest {G} (on {N} )?is in state error( on {N})?`, guestsHold(haStateIs("error")), guestsShouldRun),
 		says(`HA guest {G} should be started, but does not run on {N}`, underHA(true), guestsAreOff, guestsAreOn),

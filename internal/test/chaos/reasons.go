@@ -182,7 +182,7 @@ func (r *reader) checkGuestReason(a relay.Alert) {
 	ranAfter := func(at time.Duration) bool {
 		return slices.ContainsFunc(g.runs, func(run time.Duration) bool { return run > at && now-run > eventLimit })
 	}
-	saysKill, saysStart := strings.Contains(text, "killed it for lack of memory"), strings.Contains(text, "class of the error")
+	saysKill, saysStart := strings.Contains(text, "killed it for lack of memory"), strings.Contains(strings.ToLower(text), "its start on ")
 	if saysKill && (g.killedAt == 0 || ranAfter(g.killedAt)) || saysStart && !g.ha && (failedAt == 0 || ranAfter(failedAt)) {
 		r.report(falseSentence, name+" with a wrong reason", "%q", text)
 	}

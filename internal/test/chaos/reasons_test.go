@@ -51,7 +51,7 @@ func TestMessagesNameTheReason(t *testing.T) {
 		},
 		{
 			name: "a guest does not start", events: []event{{at: 10 * minute, lasts: never, action: "start-fails"}},
-			want: map[string]int{"failed, class of the error: other": 1},
+			want: map[string]int{"(its start on pve2 failed)": 1},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
