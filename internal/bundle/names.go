@@ -15,7 +15,7 @@ import (
 // The job label and the metric prefix that a bundle uses if another exporter has the documented name.
 const (
 	separateJob    = "quorate"
-	separatePrefix = "quorate_compat_"
+	separatePrefix = rulegen.CompatPrefix
 )
 
 // defaultCephJob is the job label of the scrapes for Ceph. It is not "ceph", because users often have that job for Ceph's own manager

@@ -97,6 +97,9 @@ func (n Names) Avoids(e Exporter) bool {
 	return len(n.Beside) == 0 || slices.Contains(n.Beside, e)
 }
 
+// CompatPrefix is the Prefix that a bundle chooses beside other exporters.
+const CompatPrefix = "quorate_compat_"
+
 // Metric returns the name under which Prometheus stores the metric with this documented name.
 func (n Names) Metric(documented string) string {
 	if compatibleMetric.MatchString(documented) && n.Avoids(ExporterOf(documented)) {

@@ -131,6 +131,12 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 	},
 		"failed metric names: the rules read quorate_compat_ceph_health_status.* => .*quorate bundle prometheus")
 
+	run("jobs with renamed metrics, rules without", func(s *site) {
+		settings := bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}}
+		s.jobs = must(bundle.Render(settings.WithBeside([]rulegen.Exporter{rulegen.CephModule}))).Jobs
+	},
+		"failed metric names: the rules read ceph_health_status.* => .*quorate bundle prometheus")
+
 	run("no rules, other job names", func(s *site) {
 		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}})
 		s.rules = nil

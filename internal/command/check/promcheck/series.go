@@ -1,6 +1,7 @@
 package promcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -60,7 +61,7 @@ func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored fami
 		instances = append(instances, regexp.QuoteMeta(t.instance))
 	}
 	ourTargets := fmt.Sprintf("up{job=~%q, instance=~%q}", strings.Join(distinct(jobs), "|"), strings.Join(distinct(instances), "|"))
-	series := fmt.Sprintf(`{__name__=~"up|(%s)?(%s)"}`, s.names.Prefix, strings.Join(install.ExportedNames(), "|"))
+	series := fmt.Sprintf(`{__name__=~"up|(%s)?(%s)"}`, s.prefix(), strings.Join(install.ExportedNames(), "|"))
 
 	stored.ours, err = queryFamilies(ctx, p, series+" and on (job, instance) "+ourTargets)
 	if err != nil {
@@ -83,10 +84,21 @@ func queryFamilies(ctx context.Context, p client.Pager, series string) (all []fa
 	return all, err
 }
 
-// withoutOldNames removes the families that their job now stores with the prefix. They remain for some minutes after that change.
+// prefix returns the prefix that jobs may add: that of the rules, or else the one that a bundle chooses.
+func (s snapshot) prefix() string { return cmp.Or(s.names.Prefix, rulegen.CompatPrefix) }
+
+// nameInRules returns the name under which the rules read a stored metric.
+func (s snapshot) nameInRules(stored string) string {
+	if documented, found := strings.CutPrefix(stored, s.prefix()); found && slices.Contains(install.ExportedNames(), documented) {
+		return s.names.Metric(documented)
+	}
+	return s.names.Metric(stored)
+}
+
+// withoutOldNames removes the families that their job now stores under the name in the rules. They remain for some minutes after that change.
 func (s snapshot) withoutOldNames(ours []family) (current []family) {
 	for _, f := range ours {
-		renamed := family{metric: s.names.Metric(f.metric), job: f.job, cluster: f.cluster}
+		renamed := family{metric: s.nameInRules(f.metric), job: f.job, cluster: f.cluster}
 		if renamed.metric == f.metric || !slices.Contains(ours, renamed) {
 			current = append(current, f)
 		}
@@ -94,13 +106,13 @@ func (s snapshot) withoutOldNames(ours []family) (current []family) {
 	return current
 }
 
-// checkRenames fails if the rules read a metric with the prefix, and a job of theirs stores it without.
+// checkRenames fails if the rules read a metric under another name than a job of theirs gives it.
 func (s snapshot) checkRenames(stored families) []check.Item {
 	var jobs, missing []string
 	for _, f := range stored.ours {
-		expected := s.names.Metric(f.metric)
-		lacksPrefix := expected != f.metric && !strings.HasPrefix(f.metric, s.names.Prefix)
-		if lacksPrefix && slices.Contains(s.names.Jobs(), f.job) {
+		expected := s.nameInRules(f.metric)
+		isInRules := rulegen.ExporterOf(expected) != rulegen.SmartctlExporter
+		if expected != f.metric && isInRules && slices.Contains(s.names.Jobs(), f.job) {
 			jobs = append(jobs, fmt.Sprintf("%q", f.job))
 			missing = append(missing, expected)
 		}
@@ -109,7 +121,7 @@ func (s snapshot) checkRenames(stored families) []check.Item {
 		return nil
 	}
 	return []check.Item{failed("metric names",
-		fmt.Sprintf("the rules read %s, but job %s does not add the prefix, so these alerts cannot fire", list(missing), list(jobs)),
+		fmt.Sprintf("the rules read %s, but job %s stores other names, so these alerts cannot fire", list(missing), list(jobs)),
 		"run `quorate bundle prometheus --write FILE`, or copy metric_relabel_configs from the bundle's scrape.yaml, and reload Prometheus")}
 }
 
