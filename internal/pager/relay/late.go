@@ -44,13 +44,17 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 		return err
 	}
 
+	now := r.Now()
 	r.mu.Lock()
 	for _, entry := range due {
-		r.lastSent[lastSentKey{entry.Alert.Labels["alertname"], t.to.Kind()}] = r.Now()
+		r.lastSent[lastSentKey{entry.Alert.Labels["alertname"], t.to.Kind()}] = now
 	}
 	r.mu.Unlock()
+
+	// A late message is both the start and the end of its alerts.
 	for _, entry := range due {
-		r.sentLog.addEnd(t, entry.Alert, r.Now())
+		r.sentLog.addEnd(t, entry.Alert, now)
+		r.sharedLog.addStart(t, entry.Alert, now)
 		r.outbox.markDone(t.path, entry.Alert)
 	}
 	return nil
@@ -122,7 +126,7 @@ func (r *Relay) peerPosition(ctx context.Context) (before int) {
 // wasReported returns whether another pager has made the late message about an entry unnecessary. That is so if the other pager has sent
 // the same alert, or if it stayed up and has reported a lost node. If Prometheus does not answer, the result is false.
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
-	return e.logsShowAlertSent(ctx, t, entry) || e.otherPagerSentAlertName(ctx, t, entry) || e.otherPagerSentNodeLoss(ctx, t, entry)
+	return e.logsShowAlertSent(ctx, t, entry) || e.otherPagerSentNodeLoss(ctx, t, entry)
 }
 
 // logsShowAlertSent returns whether the logs of the pagers have a message to this receiver that covers the alert of an entry.
@@ -140,36 +144,18 @@ func (e *evidence) logsShowAlertSent(ctx context.Context, t receiver, entry outb
 	return isStillOpen || wasOpenThroughout || wasSentSinceStart
 }
 
-// otherPagerSentAlertName returns whether, since the start of an entry, another pager has sent an alert of the same name through the
-// receiver's kind of service.
-func (e *evidence) otherPagerSentAlertName(ctx context.Context, t receiver, entry outboxEntry) bool {
-	// For a loss of quorum, read only the last 30 s, which is what the running relays export. An older sample can be this relay's own, from
-	// before its reset. It can be about another receiver of the same kind, and would be mistaken for another pager's message.
-	window := recordRetention
-	if entry.Alert.isQuorumLoss() {
-		window = 30 * time.Second
-	}
-
-	const sameAlert = `max_over_time(` + metricname.PagerSentTimestamp + `{alertname=%q, kind=%q}[%ds])`
-	query := fmt.Sprintf(sameAlert, entry.Alert.Labels["alertname"], t.to.Kind(), int(window.Seconds()))
-	return e.hasMessageOfOtherPager(ctx, query, entry.Since)
-}
-
-// otherPagerSentNodeLoss returns whether, since the start of an entry, another pager has reported a lost node through the receiver's kind
-// of service. A pager whose node has booted since then does not count: it went down in the outage, and could not report it.
+// otherPagerSentNodeLoss returns whether, since the start of an entry, another pager has reported a lost node to the receiver. A pager
+// whose node has booted since then does not count: it went down in the outage, and could not report it.
 func (e *evidence) otherPagerSentNodeLoss(ctx context.Context, t receiver, entry outboxEntry) bool {
-	const lostNode = `quorate_pager_sent_timestamp_seconds{alertname=~"NodeDown|NodeCorosyncDown", kind=%q}
-		and on (cluster, instance) (last_over_time(quorate_boot_timestamp_seconds[30s]) < %d)`
-	return e.hasMessageOfOtherPager(ctx, fmt.Sprintf(lostNode, t.to.Kind(), entry.Since.Unix()), entry.Since)
-}
+	// The first metric shows which pager has sent a message, and the second which receiver has got it.
+	const lostNode = metricname.PagerSentTimestamp + `{alertname=~"NodeDown|NodeCorosyncDown", kind=%q} > %[3]d
+		and on (cluster, instance, alertname) (` + metricname.PagerAlertSentTimestamp + `{to=%[2]q, status="firing"} > %[3]d)
+		and on (cluster, instance) (last_over_time(quorate_boot_timestamp_seconds[30s]) < %[4]d)`
+	query := fmt.Sprintf(lostNode, t.to.Kind(), t.path, entry.Since.Add(-maxEvaluationSkew).Unix(), entry.Since.Unix())
 
-// hasMessageOfOtherPager runs a query whose values are the times of messages. It returns whether one of these messages was sent after
-// the start of an alert, and not by this process.
-func (e *evidence) hasMessageOfOtherPager(ctx context.Context, query string, alertStart time.Time) bool {
 	records, _ := e.query(ctx, query, e.now) // after an error, the result is false: a duplicate message is better than none
 	return slices.ContainsFunc(records, func(record *model.Sample) bool {
-		sentAt := time.Unix(int64(record.Value), 0)
-		return sentAt.After(alertStart.Add(-maxEvaluationSkew)) && !e.relay.hasSentAt(string(record.Metric["alertname"]), sentAt)
+		return !e.relay.hasSentAt(string(record.Metric["alertname"]), time.Unix(int64(record.Value), 0))
 	})
 }
 

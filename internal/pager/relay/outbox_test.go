@@ -36,7 +36,6 @@ type resetLab struct {
 // Parts of queries.
 const (
 	quorumNow      = "quorate:cluster_quorate"
-	sentSameAlert  = "max_over_time(quorate_pager_sent"
 	sentLostNode   = "NodeDown|NodeCorosyncDown"
 	alertIsPending = "[90s])"
 )
@@ -221,7 +220,8 @@ func TestAnOutageIsReportedAfterTheReset(t *testing.T) {
 }
 
 func TestWhatFollowsALossOfQuorumThatWasNotSent(t *testing.T) {
-	sentAt := func(d time.Duration) string { return samples("", endNow().Add(d).Unix()) }
+	var lost Alert
+	sentAt := func(d time.Duration) string { return timeFor(lost, endNow().Add(d)) }
 	for name, c := range map[string]struct {
 		after func(*resetLab)
 		want  []string
@@ -230,8 +230,8 @@ func TestWhatFollowsALossOfQuorumThatWasNotSent(t *testing.T) {
 		"nothing is known":          {func(l *resetLab) { l.results[quorumNow] = "not JSON" }, toBoth("CRITICAL Quorum was lost on pve3 (home)")},
 		"the alert fires again":     {func(l *resetLab) { l.fire(pager.QuorumAlert, "active") }, toBoth(quorumStart)},
 		"the alert is silenced":     {func(l *resetLab) { l.fire(pager.QuorumAlert, "suppressed") }, nil},
-		"another pager has sent it": {func(l *resetLab) { l.results[sentSameAlert] = sentAt(5 * time.Second) }, nil},
-		"it has sent an older one":  {func(l *resetLab) { l.results[sentSameAlert] = sentAt(-time.Hour) }, toBoth(quorumLate)},
+		"another pager has sent it": {func(l *resetLab) { l.results[startSent] = sentAt(5 * time.Second) }, nil},
+		"it has sent an older one":  {func(l *resetLab) { l.results[startSent] = sentAt(-time.Hour) }, toBoth(quorumLate)},
 		"only this node was lost":   {func(l *resetLab) { l.results[sentLostNode] = sentAt(20 * time.Second) }, nil},
 		"the alert fires from old values": {func(l *resetLab) {
 			l.fire(pager.QuorumAlert, "active")
@@ -241,7 +241,7 @@ func TestWhatFollowsALossOfQuorumThatWasNotSent(t *testing.T) {
 	} {
 		l := newResetLab(t)
 		l.cutOff()
-		l.fire(pager.QuorumAlert, "active")
+		lost = l.fire(pager.QuorumAlert, "active")
 		l.pass(40 * time.Second)
 		l.reset()
 		clear(l.fails)
@@ -289,11 +289,12 @@ func TestAnotherCriticalAlertIsSentAfterAResetOnlyIfItWouldBeLost(t *testing.T) 
 		"it is pending": {nothing, func(l *resetLab, _ Alert) {
 			l.results[alertIsPending] = samples(`"alertname":"`+name+`","cluster":"home","severity":"critical"`, 1)
 		}, nil},
-		"another pager has sent it": {nothing, func(l *resetLab, _ Alert) { l.results[sentSameAlert] = samples("", endNow().Unix()) }, nil},
-		"the pager before it sends it late": {nothing, func(l *resetLab, _ Alert) {
+		"another pager has sent it": {nothing, func(l *resetLab, a Alert) { l.results[startSent] = timeFor(a, endNow()) }, nil},
+		"the pager before it sends it late": {nothing, func(l *resetLab, a Alert) {
 			l.peers = `[{"name":"a"},{"name":"b"}]`
 			l.pass(5*time.Minute + 20*time.Second)
-			l.results[sentSameAlert] = samples("", l.now.Unix())
+			l.results[startSent] = timeFor(a, l.now)
+			l.results[endSent] = timeFor(a, l.now)
 		}, nil},
 	} {
 		l := newResetLab(t)

@@ -61,6 +61,13 @@ func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
 	l.readAt = now
 }
 
+// addStart records a start that the sentLog cannot hold, because that has the end of the same alert.
+func (l *sharedLog) addStart(t receiver, a Alert, at time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.times[sharedKeyOf(t.path, a, "firing")] = at
+}
+
 func (l *sharedLog) state(t receiver, a Alert) receiverState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
