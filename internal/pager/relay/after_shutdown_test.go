@@ -126,3 +126,42 @@ func TestANoticeIsNotSentAfterTheOppositeHasHappened(t *testing.T) {
 		l.want(c.alert+" in the state "+c.state, c.want...)
 	}
 }
+
+// resetWithShutdownFile resets the node, which keeps the file with the state of the last shutdown.
+func (l *resetLab) resetWithShutdownFile() {
+	file := l.relay.Shutdown
+	l.reset()
+	l.relay.Shutdown = file
+	l.step = l.relay.Stepper()
+}
+
+func TestAStaleShutdownFileOnlyDelaysALossOfQuorum(t *testing.T) {
+	for name, firesAgain := range map[string]bool{"the alert is gone": false, "it fires in the boot": true} {
+		l := bootAfterShutdown(t, "off")
+		l.pass(time.Minute)
+		l.fire(pager.QuorumAlert, "active").Labels["subject"] = "quorum"
+		l.pass(time.Minute)
+		l.want("before the reset")
+
+		l.resetWithShutdownFile()
+		if firesAgain {
+			l.fire(pager.QuorumAlert, "active").Labels["subject"] = "quorum"
+		}
+		l.pass(time.Minute)
+		l.alerts = nil
+		l.results[quorumNow] = samples("", 1)
+		l.pass(10 * time.Minute)
+		l.want(name, toBoth(quorumLate)...)
+	}
+}
+
+func TestAPowerOffBeforeTheInhibitionCausesNoLateMessage(t *testing.T) {
+	l := bootAfterShutdown(t, "back")
+	l.writeShutdownState("off")
+	l.fire(pager.QuorumAlert, "active").Labels["subject"] = "quorum"
+	l.pass(5 * time.Second)
+
+	l.resetWithShutdownFile()
+	l.pass(10 * time.Minute)
+	l.want("after the boot")
+}

@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"slices"
 	"time"
 )
 
@@ -49,7 +48,7 @@ func (s *secondLossSender) sendNext(ctx context.Context) {
 // isDue returns whether an outbox entry is a second loss of a node that this pager must send now.
 func (s *secondLossSender) isDue(ctx context.Context, entry outboxEntry) bool {
 	a := entry.Alert
-	if !a.isLossWithGuests() || !entry.goneAt.IsZero() || !slices.Contains(entry.Owed, s.to.path) {
+	if !a.isLossWithGuests() || !entry.goneAt.IsZero() || !entry.isDueTo(s.to) {
 		return false
 	}
 	if s.relay.Now().Sub(a.StartsAt) >= PeerTimeout { // from now on, the next pager may send the alert, and it would come twice

@@ -32,9 +32,13 @@ type outboxEntry struct {
 	Since time.Time `json:"since"` // the first start of the alert; a restart of Prometheus resets Alert.StartsAt
 	Owed  []string  `json:"owed"`  // paths of the receivers that still need the alert
 
+	held     bool      // the alert waits for an inhibition, and is stored only for the case of a reset
 	restored bool      // the entry was loaded from the file of the previous relay process
 	goneAt   time.Time // when the alert disappeared from Alertmanager, or the entry was loaded; zero while the alert fires
 }
+
+// isDueTo returns whether a receiver still needs the alert, and may get it now.
+func (e outboxEntry) isDueTo(t receiver) bool { return !e.held && slices.Contains(e.Owed, t.path) }
 
 // An outbox has the critical alerts that may not have reached each receiver yet. It is saved, so that these alerts survive a reset of the
 // node. It is safe for concurrent use.
@@ -113,6 +117,7 @@ type alertListing struct {
 	at         time.Time
 	covers     func(Alert) bool // whether an alert is of the polled class
 	active     []Alert
+	held       []Alert // not suppressed, but waiting for the inhibition by ClusterOff
 	suppressed []Alert
 	unsentTo   func(Alert) []string // paths of the receivers to which this relay has not sent an alert
 	failing    []string             // paths of the receivers whose last message failed
@@ -131,6 +136,12 @@ func (o *outbox) update(l alertListing) {
 		active[a.key()] = true
 		o.updateActive(a, l)
 	}
+	for _, a := range l.held {
+		if e, exists := o.entries[a.key()]; !exists || e.held { // an entry from before a reset keeps its late message
+			active[a.key()] = true
+			o.put(outboxEntry{Alert: a, Since: a.StartsAt, Owed: l.unsentTo(a), held: true})
+		}
+	}
 
 	for key, e := range o.entries {
 		if !active[key] && l.covers(e.Alert) {
@@ -144,7 +155,7 @@ func (o *outbox) updateGone(key string, e outboxEntry, now time.Time) {
 	switch {
 	case e.isJustRestored(now):
 		// Prometheus may not run yet, so the absence of the alert means nothing.
-	case len(e.Owed) == 0, now.Sub(e.Since) > outboxRetention:
+	case e.held, len(e.Owed) == 0, now.Sub(e.Since) > outboxRetention:
 		delete(o.entries, key)
 	case !e.restored && !e.Alert.isQuorumLoss():
 		delete(o.entries, key) // the alert has ended without a restart, so Alertmanager decides whether a message is due

@@ -38,7 +38,7 @@ func (c *outboxSender) sendNext(ctx context.Context) {
 
 	var gone []outboxEntry
 	for _, e := range c.relay.outbox.list() {
-		if !slices.Contains(e.Owed, c.to.path) {
+		if !e.isDueTo(c.to) {
 			continue
 		}
 		switch {
