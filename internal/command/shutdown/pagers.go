@@ -2,6 +2,8 @@ package shutdown
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -32,17 +34,17 @@ func (v *shutdownRun) waitsForPagers(ctx context.Context, running []Guest) bool 
 	if v.hasTimeLimit() && !hasTimeToSpare {
 		return false
 	}
-	return v.hasPager(ctx)
+	return v.mayHavePager(ctx)
 }
 
-// hasPager reports whether a node that answers has a pager.
-func (v *shutdownRun) hasPager(ctx context.Context) bool {
+// mayHavePager reports whether a node that answers has a pager, or cannot be read.
+func (v *shutdownRun) mayHavePager(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 
 	found, _ := parallel.Map(v.answering(), func(n string) (bool, error) {
 		_, err := nodes.Read(ctx, v.Nodes.Shell(n), pager.AlertmanagerUnitFile)
-		return err == nil, nil
+		return !errors.Is(err, fs.ErrNotExist), nil
 	})
 	return slices.Contains(found, true)
 }

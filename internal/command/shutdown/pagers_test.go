@@ -11,13 +11,14 @@ import (
 // The cluster has no HA resources, and its guests stop at once. So nothing else keeps the nodes on until a pager has sent its message.
 func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
 	for name, c := range map[string]struct {
-		hasPager              bool
+		hasPager, readFails   bool
 		within                time.Duration
 		guestsWait, nodesWait bool
 	}{
 		"with a pager":            {hasPager: true, guestsWait: true, nodesWait: true},
 		"with a time limit":       {hasPager: true, within: 2 * time.Minute, nodesWait: true},
 		"with no time to spare":   {hasPager: true, within: 30 * time.Second},
+		"the unit cannot be read": {hasPager: true, readFails: true, guestsWait: true, nodesWait: true},
 		"a cluster without pager": {},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -25,6 +26,9 @@ func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
 			l.removeHAAndStartupOrder()
 			if c.hasPager {
 				l.Fake.SetFile(3, pager.AlertmanagerUnitFile, "")
+			}
+			if c.readFails {
+				l.Fake.Inject(pvesim.Rule{Command: pager.AlertmanagerUnitFile, Status: 1, Reason: "Input/output error"})
 			}
 			began := l.Fake.Now()
 			var firstGuest, firstNode time.Duration
