@@ -111,19 +111,33 @@ func (w *world) ServeHTTP(resp http.ResponseWriter, req *http.Request) {
 		return
 	case strings.Contains(req.URL.Path, "/join/"), strings.Contains(string(body), "9999"):
 		resp.WriteHeader(http.StatusNotFound)
-		_, _ = io.WriteString(resp, `{"ok":false,"description":"chat not found","error":"no such room"}`)
+		_, _ = io.WriteString(resp, errorOf(service))
 		return
 	}
 	status := w.answer(service, fmt.Sprint(req.URL, req.Header, string(body)))
 	resp.WriteHeader(status)
 	switch {
 	case status != http.StatusOK:
-		_, _ = io.WriteString(resp, `{"ok":false,"error":"refused"}`)
+		_, _ = io.WriteString(resp, errorOf(service))
 	case service == "slack":
 		_, _ = io.WriteString(resp, "ok")
 	default:
 		_, _ = io.WriteString(resp, `{"ok":true,"id":7,"status":1,"event_id":"$1"}`)
 	}
+}
+
+// errorOf returns an error in the form that a service uses.
+func errorOf(service string) string {
+	return map[string]string{
+		"ntfy":     `{"code":40101,"http":401,"error":"refused"}`,
+		"gotify":   `{"error":"Unauthorized","errorCode":401,"errorDescription":"refused"}`,
+		"telegram": `{"ok":false,"error_code":401,"description":"refused"}`,
+		"slack":    "invalid_token",
+		"discord":  `{"message":"refused","code":50027}`,
+		"pushover": `{"status":0,"errors":["refused"]}`,
+		"matrix":   `{"errcode":"M_FORBIDDEN","error":"refused"}`,
+		"hook":     "refused",
+	}[service]
 }
 
 // mailServer returns a mail server that offers a login.

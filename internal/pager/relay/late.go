@@ -33,9 +33,6 @@ const (
 // sendLate sends at most one message about the outbox entries in gone, whose alerts Alertmanager no longer has. It covers the entries that
 // have waited long enough, and that no other pager has reported.
 func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) error {
-	if last := r.lastFailure(t); last.isInBackoff(r.Now()) {
-		return nil
-	}
 	due, n := r.lateMessage(ctx, t, gone)
 	if due == nil {
 		return nil

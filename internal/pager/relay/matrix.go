@@ -83,7 +83,8 @@ func (s matrixServer) call(ctx context.Context, method, path string, body any, f
 		}
 		return json.Unmarshal(bytes.TrimSpace(fields[field]), into) == nil
 	}
-	return s.relay.sendRequest(ctx, method, request{url: u.String(), header: header, body: body, confirmed: decodeField})
+	q := request{url: u.String(), header: header, body: body, confirmed: decodeField, isOwnError: hasFields("errcode")}
+	return s.relay.sendRequest(ctx, method, q)
 }
 
 func (s *matrixServer) login(ctx context.Context, user, password string) error {

@@ -78,10 +78,10 @@ func (c *outboxSender) sendQuorumLoss(ctx context.Context, a Alert) {
 	r.logFailure(c.to, err)
 	c.attempts++
 	c.nextAttempt = r.Now().Add(fastRetryInterval)
-	// Retry slowly after many attempts, or if this node seems to have no network. In the second case the alert can be a false alarm,
-	// because the other nodes can still have quorum. The alert lasts for some seconds after the network returns, so fast retries would
-	// always deliver it.
-	if c.attempts >= maxFastAttempts || ctx.Err() != nil || isCutOff(err) {
+	// Retry slowly after many attempts, after a refusal, or if this node seems to have no network. In the last case the alert can be a
+	// false alarm, because the other nodes can still have quorum. The alert lasts for some seconds after the network returns, so fast
+	// retries would always deliver it.
+	if c.attempts >= maxFastAttempts || isRefusal(err) || ctx.Err() != nil || isCutOff(err) {
 		c.nextAttempt = r.Now().Add(slowRetryInterval)
 	}
 }

@@ -40,17 +40,13 @@ type notification struct {
 // A request is an HTTP request to a messaging service. It succeeds only if confirmed recognizes the answer that the service documents. Any
 // other answer can come from a proxy or a login page, even with status 200.
 type request struct {
-	url       string
-	header    http.Header
-	body      any // a string is sent as text, url.Values as a form, and anything else as JSON
-	confirmed func(status int, answer []byte) bool
-	insecure  bool // the address has turned off the verification of the certificate
+	url        string
+	header     http.Header
+	body       any // a string is sent as text, url.Values as a form, and anything else as JSON
+	confirmed  func(status int, answer []byte) bool
+	isOwnError func(status int, answer []byte) bool // recognizes the errors of the service itself; with nil, no answer is a refusal
+	insecure   bool                                 // the address has turned off the verification of the certificate
 }
-
-// A refusedError is a permanent failure: the service would refuse the same message again.
-type refusedError struct{ reason string }
-
-func (e *refusedError) Error() string { return "message refused: " + e.reason }
 
 // send sends a notification to an address, and returns nil once the service has confirmed it.
 func (r *Relay) send(ctx context.Context, a Address, n notification) error {
@@ -162,10 +158,12 @@ func slackRequest(c *slack.Config, n notification) request {
 	}
 
 	q := request{url: c.Token.WebhookURL(), body: m, confirmed: func(_ int, answer []byte) bool { return string(answer) == "ok" }}
+	q.isOwnError = isSlackWebhookError
 	if c.Token.IsAPIToken() {
 		q.url = "https://slack.com/api/chat.postMessage"
 		q.header = http.Header{"Authorization": {c.Token.Authorization()}}
 		q.confirmed = isOK
+		q.isOwnError = hasFields("ok", "error")
 	}
 	return q
 }
@@ -199,9 +197,10 @@ func discordRequest(c *discord.Config, n notification) request {
 		query.Set("thread_id", c.ThreadID)
 	}
 	return request{
-		url:       "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token) + "?" + query.Encode(),
-		body:      message,
-		confirmed: func(status int, answer []byte) bool { return status == http.StatusNoContent || hasID(status, answer) },
+		url:        "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token) + "?" + query.Encode(),
+		body:       message,
+		confirmed:  func(status int, answer []byte) bool { return status == http.StatusNoContent || hasID(status, answer) },
+		isOwnError: hasFields("code", "message"),
 	}
 }
 
@@ -227,10 +226,11 @@ func pushoverRequest(c *pushover.Config, n notification, fixedPriority bool) req
 		form.Set("device", strings.Join(c.Devices, ","))
 	}
 
-	return request{url: "https://api.pushover.net/1/messages.json", body: form, confirmed: func(_ int, answer []byte) bool {
+	confirmed := func(_ int, answer []byte) bool {
 		var a struct{ Status int }
 		return json.Unmarshal(answer, &a) == nil && a.Status == 1
-	}}
+	}
+	return request{url: "https://api.pushover.net/1/messages.json", body: form, confirmed: confirmed, isOwnError: hasFields("status", "errors")}
 }
 
 func gotifyRequest(c *gotify.Config, n notification, fixedPriority bool) request {
@@ -248,8 +248,14 @@ func gotifyRequest(c *gotify.Config, n notification, fixedPriority bool) request
 	}
 
 	u := url.URL{Scheme: pick(c.DisableTLS, "http", "https"), Host: c.Host, Path: c.Path + "/message"}
-	header := http.Header{"X-Gotify-Key": {c.Token}}
-	return request{url: u.String(), header: header, body: message, confirmed: hasID, insecure: c.InsecureSkipVerify}
+	return request{
+		url:        u.String(),
+		header:     http.Header{"X-Gotify-Key": {c.Token}},
+		body:       message,
+		confirmed:  hasID,
+		isOwnError: hasFields("errorCode"),
+		insecure:   c.InsecureSkipVerify,
+	}
 }
 
 func ntfyRequest(c *ntfy.Config, n notification, fixedPriority bool) request {
@@ -281,7 +287,14 @@ func ntfyRequest(c *ntfy.Config, n notification, fixedPriority bool) request {
 		req := http.Request{Header: h} // only to let SetBasicAuth write into h
 		req.SetBasicAuth(c.Username, c.Password)
 	}
-	return request{url: c.GetAPIURL(), header: h, body: fit(n.body, maxNtfy, byteLength), confirmed: hasID, insecure: c.DisableTLSVerification}
+	return request{
+		url:        c.GetAPIURL(),
+		header:     h,
+		body:       fit(n.body, maxNtfy, byteLength),
+		confirmed:  hasID,
+		isOwnError: hasFields("code", "error"),
+		insecure:   c.DisableTLSVerification,
+	}
 }
 
 var camelCaseBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
@@ -307,7 +320,7 @@ func (r *Relay) sendGeneric(ctx context.Context, a Address, s *generic.Service, 
 		}
 	}
 
-	q := request{url: s.Config.WebhookURL().String(), header: h, body: string(text), confirmed: hasSuccessStatus}
+	q := request{url: s.Config.WebhookURL().String(), header: h, body: string(text), confirmed: hasSuccessStatus, isOwnError: isWrongLogin}
 	return r.sendRequest(ctx, s.Config.RequestMethod, q)
 }
 
@@ -348,7 +361,7 @@ func (r *Relay) sendRequest(ctx context.Context, method string, q request) error
 	case q.confirmed(resp.StatusCode, answer) && resp.StatusCode < 300:
 		return nil
 	}
-	return answerError(resp, answer)
+	return q.answerError(resp, answer)
 }
 
 func (q request) encodeBody() (body []byte, contentType string, err error) {
@@ -374,40 +387,6 @@ func insecureClient(c *http.Client) *http.Client {
 	t.TLSClientConfig = &tls.Config{InsecureSkipVerify: true}
 	t.DisableKeepAlives = true
 	return &http.Client{Transport: t}
-}
-
-// reasonInAnswer returns the error text in the answer of a service: a field of its JSON, or the whole answer if that is a short
-// text without HTML. The result is "" for any other answer, such as a login page.
-func reasonInAnswer(answer []byte) string {
-	reason := ""
-	var fields map[string]any
-	if json.Unmarshal(answer, &fields) == nil {
-		if inner, _ := fields["error"].(map[string]any); inner["message"] != nil { // Microsoft nests it: {"error": {"message": …}}
-			fields = inner
-		}
-		for _, name := range []string{"errorDescription", "description", "error", "message", "errors"} {
-			if v := fields[name]; v != nil && reason == "" {
-				reason = fmt.Sprint(v)
-			}
-		}
-	} else if text := strings.TrimSpace(string(answer)); len(text) < 100 && !strings.Contains(text, "<") {
-		reason = text
-	}
-	return reason
-}
-
-// answerError returns the error for an answer that does not confirm a message. The error is a *refusedError if the service gives a
-// reason, and its status is not that of a temporary failure.
-func answerError(resp *http.Response, answer []byte) error {
-	reason := reasonInAnswer(answer)
-	switch {
-	case reason == "":
-		return fmt.Errorf("the service did not confirm the message (it answered %s, %s): check the address, and whether a proxy or a login page answers instead",
-			resp.Status, cmp.Or(resp.Header.Get("Content-Type"), "without content"))
-	case resp.StatusCode >= 500, resp.StatusCode == http.StatusTooManyRequests, resp.StatusCode == http.StatusRequestTimeout:
-		return fmt.Errorf("the service answered %s: %s", resp.Status, reason)
-	}
-	return &refusedError{reason}
 }
 
 // withoutURL returns the error of a request without its URL, which may contain a token.
@@ -448,6 +427,7 @@ func (r *Relay) sendTelegram(ctx context.Context, c *telegram.Config, n notifica
 	q := request{url: "https://api.telegram.org/bot" + c.Token + "/sendMessage", body: m, confirmed: func(status int, text []byte) bool {
 		return json.Unmarshal(text, &answer) == nil && isOK(status, text)
 	}}
+	q.isOwnError = hasFields("ok", "description")
 
 	err := r.post(ctx, q)
 	if id := answer.Parameters.NewChat.String(); err != nil && id != "" { // the group has become a supergroup, with a new ID

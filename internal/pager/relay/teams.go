@@ -124,6 +124,7 @@ func teamsRequest(workflow *url.URL, n notification) request {
 		body: teamsMessage{Type: "message", Summary: n.title, Attachments: []teamsAttachment{attachment}},
 		// A workflow usually answers 202, before it runs. A workflow with the action "Response" can answer 200 instead. That counts only
 		// with an empty body, because a login page also answers 200.
-		confirmed: func(status int, answer []byte) bool { return status == http.StatusAccepted || len(answer) == 0 },
+		confirmed:  func(status int, answer []byte) bool { return status == http.StatusAccepted || len(answer) == 0 },
+		isOwnError: isWorkflowError,
 	}
 }
