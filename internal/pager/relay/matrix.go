@@ -111,6 +111,9 @@ func (s matrixServer) send(ctx context.Context, rooms []string, n notification) 
 			return err
 		}
 	}
+	if len(rooms) == 0 {
+		return &refusedError{"the Matrix user is in no room: invite it to one, and add ?rooms=!ROOM to the address"}
+	}
 
 	n.body = fit(n.body, maxMatrix, byteLength)
 	message := matrixMessage{

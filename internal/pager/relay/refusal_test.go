@@ -91,3 +91,9 @@ func TestARefusalDelaysOnlyWarnings(t *testing.T) {
 	l.webhook(l.fire("CephOSDFull", "active"), "firing")
 	l.want("a critical alert", toBoth("CRITICAL home: CephOSDFull")...)
 }
+
+func TestMatrixWithoutARoomIsARefusal(t *testing.T) {
+	if err := sendWithAnswer(t, "matrix://:token@matrix.example/", http.StatusOK, `{"joined_rooms":[]}`); !isRefusal(err) {
+		t.Errorf("nothing was sent, but the result is %v", err)
+	}
+}
