@@ -221,6 +221,8 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		r.Exporters = relay.NewExporterClient(*credentials+"/"+install.ExportersCredential, install.CAFile)
 		host, _ := os.Hostname() // after an error, messages only lack the name of this node
 		r.Node, _, _ = strings.Cut(host, ".")
+		hosts, _ := os.ReadFile("/etc/hosts") // after an error, the full name is unknown
+		r.FullName = relay.FullName(host, string(hosts))
 		if *stateDir != "" {
 			r.Storage = relay.OpenStateDir(*stateDir)
 		} else {

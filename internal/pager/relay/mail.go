@@ -115,11 +115,7 @@ func sendMail(ctx context.Context, c *library.Config, n notification) error {
 		return mailError(err)
 	}
 
-	name := c.ClientHost
-	if name == "auto" {
-		name, _ = os.Hostname()
-	}
-	if err := client.Hello(cmp.Or(name, "localhost")); err != nil {
+	if err := client.Hello(cmp.Or(c.ClientHost, addressLiteral(conn.LocalAddr()))); err != nil {
 		return mailError(err)
 	}
 	if offered, _ := client.Extension("STARTTLS"); c.UseStartTLS && !implicitTLS && offered {

@@ -86,9 +86,13 @@ func (r *Relay) send(ctx context.Context, a Address, n notification) error {
 	case *generic.Service:
 		return r.sendGeneric(ctx, a, s, n)
 	case *smtp.Service:
+		if name := a.option("clienthost"); name == "" || name == "auto" {
+			s.Config.ClientHost = r.FullName // strict servers refuse shoutrrr's default, localhost
+		}
 		if s.Config.Auth != smtp.AuthTypes.OAuth2 {
 			return sendMail(ctx, s.Config, n)
 		}
+		s.Config.ClientHost = cmp.Or(s.Config.ClientHost, "auto") // shoutrrr then uses the host name
 		if s.Config.UseHTML {
 			n.body = htmlLines(fit(n.body, maxOtherBody, func(text string) int { return len(htmlLines(text)) }))
 		}

@@ -15,7 +15,8 @@ type Mail struct {
 	To   []string // of the envelope, without the angle brackets
 	Data []byte   // the header and the body; lines end with \n
 
-	Encrypted bool // the connection had TLS
+	Client    string // the name that the client gave in EHLO
+	Encrypted bool   // the connection had TLS
 }
 
 // Message splits the mail into its header and its body. It decodes neither.

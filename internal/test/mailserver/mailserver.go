@@ -112,6 +112,7 @@ type session struct {
 	client *textproto.Conn
 	mail   Mail // the mail that the client is sending
 	hasTLS bool
+	hello  string // the name in the last EHLO
 }
 
 // readyForTLS is the reply to STARTTLS. It is the last line without encryption.
@@ -147,6 +148,7 @@ func (s *session) extensions() string {
 func (s *session) execute(verb, argument string) string {
 	switch verb {
 	case "EHLO":
+		s.hello = argument
 		return s.extensions()
 	case "STARTTLS":
 		if s.offersTLS() {
@@ -182,7 +184,7 @@ func replyTo(err error) string {
 
 func (s *session) beginMail(argument string) error {
 	from, err := parsePath("FROM:", argument)
-	s.mail = Mail{From: from, Encrypted: s.hasTLS}
+	s.mail = Mail{From: from, Client: s.hello, Encrypted: s.hasTLS}
 	return err
 }
 
