@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -216,6 +217,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 			State:    *state,
 			Shutdown: shutdown.MetricsFile,
 		})
+		http.DefaultTransport = r.Client.Transport // shoutrrr accepts no client for most services, and they need the proxy too
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
 		r.Exporters = relay.NewExporterClient(*credentials+"/"+install.ExportersCredential, install.CAFile)

@@ -33,13 +33,14 @@ func TestTheLibrarySendsTheTitle(t *testing.T) {
 		"pagerduty:///eb243592faa24ba2a5511afdf565c889":                       "",
 		"googlechat://chat.example.com/v1/spaces/A/messages?key=k&token=t":    "",
 		"rocketchat://chat.example.com/tokenA/tokenB":                         "",
+		"mattermost://127.0.0.1:1/token":                                      "",
 		"ifttt://key/?events=alert":                                           "",
 		"zulip://bot%40example.com:key@zulip.example.com?stream=ops":          "topic=" + title[:59] + "…",
 		"zulip://bot%40example.com:key@zulip.example.com?stream=ops&topic=me": "topic=me",
 	} {
 		service := &recorder{}
 		http.DefaultTransport = service
-		err := New(Config{}).send(t.Context(), Address{URL: address}, notification{title: title, body: "Since 03:00"})
+		err := New(Config{Client: &http.Client{Transport: service}}).send(t.Context(), Address{URL: address}, notification{title: title, body: "Since 03:00"})
 		for _, want := range []string{title, "Since 03:00", also} {
 			if !strings.Contains(service.request, want) {
 				t.Errorf("%s: no %q in the request %q (%v)", address, want, service.request, err)

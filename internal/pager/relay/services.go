@@ -20,9 +20,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/discord"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/mattermost"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/slack"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/telegram"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/incident/pagerduty"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/gotify"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/ntfy"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/pushover"
@@ -35,6 +37,7 @@ import (
 type notification struct {
 	title, body  string
 	highPriority bool
+	incident     incident
 }
 
 // A request is an HTTP request to a messaging service. It succeeds only if confirmed recognizes the answer that the service documents. Any
@@ -83,6 +86,10 @@ func (r *Relay) send(ctx context.Context, a Address, n notification) error {
 		return r.post(ctx, gotifyRequest(s.Config, n, a.option("priority") != ""))
 	case *ntfy.Service:
 		return r.post(ctx, ntfyRequest(s.Config, n, a.option("priority") != ""))
+	case *pagerduty.Service:
+		return r.sendPagerDuty(ctx, a, s, n)
+	case *mattermost.Service:
+		s.GetHTTPClient().Transport = r.Client.Transport // its own transport uses no proxy
 	case *generic.Service:
 		return r.sendGeneric(ctx, a, s, n)
 	case *smtp.Service:
