@@ -115,12 +115,16 @@ func ArmReconnect() Command {
 
 // FindQEMU returns a command that shows the PID of the QEMU process of a VM on the node, even if the VM's configuration is on another node.
 // The command exits with 1 if there is no such process.
-func FindQEMU(vmid int) Command { return Query("pgrep", "--full", qemuProcess(vmid)) }
+func FindQEMU(vmid int) Command { return Query(matchQEMU("pgrep", vmid)...) }
 
 // EndQEMU returns a command that ends the QEMU process of a VM on the node.
-func EndQEMU(vmid int) Command { return Change("pkill", "--full", qemuProcess(vmid)) }
+func EndQEMU(vmid int) Command { return Change(matchQEMU("pkill", vmid)...) }
 
-func qemuProcess(vmid int) string { return fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid) }
+// matchQEMU returns the command line of pgrep or pkill for the QEMU process of a VM. It selects only processes of root outside containers,
+// because anybody can give a process that name.
+func matchQEMU(program string, vmid int) []string {
+	return []string{program, "--uid", "0", "--ns", "1", "--nslist", "pid", "--full", fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid)}
+}
 
 func osdUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) + ".service" }
 

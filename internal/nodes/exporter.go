@@ -15,8 +15,16 @@ import (
 )
 
 // ExporterProcess returns a command that shows the command line of the exporter on the node. It exits with 1 if the exporter does not run.
-// The pattern has "[ ]" for the space, because it would otherwise match the command line of the shell that runs pgrep.
-func ExporterProcess() Command { return Query("pgrep", "--list-full", "--full", "quorate[ ]serve") }
+//
+// Only the main process of quorate.service counts, because any user and any container can give a process the exporter's name. While the
+// service starts or stops, its port can belong to another program. Without a main process, systemd prints 0, which /proc does not have.
+func ExporterProcess() Command {
+	const script = `pid=$(systemctl show --property=MainPID --value quorate.service) || exit 2; ` +
+		`test -d "/proc/${pid:-0}" || exit 1; ` +
+		`case $(systemctl is-active quorate.service) in activating|deactivating) exit 1;; esac; ` +
+		`tr "\0" " " <"/proc/$pid/cmdline"`
+	return Query("sh", "-c", script, "find-exporter")
+}
 
 var listenFlag = regexp.MustCompile(`--web\.listen-address[= ](\S*):(\d+)`)
 
@@ -69,8 +77,14 @@ func (e Exporter) URL(nodeIP string) string {
 	return "http://" + net.JoinHostPort(host, port)
 }
 
-// curlNoTLS is the exit code of curl if the server does not use TLS.
-const curlNoTLS = 35
+// Exit codes of curl.
+const (
+	curlNoTLS    = 35 // the server does not use TLS
+	curlTooLarge = 63 // the answer exceeds --max-filesize
+)
+
+// maxExporterAnswer limits the size of an answer, in bytes.
+const maxExporterAnswer = 32 << 20
 
 // Read returns the metrics of one collector.
 func (e Exporter) Read(ctx context.Context, collector string) (Output, error) {
@@ -88,21 +102,22 @@ func (e Exporter) ReadPage(ctx context.Context, path string, limit time.Duration
 // read requests path from the exporter. If the exporter uses the user's own web configuration, it is unknown whether TLS is on. In that
 // case read tries HTTPS first, and falls back to HTTP.
 func (e Exporter) read(ctx context.Context, path string, options ...string) (Output, error) {
+	options = append(options, "--max-filesize", strconv.Itoa(maxExporterAnswer))
 	request := func(url string, more ...string) Command { return curl(url, slices.Concat(options, more)...) }
 	// The certificate is for secure.ServerName, so the URL has that name, and --connect-to sends the request to the real address.
 	if e.Secure {
-		return e.shell.Run(ctx, request("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
+		return e.run(ctx, request("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
 	}
 
 	get := func(scheme string) (Output, error) {
 		url := scheme + e.address + path
 		if e.password == "" {
-			return e.shell.Run(ctx, request(url, "--insecure"))
+			return e.run(ctx, request(url, "--insecure"))
 		}
 		// Pass the login on stdin, because all users of the node can read a command line.
 		c := request(url, "--insecure", "--config", "-")
 		c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
-		return e.shell.Run(ctx, c)
+		return e.run(ctx, c)
 	}
 
 	if !e.ownConfig {
@@ -111,6 +126,16 @@ func (e Exporter) read(ctx context.Context, path string, options ...string) (Out
 	out, err := get("https://")
 	if ExitedWith(err, curlNoTLS) {
 		return get("http://")
+	}
+	return out, err
+}
+
+// run runs curl, and refuses an answer that is too large. Before version 8.4, curl itself checks only the header Content-Length.
+func (e Exporter) run(ctx context.Context, c Command) (Output, error) {
+	c.maxOutput = maxExporterAnswer + maxLoginOutput
+	out, err := e.shell.Run(ctx, c)
+	if len(out.Stdout) > maxExporterAnswer || ExitedWith(err, curlTooLarge) {
+		return Output{}, fmt.Errorf("the answer from %s has more than %d MiB: run `quorate check` on that node", e.address, maxExporterAnswer>>20)
 	}
 	return out, err
 }

@@ -21,6 +21,8 @@ type Command struct {
 	Stdin   []byte
 	reads   bool // made by Query
 	reboots bool // made by Reboot
+
+	maxOutput int // how many bytes of standard output a Shell keeps; 0 means all
 }
 
 // Query returns a command that changes nothing. All other commands count as changes, which ReadOnly and Lock.Guard can refuse.

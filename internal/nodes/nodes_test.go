@@ -215,9 +215,9 @@ func (f shellFunc) Run(_ context.Context, c Command) (Output, error) { return f(
 func TestReadExporter(t *testing.T) {
 	for process, want := range map[string]string{
 		"/usr/bin/quorate serve": "http://localhost:9921/metrics?collect[]=disk",
-		"/usr/bin/quorate pager relay\n/usr/bin/quorate serve --web.listen-address=:9100 --no-collector.links": "http://localhost:9100/metrics?collect[]=disk",
-		"/usr/bin/quorate serve --web.listen-address=10.0.0.1:9921 --web.config.file=/etc/quorate/web.yml":     "https://10.0.0.1:9921/metrics?collect[]=disk",
-		"/usr/bin/quorate serve " + secure.Flag: "https://quorate-exporter/metrics?collect[]=disk",
+		"/usr/bin/quorate serve --web.listen-address=:9100 --no-collector.links":                           "http://localhost:9100/metrics?collect[]=disk",
+		"/usr/bin/quorate serve --web.listen-address=10.0.0.1:9921 --web.config.file=/etc/quorate/web.yml": "https://10.0.0.1:9921/metrics?collect[]=disk",
+		"/usr/bin/quorate serve " + secure.Flag:                                                            "https://quorate-exporter/metrics?collect[]=disk",
 	} {
 		var got Command
 		shell := shellFunc(func(c Command) (Output, error) { got = c; return Output{Stdout: "abc  authkey"}, nil })
@@ -227,6 +227,20 @@ func TestReadExporter(t *testing.T) {
 		password := secure.PagerPassword("abc")
 		if hasLogin := strings.Contains(string(got.Stdin), password); hasLogin != strings.Contains(process, "quorate/web.yml") || strings.Contains(got.String(), password) {
 			t.Errorf("%s: runs %s with the input %q", process, got, got.Stdin)
+		}
+	}
+}
+
+func TestOutputBeyondTheLimitIsDiscarded(t *testing.T) {
+	for limit, want := range map[int]string{0: "abcabcabc", 4: "abca"} {
+		b := NewOutputBuffer(Command{maxOutput: limit})
+		for range 3 {
+			if n, err := b.Write([]byte("abc")); n != 3 || err != nil {
+				t.Errorf("limit %d: wrote %d bytes: %v", limit, n, err)
+			}
+		}
+		if b.String() != want {
+			t.Errorf("limit %d: kept %q, want %q", limit, b, want)
 		}
 	}
 }

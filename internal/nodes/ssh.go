@@ -113,9 +113,10 @@ func (s *sshShell) Run(ctx context.Context, c Command) (Output, error) {
 		return Output{}, err
 	}
 
-	var stdout, stderr bytes.Buffer
+	stdout := NewOutputBuffer(c)
+	var stderr bytes.Buffer
 	session.Stdin = bytes.NewReader(c.Stdin)
-	session.Stdout = &stdout
+	session.Stdout = stdout
 	session.Stderr = &stderr
 	done := make(chan error, 1)
 	go func() { done <- session.Run(commandLine(c)) }()

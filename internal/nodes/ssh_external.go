@@ -35,9 +35,10 @@ func (s *externalShell) Run(ctx context.Context, c Command) (Output, error) {
 
 	cmd := exec.CommandContext(ctx, s.cfg.Command[0], args...)
 	cmd.WaitDelay = sshKillTimeout
-	var stdout, stderr bytes.Buffer
+	stdout := NewOutputBuffer(c)
+	var stderr bytes.Buffer
 	cmd.Stdin = bytes.NewReader(c.Stdin)
-	cmd.Stdout = &stdout
+	cmd.Stdout = stdout
 	cmd.Stderr = &stderr
 	err = cmd.Run()
 

@@ -105,7 +105,7 @@ func TestFindings(t *testing.T) {
 
 func TestWhatCannotBeReadIsNoAllClear(t *testing.T) {
 	l := wellBuilt(t, pvesim.V92)
-	for _, command := range []string{"systemctl show", "osd df", "ok-to-stop", "pgrep", "=disk", "=pools"} {
+	for _, command := range []string{"systemctl show", "osd df", "ok-to-stop", "find-exporter", "=disk", "=pools"} {
 		remove := l.Fake.Inject(pvesim.Rule{Command: command, Status: 1, Reason: "Input/output error"})
 		if r, _ := audit(t, l); r.OK() || !strings.Contains(r.Text(), "not read: ") {
 			t.Errorf("%s fails:\n%s", command, r.Text())

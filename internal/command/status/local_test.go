@@ -34,14 +34,14 @@ func newLocalExporter() *localExporter {
 	now := time.Date(2026, 1, 1, 0, 1, 0, 0, time.UTC)
 	return &localExporter{
 		now:     now,
-		process: "7 /usr/bin/quorate serve",
+		process: "/usr/bin/quorate serve",
 		answer:  nodestatus.Answer{Format: nodestatus.Format, At: now, Node: "pve1", Cluster: "lab"},
 	}
 }
 
 func (e *localExporter) Run(_ context.Context, c nodes.Command) (nodes.Output, error) {
 	switch {
-	case c.Argv[0] == "pgrep" && e.process != "":
+	case c.String() == nodes.ExporterProcess().String() && e.process != "":
 		return nodes.Output{Stdout: e.process}, nil
 	case c.Argv[0] == "curl" && e.curlCode != 0:
 		return nodes.Output{}, &nodes.CommandError{Code: e.curlCode}

@@ -21,9 +21,10 @@ func (s LocalShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, err
 	words := c.Words()
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Env = append(os.Environ(), "LANGUAGE=", "LC_ALL=C.UTF-8")
-	var stdout, stderr bytes.Buffer
+	stdout := nodes.NewOutputBuffer(c)
+	var stderr bytes.Buffer
 	cmd.Stdin = bytes.NewReader(c.Stdin)
-	cmd.Stdout = &stdout
+	cmd.Stdout = stdout
 	cmd.Stderr = &stderr
 
 	done := make(chan error, 1)

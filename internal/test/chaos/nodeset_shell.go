@@ -47,7 +47,7 @@ func (p productShell) Run(ctx context.Context, c nodes.Command) (out nodes.Outpu
 	last := c.Argv[len(c.Argv)-1]
 	switch {
 	case c.String() == nodes.ExporterProcess().String() && p.self.exporterRuns:
-		return nodes.Output{Stdout: "900 /usr/bin/quorate serve\n"}, nil
+		return nodes.Output{Stdout: "/usr/bin/quorate serve\n"}, nil
 	case c.String() == nodes.ExporterProcess().String():
 		return out, fails("")
 	case c.Argv[0] == "systemctl" && strings.Contains(last, "quorate"):

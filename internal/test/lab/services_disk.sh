@@ -13,12 +13,17 @@ for dir in "$@"; do
 done
 mkdir -p "$disk/etc/prometheus"
 
-# `quorate check` asks systemd for the process of the exporter. The systemctl of the machine must not answer.
+# `quorate check` and `quorate status` ask systemd for the process of the exporter. The systemctl of the machine must not answer.
 cat >/usr/local/bin/systemctl <<'END'
 #!/bin/sh
 if [ "$*" = "show --property=MainPID --value quorate.service" ]; then
 	cat /run/quorate.pid 2>/dev/null || echo 0
 	exit
+fi
+if [ "$*" = "is-active quorate.service" ]; then
+	[ -d "/proc/$(cat /run/quorate.pid 2>/dev/null || echo 0)" ] && echo active && exit
+	echo inactive
+	exit 3
 fi
 echo "systemctl: the nodes of the demo have no systemd; \`quorate setup\` starts the services of Quorate" >&2
 exit 1

@@ -31,7 +31,7 @@ func (m *serviceManager) answer(ctx context.Context, c pvesim.ShellCommand, simu
 		return m.runReal(ctx, append([]string{installedProgram}, args...), c.Stdin)
 	case program == "curl" && !strings.HasSuffix(line, "collect[]=disk"): // the disks are simulated
 		return m.runReal(ctx, c.Words, c.Stdin)
-	case program == "pgrep" && strings.HasSuffix(line, "quorate[ ]serve"):
+	case program == "sh" && strings.HasSuffix(line, " find-exporter"):
 		return m.exporterProcess()
 	case program == "install" && strings.HasSuffix(line, ".deb"):
 		return failure(errors.New("the nodes of the demo cannot install a Debian package: run the command without one"))
@@ -116,13 +116,13 @@ func (m *serviceManager) remove(args []string) error {
 	return errors.Join(errs...)
 }
 
-// exporterProcess answers pgrep. The real one would list the exporters of all nodes.
+// exporterProcess returns the command line of the main process of quorate.service.
 func (m *serviceManager) exporterProcess() pvesim.Reply {
 	r, err := m.l.record(m.node, exporterService)
 	if err != nil || !r.alive() {
 		return pvesim.Reply{Exit: 1}
 	}
-	return pvesim.Reply{Stdout: fmt.Sprintf("%d %s\n", r.Pid, strings.Join(r.Argv, " "))}
+	return pvesim.Reply{Stdout: strings.Join(r.Argv, " ")}
 }
 
 // runReal runs a command in the namespaces of the node.

@@ -10,13 +10,13 @@ func (w *world) statusRuns() bool {
 	return slices.ContainsFunc(w.running(), func(p *process) bool { return p.args[0] == opStatus })
 }
 
-// findExporter plays pgrep. The exporters are only there for `quorate status`: the operations must work without them.
+// findExporter plays nodes.ExporterProcess. The exporters are only there for `quorate status`: the operations must work without them.
 func (s *shell) findExporter() (string, error) {
 	if !s.statusRuns() {
 		return "", exitStatus{code: 1}
 	}
 
-	return "900 quorate serve\n", nil
+	return "quorate serve\n", nil
 }
 
 // askExporter plays curl for the one fact that only an exporter has: a guest ran when its node lost power, and has not run since.

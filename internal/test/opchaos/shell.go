@@ -128,8 +128,6 @@ func (s *shell) dispatch(argv []string) (string, error) {
 		return "", nil // the default settings
 	case "corosync-cfgtool":
 		return s.linkStatus(args)
-	case "pgrep":
-		return s.findExporter()
 	case "curl":
 		return s.askExporter(args[len(args)-1])
 	case "pvenode":

@@ -17,6 +17,8 @@ func (s *shell) script(args []string) (string, error) {
 		}
 		return "", err
 	case len(args) < 2:
+	case args[len(args)-1] == "find-exporter":
+		return s.findExporter()
 	case strings.HasPrefix(args[1], `for p in "$@"; do if test -e`):
 		var out string
 		for _, name := range args[3:] {

@@ -81,7 +81,7 @@ func commands() []command {
 		{`nft -f -`, do(cutLinks)},
 		{`nft delete table inet quorate_drill`, do(mendLinks)},
 
-		{`pgrep --list-full --full quorate\[ \]serve`, exporterProcess},
+		{`sh -c pid=.* find-exporter`, exporterProcess},
 		{`curl .* (http://127\.0\.0\.1:992[23]/\S*)`, func(s *shell) string { return s.getLocal(s.args[1]) }},
 		{`curl .* (https?)://[^/\s]+/metrics(\?collect\[\]=(?:disk|migration|pools|boot|network))?`, scrapeExporter},
 

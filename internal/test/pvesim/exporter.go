@@ -46,7 +46,7 @@ func exporterProcess(s *shell) string {
 	if u == nil {
 		return s.end("", 1, "")
 	}
-	return strings.Join(append([]string{"1234 /usr/bin/quorate serve"}, u.exporter.args...), " ") + "\n"
+	return strings.Join(append([]string{"/usr/bin/quorate serve"}, u.exporter.args...), " ") + "\n"
 }
 
 // scrapeExporter answers curl for /metrics. The arguments are the scheme and the query.

@@ -1,0 +1,86 @@
+package status
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// startNamedProcess starts a server, and a process whose name is that of an exporter with the address of this server.
+func startNamedProcess(t *testing.T, h http.HandlerFunc) (pid int) {
+	t.Helper()
+	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
+		t.Skip(err)
+	}
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip(err)
+	}
+	server := httptest.NewServer(h)
+	t.Cleanup(server.Close)
+
+	process := exec.CommandContext(t.Context(), "sleep", "600")
+	process.Args[0] = "quorate serve --web.listen-address=" + server.Listener.Addr().String()
+	if err := process.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = process.Wait() })
+	return process.Process.Pid
+}
+
+// readWithService runs ReadLocal with real commands, except for a systemctl that reports this state of quorate.service.
+func readWithService(t *testing.T, state string, pid int) (*Report, error) {
+	t.Helper()
+	dir := t.TempDir()
+	script := fmt.Sprintf("#!/bin/sh\ncase $1 in show) echo %d;; is-active) echo %s;; esac\n", pid, state)
+	if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+
+	return ReadLocal(t.Context(), LocalNode{Members: pve.Members{Node: "pve1"}, Shell: runner.LocalShell{Node: "pve1"}, Now: time.Now})
+}
+
+func TestOnlyTheProcessOfTheServiceIsTheExporter(t *testing.T) {
+	startNamedProcess(t, func(http.ResponseWriter, *http.Request) { t.Error("a process was asked because of its name") })
+	pid := startNamedProcess(t, func(w http.ResponseWriter, _ *http.Request) {
+		down := nodestatus.Problem{Problem: cluster.Problem{Code: cluster.NodeDown, Severity: cluster.Critical, Text: "pve3 is offline"}}
+		_ = json.NewEncoder(w).Encode(nodestatus.Answer{Format: nodestatus.Format, At: time.Now(), Node: "pve1", Problems: []nodestatus.Problem{down}})
+	})
+
+	if r, err := readWithService(t, "active", pid); err != nil || r.OK() {
+		t.Errorf("the service runs: %+v, %v", r, err)
+	}
+	for state, pid := range map[string]int{"inactive": 0, "activating": pid} {
+		if _, err := readWithService(t, state, pid); err == nil || err.Error() != "the exporter does not run" {
+			t.Errorf("the service is %s: %v", state, err)
+		}
+	}
+}
+
+func TestAHugeAnswerOfTheExporterIsRefused(t *testing.T) {
+	answer := make([]byte, 40<<20)
+	for _, hasLength := range []bool{true, false} {
+		pid := startNamedProcess(t, func(w http.ResponseWriter, _ *http.Request) {
+			if hasLength {
+				w.Header().Set("Content-Length", fmt.Sprint(len(answer)))
+			}
+			_, _ = w.Write(answer)
+		})
+
+		if _, err := readWithService(t, "active", pid); err == nil || !strings.Contains(err.Error(), "more than 32 MiB") {
+			t.Errorf("with Content-Length %t: %v", hasLength, err)
+		}
+	}
+}
