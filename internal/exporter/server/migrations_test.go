@@ -69,7 +69,8 @@ func TestTheStoryNamesAMigrationToALostNode(t *testing.T) {
 		Guests:  []pve.Guest{{VMID: 100, Kind: pve.KindVM, Name: "web", Node: "pve1", Lock: "migrate"}},
 	}
 
-	story := storyPage{Config{API: api}}.story(t.Context(), state, nil, cluster.Alert{Code: cluster.NodeDown, Node: "pve2"})
+	page := storyPage{cfg: Config{API: api}}
+	story := page.withMigrations(t.Context(), state, nil).Story(cluster.Alert{Code: cluster.NodeDown, Node: "pve2"})
 	const want = "- vm:100 (web) is being migrated from pve1 to pve2, which is offline"
 	if got := strings.Join(story.Lines, "\n"); !strings.Contains(got, want) {
 		t.Errorf("the story lacks %q:\n%s", want, got)

@@ -96,14 +96,14 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Alerts != nil {
 		mux.Handle("GET "+client.FinderPath, s.share(alertsPage{cfg.Alerts}))
 	}
-	mux.Handle("GET "+client.StoryPath, s.share(storyPage{cfg}))
+	mux.Handle("GET "+client.StoryPath, s.share(&storyPage{cfg: cfg}))
 
 	page, err := newHome(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("the page at /: %w", err)
 	}
 	mux.Handle("GET /{$}", s.share(page))
-	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(statusPage{page})))
+	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(&statusPage{home: page})))
 	site.Register(mux)
 
 	all := http.NewServeMux()

@@ -28,21 +28,34 @@ const (
 )
 
 // statusPage serves the JSON that `quorate status` reads from the exporter of its own node.
-type statusPage struct{ home home }
+type statusPage struct {
+	home    home
+	sources sharedRead[statusSources]
+}
 
-func (p statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
+// statusSources are the data from which a status is made.
+type statusSources struct {
+	setupErr error // why the exporter has no verdict; the other fields are then empty
+	state    cluster.State
+	gaps     []string
+	running  operations
+	tasks    []pve.Task
+	tasksErr error
+}
+
+func (p *statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
 	accept := sortedUnique(query[nodestatus.AcceptParameter])
 	return fmt.Sprintf("%q", accept), func(ctx context.Context) http.Handler {
-		answer, err := p.read(ctx, accept)
+		sources := p.sources.do(ctx, p.read)
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			if sources.setupErr != nil {
+				http.Error(w, sources.setupErr.Error(), http.StatusServiceUnavailable)
 				return
 			}
 
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
-			_ = json.NewEncoder(w).Encode(answer) // w is a buffer; if encoding fails, `quorate status` refuses the empty answer
+			_ = json.NewEncoder(w).Encode(sources.answer(accept)) // w is a buffer; if encoding fails, `quorate status` refuses the empty answer
 		})
 	}, nil
 }
@@ -64,15 +77,12 @@ func onlyLocal(h http.Handler) http.Handler {
 	})
 }
 
-// read reads the sources of the status page and the task list. accept has the Ceph health checks that do not count as problems.
-func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answer, error) {
+// read reads the sources of the status page and the task list.
+func (p *statusPage) read(ctx context.Context) (s statusSources) {
 	cfg := p.home.cfg
-	var tasks []pve.Task
-	var tasksErr error
-	var running operations
 	var wg sync.WaitGroup
-	wg.Go(func() { tasks, tasksErr = p.readTasks(ctx) })
-	wg.Go(func() { running = p.home.readOperations(ctx) })
+	wg.Go(func() { s.tasks, s.tasksErr = p.readTasks(ctx) })
+	wg.Go(func() { s.running = p.home.readOperations(ctx) })
 	state, facts := cfg.readState(ctx)
 	wg.Wait()
 
@@ -83,31 +93,39 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 		state.Pager = &own
 	}
 	if err := checkSetup(state, facts); err != nil {
-		return nodestatus.Answer{}, err
+		return statusSources{setupErr: err}
 	}
 
 	if !state.HasQuorum() { // without quorum, the task list is frozen at the time of the loss
-		tasks = nil
+		s.tasks = nil
 	}
-	fromLogs := p.readMigrations(ctx, tasks, state)
+	fromLogs := p.readMigrations(ctx, s.tasks, state)
 	state.Migrations = migration.WithSamples(fromLogs, migration.Samples(state.Reader, facts), state)
 
-	answer := newStatus(state, accept)
-	answer.Gaps = statusGaps(state, facts, cfg.Started)
-	answer.Migrations = state.Migrations
-	answer.Operations = running.All
-	if running.Unread != "" {
-		answer.NotRead = append(answer.NotRead, "operations: "+running.Unread)
-	}
-	if tasksErr != nil {
-		answer.NotRead = append(answer.NotRead, "tasks: "+tasksErr.Error())
-	} else if state.HasQuorum() {
-		answer.Tasks = new(nodestatus.SelectTasks(tasks, state.At))
-	}
-	return answer, nil
+	s.state = state
+	s.gaps = statusGaps(state, facts, cfg.Started)
+	return s
 }
 
-func (p statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
+// answer returns the status. accept has the Ceph health checks that do not count as problems.
+func (s statusSources) answer(accept []string) nodestatus.Answer {
+	answer := newStatus(s.state, accept)
+	answer.Gaps = s.gaps
+	answer.Migrations = s.state.Migrations
+	answer.Operations = s.running.All
+
+	if s.running.Unread != "" {
+		answer.NotRead = append(answer.NotRead, "operations: "+s.running.Unread)
+	}
+	if s.tasksErr != nil {
+		answer.NotRead = append(answer.NotRead, "tasks: "+s.tasksErr.Error())
+	} else if s.state.HasQuorum() {
+		answer.Tasks = new(nodestatus.SelectTasks(s.tasks, s.state.At))
+	}
+	return answer
+}
+
+func (p *statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
 	if p.home.cfg.API == nil {
 		return nil, errors.New("the exporter has no access to the API; run `quorate check`")
 	}
@@ -118,7 +136,7 @@ func (p statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
 }
 
 // readMigrations returns the progress of current migrations. It omits failed ones, because the status lists them as failed tasks.
-func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
+func (p *statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
 	ctx, cancel := context.WithTimeout(ctx, migrationsTimeout)
 	defer cancel()
 
