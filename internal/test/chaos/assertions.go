@@ -241,8 +241,8 @@ func haWorks(s *sentence) {
 
 // countsGuests asserts that the first number is that of the guests, if all are listed.
 func countsGuests(s *sentence) {
-	if s.numbers[0] != strconv.Itoa(len(s.guests)) && !namesOnlySome.MatchString(s.text) {
-		s.isFalse("miscounts guests", fmt.Sprint("it lists ", len(s.guests)))
+	if listed := len(s.guests) + unnamedGuests(s.text); s.numbers[0] != strconv.Itoa(listed) {
+		s.isFalse("miscounts guests", fmt.Sprint("it lists ", listed))
 	}
 }
 

@@ -54,6 +54,7 @@ type reader struct {
 
 	unsentQuorum string // the labels of a loss of quorum whose message had no way out, until it is sent
 
+	counts        []guestCount   // of all messages
 	announcements []announcement // of this tick
 	overdue       []*trouble     // whose message is late, and not yet missing
 }
@@ -85,6 +86,7 @@ func (r *reader) read(m message) {
 		r.world.note("MESSAGE %s", title)
 	}
 	r.messages = append(r.messages, entry{r.world.now, m.text})
+	r.noteCounts(m.text)
 	r.checkText(m)
 	switch {
 	case isLate(m.text):
@@ -331,10 +333,10 @@ func (r *reader) knows(t *trouble) bool {
 	for _, n := range r.standing {
 		switch {
 		case t.kind == guestLost:
-			if strings.Contains(n.text, t.guest.name) {
+			if r.tellsOf(n.text, t.guest) {
 				return true
 			}
-		case t.kind == notRecovered && strings.Contains(n.text, t.guest.name) && notRestarted.MatchString(n.text):
+		case t.kind == notRecovered && r.tellsOf(n.text, t.guest) && notRestarted.MatchString(n.text):
 			return true
 		case about(n.labels, t), isCause(n.labels, t):
 			return true

@@ -54,14 +54,14 @@ func (r *reader) checkOmissions(ctx context.Context) error {
 
 	for _, a := range all {
 		if a.isEnd() {
-			a.reportOmitted("were reset unnamed", where(r.world.guests, a.wasResetUnnamed))
+			a.reportOmitted("were reset unnamed", r.resetUntold(a))
 		}
 		if a.isEnd() && a.isPlain() { // it has no text
 			continue
 		}
 
-		isUntold := func(g *guest) bool { return !tellsOf(a.text, g) && !r.hasStandingMessageAbout(g) }
-		untold := where(r.world.guests, isUntold)
+		told := a.text + r.standingText()
+		untold := where(r.world.guests, func(g *guest) bool { return !namesGuest(told, g) })
 		off, hanging := where(untold, a.mustNameAsOff), where(untold, a.mustNameAsHanging)
 		if off == nil && hanging == nil {
 			continue
@@ -72,8 +72,9 @@ func (r *reader) checkOmissions(ctx context.Context) error {
 			return err
 		}
 		isInVerdict := func(g *guest) bool { return namesGuest(verdict, g) }
-		a.reportOmitted("are off", where(off, func(g *guest) bool { return isInVerdict(g) || a.endsOutageOf(g) }))
-		a.reportOmitted("hang", where(hanging, isInVerdict))
+		off = where(off, func(g *guest) bool { return isInVerdict(g) || a.endsOutageOf(g) })
+		a.reportOmitted("are off", r.uncounted(told, off))
+		a.reportOmitted("hang", r.uncounted(told, where(hanging, isInVerdict)))
 	}
 	return nil
 }
@@ -82,33 +83,35 @@ func namesGuest(text string, g *guest) bool {
 	return strings.Contains(text, g.haID) || strings.Contains(text, g.name)
 }
 
-var shortenedGuests = regexp.MustCompile(guestWord + ` and \d+ more`)
-
-// tellsOf returns whether a message names a guest, or says that its list of guests is not complete.
-func tellsOf(text string, g *guest) bool {
-	return namesGuest(text, g) || shortenedGuests.MatchString(text)
-}
-
-// wasResetUnnamed returns whether the loss of quorum of an announcement has led to the reset of a guest, and no message since then has
-// named it. That reset is certain from the first message on, so it counts also if the guest runs again.
-func (a announcement) wasResetUnnamed(g *guest) bool {
+// resetUntold returns the guests that were reset in the loss of quorum of an announcement and are still off, unless a message since then
+// has named or counted them.
+func (r *reader) resetUntold(a announcement) (all []*guest) {
 	for _, t := range where(a.troubles, func(t *trouble) bool { return t.kind == quorumLost }) {
-		isDuringIt := func(at time.Duration) bool { return t.since < at && at <= t.until+tick }
-		names := func(m entry) bool { return m.at >= t.origin && tellsOf(m.text, g) }
-		if slices.ContainsFunc(g.resets, isDuringIt) && !slices.ContainsFunc(a.messages, names) {
-			return true
+		told := ""
+		for _, m := range where(a.messages, func(m entry) bool { return m.at >= t.origin }) {
+			told += "\n" + m.text
 		}
+
+		isDuringIt := func(at time.Duration) bool { return t.since < at && at <= t.until+tick }
+		isUnnamed := func(g *guest) bool {
+			return !g.running && slices.ContainsFunc(g.resets, isDuringIt) && !namesGuest(told, g)
+		}
+		all = append(all, r.uncounted(told, where(r.world.guests, isUnnamed))...)
 	}
-	return false
+	return all
 }
 
 func (r *reader) hasStandingMessageAbout(g *guest) bool {
+	text := r.standingText()
+	return namesGuest(text, g) || r.tellsOf(text, g)
+}
+
+// standingText returns the messages about all alerts whose end the reader has not got.
+func (r *reader) standingText() (text string) {
 	for _, n := range r.standing {
-		if tellsOf(n.text, g) {
-			return true
-		}
+		text += "\n" + n.text
 	}
-	return false
+	return text
 }
 
 func (a announcement) reportOmitted(state string, guests []*guest) {

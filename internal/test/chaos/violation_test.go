@@ -220,11 +220,18 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 func TestTheEndOfAnOutageMustNameTheGuestsThatAreStillOff(t *testing.T) {
 	start := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
 	end := start.ending("Solved: the cluster has quorum again")
+	const first = "Guests that may be off: vm:100 (srv-aa)"
 	const named = "Guests that may still be off: vm:100 (srv-aa), vm:101 (srv-ab), vm:102 (srv-ac)."
 
 	// The nodes boot after 2 minutes, and start their guests 30 s later.
 	blackout := []event{{at: warmUp, lasts: time.Minute, action: "blackout"}}
-	for description, want := range map[string][]effect{"": {omittedGuests}, named: nil} {
+	for description, want := range map[string][]effect{
+		"":                     {omittedGuests},
+		named:                  nil,
+		first + " and 1 more.": {omittedGuests},
+		first + " and 2 more.": nil,
+		first + " and 3 more.": {omittedGuests},
+	} {
 		s := playDeaf(t, threeNodes(0), 2*time.Minute+tick, blackout, func(s *sequence) {
 			start.send(s)
 			s.reader.announcements = nil
@@ -234,7 +241,7 @@ func TestTheEndOfAnOutageMustNameTheGuestsThatAreStillOff(t *testing.T) {
 	}
 }
 
-func TestSomeMessageMustNameTheGuestsThatTheWatchdogEnds(t *testing.T) {
+func TestAnEndNeedNotNameTheGuestsThatRunAgain(t *testing.T) {
 	start := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
 	end := start.ending("Solved: the cluster has quorum again")
 	withHA := threeNodes(0)
@@ -242,17 +249,14 @@ func TestSomeMessageMustNameTheGuestsThatTheWatchdogEnds(t *testing.T) {
 
 	// All guests run again when the messages are read.
 	switchFails := []event{{at: warmUp, lasts: 150 * time.Second, action: "cut-off"}, {at: warmUp, lasts: 150 * time.Second, action: "cut-off"}}
-	for earlier, want := range map[string][]effect{"": {omittedGuests}, "srv-aa, srv-ab, srv-ac": nil} {
-		s := playDeaf(t, withHA, 4*time.Minute, switchFails, func(s *sequence) {
-			if off := where(s.world.guests, func(g *guest) bool { return !g.running }); off != nil {
-				t.Errorf("%s is off:\n%s", off[0].name, s.diary(s.world.now))
-			}
-			s.messages = append(s.messages, entry{warmUp + 4*tick, earlier})
-			start.send(s)
-			end.send(s)
-		})
-		wantEffects(t, s, want...)
-	}
+	s := playDeaf(t, withHA, 4*time.Minute, switchFails, func(s *sequence) {
+		if off := where(s.world.guests, func(g *guest) bool { return !g.running }); off != nil {
+			t.Errorf("%s is off:\n%s", off[0].name, s.diary(s.world.now))
+		}
+		start.send(s)
+		end.send(s)
+	})
+	wantEffects(t, s)
 }
 
 func TestOnlyAnOutageExplainsTheSilenceAboutAnOutage(t *testing.T) {
