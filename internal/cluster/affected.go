@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// AffectedGuests lists the guests in a critical state, such as those on a blocked storage. It leaves out a guest that one of the problems
-// names. It returns one line for each state.
-func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) {
+// affectedGuests lists the guests in a critical state, such as those on a blocked storage. It leaves out a guest that one of the problems
+// names. It returns one problem for each state, the one with the most guests first.
+func affectedGuests(problems []Problem, guests []GuestCondition) (all []Problem) {
 	named := GuestsNamedBy(problems)
 	byState := map[string][]Guest{}
 	for _, g := range guests {
@@ -21,10 +21,11 @@ func AffectedGuests(problems []Problem, guests []GuestCondition) (lines []Line) 
 	}
 
 	for _, state := range slices.Sorted(maps.Keys(byState)) {
-		p := Problem{Text: human.Count(len(byState[state]), "guest"), Guests: byState[state]}
-		lines = append(lines, Line{Severity: Critical, Name: state, Text: p.Sentence()})
+		text := "Affected (" + state + "): " + human.Count(len(byState[state]), "guest")
+		all = append(all, Problem{Severity: Critical, Text: text, Guests: byState[state]})
 	}
-	return lines
+	slices.SortStableFunc(all, func(a, b Problem) int { return len(b.Guests) - len(a.Guests) })
+	return all
 }
 
 // GuestsWithoutStorage returns the guests that run on Reader and have disks on a storage that does not work. A Ceph storage does not count
@@ -97,8 +98,9 @@ func (s State) isKnownWithoutQuorum(node string) bool {
 
 // resetProblems returns a problem for each node that is about to reset itself while it runs guests.
 func (s State) resetProblems() (all []Problem) {
+	group := &nodeGroup{"nodes reset themselves unless quorum returns", func(n int) string { return "their reset stops " + human.Count(n, "guest") }}
 	for _, n := range s.Nodes {
-		p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: n.Name, Cause: quorumLost()}
+		p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: n.Name, Cause: quorumLost(), group: group}
 		for _, g := range s.GuestsBeforeReset(n.Name) {
 			p.Guests = append(p.Guests, guestOf(g))
 		}

@@ -49,6 +49,9 @@ type Problem struct {
 	Fix    string `json:"-"` // for an obstacle: what to do before the next operation
 	Accept string `json:"-"` // for an obstacle: the value of --accept that overrides it
 
+	group         *nodeGroup // how a message sums it up with the same problem of other nodes; can be nil
+	isOfflineNode bool       // it says that the cluster has lost the node Subject
+
 	otherAlerts   []Code   // alerts with another name than Code that report the same fault
 	otherSubjects []string // daemons or nodes that its alerts can name instead of Subject
 	detail        string   // the storage, pool or health check; must match Alert.Detail
@@ -94,12 +97,7 @@ const maxNamedGuests = 30
 // Sentence says what is wrong, which guests it affects, and what happens next.
 func (p Problem) Sentence() string {
 	text := p.Text
-	var names []string
-	for _, g := range p.Guests {
-		if g.ID != p.Subject { // Text already names a guest that is the subject
-			names = append(names, g.String())
-		}
-	}
+	names := p.guestNames()
 	if len(names) > 0 {
 		text += ": " + strings.Join(names[:min(len(names), maxNamedGuests)], ", ")
 	}
@@ -114,6 +112,16 @@ func (p Problem) Sentence() string {
 		text += " (accepted)"
 	}
 	return text
+}
+
+// guestNames returns the guests that a sentence lists after Text.
+func (p Problem) guestNames() (names []string) {
+	for _, g := range p.Guests {
+		if g.ID != p.Subject { // Text already names a guest that is the subject
+			names = append(names, g.String())
+		}
+	}
+	return names
 }
 
 // Note says since when the problem exists and which of its alerts fire. It is "" if neither is known, or if the fault may be over.

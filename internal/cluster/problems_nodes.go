@@ -140,6 +140,7 @@ func (s State) nodeProblems() (all []Problem) {
 			p.Code = NodeDown
 			p.Severity = Critical
 			p.Since = s.startOfLoss(n.Name)
+			p.isOfflineNode = !s.lacksMajority()
 			p.otherAlerts = []Code{NodeCorosyncDown, NodeNotBack}
 		}
 		if !n.Online && s.wasShutDown(n.Name) {
@@ -225,15 +226,20 @@ func (s State) withUnknownGuests(p Problem) Problem {
 			p.Guests = append(p.Guests, guestOf(g))
 		}
 	}
-	state := "may be off"
+
+	nodes := "nodes are not reached"
+	state := func(int) string { return "may be off" }
 	if s.lifeOf(p.Subject) == Alive {
 		p.Text += ", but it answers on another network"
-		state = "may still run"
+		nodes = "nodes are not reached, but answer on another network"
+		state = func(int) string { return "may still run" }
 	} else if s.hasOnlyOldSignsOfLife(p.Subject) {
-		state = inUnknownState(len(p.Guests))
+		state = inUnknownState
 	}
+
+	p.group = &nodeGroup{nodes, func(n int) string { return fmt.Sprintf("%s there %s", human.Count(n, "guest"), state(n)) }}
 	if n := len(p.Guests); n > 0 {
-		p.Text += fmt.Sprintf(", and %s there %s", human.Count(n, "guest"), state)
+		p.Text += ", and " + p.group.guests(n)
 	}
 	return p
 }

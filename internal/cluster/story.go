@@ -1,31 +1,32 @@
 package cluster
 
 import (
-	"strconv"
-
-	"github.com/quorate/quorate/internal/text/human"
+	"cmp"
+	"slices"
 )
 
-// A Story is the Verdict in the form of lines for the body of an alert message.
+// A Story is the Verdict in the form of lines for the body of an alert message. Relays and exporters of different releases exchange it,
+// so Lines must make sense without the other fields.
 type Story struct {
-	// Lines has each cause before its effects, which begin with "- ". The affected guests are last.
+	// Lines begins with the worst. Each cause is followed by its effects, which begin with "- ".
 	Lines []string `json:"lines"`
 	// Explains is true if Lines describe the fault of the alert itself. The message can then omit the alert's own description.
 	Explains bool `json:"explains,omitempty"`
+	// GuestsHang is true if guests hang, and the title of the alert does not say so.
+	GuestsHang bool `json:"guestsHang,omitempty"`
+	// Whole has each problem with all its guests. It is empty if Lines has them too.
+	Whole []string `json:"whole,omitempty"`
 }
-
-// maxStoryLines is the highest number of problems in a message. The status page and `quorate status` show all.
-const maxStoryLines = 16
 
 // Story returns the body of the message for an alert. For a critical alert, it lists all that is wrong. For a warning, it lists only the
 // effects of that fault. For the message about the end of a critical alert, pass the zero Alert.
 func (s State) Story(about Alert) Story {
 	problems := s.Verdict().Problems
 	if about.Severity == Warning {
-		return Story{Lines: problemLines(effectsOf(about, problems))}
+		return newStory(effectsOf(about, problems))
 	}
 
-	var story Story
+	var own []Problem // the listed problems that describe the fault of the alert
 	var listed []Problem
 	// known has the problems that the message omits because its title names them or because they are silenced. Their guests are also
 	// omitted from the lines "Affected".
@@ -42,20 +43,44 @@ func (s State) Story(about Alert) Story {
 		}
 		listed = append(listed, p)
 		if isOwn && p.Code == about.Code {
-			story.Explains = true
+			own = append(own, p)
 		}
 	}
-	if about.Code == ClusterQuorumLost {
-		// The message must keep the alert's own description. It shows the ports of the nodes that Reader does not reach, and the story
-		// cannot show those.
-		story.Explains = false
-	}
 
-	story.Lines = problemLines(listed)
-	for _, l := range AffectedGuests(append(known, listed...), s.GuestConditions(problems)) {
-		story.Lines = append(story.Lines, "Affected ("+l.Name+"): "+l.Text)
-	}
+	// Only the largest group of affected guests precedes the causes, so that many storages do not displace them.
+	affected := affectedGuests(append(known, listed...), s.GuestConditions(problems))
+	worst := min(len(affected), 1)
+	story := newStory(slices.Concat(affected[:worst], ownFirst(listed, own), affected[worst:]))
+
+	// Without quorum, the API may not answer. Only the description of the alert has the guests then.
+	lacksGuests := about.Code == ClusterQuorumLost && s.Guests == nil
+	story.Explains = own != nil && !lacksGuests
+
+	titleHasHang := slices.Contains([]Code{CephPGsInactive, CephNodeCutOff, GuestStorageLost}, about.Code)
+	story.GuestsHang = affected != nil && slices.ContainsFunc(listed, Problem.blocksDisks) && !titleHasHang
 	return story
+}
+
+// blocksDisks reports whether the state itself shows that guests with disks in Ceph hang.
+func (p Problem) blocksDisks() bool {
+	blocks := p.Code == CephPGsInactive || p.Code == CephIOPaused || p.Code == CephNetworkOutage
+	cutsOffNode := p.Code == CephNetworkDown && p.network == CephPublicNetwork
+	return !p.onlyAlert && (blocks || cutsOffNode)
+}
+
+// ownFirst orders the causes for a message, each with its effects: blocked data, the fault of the alert itself, and then the rest.
+func ownFirst(all, own []Problem) []Problem {
+	root := func(p Problem) Cause { return cmp.Or(p.Cause, p.asCause()) }
+	place := func(p Problem) int {
+		switch {
+		case root(p).Code == CephPGsInactive:
+			return 0
+		case own != nil && root(p) == root(own[0]):
+			return 1
+		}
+		return 2
+	}
+	return slices.SortedStableFunc(slices.Values(all), func(a, b Problem) int { return place(a) - place(b) })
 }
 
 // effectsOf returns the problems that follow from the fault of an alert.
@@ -89,36 +114,4 @@ func (p Problem) belongsInMessage() bool {
 // stopsGuests reports whether the guests of a problem do not work.
 func (p Problem) stopsGuests() bool {
 	return p.Severity == Critical || p.Code == GuestDown || p.Code == GuestStillDown
-}
-
-// problemLines returns a line for each problem, up to maxStoryLines. If there are more, the problems that affect guests are preferred.
-func problemLines(all []Problem) (lines []string) {
-	linesForOthers := maxStoryLines // what is left for the problems without guests
-	for _, p := range all {
-		if p.Guests != nil {
-			linesForOthers--
-		}
-	}
-
-	causes := map[Cause]bool{} // the problems that have a line; only their effects are indented
-	for _, p := range all {
-		if p.Guests == nil {
-			linesForOthers--
-		}
-		yieldsToGuests := p.Guests == nil && linesForOthers < 0
-		if len(lines) == maxStoryLines || yieldsToGuests {
-			continue
-		}
-		if p.IsEffect() && causes[p.Cause] {
-			lines = append(lines, "- "+p.Sentence())
-		} else {
-			lines = append(lines, p.Sentence())
-		}
-		causes[p.asCause()] = true
-	}
-
-	if more := len(all) - len(lines); more > 0 {
-		lines = append(lines, "`quorate status` shows "+strconv.Itoa(more)+" more "+human.Plural(more, "problem", "problems"))
-	}
-	return lines
 }

@@ -45,8 +45,8 @@ func TestStory(t *testing.T) {
 	const noQuorum = "pve1 has no quorum: no guest can start, and nothing can be changed; " +
 		"nodes with HA guests reset themselves 60 s after the loss, and quorum returns only with 1 more vote"
 	const notReached = `
-- pve2 is not reached, but it answers on another network
-- pve3 is not reached, but it answers on another network, and 1 guest there may still run: vm:104 (db)`
+- 2 nodes are not reached, but answer on another network: pve2, pve3
+- 1 guest there may still run: vm:104 (db)`
 
 	nodeDown := Alert{Code: NodeDown, Severity: Critical, Node: "pve3"}
 	quorum := Alert{Code: ClusterQuorumLost, Severity: Critical}
@@ -68,18 +68,18 @@ func TestStory(t *testing.T) {
 			powerOff(s, "pve3", time.Minute)
 			blockPGs(s)
 		}, nodeDown, true, `
+Affected (storage rbd: I/O is blocked): 1 guest: vm:100 (web)
 guests cannot read or write: 16 of 32 placement groups in Ceph are inactive; guests hang until enough OSDs are back
 pve3 is offline
-- 1 guest without HA is off: vm:104 (db); nothing starts it before pve3 is back, and then only with "Start at boot"
+- 1 guest without HA is off; nothing starts it before pve3 is back, and then only with "Start at boot": vm:104 (db)
 - Ceph monitor mon.pve3 is not in quorum
 - osd.2 on pve3 is down
 osd.1 on pve2 is down
 32 of 32 placement groups are degraded; Ceph has no place for a second copy until OSDs are back
-the cluster does not survive the loss of pve1 or pve2
-Affected (storage rbd: I/O is blocked): 1 guest: vm:100 (web)`},
-		{"a loss of quorum names the guests that the watchdog ends", func(s *State) { loseQuorum(s, 20*time.Second) }, quorum, false, noQuorum + `
+the cluster does not survive the loss of pve1 or pve2`},
+		{"a loss of quorum names the guests that the watchdog ends", func(s *State) { loseQuorum(s, 20*time.Second) }, quorum, true, noQuorum + `
 - pve1 resets itself unless quorum returns, which stops 1 guest: vm:100 (web)` + notReached},
-		{"no reset is announced when its time is over", func(s *State) { loseQuorum(s, 2*time.Minute) }, quorum, false, noQuorum + notReached},
+		{"no reset is announced when its time is over", func(s *State) { loseQuorum(s, 2*time.Minute) }, quorum, true, noQuorum + notReached},
 		{"a warning has only its effects", func(s *State) {
 			stopOSD(s, 1)
 			s.Pager = &Pager{Alerts: []Alert{hot}}
@@ -111,7 +111,7 @@ func TestALongStoryKeepsTheProblemsWithGuests(t *testing.T) {
 	}
 	all = append(all, Problem{Text: "1 guest is off", Guests: []Guest{{ID: "vm:100"}}})
 
-	lines := problemLines(all)
+	lines := newStory(all).Lines
 	if d := cmp.Diff([]string{"fault 14", "1 guest is off: vm:100", "`quorate status` shows 5 more problems"}, lines[14:]); d != "" {
 		t.Error(d)
 	}
@@ -119,7 +119,7 @@ func TestALongStoryKeepsTheProblemsWithGuests(t *testing.T) {
 
 func TestAnEffectWithoutItsCauseHasNoDash(t *testing.T) {
 	all := []Problem{{Code: CephOSDDown, Text: "osd.1 is down"}, {Text: "osd.2 is down", Cause: nodeDown("pve3")}}
-	if d := cmp.Diff([]string{"osd.1 is down", "osd.2 is down"}, problemLines(all)); d != "" {
+	if d := cmp.Diff([]string{"osd.1 is down", "osd.2 is down"}, newStory(all).Lines); d != "" {
 		t.Error(d)
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
-	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // A late message reports a critical alert that is still in the outbox, but that Alertmanager no longer has. Usually the node was reset, or
@@ -229,23 +228,28 @@ func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) 
 
 	if others := entries[1:]; len(others) > 0 {
 		title += fmt.Sprintf(" (and %d more)", len(others))
-		lines = append(lines, "", "Other earlier alerts:")
-		for _, entry := range others[:min(len(others), maxListed)] {
-			lines = append(lines, "- "+plaintext.Line(entry.Alert.summary()))
+		var all []Alert
+		for _, entry := range others {
+			all = append(all, entry.Alert)
 		}
-		if len(others) > maxListed {
-			lines = append(lines, fmt.Sprintf("… and %d more", len(others)-maxListed))
-		}
+		var b bodyBuilder
+		b.list("Other earlier alerts:", all, Alert.summary)
+		lines = append(lines, strings.TrimSuffix(b.String(), "\n"))
 	}
 	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
 }
 
-// annotationLines returns the description and the runbook link of an alert, as lines of a late message.
+// annotationLines returns the description and the links of an alert, as lines of a late message.
 func (e *evidence) annotationLines(ctx context.Context, a Alert) (lines []string) {
 	if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
 		lines = append(lines, "The alert at that time: "+d)
 	}
-	if u := e.relay.withLiveLinks(ctx, a)[0].Annotations[runbookAnnotation]; u != "" {
+
+	a = e.relay.withLiveLinks(ctx, a)[0]
+	if a.page != "" {
+		lines = append(lines, "Status page: "+a.page)
+	}
+	if u := a.Annotations[runbookAnnotation]; u != "" {
 		lines = append(lines, "Runbook: "+u)
 	}
 	return lines

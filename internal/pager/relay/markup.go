@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"html"
 	"regexp"
 	"slices"
@@ -13,31 +14,44 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// The size limits of the services, which docs/reference/files.md lists. A service refuses a longer message, or shows it as an attachment.
+// maxMessage limits title and body together, in bytes. ntfy.sh puts the text twice into a push, of which Apple and Google allow 4 KB.
+const maxMessage = 1400
+
+// The size limits of services that allow less than maxMessage, or whose markup makes a text longer.
+// A service refuses a longer message, or shows it as an attachment.
 const (
-	maxTitle       = 250    // characters: Pushover allows 250, Discord 256 and ntfy 1,024 bytes
+	maxTitle       = 250    // bytes: Pushover allows 250 characters, Discord 256 and ntfy 1,024 bytes
+	maxGenieTitle  = 130    // characters of the message of an alert in Opsgenie, counted here as bytes
 	maxZulipTitle  = 60     // characters of a topic
 	maxPushover    = 1024   // characters
 	maxDiscord     = 4096   // characters, including the backslashes of escapes
-	maxTelegram    = 4096   // UTF-16 units of title and body, without markup
 	maxSlack       = 4000   // characters
 	maxSlackLines  = 100    // each line is an attachment
-	maxNtfy        = 4095   // bytes: the server turns a body of 4,096 or more into an attachment
-	maxMatrix      = 8000   // bytes: an event may have 65,536, and contains the text twice, once escaped as HTML
 	maxTeams       = 10_000 // bytes of JSON: a message may have 28 KB, which Teams counts in UTF-16
-	maxWeCom       = 2048   // bytes
 	maxPagerDuty   = 1024   // characters of the summary, counted here as bytes
 	maxOtherBody   = 4000   // bytes, for the other services, to which shoutrrr sends
-	maxUnlimited   = 60_000 // bytes for mail, Gotify and webhooks
-	minCutLine     = 100    // characters: the function fit does not cut a single line to less than this
+	maxUnlimited   = 60_000 // bytes for mail and Gotify
 	wordJoiner     = "\u2060"
 	markdownSyntax = "\\*_~`|[]<>#"
 )
 
 // sanitized returns the notification without control characters, and cut to the limits that apply to all services.
 func (n notification) sanitized() notification {
-	n.title = plaintext.Cut(plaintext.Line(n.title), maxTitle)
-	n.body = fit(plaintext.Lines(n.body), maxUnlimited, byteLength)
+	n.title = cutToSize(plaintext.Line(n.title), maxTitle, byteLength)
+	n.body = fit(plaintext.Lines(n.body), maxMessage-len(n.title+"\n"), byteLength)
+	return n
+}
+
+// forMail is sanitized, but adds below the message each line that it has shortened or left out.
+func (n notification) forMail() notification {
+	whole := plaintext.Lines(cmp.Or(n.wholeBody, n.body))
+	n = n.sanitized()
+
+	shown := strings.Split(n.body, "\n")
+	missing := slices.DeleteFunc(strings.Split(whole, "\n"), func(line string) bool { return line == "" || slices.Contains(shown, line) })
+	if len(missing) > 0 {
+		n.body = cutToSize(n.body+"\n\nIn full:\n"+strings.Join(missing, "\n"), maxUnlimited, byteLength)
+	}
 	return n
 }
 
@@ -51,40 +65,6 @@ func utf16Length(text string) int {
 		n += utf16.RuneLen(r)
 	}
 	return n
-}
-
-// fit shortens a text until its size is at most limit. It keeps the advice (the first step and the runbook link) for as long as possible.
-// It cuts the longest lines first, so that a long description does not displace the lines below it.
-func fit(text string, limit int, size func(string) int) string {
-	lines := strings.Split(text, "\n")
-
-	// Cut the longest lines, by 10 % in each round.
-	for width := limit; size(text) > limit && width >= minCutLine; width = width * 9 / 10 {
-		for i, line := range lines {
-			if !isAdvice(line) {
-				lines[i] = plaintext.Cut(line, width)
-			}
-		}
-		text = strings.Join(lines, "\n")
-	}
-
-	// Replace the lines directly above the advice with "…", one more in each round.
-	const keptAtStart = 2 // the title and the time
-	advice := slices.IndexFunc(lines, isAdvice)
-	for kept := advice - 1; size(text) > limit && kept >= keptAtStart; kept-- {
-		text = strings.Join(slices.Concat(lines[:kept], []string{"…"}, lines[advice:]), "\n")
-	}
-
-	// As the last resort, cut the end of the text, by 5 % in each round.
-	for length := limit; size(text) > limit; length = length * 19 / 20 {
-		text = plaintext.Cut(text, max(length, 1))
-	}
-	return text
-}
-
-// isAdvice returns whether a line is the first step or the runbook link. If such a line were cut, it would mislead or be useless.
-func isAdvice(line string) bool {
-	return strings.HasPrefix(line, "First step: ") || strings.HasPrefix(line, "Runbook: ")
 }
 
 // fitEscaped shortens and escapes a text, so that the result has at most limit UTF-16 units. It shortens first, so that it never cuts
@@ -164,10 +144,10 @@ func (n notification) forLibrary(kind string) notification {
 		escape = func(text string) string { return withoutMentions(escapeMarkdown(text)) }
 	case "googlechat", "hangouts":
 		escape = withoutMentions
+	case "opsgenie":
+		n.title = cutToSize(n.title, maxGenieTitle, byteLength)
 	case "zulip":
 		escape = func(text string) string { return strings.ReplaceAll(withoutMentions(text), "](", "]"+wordJoiner+"(") }
-	case "wecom":
-		limit = maxWeCom
 	case "pagerduty":
 		limit = maxPagerDuty
 	}

@@ -111,7 +111,7 @@ func TestMessagesFitEachService(t *testing.T) {
 		long := strings.Repeat(letter, 9000)
 		within := func(what, text string, size, limit int, end string) {
 			t.Helper()
-			if size > limit || size < limit/5 || !utf8.ValidString(text) || !strings.Contains(text, end) {
+			if size > limit || len(text) < min(limit, maxMessage)/5 || !utf8.ValidString(text) || !strings.Contains(text, end) {
 				t.Errorf("%s with %s: size %d, limit %d, ends with %q", what, letter, size, limit, text[max(len(text)-40, 0):])
 			}
 		}

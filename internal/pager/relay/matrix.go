@@ -115,7 +115,6 @@ func (s matrixServer) send(ctx context.Context, rooms []string, n notification) 
 		return &refusedError{"the Matrix user is in no room: invite it to one, and add ?rooms=!ROOM to the address"}
 	}
 
-	n.body = fit(n.body, maxMatrix, byteLength)
 	message := matrixMessage{
 		Type:   pick(n.highPriority, "m.text", "m.notice"),
 		Body:   n.title + "\n" + n.body,

@@ -3,6 +3,7 @@ package relay
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +40,7 @@ type Alert struct {
 	StartsAt    time.Time         `json:"startsAt"`
 	EndsAt      time.Time         `json:"endsAt"`
 
+	page        string    // the URL of a status page that answers; empty until withLiveLinks sets it
 	suppressed  bool      // Alertmanager lists the alert as silenced or inhibited
 	alreadySent bool      // the alert fires, and the receiver has got its start
 	end         endReason // for a resolved alert: why it has ended
@@ -73,8 +75,8 @@ func (m Message) onlyEndsAreNew() bool {
 	return hasEnd && !hasNewStart
 }
 
-// maxListed limits the length of a list of alerts in a message.
-const maxListed = 8
+// maxListed limits the length of a list of alerts in a message: five alerts, and a line that counts the rest.
+const maxListed = human.MaxNames + 1
 
 // split returns the alerts that fire, with the new ones first, and those that have ended.
 func (m Message) split() (firing, ended []Alert) {
@@ -103,16 +105,23 @@ func (m Message) titleEnds() []Alert {
 
 // Text returns the title and the body of the message. The title is about what is new, and is short enough for a lock screen. The body has
 // the time, what is wrong, the first step of the runbook, and the other alerts.
-func (m Message) Text(now time.Time) (title, body string) {
+func (m Message) Text(now time.Time) (title, body string) { return m.write(&bodyBuilder{}, now) }
+
+// wholeBody returns the body with all alerts, problems and guests.
+func (m Message) wholeBody(now time.Time) string {
+	_, body := m.write(&bodyBuilder{whole: true}, now)
+	return body
+}
+
+func (m Message) write(b *bodyBuilder, now time.Time) (title, body string) {
 	firing, ended := m.split()
-	var b bodyBuilder
 	switch {
 	case len(firing) > 0 && !m.onlyEndsAreNew():
-		title = startTitle(firing)
-		m.writeStartBody(&b, firing, ended, now)
+		title = m.startTitle(firing)
+		m.writeStartBody(b, firing, ended, now)
 	case len(ended) > 0:
 		title = m.endTitle(ended)
-		m.writeEndBody(&b, firing, ended, now)
+		m.writeEndBody(b, firing, ended, now)
 	}
 
 	if m.Truncated > 0 {
@@ -122,8 +131,11 @@ func (m Message) Text(now time.Time) (title, body string) {
 }
 
 // startTitle returns the title of a message about firing alerts. It names the first of them.
-func startTitle(firing []Alert) string {
+func (m Message) startTitle(firing []Alert) string {
 	title := firing[0].summary()
+	if m.story.GuestsHang {
+		title = "Guests hang: " + title
+	}
 	if firing[0].Labels["severity"] == "critical" {
 		title = "CRITICAL " + title
 	}
@@ -137,7 +149,7 @@ func startTitle(firing []Alert) string {
 func (m Message) writeStartBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
 	a := firing[0]
 	b.line("%s", a.sinceText(now))
-	if description := strings.TrimSpace(a.Annotations["description"]); description != "" && m.needsDescription(a) {
+	if description := m.description(a); description != "" {
 		b.line("%s", description)
 	}
 	if a.Labels["severity"] == "critical" {
@@ -146,22 +158,32 @@ func (m Message) writeStartBody(b *bodyBuilder, firing, ended []Alert, now time.
 		b.story("\nEffects:", m.story)
 	}
 
-	// Rules of an earlier version have no annotation first_step. The step then comes from the embedded runbook.
-	if step := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); step != "" {
-		b.line("First step: %s", step)
-	}
-	if runbook := a.Annotations["runbook_url"]; runbook != "" {
-		b.line("Runbook: %s", runbook)
-	}
-
+	b.advice(a)
 	b.list("Other alerts:", firing[1:], Alert.summary)
 	b.listEnds("Solved:", "Ended:", ended)
 }
 
 // A bodyBuilder collects the lines of the body of a message.
-type bodyBuilder struct{ strings.Builder }
+type bodyBuilder struct {
+	strings.Builder
+	whole bool // lists are not shortened
+}
 
 func (b *bodyBuilder) line(format string, args ...any) { fmt.Fprintf(b, format+"\n", args...) }
+
+// advice writes the first step and the links of an alert.
+func (b *bodyBuilder) advice(a Alert) {
+	// Rules of an earlier version have no annotation first_step. The step then comes from the embedded runbook.
+	if step := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); step != "" {
+		b.line("First step: %s", plaintext.Line(step))
+	}
+	if a.page != "" {
+		b.line("Status page: %s", a.page)
+	}
+	if runbook := a.Annotations[runbookAnnotation]; runbook != "" {
+		b.line("Runbook: %s", runbook)
+	}
+}
 
 // list writes a heading and one line for each alert, at most maxListed lines. Without alerts, it writes nothing.
 func (b *bodyBuilder) list(heading string, all []Alert, text func(Alert) string) {
@@ -171,7 +193,7 @@ func (b *bodyBuilder) list(heading string, all []Alert, text func(Alert) string)
 
 	b.line("\n%s", heading)
 	for i, a := range all {
-		if i == maxListed-1 && len(all) > maxListed {
+		if i == maxListed-1 && len(all) > maxListed && !b.whole {
 			b.line("… and %d more", len(all)-i)
 			break
 		}
@@ -195,23 +217,31 @@ func (b *bodyBuilder) story(heading string, story cluster.Story) {
 	}
 
 	b.line("%s", heading)
-	for _, text := range story.Lines {
+	for _, text := range pick(b.whole && story.Whole != nil, story.Whole, story.Lines) {
 		b.line("%s", plaintext.Line(text))
 	}
 	b.line("")
 }
 
-// needsDescription returns whether the body must include the description of the alert a. The description is left out if the exporter's list
-// of problems (the story) already explains the alert.
+// portFaults matches the end of the description of a loss of quorum, which names the failed ports of all nodes.
+var portFaults = regexp.MustCompile(`(?s)\bOn\s\S+,\s.*`)
+
+// description returns what the description of an alert adds to the exporter's list of problems (the story). If the story explains the
+// alert, that is only the ports in a loss of quorum: an exporter does not see those of the nodes that it has lost.
 //
-// It is also left out of a repeated message about a loss of quorum, if that message has a list of problems. Such a message usually follows
-// a reset of the node. The description is made from samples before the reset, so it would announce a reset that is already over.
-func (m Message) needsDescription(a Alert) bool {
-	repeatsQuorumLoss := a.isQuorumLoss() && !a.firstStart.IsZero()
-	if repeatsQuorumLoss && len(m.story.Lines) > 0 {
-		return false
+// A repeated message about a loss of quorum has no description if it has a story. Such a message usually follows a reset of the node. The
+// description is made from samples before the reset, so it would announce a reset that is already over.
+func (m Message) description(a Alert) string {
+	text := strings.TrimSpace(a.Annotations["description"])
+	switch {
+	case a.isQuorumLoss() && !a.firstStart.IsZero() && len(m.story.Lines) > 0:
+		return ""
+	case !m.story.Explains:
+		return text
+	case a.isQuorumLoss():
+		return portFaults.FindString(text)
 	}
-	return !m.story.Explains
+	return ""
 }
 
 // sinceText returns the line that says when the fault of a firing alert began, or when it was first seen if its start is unknown.

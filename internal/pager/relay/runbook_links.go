@@ -44,6 +44,8 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 
 	all = slices.Clone(all)
 	for i, a := range all {
+		all[i].page = base + "/"
+
 		// The rules of an earlier release link to the source repository. Rebase turns such a link into one to the chosen exporter.
 		link := manual.Rebase(a.Annotations[runbookAnnotation], base)
 		if link == "" {

@@ -36,6 +36,7 @@ import (
 // priority.
 type notification struct {
 	title, body  string
+	wholeBody    string // the body with whole lists, for mail; can be empty
 	highPriority bool
 	incident     incident
 }
@@ -53,6 +54,7 @@ type request struct {
 
 // send sends a notification to an address, and returns nil once the service has confirmed it.
 func (r *Relay) send(ctx context.Context, a Address, n notification) error {
+	whole := n
 	n = n.sanitized()
 	if a.isMail() {
 		a.URL = mailURL(a.URL, r.Sender)
@@ -97,7 +99,7 @@ func (r *Relay) send(ctx context.Context, a Address, n notification) error {
 			s.Config.ClientHost = r.FullName // strict servers refuse shoutrrr's default, localhost
 		}
 		if s.Config.Auth != smtp.AuthTypes.OAuth2 {
-			return sendMail(ctx, s.Config, n)
+			return sendMail(ctx, s.Config, whole.forMail())
 		}
 		s.Config.ClientHost = cmp.Or(s.Config.ClientHost, "auto") // shoutrrr then uses the host name
 		if s.Config.UseHTML {
@@ -301,7 +303,7 @@ func ntfyRequest(c *ntfy.Config, n notification, fixedPriority bool) request {
 	return request{
 		url:        c.GetAPIURL(),
 		header:     h,
-		body:       fit(n.body, maxNtfy, byteLength),
+		body:       n.body,
 		confirmed:  hasID,
 		isOwnError: hasFields("code", "error"),
 		insecure:   c.DisableTLSVerification,
@@ -423,7 +425,6 @@ func (r *Relay) sendTelegram(ctx context.Context, c *telegram.Config, n notifica
 	}
 
 	chat, thread, _ := strings.Cut(c.Chats[0], ":")
-	n.body = fit(n.body, maxTelegram-utf16Length(n.title+"\n"), utf16Length)
 	m := map[string]any{"chat_id": chat, "disable_web_page_preview": !c.Preview, "disable_notification": !c.Notification || !n.highPriority}
 	if id, err := strconv.Atoi(thread); err == nil {
 		m["message_thread_id"] = id

@@ -192,3 +192,14 @@ func TestAnEndClaimsARepairOnlyWithItsProof(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExplainedLossOfQuorumKeepsOnlyThePortsOfItsDescription(t *testing.T) {
+	const effects = "You cannot start, change or migrate guests. That stops 1 guest: vm:100 (web). "
+	m := Message{story: cluster.Story{Lines: []string{"pve1 has no quorum"}, Explains: true}}
+	for _, ports := range []string{"", "On pve1, eno2 has no carrier. On pve2, eno2 has no carrier. A switch has probably failed."} {
+		a := Alert{Labels: map[string]string{"alertname": pager.QuorumAlert}, Annotations: map[string]string{"description": effects + ports}}
+		if got := m.description(a); got != ports {
+			t.Errorf("%q, want %q", got, ports)
+		}
+	}
+}

@@ -127,7 +127,7 @@ func otherForms() []form {
 			`The pager on {N} had this alert at {T}, and restarted before it was sent`,
 			`The alert has not fired again`,
 			`This message could not be sent then`,
-			`… and {X} more`,
+			`…( and {X} more)?`,
 		),
 		advice(
 			`{C} shows (the (current state|error|forecast)|{X} more problems?)`,

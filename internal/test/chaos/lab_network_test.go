@@ -38,7 +38,7 @@ func TestLabNetworkFaultsSendOneMessageWithTheCause(t *testing.T) {
 		{
 			name:   "cable",
 			fault:  "link-down 2 2",
-			title:  "CRITICAL The Ceph network of pve2 is down: eth2 has no carrier (pve)",
+			title:  "CRITICAL Guests hang: The Ceph network of pve2 is down: eth2 has no carrier (pve)",
 			end:    "Solved: the network ceph-public of node pve2 works again (pve)",
 			view:   "the Ceph network of pve2 is down: eth2 has no carrier",
 			effect: "on pve2 are down",
@@ -47,7 +47,7 @@ func TestLabNetworkFaultsSendOneMessageWithTheCause(t *testing.T) {
 		{
 			name:  "switch",
 			fault: "switch-down 2",
-			title: "CRITICAL The Ceph network is down on all nodes: probably its switch has failed (pve)",
+			title: "CRITICAL Guests hang: The Ceph network is down on all nodes: probably its switch has failed (pve)",
 			end:   "Solved: the network ceph-public works again (pve)",
 			view:  "the Ceph network is down on all nodes: probably its switch has failed",
 			event: "of pve1, pve2, pve3 was down: eth2 has no carrier; probably a switch had failed",
@@ -63,7 +63,7 @@ func TestLabNetworkFaultsSendOneMessageWithTheCause(t *testing.T) {
 		{
 			name:  "MTU of a switch port",
 			fault: "switch-mtu 2 2 1400",
-			title: "CRITICAL The Ceph network of pve2 is down: it loses full-size packets, so an MTU is wrong (pve)",
+			title: "CRITICAL Guests hang: The Ceph network of pve2 is down: it loses full-size packets, so an MTU is wrong (pve)",
 			end:   "Solved: the network ceph-public of node pve2 works again (pve)",
 			view:  "the Ceph network of pve2 is down: it loses full-size packets, so an MTU is wrong",
 			event: "pve2 was cut off from the network ceph-public",

@@ -8,9 +8,14 @@ import (
 	"github.com/quorate/quorate/internal/pager/relay"
 )
 
+// hangTitle precedes the summary of an alert in the title if guests hang.
+const hangTitle = "Guests hang: "
+
 var (
+	// namesLast matches a problem, what happens next, and the list that belongs to the problem.
+	namesLast = regexp.MustCompile(`^(.*?)(; .*)(: (?:` + listOf(guestWord) + `|` + listOf(nodeWord) + `))$`)
 	// frame matches what the relay puts around the summary of an alert.
-	frame     = regexp.MustCompile(`^(CRITICAL |- )?(Earlier alert: |Solved: |Ended: |Partly solved: )?(` + clusterName + `: )?`)
+	frame     = regexp.MustCompile(`^(CRITICAL |- )?(Earlier alert: |Solved: |Ended: |Partly solved: )?(` + hangTitle + `)?(` + clusterName + `: )?`)
 	afterward = regexp.MustCompile(`( \(` + clusterName + `\))?( \(and \d+ more\))?$`)
 	// beforeQuote matches the words before the summary in an end that is no repair.
 	beforeQuote = regexp.MustCompile(`^.*(may not be solved|no repair was seen): `)
@@ -28,7 +33,7 @@ func (r *reader) checkText(m message) {
 		if inStory { // each line is one problem of the verdict
 			teller := s.reporter
 			teller.node = r.monitor.storyTeller
-			(&sentence{reporter: teller, in: s.in}).checkProblem(strings.TrimPrefix(line, "- "))
+			(&sentence{reporter: teller, in: s.in}).checkProblem(namesLast.ReplaceAllString(strings.TrimPrefix(line, "- "), "$1$3$2"))
 			continue
 		}
 
@@ -36,6 +41,9 @@ func (r *reader) checkText(m message) {
 			line = "Solved: " + plain
 		}
 		head := frame.FindStringSubmatch(line)
+		if head[3] != "" {
+			guestsHang(&sentence{reporter: s.reporter, in: s.in, text: line, isAlarm: true})
+		}
 		text := afterward.ReplaceAllString(strings.TrimPrefix(line[len(head[0]):], firingMark), "")
 		if i == 0 || head[0] != "" || strings.HasPrefix(line, firingMark) {
 			r.beginAlert(s, m.hook, text)
@@ -45,6 +53,7 @@ func (r *reader) checkText(m message) {
 		earlier, isEarlier := strings.CutPrefix(text, "The alert at that time: ")
 		switch {
 		case strings.HasPrefix(line, "First step: "), strings.HasPrefix(line, "Runbook: "): // these are the same for each incident
+		case strings.HasPrefix(line, "Status page: "):
 		case line == "Solved:", line == "Also solved:", line == "Ended:", line == "Also ended:", line == "Other earlier alerts:":
 			inEnds = true
 		case line == "Other alerts:" || line == "Not solved:":

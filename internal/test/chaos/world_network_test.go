@@ -9,11 +9,11 @@ import (
 
 func TestANetworkFaultSendsOneMessageAndItsEnd(t *testing.T) {
 	b := testBundle(t)
-	const noCarrier = "CRITICAL The Ceph network of pve1 is down: eno1 has no carrier, eno2 has no carrier"
+	const noCarrier = "CRITICAL Guests hang: The Ceph network of pve1 is down: eno1 has no carrier, eno2 has no carrier"
 	for action, want := range map[string][]string{
 		"ceph-cables-pulled": {noCarrier, "Solved: the network ceph-public of node pve1 works again"},
-		"ceph-driver-hangs":  {"CRITICAL The Ceph network of pve1 is down: no other node answers", "Solved: the network ceph-public of node pve1 works again"},
-		"ceph-switch-down":   {"CRITICAL The Ceph network is down on all nodes: probably its switch has failed", "Solved: the network ceph-public works again"},
+		"ceph-driver-hangs":  {"CRITICAL Guests hang: The Ceph network of pve1 is down: no other node answers", "Solved: the network ceph-public of node pve1 works again"},
+		"ceph-switch-down":   {"CRITICAL Guests hang: The Ceph network is down on all nodes: probably its switch has failed", "Solved: the network ceph-public works again"},
 		"bond-port-down":     {"bond0 of pve1 has lost its port eno2", "Solved: port eno2 of node pve1 works again"},
 		"wrong-mtu":          {"The MTU of pve1 on the Ceph network is wrong: 1500 differs", "Solved: the MTU of node pve1"},
 		"probes-blocked":     nil,

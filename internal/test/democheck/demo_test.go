@@ -42,7 +42,7 @@ func TestLabTour(t *testing.T) {
 	lost := time.Now()
 	d.Shell(t, tour[1]).Want(t, 0)
 	const subject = "CRITICAL Node pve3 " // it "is down" only if Ceph has lost it by then
-	d.Shell(t, tour[2]).Want(t, 0, subject, "What is wrong:", "pve3 is offline", "vm:103 (db1); HA ", "ci-runner", "First step:")
+	d.Shell(t, tour[2]).Want(t, 0, subject, "What is wrong:", "pve3 is offline", "off; HA ", "vm:103 (db1)", "ci-runner", "First step:")
 	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
 	WaitPage(t, pages.Messages, subject, "are simulated")
 	poll.Eventually(t, func() error { // the message can be faster than the next step of the history
