@@ -41,6 +41,11 @@ groups:
             and on (cluster, id, node) quorate:guest_in_question unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
           unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
+      - record: quorate:guest_not_back
+        expr: |-
+          quorate:guest_went_off:held > 0
+          unless on (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+          or (quorate:guest_went_off:held > 0) < on (cluster, node) group_left () max by (cluster, node) (quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:guest_off
         expr: |-
           (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
@@ -52,6 +57,7 @@ groups:
           )
           * on (cluster, id) group_left (node, name)
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_in_question{name!=""} or on (cluster, id) quorate:guest_in_question))
+          or on (cluster, id) bottomk by (cluster, id) (1, quorate:guest_not_back unless quorate:guest_went_off:held == 0)
       - record: quorate:guest_restart:seconds
         expr: |-
           clamp_min(

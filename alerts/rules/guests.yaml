@@ -162,6 +162,29 @@ groups:
           )
       - record: quorate:guest_in_question:excused
         expr: quorate:guest_excused and on (cluster, id) quorate:guest_in_question
+      - record: quorate:guest_went_off
+        expr: |-
+          min by (cluster, id, node, name) (
+            (quorate:guest_not_running or quorate:guest_node_lost) < time() - 30
+            or timestamp(quorate_guest_affected_info{effect="reset", job=~"proxmox|ceph|quorate-ceph"})
+          )
+      - record: quorate:guest_went_off:state
+        expr: |-
+          0 * (
+            (last_over_time(quorate:guest_went_off[2h]) or last_over_time(quorate:guest_went_off:last_1d[2h]))
+            and on (cluster, id) (
+              quorate:guest_runs unless on (cluster, id) (quorate:guest_up and on (cluster, node) quorate:node_online == 0)
+              or quorate:guest_excused unless on (cluster, id) (quorate_guest_should_run{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+            )
+            or
+            (last_over_time(quorate:guest_went_off[2h]) or last_over_time(quorate:guest_went_off:last_1d[2h])) < on (cluster, id) group_left () max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+            and on (cluster, id) quorate:guest_up == 1
+            or
+            (last_over_time(quorate:guest_went_off[2h]) or last_over_time(quorate:guest_went_off:last_1d[2h])) and on (cluster) quorate:node_online unless on (cluster, id) quorate:guest_listed
+          )
+          or quorate:guest_went_off
+      - record: quorate:guest_went_off:held
+        expr: (last_over_time(quorate:guest_went_off:state[2h]) or last_over_time(quorate:guest_went_off:state:last_1d[2h])) and on (cluster) up{job="proxmox"}
   - name: quorate-guests-last-known
     interval: 4m
     rules:
@@ -171,3 +194,7 @@ groups:
         expr: last_over_time(quorate:guest_down:lasting[13d22h])
       - record: quorate:guest_interrupted:lasting:last_14d
         expr: last_over_time(quorate:guest_interrupted:lasting[13d22h])
+      - record: quorate:guest_went_off:last_1d
+        expr: last_over_time(quorate:guest_went_off[22h])
+      - record: quorate:guest_went_off:state:last_1d
+        expr: last_over_time(quorate:guest_went_off:state[22h])

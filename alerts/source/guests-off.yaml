@@ -1,4 +1,4 @@
-# Guests that are off although nobody asked for it, for the dashboards and the status page. No alert reads these series.
+# Guests that are off although nobody asked for it, for the dashboards, the status page and the end of an outage. No alert reads these series.
 groups:
   - name: quorate-guests-off
     interval: 5s # people look at this list in the first minute
@@ -54,6 +54,14 @@ groups:
           )
           unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
 
+      # The guests that went off, and that nobody has seen running since. A node that runs guests and has not booted since then has
+      # kept its guests, or reports them itself.
+      - record: quorate:guest_not_back
+        expr: |
+          quorate:guest_went_off:held > 0
+          unless on (cluster, node) (quorate_guests_running > 0 unless on (cluster, job, instance) up == 0)
+          or (quorate:guest_went_off:held > 0) < on (cluster, node) group_left () max by (cluster, node) (quorate_boot_timestamp_seconds)
+
       # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
       - record: quorate:guest_off
         expr: |
@@ -66,6 +74,7 @@ groups:
           )
           * on (cluster, id) group_left (node, name)
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_in_question{name!=""} or on (cluster, id) quorate:guest_in_question))
+          or on (cluster, id) bottomk by (cluster, id) (1, quorate:guest_not_back unless quorate:guest_went_off:held == 0)
 
       # The time in which HA restarts a guest of a lost node. Absent if the exporters do not expect that.
       - record: quorate:guest_restart:seconds

@@ -175,3 +175,34 @@ groups:
       # Those of them that need not run.
       - record: quorate:guest_in_question:excused
         expr: quorate:guest_excused and on (cluster, id) quorate:guest_in_question
+
+      # The time at which a guest went off, or was last seen before the watchdog resets its node. In the first 30 s, a lost node can
+      # still turn out to run.
+      - record: quorate:guest_went_off
+        expr: |
+          min by (cluster, id, node, name) (
+            (quorate:guest_not_running or quorate:guest_node_lost) < time() - 30
+            or timestamp(quorate_guest_affected_info{effect="reset"})
+          )
+
+      # The same, but 0 with evidence that the guest runs, need not run, or was removed. After a new start, the status counts at once.
+      # A node with corosync but without pmxcfs keeps its old status. The excuse of a silent exporter can be from before its reset.
+      - record: quorate:guest_went_off:state
+        expr: |
+          0 * (
+            $last_known(quorate:guest_went_off, 1d)
+            and on (cluster, id) (
+              quorate:guest_runs unless on (cluster, id) (quorate:guest_up and on (cluster, node) quorate:node_online == 0)
+              or quorate:guest_excused unless on (cluster, id) (quorate_guest_should_run and on (cluster, job, instance) up == 0)
+            )
+            or
+            $last_known(quorate:guest_went_off, 1d) < on (cluster, id) group_left () max by (cluster, id) (quorate_guest_start_timestamp_seconds)
+            and on (cluster, id) quorate:guest_up == 1
+            or
+            $last_known(quorate:guest_went_off, 1d) and on (cluster) quorate:node_online unless on (cluster, id) quorate:guest_listed
+          )
+          or quorate:guest_went_off
+
+      # Its last value. The return of a node is no evidence about its guests, and the exporters need time to report them again.
+      - record: quorate:guest_went_off:held
+        expr: $last_known(quorate:guest_went_off:state, 1d) and on (cluster) up{job="proxmox"}

@@ -75,3 +75,41 @@ tests:
       - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="east",instance="pve3",node="pve3",id="qemu/100",name="web",cause="interrupted"}', values: '_x5 70'}
     promql_expr_test:
       - {expr: 'max(quorate:guest_not_running)', eval_time: 75s, exp_samples: [{labels: '{}', value: 70}]}
+  # pve2 joins corosync at 3m, and has pmxcfs from 6m. Until then, its guests have their old status. 101 is deleted at 7m, and 100 runs at 8m.
+  - name: a guest stays off after the return of its node, until it is seen running or is deleted
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",cluster="east",instance="pve1"}', values: '1x40'}
+      - {series: 'pve_cluster_quorum{job="proxmox",cluster="east",instance="pve1"}', values: '1x40'}
+      - {series: 'corosync_quorate{job="proxmox",cluster="east",instance="pve1"}', values: '1x40'}
+      - {series: 'corosync_member_up{job="proxmox",cluster="east",instance="pve1",node="pve1",node_id="1"}', values: '1x40'}
+      - {series: 'corosync_member_up{job="proxmox",cluster="east",instance="pve1",node="pve2",node_id="2"}', values: '1x3 0x7 1x28'}
+      - {series: 'pve_up{job="proxmox",cluster="east",instance="pve1",id="node/pve2"}', values: '1x3 0x19 1x16'}
+      - {series: 'quorate_node_absent_timestamp_seconds{job="proxmox",cluster="east",instance="pve1",node="pve2"}', values: '_x4 60x7 stale'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",instance="pve1",id="qemu/100",node="pve2",name="web"}', values: '1x40'}
+      - {series: 'pve_up{job="proxmox",cluster="east",instance="pve1",id="qemu/100"}', values: '1x23 0x7 1x8'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",cluster="east",instance="pve1",id="qemu/100",node="pve2",name="web",outcome="no-ha"}', values: '_x4 1x7 stale'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",instance="pve1",id="qemu/101",node="pve2",name="db"}', values: '1x27 stale'}
+      - {series: 'pve_up{job="proxmox",cluster="east",instance="pve1",id="qemu/101"}', values: '1x23 0x3 stale'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",cluster="east",instance="pve1",id="qemu/101",node="pve2",name="db",outcome="no-ha"}', values: '_x4 1x7 stale'}
+    promql_expr_test:
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 3m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}, {labels: '{id="qemu/101"}', value: 1}]}
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 3m15s, exp_samples: [{labels: '{id="qemu/100"}', value: 1}, {labels: '{id="qemu/101"}', value: 1}]}
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 5m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}, {labels: '{id="qemu/101"}', value: 1}]}
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 7m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}]}
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 8m, exp_samples: []}
+  - name: the guests of a node without quorum are off after its reset, and not before
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",cluster="east",instance="pve1"}', values: '1x5 0x3 1x10'}
+      - {series: 'quorate_guests_running{job="proxmox",cluster="east",instance="pve1",node="pve1"}', values: '1x5 stale _x3 0x10'}
+      - {series: 'quorate_boot_timestamp_seconds{job="proxmox",cluster="east",instance="pve1",node="pve1",reason="unknown",before="",journal="read"}', values: '1x5 stale _x3 140x10'}
+      - {series: 'quorate_guest_affected_info{job="proxmox",cluster="east",instance="pve1",node="pve1",id="qemu/100",effect="reset"}', values: '_x2 1x3 stale'}
+      - {series: 'up{job="proxmox",cluster="east",instance="pve2"}', values: '1x20'}
+      - {series: 'quorate_guests_running{job="proxmox",cluster="east",instance="pve2",node="pve2"}', values: '1x20'}
+      - {series: 'quorate_boot_timestamp_seconds{job="proxmox",cluster="east",instance="pve2",node="pve2",reason="unknown",before="",journal="read"}', values: '1x20'}
+      - {series: 'quorate_guest_affected_info{job="proxmox",cluster="east",instance="pve2",node="pve2",id="qemu/101",effect="reset"}', values: '_x2 1x3 stale'}
+    promql_expr_test:
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 1m, exp_samples: []}
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 2m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}]}
+      - {expr: 'group by (id) (quorate:guest_off)', eval_time: 5m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}]}

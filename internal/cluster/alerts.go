@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Pager is what the pager of a cluster reports: the Prometheus and Alertmanager that run on a node. Its alerts add how long a fault has
@@ -189,15 +191,25 @@ func indexOfReported(problems []Problem, a Alert) int {
 // state alone can miss such a guest, for example if it crashed before its node was lost.
 func (s State) unnamedGuestProblems(problems []Problem) (all []Problem) {
 	named := GuestsNamedBy(problems)
+	var unseen []Guest
 	for _, seen := range s.Pager.Lost {
 		g, known := s.Guest(seen.VMID)
 		runsAgain := g.IsOn() && !s.isOffline(g.Node)
 		if !known || named[g.SID()] || runsAgain || !s.Shutdown.IsZero() {
 			continue
 		}
+		if !s.HasQuorum() { // other nodes may have quorum, and may have started the guest
+			unseen = append(unseen, guestOf(g))
+			continue
+		}
 		p := Problem{Code: GuestDown, Severity: Warning, Subject: g.SID(), Guests: []Guest{guestOf(g)}}
 		p.Text = guestOf(g).String() + " does not run" // the pager does not report why
 		all = append(all, p)
+	}
+
+	if unseen != nil {
+		text := human.Count(len(unseen), "guest") + " may still be off"
+		all = append(all, Problem{Code: GuestDown, Severity: Warning, Subject: "cluster", Text: text, Guests: unseen})
 	}
 	return all
 }

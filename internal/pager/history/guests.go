@@ -115,6 +115,13 @@ func (b *builder) addGuestsOfCluster() error {
 		return err
 	}
 
+	// Leave out the halted VMs, for which addHaltedVMs adds events. label_replace gives their alerts the label id, such as qemu/100.
+	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
+	facts.recordedOff, err = b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`)
+	if err != nil {
+		return err
+	}
+
 	lost, stillOff, err := b.addGuestsOfOutages(outages, &facts)
 	if err != nil {
 		return err
@@ -123,7 +130,7 @@ func (b *builder) addGuestsOfCluster() error {
 	if err != nil {
 		return err
 	}
-	if err := b.addOtherAbsences(slices.Concat(lost, reported)); err != nil {
+	if err := b.addOtherAbsences(facts.recordedOff, slices.Concat(lost, reported)); err != nil {
 		return err
 	}
 
@@ -158,7 +165,7 @@ func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []a
 
 			a := absenceIn(outage, guest, facts)
 			if a.movedAt.IsZero() && nodeMayBeOff {
-				a.span = b.untilQuorum(a.span)
+				a.span = facts.untilSeenRunning(a.id, b.untilQuorum(a.span), outages)
 			}
 			unexplained, err = b.extendAbsence(&a, unexplained, nodeMayBeOff, facts)
 			if err != nil {
@@ -175,6 +182,23 @@ func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []a
 		all = append(all, lost...)
 	}
 	return all, unexplained, nil
+}
+
+// untilSeenRunning extends the absence of a guest if the rule quorate:guest_off has it for clearly longer. A node can be back in corosync
+// and still start no guest, while Proxmox VE repeats the status from before the loss. A further outage has an event of its own.
+func (f *guestFacts) untilSeenRunning(id string, absent span, outages []span) span {
+	for _, off := range f.recordedOff {
+		if off.label("id") != id || !off.overlaps(absent) || off.to.Sub(absent.to) < detectionDelay {
+			continue
+		}
+
+		isFurther := func(o span) bool { return o.from.After(absent.to) && o.from.Before(off.to) }
+		if !slices.ContainsFunc(outages, isFurther) {
+			absent.to = off.to
+			absent.lasts = off.lasts
+		}
+	}
+	return absent
 }
 
 // hadLeftNode reports whether a guest that seems to be lost in the outage of a node had in fact migrated away before the outage.
@@ -309,14 +333,7 @@ func (b *builder) wasStoppedByTask(a absence, lastRun time.Time, stops []time.Ti
 
 // addOtherAbsences adds events for the guests that the rule quorate:guest_off lists. It skips the absences in told, which already have an
 // event. Each remaining guest either did not start again after a planned stop, or lost its node during a migration.
-func (b *builder) addOtherAbsences(told []absence) error {
-	// Leave out the halted VMs, for which addHaltedVMs adds events. label_replace gives their alerts the label id, such as qemu/100.
-	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
-	off, err := b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`)
-	if err != nil {
-		return err
-	}
-
+func (b *builder) addOtherAbsences(off []span, told []absence) error {
 	for _, s := range off {
 		known := slices.ContainsFunc(told, func(a absence) bool { return a.id == s.label("id") && a.overlaps(s) })
 		isShort := !s.lasts && s.length() < time.Minute

@@ -46,6 +46,8 @@ type guestFacts struct {
 	stops      map[string][]time.Time   // by ID: the times of the tasks that stopped the guest
 	lost       [][]lostGuest            // the guests of each node outage, in the order of the outages
 
+	recordedOff []span // the times in which the rule quorate:guest_off had a guest
+
 	listed map[int64]bool // cache of hasStatusAt, by Unix time
 }
 

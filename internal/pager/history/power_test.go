@@ -58,3 +58,16 @@ func TestAGuestOfASilentNodeMayHaveRun(t *testing.T) {
 02:30  30m 0s …     vm:105 did not run
 `)
 }
+
+func TestAGuestIsOffUntilItIsSeenRunning(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(12, 1))
+	n.boot("orderly", -100, 0, 10)
+	n.boot("panic", 11, 12, 60)
+	n.guest(104, "db", "pve2", "", 0, at(0, 1))
+	n.add(`quorate:guest_off{id="qemu/104",node="pve2"}`, at(10, 1))
+	n.expect(t, `
+02:10  2m 0s        pve2 lost contact with the cluster
+02:10  50m 0s …       guests off: vm:104 (db) (not under HA)
+`)
+}
