@@ -522,6 +522,7 @@ func (r *stateReader) readPGs(c *cluster.Ceph) {
 	// A stale placement group keeps the words of its last state, so it can count as active although it is not. The metrics do not show how
 	// many stale ones notActive already includes, so take the larger number.
 	c.Inactive = max(notActive, r.Sum(metricname.CephPGStale)+c.Peering)
+	c.Stale = c.Inactive - notActive
 
 	// Most undersized placement groups are degraded too, so the larger number counts, not the sum.
 	degraded := r.By(metricname.CephPGDegraded, "pool_id")

@@ -229,6 +229,7 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 	}
 	if last := e.cephAnswer.Load(); c != nil && last != nil && now.Sub(last.at) < maxCephAge {
 		c.LastAnswer = last.ceph
+		c.AnsweredAt = last.at
 	}
 }
 

@@ -24,7 +24,7 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 		return Condition{Critical, "an OSD in Ceph is full"}
 	case pgs.Degraded > 0:
 		return Condition{Warning, "too few copies"}
-	case pgs.Unknown > 0 || s.HasUnreachedOSD():
+	case pgs.Unknown+pgs.Stale > 0 || s.HasUnreachedOSD():
 		return Condition{Unknown, "unknown"}
 	case ceph.hasCheck(cephhealth.PoolFull):
 		return Condition{Unknown, "may be full"}

@@ -14,7 +14,7 @@ func TestCephIsNotHealthyWithoutEvidence(t *testing.T) {
 		code     Code
 		severity Severity
 	}{
-		{"stale placement groups", func(c *Ceph) { c.CountPGs("stale+active+clean", 4) }, CephPGsInactive, Critical},
+		{"stale placement groups", func(c *Ceph) { c.CountPGs("stale+active+clean", 4) }, NotRead, Unknown},
 		{"unknown placement groups", func(c *Ceph) { c.CountPGs("unknown", 4) }, NotRead, Unknown},
 		{"a warning without a check", func(c *Ceph) { c.Health = "HEALTH_WARN" }, CephHealthWarning, Warning},
 		{"an error without a check", func(c *Ceph) { c.Health = "HEALTH_ERR" }, CephHealthError, Critical},

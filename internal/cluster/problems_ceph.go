@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// monitorElectionTime is how long the Ceph monitors can fail to answer after the loss of a node, while they elect a new leader.
+// monitorElectionTime is how long the Ceph monitors can fail to answer after one has left or joined, while they elect a new leader.
 const monitorElectionTime = 30 * time.Second
 
 func (s State) cephProblems() []Problem {
@@ -54,11 +54,14 @@ func (s State) silentCephProblem() Problem {
 	// The cluster has quorum, so only a minority of the nodes is lost. Such a loss explains the silence only for the time of an election.
 	for _, n := range s.Nodes {
 		if !n.Online && s.At.Sub(s.lostAt(n.Name)) < monitorElectionTime {
-			p.Severity = Unknown
 			p.Cause = nodeDown(n.Name)
-			p.Text = "Ceph does not answer yet"
-			p.Next = "its monitors need up to 30 s for an election"
 		}
+	}
+	hasJustAnswered := s.Ceph.LastAnswer != nil && s.At.Sub(s.Ceph.AnsweredAt) < monitorElectionTime
+	if p.IsEffect() || hasJustAnswered {
+		p.Severity = Unknown
+		p.Text = "Ceph does not answer yet"
+		p.Next = "its monitors need up to 30 s for an election"
 	}
 	return p
 }
@@ -124,8 +127,8 @@ func (s State) osdProblem(node, diskUse string, osds []pve.OSD) Problem {
 	return p
 }
 
-// BlockedPGs returns the number of placement groups that guests cannot use. Placement groups peer for a moment after each change, and are
-// unknown for a moment after a manager failover. So these two states count only while Ceph raises PG_AVAILABILITY.
+// BlockedPGs returns the number of placement groups that guests cannot use. For a moment, placement groups peer after each change, are
+// stale after the stop of an OSD, and are unknown after a manager failover. So these states count only while Ceph raises PG_AVAILABILITY.
 func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
@@ -133,7 +136,7 @@ func (c *Ceph) BlockedPGs() int {
 	if c.hasCheck(cephhealth.PGAvailability) {
 		return min(c.Inactive+c.UnknownPGs, c.PGs)
 	}
-	return max(c.Inactive-c.Peering, 0)
+	return max(c.Inactive-c.Peering-c.Stale, 0)
 }
 
 // hasTooFewOSDs estimates from the OSD map whether a pool has fewer copies left than its min_size. It is false while a manager reports the
@@ -198,8 +201,8 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 	case c.NoPGs:
 		text := "the placement groups of Ceph: its manager does not answer"
 		all = append(all, Problem{Code: CephNoActiveMgr, Severity: Unknown, Subject: "Ceph", Text: text})
-	case c.UnknownPGs > 0:
-		text := fmt.Sprintf("the state of %d of %d placement groups in Ceph", c.UnknownPGs, c.PGs)
+	case c.UnknownPGs+c.Stale > 0:
+		text := fmt.Sprintf("the state of %d of %d placement groups in Ceph", c.UnknownPGs+c.Stale, c.PGs)
 		all = append(all, Problem{Code: NotRead, Severity: Unknown, Subject: "Ceph", Text: text})
 	}
 

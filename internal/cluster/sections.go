@@ -218,7 +218,7 @@ func (s State) cephSection() Section {
 	case ceph == nil:
 		return Section{Title: "Ceph", Severity: Unknown, Text: "unknown"}
 	case ceph.Silent:
-		return Section{Title: "Ceph", Severity: Critical, Text: "does not answer"}
+		return Section{Title: "Ceph", Severity: s.silentCephProblem().Severity, Text: "does not answer"}
 	case ceph.Absent:
 		return Section{}
 	}
@@ -273,7 +273,7 @@ func (c *Ceph) pgLine() Line {
 	case c.NoPGs:
 		l.Severity = Unknown
 		l.Text = "unknown"
-	case c.Degraded+c.BlockedPGs()+c.UnknownPGs > 0:
+	case c.Degraded+c.BlockedPGs()+c.UnknownPGs+c.Stale > 0:
 		l.Severity = Warning
 	case c.Unclean > 0:
 		l.Severity = Info

@@ -134,7 +134,8 @@ type Ceph struct {
 	Absent bool `json:"-"` // Ceph is not installed, or has no monitors yet
 	Silent bool `json:"-"` // no monitor with quorum answers, so nothing else is known
 	// LastAnswer is set if Ceph is Silent and has answered a short time ago. It is the state from that answer. Only the exporter sets it.
-	LastAnswer *Ceph `json:"-"`
+	LastAnswer *Ceph     `json:"-"`
+	AnsweredAt time.Time `json:"-"` // the time of LastAnswer
 
 	Health       string   `json:"health"` // HEALTH_OK, HEALTH_WARN or HEALTH_ERR
 	Checks       []Check  `json:"checks,omitempty"`
@@ -147,6 +148,7 @@ type Ceph struct {
 	Unclean      int      `json:"pgsNotClean"`           // not active and clean
 	Inactive     int      `json:"pgsInactive,omitempty"` // not active, or stale; without UnknownPGs
 	Peering      int      `json:"-"`                     // the part of Inactive that is about to become active
+	Stale        int      `json:"-"`                     // the part of Inactive that is stale, and was active in its last report
 	UnknownPGs   int      `json:"pgsUnknown,omitempty"`
 	Degraded     int      `json:"pgsDegraded,omitempty"` // with too few copies
 	NoPGs        bool     `json:"-"`                     // the manager does not answer, so the numbers of placement groups are missing
@@ -191,6 +193,9 @@ func (c *Ceph) CountPGs(state string, n int) {
 	switch {
 	case has("unknown"):
 		c.UnknownPGs += n
+	case has("stale") && has("active"): // its primary OSD has stopped, and the next one has not reported yet
+		c.Inactive += n
+		c.Stale += n
 	case has("stale"):
 		c.Inactive += n
 	case has("active"):

@@ -26,6 +26,11 @@ func (s State) Story(about Alert) Story {
 		return newStory(effectsOf(about, problems))
 	}
 
+	guests := s.GuestConditions(problems)
+	if about.Code == "" {
+		problems, guests = s.onlyLasting(problems, guests)
+	}
+
 	var own []Problem // the listed problems that describe the fault of the alert
 	var listed []Problem
 	// known has the problems that the message omits because its title names them or because they are silenced. Their guests are also
@@ -48,7 +53,7 @@ func (s State) Story(about Alert) Story {
 	}
 
 	// Only the largest group of affected guests precedes the causes, so that many storages do not displace them.
-	affected := affectedGuests(append(known, listed...), s.GuestConditions(problems))
+	affected := affectedGuests(append(known, listed...), guests)
 	worst := min(len(affected), 1)
 	story := newStory(slices.Concat(affected[:worst], ownFirst(listed, own), affected[worst:]))
 

@@ -146,6 +146,10 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 			text:     with(healthy, `ceph_pg_active{pool_id="1"} 10`, `ceph_pg_clean{pool_id="1"} 10`, `ceph_pg_peering{pool_id="1"} 2`),
 			problems: []string{"guests cannot read or write: 20 of 32 placement groups in Ceph are inactive"},
 		},
+		"an OSD restarts": {
+			text:    with(healthy, `ceph_pg_stale{pool_id="1"} 4`),
+			unknown: []string{"the state of 4 of 32 placement groups in Ceph"},
+		},
 		"data moves":       {text: with(healthy, `ceph_pg_clean{pool_id="1"} 10`, `ceph_pg_backfilling{pool_id="1"} 22`)},
 		"nothing is known": {unknown: []string{"quorum: corosync cannot be read on this node"}, parts: map[string]string{"Quorum": "unknown"}},
 	} {

@@ -75,7 +75,7 @@ func TestAPoolHasTheStateOfItsPlacementGroups(t *testing.T) {
 		`ceph_pg_total{pool_id="1"} 0`:                "unknown unknown",
 		`corosync_member_up{node="pve3"} 0`:           "unknown unknown",
 		`ceph_pg_active{pool_id="1"} 100`:             "critical I/O is blocked",
-		`ceph_pg_stale{pool_id="1"} 1`:                "critical I/O is blocked",
+		`ceph_pg_stale{pool_id="1"} 1`:                "unknown unknown",
 		`ceph_pg_undersized{pool_id="1"} 1`:           "warning too few copies",
 		`ceph_pg_clean{pool_id="1"} 100`:              "info data moves",
 		`ceph_health_detail{name="POOL_FULL"} 1`:      "unknown may be full",
