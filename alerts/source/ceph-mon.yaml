@@ -83,6 +83,7 @@ groups:
           {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }}
           {{- if printf "%s and on (cluster, storage) quorate:storage_listed{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}
         end: node {{ $labels.node }} no longer reports that it is cut off from Ceph
+        end_delay: 45s
         description: >-
           Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
           {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}

@@ -41,7 +41,8 @@ groups:
         for: 5m # like CephOSDDown
         severity: warning
         title: "All OSDs of {{ $labels.node }} are down"
-        end: node {{ $labels.node }} has an OSD that is up again, or has no OSDs
+        end: node {{ $labels.node }} has an OSD that is up again
+        end_if: $shows(ceph_daemon:ceph_osd_up:max, node)
         description: >-
           All OSDs of {{ $labels.node }} are down{{ with $value }} (number: {{ . }}){{ end }}. The data on them has one
           copy less.

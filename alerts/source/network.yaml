@@ -169,6 +169,7 @@ groups:
           {{- else if printf "min_over_time(quorate_network_up{%s}[5m]) == 0" $in | query }}probably its switch has failed
           {{- else }}probably its switch has failed, or a firewall blocks it{{ end }}
         end: the network {{ $labels.network }} works again
+        end_delay: 2m
         description: >-
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
           {{- range printf "topk by (node) (1, timestamp(quorate_network_fault_info{%s}))" $in | query | sortByLabel "node" }}{{ .Labels.node }}:
@@ -203,6 +204,7 @@ groups:
           {{- else }}{{ if printf "quorate:ceph_network_small_only{%s}" $in | query }}: it loses full-size packets, so an MTU is wrong
           {{- else if printf "quorate:ceph_network_bad_path{%s}" $in | query }}: no other node answers{{ end }}{{ end }}
         end: the network {{ $labels.network }} of node {{ $labels.node }} works again
+        end_delay: 2m
         description: >-
           {{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down.

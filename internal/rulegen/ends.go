@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"text/template"
+	"time"
 
 	"github.com/quorate/quorate/alerts"
 )
@@ -16,12 +17,17 @@ type End struct {
 	// If is a query that proves Title: it has a result only if Title is true. For example, deleting a guest ends its alert too, and the
 	// title "runs again" would then be false. If is "" where the end of the alert is proof enough.
 	If string
+	// Delay is how long the rule keeps the alert firing after the repair.
+	Delay time.Duration
 }
 
 // Ends has the templates of the ends, by the name of the alert.
 type Ends map[string]endTemplates
 
-type endTemplates struct{ title, condition *template.Template }
+type endTemplates struct {
+	title, condition *template.Template
+	delay            time.Duration
+}
 
 // ReadEnds returns the ends of the shipped alerts.
 func ReadEnds() (Ends, error) {
@@ -46,7 +52,7 @@ func ReadEnds() (Ends, error) {
 			if err != nil {
 				return nil, fmt.Errorf("alerts/source/%s: end_if of %s: %w", file.name, rule.Alert, err)
 			}
-			ends[rule.Alert] = endTemplates{title, condition}
+			ends[rule.Alert] = endTemplates{title, condition, rule.EndDelay}
 		}
 	}
 	return ends, nil
@@ -85,5 +91,5 @@ func (e Ends) Of(labels map[string]string) (End, error) {
 	if err := templates.condition.Execute(&condition, labels); err != nil {
 		return End{}, err
 	}
-	return End{Title: title.String(), If: condition.String()}, nil
+	return End{Title: title.String(), If: condition.String(), Delay: templates.delay}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -54,7 +55,8 @@ type sourceRule struct {
 	Severity         string
 	Title            string
 	End              string
-	EndIf            string `yaml:"end_if"`
+	EndIf            string        `yaml:"end_if"`
+	EndDelay         time.Duration `yaml:"end_delay"`
 	Description      string
 }
 

@@ -5,64 +5,46 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
-// aftermathTimeout limits the queries for the nodes and guests that a fault has affected. If they take longer, the message about the end of
-// the fault is sent without these lists.
+// aftermathTimeout limits the queries for the nodes and guests that are not back after a fault.
 const aftermathTimeout = 2 * time.Second
 
-// Queries for the guests that a fault has affected. %[1]q is the cluster, %[2]d the start of the fault in Unix seconds, and %[3]d the
-// number of seconds since then.
-const (
-	// guestsThatWereOff selects the guests that were off or were reset during the fault. A guest counts only if its node has booted since
-	// the fault began, because a node that was merely unreachable may have kept its guests running.
-	guestsThatWereOff = `group by (id, name) (
-		(
-			max_over_time(quorate:guest_off{cluster=%[1]q}[%[3]ds])
-			or max_over_time(quorate_guest_affected_info{cluster=%[1]q, effect="reset"}[%[3]ds])
-		)
-		and on (node) quorate_boot_timestamp_seconds{cluster=%[1]q} > %[2]d
-	)`
-	// guestsNotBack selects the guests that are off now, and those of guestsThatWereOff whose uptime shows no start since the fault began.
-	// It uses the uptime because Proxmox VE repeats the last status of a guest until the node reports again. A guest that the list of
-	// guests lacks was deleted, and is left out. If that list is empty because it was not read, all count; quorate:node_online
-	// is then absent too.
-	guestsNotBack = `group by (id, name) (
-		quorate:guest_off{cluster=%[1]q}
-		or on (id) (
-			` + guestsThatWereOff + `
-			unless on (id) (0 < pve_uptime_seconds{cluster=%[1]q} < %[3]d)
-			and on (id) (
-				quorate:guest_listed{cluster=%[1]q}
-				or ` + guestsThatWereOff + ` unless on () (quorate:guest_listed{cluster=%[1]q} or quorate:node_online{cluster=%[1]q})
-			)
-		)
-	)`
-	// guestsWithoutStorage selects the guests whose storage has failed and works again. Those whose storage still fails are in the
-	// message's list of current problems.
-	guestsWithoutStorage = `group by (id, name) (
-		max_over_time(quorate_guest_affected_info{cluster=%[1]q, effect="storage"}[%[3]ds])
-		unless on (id) quorate_guest_affected_info{cluster=%[1]q, effect="storage"}
-	)`
-)
-
-// readAftermath returns the lines that name the nodes and guests that a fault has affected. It returns nil unless the title of the message
-// is about the end of a critical alert.
+// readAftermath returns the lines that name the nodes and guests that are not back, and the nodes that were reset. It returns nil unless
+// the title of the message is about the end of an outage or of the loss of a node. m.boots must be set already.
 func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
-	ended := m.titleEnds()
-	if ended == nil {
+	losses := slices.DeleteFunc(m.titleEnds(), func(a Alert) bool { return !a.isCriticalLoss() })
+	if len(losses) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, aftermathTimeout)
 	defer cancel()
 
-	first := slices.MinFunc(ended, func(a, b Alert) int { return a.earliestFaultStart().Compare(b.earliestFaultStart()) })
-	return newEvidence(r).aftermath(ctx, first, first.earliestFaultStart())
+	e := newEvidence(r)
+	lines := e.aftermath(ctx, losses[0])
+
+	// The list is not needed if each of its nodes has a line with the reason for its boot.
+	reset := e.resetNodes(ctx, losses)
+	lacksOwnLine := func(node string) bool {
+		return !slices.ContainsFunc(m.boots, func(boot Alert) bool { return boot.Labels["node"] == node })
+	}
+	if slices.ContainsFunc(reset, lacksOwnLine) {
+		lines = append(lines, "Rebooted without a shutdown: "+human.CountedList("node", reset))
+	}
+	return lines
+}
+
+// isCriticalLoss returns whether an alert is critical, and is about an outage or a lost node.
+func (a Alert) isCriticalLoss() bool {
+	isLoss := a.isAboutOutage() || a.isAboutLostNode()
+	return isLoss && a.Labels["severity"] == "critical"
 }
 
 // earliestFaultStart returns when the fault of an alert began. If an exporter has seen it begin, that time is used. Otherwise the time is
@@ -76,44 +58,41 @@ func (a Alert) earliestFaultStart() time.Time {
 	return a.faultStart()
 }
 
-// aftermath returns lines that name the guests that a fault has affected since the time began, and the nodes and guests that are not back.
-// After an outage, it lists the missing nodes too, because the alert NodeDown gives them some minutes to boot before it fires.
-func (e *evidence) aftermath(ctx context.Context, a Alert, began time.Time) (lines []string) {
-	if a.Labels["severity"] != "critical" || !a.isAboutCluster() {
-		return nil
-	}
-	add := func(head string, names []string) {
-		if names != nil {
-			lines = append(lines, head+": "+shortList(names)+".")
+// aftermath returns lines that name the guests that nobody has seen running since they went off. After an outage, it lists the missing
+// nodes too, because the alert NodeDown gives them some minutes to boot before it fires.
+func (e *evidence) aftermath(ctx context.Context, a Alert) (lines []string) {
+	if a.isAboutOutage() {
+		if nodes := e.nodesOf(ctx, fmt.Sprintf("quorate:node_up{cluster=%q} == 0", a.Labels["cluster"])); nodes != nil {
+			lines = append(lines, "Not back yet: "+human.CountedList("node", nodes))
 		}
 	}
-	guests := func(query string) []string {
-		seconds := max(e.now.Unix()-began.Unix(), 1) // PromQL has no range of 0 s
-		return e.guestsOf(ctx, fmt.Sprintf(query, a.Labels["cluster"], began.Unix(), seconds))
-	}
 
-	if a.isAboutOutage() {
-		add("Nodes that are not back yet", e.offlineNodes(ctx, a.Labels["cluster"]))
+	switch off, err := e.query(ctx, fmt.Sprintf("quorate:guest_off{cluster=%q}", a.Labels["cluster"]), e.now); {
+	case err != nil:
+		lines = append(lines, "The pager could not read whether all guests run again.")
+	case len(off) > 0:
+		lines = append(lines, "Not yet seen running again: "+human.CountedList("guest", guestNames(off)))
 	}
-	if a.isAboutOutage() || a.isAboutLostNode() {
-		add("Guests that may still be off", guests(guestsNotBack))
-		add("Guests that were off", guests(guestsThatWereOff))
-	}
-	add("Guests whose storage did not work", guests(guestsWithoutStorage))
 	return lines
 }
 
-// shortList joins up to 30 names, and counts the rest. The lists of guests in `quorate status` have the same limit.
-func shortList(names []string) string {
-	const most = 30
-	if len(names) <= most {
-		return strings.Join(names, ", ")
+// resetNodes returns the nodes that have booted without a shutdown since their loss, or since the start of an outage.
+func (e *evidence) resetNodes(ctx context.Context, losses []Alert) (names []string) {
+	const booted = "quorate:boot_unexpected:timestamp_seconds{cluster=%q} > %d"
+	for _, a := range losses {
+		for _, node := range e.nodesOf(ctx, fmt.Sprintf(booted, a.Labels["cluster"], a.earliestFaultStart().Unix())) {
+			if a.isAboutOutage() || node == a.Labels["node"] {
+				names = append(names, node)
+			}
+		}
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
-func (e *evidence) offlineNodes(ctx context.Context, cluster string) (names []string) {
-	all, _ := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q} == 0", cluster), e.now) // after an error, the list is omitted
+// nodesOf returns the sorted nodes in the result of a query.
+func (e *evidence) nodesOf(ctx context.Context, query string) (names []string) {
+	all, _ := e.query(ctx, query, e.now) // after an error, the list is omitted: a lost or reset node has an alert of its own
 	for _, s := range all {
 		names = append(names, string(s.Metric["node"]))
 	}
@@ -121,9 +100,8 @@ func (e *evidence) offlineNodes(ctx context.Context, cluster string) (names []st
 	return names
 }
 
-// guestsOf returns each guest in the result of a query once, ordered by VMID.
-func (e *evidence) guestsOf(ctx context.Context, query string) (names []string) {
-	all, _ := e.query(ctx, query, e.now) // after an error, the list is omitted
+// guestNames returns each guest in the result of a query once, ordered by VMID.
+func guestNames(all model.Vector) (names []string) {
 	var guests []pve.Guest
 	for _, s := range all {
 		if id, ok := pve.ParseGuestID(string(s.Metric["id"])); ok {

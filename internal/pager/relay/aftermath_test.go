@@ -1,44 +1,65 @@
 package relay
 
 import (
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/quorate/quorate/collector"
 )
 
-// A drill removes its VM before the message about the return of the node. At 4m the cluster has no guests, and at 5m they cannot be read.
-func TestADeletedGuestIsNotReportedAsOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
-	const test = `tests:
-  - interval: 1m
-    input_series:
-      - {series: 'quorate_boot_timestamp_seconds{cluster="a",node="pve3"}', values: 90x5}
-      - {series: 'quorate:guest_off{cluster="a",node="pve3",id="qemu/100"}', values: 1 1 stale}
-      - {series: 'quorate:guest_off{cluster="a",node="pve3",id="qemu/101"}', values: 1 1 stale}
-      - {series: 'quorate:guest_listed{cluster="a",node="pve3",id="qemu/100"}', values: 1 1 stale}
-      - {series: 'quorate:guest_listed{cluster="a",node="pve3",id="qemu/101"}', values: 1 1 1 1 stale}
-      - {series: 'quorate:node_online{cluster="a",node="pve3"}', values: 1x2 stale 1 stale}
-    promql_expr_test:
-      - expr: %[1]q
-        eval_time: 3m
-        exp_samples: [{labels: '{id="qemu/101"}', value: 1}]
-      - expr: %[1]q
-        eval_time: 4m
-        exp_samples: []
-      - expr: %[1]q
-        eval_time: 5m
-        exp_samples: [{labels: '{id="qemu/100"}', value: 1}, {labels: '{id="qemu/101"}', value: 1}]
-`
-	file := filepath.Join(t.TempDir(), "test.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, test, fmt.Sprintf(guestsNotBack, "a", 0, 330)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+func TestAnEndNamesWhatIsNotBack(t *testing.T) {
+	const (
+		off = `[{"metric":{"id":"qemu/1000"},"value":[1,"1"]},
+			{"metric":{"id":"lxc/101","name":"CT101"},"value":[1,"1"]},
+			{"metric":{"id":"qemu/100"},"value":[1,"1"]},
+			{"metric":{"id":"qemu/100","name":"mail"},"value":[1,"1"]}]`
+		guests = "Not yet seen running again: 3 guests: vm:100 (mail), ct:101, vm:1000"
+	)
+	ownBoot := []Alert{{Labels: map[string]string{"node": "pve1"}}}
 
-	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+	for _, tt := range []struct {
+		name, alert, off string
+		boots            []Alert
+		want             string
+	}{
+		{"an outage", "ClusterQuorumLost", off, ownBoot, "Not back yet: 1 node: pve3|" + guests + "|Rebooted without a shutdown: 2 nodes: pve1, pve2"},
+		{"a lost node", "NodeDown", off, nil, guests + "|Rebooted without a shutdown: 1 node: pve1"},
+		{"all is back, and the boot has its own line", "NodeDown", "[]", ownBoot, ""},
+		{"the guests are unknown", "NodeDown", "", ownBoot, "The pager could not read whether all guests run again."},
+		{"the guests of another fault", "StorageFull", off, nil, ""},
+	} {
+		l := newEndLab(t)
+		l.results["quorate:node_up"] = samples(`"node":"pve3"`, 0)
+		l.results["quorate:guest_off"] = tt.off
+		l.results["quorate:boot_unexpected"] = `[{"metric":{"node":"pve2"},"value":[1,"1"]},{"metric":{"node":"pve1"},"value":[1,"1"]}]`
+		a := Alert{Status: "resolved", Labels: map[string]string{"alertname": tt.alert, "severity": "critical", "node": "pve1"}}
+
+		lines := l.relay.readAftermath(t.Context(), Message{Alerts: []Alert{a}, boots: tt.boots})
+		if got := strings.Join(lines, "|"); got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestAnEndHasTheDurationOfTheFault(t *testing.T) {
+	for alert, want := range map[string]string{
+		"CephNetworkDown":   "Seen from 03:11 to 03:14 (3 min).",
+		"CephNetworkOutage": "Seen from 03:11 to 03:14 (3 min).",
+		"CephNodeCutOff":    "Seen from 03:11 to 03:15 (4 min).",
+		"CephOSDDown":       "Seen from 03:11 to 03:16 (5 min).",
+	} {
+		a := Alert{Status: "resolved", Labels: map[string]string{"alertname": alert}, EndsAt: endNow()}
+		a.faultTime = collector.FaultTime{At: endNow().Add(-5 * time.Minute), Kind: collector.FaultSeen}
+		if got := a.periodText(endNow()); got != want {
+			t.Errorf("%s: got %q, want %q", alert, got, want)
+		}
+	}
+}
+
+func TestAnEndLinksToTheHistory(t *testing.T) {
+	m := Message{Alerts: []Alert{{Status: "resolved", page: "https://192.0.2.11:9921/"}}}
+	if _, body := m.Text(endNow()); !strings.HasSuffix(body, "\nHistory: https://192.0.2.11:9921/#history") {
+		t.Errorf("the body is %q", body)
 	}
 }

@@ -40,6 +40,6 @@
 //	event         an alert about something past, such as a boot; its end gets no message
 //	late message  a message about an alert of the outbox that Alertmanager no longer has
 //	story         the list of current problems that an exporter supplies for a message
-//	aftermath     the nodes and guests that a fault has affected, as the message about its end lists them
+//	aftermath     the nodes and guests that are not back after a fault, as the message about its end lists them
 //	evidence      the logs and Prometheus queries with which the relay decides about one message
 package relay

@@ -303,23 +303,6 @@ func TestAKnownEndDoesNotRepeatTheOtherAlerts(t *testing.T) {
 	}
 }
 
-func TestTheEndOfAnOutageNamesWhatIsNotBack(t *testing.T) {
-	l := newEndLab(t)
-	l.results["quorate:cluster_quorate"] = samples("", 1)
-	l.results["quorate:node_up"] = samples(`"node":"pve3"`, 0)
-	l.results["quorate:guest_off"] = `[
-		{"metric":{"id":"qemu/1000"},"value":[1,"1"]},
-		{"metric":{"id":"lxc/101","name":"CT101"},"value":[1,"1"]},
-		{"metric":{"id":"qemu/100","name":"mail"},"value":[1,"1"]}]`
-	l.send("firing ClusterQuorumLost all")
-	l.send("resolved ClusterQuorumLost all")
-	const want = "\nNodes that are not back yet: pve3.\nGuests that may still be off: vm:100 (mail), ct:101, vm:1000.\n" +
-		"Guests that were off: vm:100 (mail), ct:101, vm:1000."
-	if got := l.messages[1]; !strings.HasSuffix(got, want) {
-		t.Errorf("the message is %q", got)
-	}
-}
-
 func TestAFaultThatHasComeAgainIsNotCalledSolved(t *testing.T) {
 	l := newEndLab(t)
 	l.send("firing CephMonDown pve1")

@@ -199,7 +199,7 @@ func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry
 	if quorumIsBack {
 		title += ", and the cluster has quorum now"
 		state = "The cluster has quorum now."
-		for _, line := range e.aftermath(ctx, entry.Alert, entry.Since) {
+		for _, line := range e.aftermath(ctx, entry.Alert) {
 			state += "\n" + line
 		}
 	}

@@ -32,6 +32,9 @@ func (m Message) endTitle(ended []Alert) string {
 // writeEndBody describes the first ended alert in detail, says what is still wrong, and then lists the other alerts.
 func (m Message) writeEndBody(b *bodyBuilder, firing, ended []Alert, now time.Time) {
 	b.line("%s", ended[0].periodText(now))
+	for _, text := range m.aftermath {
+		b.line("%s", plaintext.Line(text))
+	}
 	for _, boot := range m.boots {
 		b.line("%s", plaintext.Line(boot.Annotations["summary"]))
 		// The label "before" is set if a fault, such as a hung driver, preceded the boot. Only the description names that fault.
@@ -39,13 +42,13 @@ func (m Message) writeEndBody(b *bodyBuilder, firing, ended []Alert, now time.Ti
 			b.line("%s", plaintext.Line(boot.Annotations["description"]))
 		}
 	}
-	for _, text := range m.aftermath {
-		b.line("%s", plaintext.Line(text))
-	}
 
 	b.story("\nStill wrong:", m.story)
 	if m.lacksStory {
 		b.line("The pager could not read whether other problems remain: run `quorate status`.")
+	}
+	if page := ended[0].page; page != "" {
+		b.line("History: %s#history", page)
 	}
 
 	b.listEnds("Also solved:", "Also ended:", ended[1:])
@@ -64,7 +67,17 @@ func (a Alert) periodText(now time.Time) string {
 	if a.EndsAt.IsZero() {
 		return fmt.Sprintf(withoutEnd, from)
 	}
-	return fmt.Sprintf(withEnd, from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.faultStart())))
+	return fmt.Sprintf(withEnd, from, human.Clock(a.faultEnd(), now), human.RoundedDuration(a.faultEnd().Sub(a.faultStart())))
+}
+
+// faultEnd returns when the fault of a resolved alert has ended. Some rules fire for a fixed time after the repair, so that the alerts
+// about the effects end first.
+func (a Alert) faultEnd() time.Time {
+	repaired := a.EndsAt.Add(-a.endText().Delay)
+	if a.end != endSolved || !repaired.After(a.faultStart()) {
+		return a.EndsAt
+	}
+	return repaired
 }
 
 // endSummary is one line about the end of the alert. It claims a repair only if one was verified.

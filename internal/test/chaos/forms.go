@@ -132,6 +132,7 @@ func otherForms() []form {
 		advice(
 			`{C} shows (the (current state|error|forecast)|{X} more problems?)`,
 			`(check|run) {C} (there|on this node)`,
+			`The pager could not read whether all guests run again`,
 			`The pager could not read whether other problems remain: run {C}`,
 			`Guests with disks there stop at their next write, and can lose data`,
 			`guests stop when they write new data`,

@@ -45,13 +45,12 @@ func guestForms() []form {
 		says(`{X} HA guests? (is|are) in an unknown state`+list, countsGuests, guestsShouldRun, guestsAreOfLostNodes, underHA(true)),
 		says(`{N} is not reached`+upInCeph, nodesAreNotReached, nodesRun),
 		says(`{N} does not answer, neither its API nor SSH`+upInCeph, nodesAreSilent, nodesRun),
-		says(`Guests that may still be off: {G}`, guestsMayBeOff, guestsShouldRun),
-		says(`Guests that were off: {G}`, duringItsFault(guestsAreOff)),
+		says(`Not yet seen running again: {X} guests?: {G}`, countsGuests, guestsMayBeOff, guestsShouldRun),
+		says(`{X} guests? may still be off`+list, countsGuests, guestsMayBeOff, guestsShouldRun),
 		says(`guest {G} runs again`, guestsRunAgain),
 		says(`Guests whose storage does not work: {G}`, guestsLackStorage),
 		says(`These guests have disks in Ceph: {G}`, cephIsUnread),
 		details(`Other alerts, also pending ones: .+`), // the views check the same list
-		says(`Guests whose storage did not work: {G}`, duringItsFault(guestsLackStorage)),
 		says(`Affected \((storage \w+: .+|Ceph network is down)\): {X} guests?: {G}`, guestsLackStorage),
 		says(`Affected \(node is offline\): {X} guests?: {G}`, countsGuests, guestsAreOfLostNodes),
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
@@ -208,17 +207,6 @@ func lastNodeIsOutside(s *sentence) {
 	last := *s
 	last.nodes = s.nodes[len(s.nodes)-1:]
 	nodesAreOutside(&last)
-}
-
-// duringItsFault returns an assertion about the whole time of the fault whose end is sent.
-func duringItsFault(assert assertion) assertion {
-	return func(s *sentence) {
-		past := *s
-		for _, t := range s.troubles {
-			past.in.from = min(past.in.from, t.origin-noticeLag)
-		}
-		assert(&past)
-	}
 }
 
 func guestsRunAgain(s *sentence) {

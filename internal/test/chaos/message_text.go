@@ -53,7 +53,7 @@ func (r *reader) checkText(m message) {
 		earlier, isEarlier := strings.CutPrefix(text, "The alert at that time: ")
 		switch {
 		case strings.HasPrefix(line, "First step: "), strings.HasPrefix(line, "Runbook: "): // these are the same for each incident
-		case strings.HasPrefix(line, "Status page: "):
+		case strings.HasPrefix(line, "Status page: "), strings.HasPrefix(line, "History: "):
 		case line == "Solved:", line == "Also solved:", line == "Ended:", line == "Also ended:", line == "Other earlier alerts:":
 			inEnds = true
 		case line == "Other alerts:" || line == "Not solved:":
