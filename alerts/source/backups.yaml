@@ -48,15 +48,11 @@ groups:
         title: >-
           A backup on node {{ $labels.node }} failed
           {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }}
-          {{- range $i, $g := sortByLabel "id" $all }}{{ if lt $i 3 }}{{ if $i }},{{ else }} for{{ end }}
-          $guest($g.Labels){{ end }}{{ end }}
-          {{- if gt (len $all) 3 }} and more, {{ len $all }} guests in all{{ end }}
+          {{- with sortByLabel "id" $all }} for $guests(){{ end }}
         end: node {{ $labels.node }} no longer reports a failed backup
         description: >-
-          {{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}No successful backup since then
-          {{- range $i, $g := sortByLabel "storage" . | sortByLabel "id" }}{{ if lt $i 20 }}{{ if $i }},{{ else }}:{{ end }}
-          $guest($g.Labels)
-          {{- with $g.Labels.storage }} to {{ . }}{{ end }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and more{{ end }}.
+          {{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query | sortByLabel "storage" | sortByLabel "id" -}}
+          $counted(backup has, backups have) not succeeded since then: $list($guest($g.Labels){{ with $g.Labels.storage }} to {{ . }}{{ end }}).
           {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed" (or $labels.cluster "") $labels.node | query -}}
           Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}
 
@@ -335,11 +331,12 @@ groups:
         title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}'
         end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: >-
-          Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors
+          Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}.
           {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
           {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
-          {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }}
-          $guest($g.Labels){{ end }}.
+          {{- with printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}
+          $counted(guest with disks there hangs or gets, guests with disks there hang or get) I/O errors: $guests().
+          {{- else }} Guests with disks there hang or get I/O errors.{{ end }}
 
       # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_away:spread

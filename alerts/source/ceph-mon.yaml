@@ -41,9 +41,9 @@ groups:
           {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }}
           {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job='proxmox'} == 0)" }}
           {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }}
-          Nodes with OSDs that do not answer: $nodes(.).
+          $counted(node with OSDs does, nodes with OSDs do) not answer: $nodes().
           If one of them is down, all guests with disks in Ceph hang.
-          {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }}$affected_guests(monitors, These guests have disks in Ceph)
+          {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }}$affected_guests(monitors, $counted(guest has, guests have) disks in Ceph)
           The values in Ceph's own dashboard are old.
           {{- end }}
 
@@ -88,8 +88,8 @@ groups:
           Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
           {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) quorate:storage_listed{plugintype='rbd'}" $in }}
-          {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph:
-          $guests(.).{{ end }}
+          {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }}
+          $counted(guest there has, guests there have) disks in Ceph: $guests().{{ end }}
 
       - record: quorate:ceph_mons_in_quorum
         expr: sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
@@ -208,8 +208,8 @@ groups:
         title: "A Ceph manager is missing"
         end: no Ceph manager is known to be missing
         description: >-
-          {{ range printf "quorate:ceph_mgr_missing{cluster=%q}" (or $labels.cluster "") | query | sortByLabel "node" -}}
-          The manager on {{ .Labels.node }} is missing. {{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.
+          {{ with printf "quorate:ceph_mgr_missing{cluster=%q}" (or $labels.cluster "") | query | sortByLabel "node" -}}
+          $first_five()The manager on {{ .Labels.node }} is missing. $rest("… and %d more. "){{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.
 
       - alert: CephDaemonFlapping
         expr: max by (cluster, node, ceph_daemon) ($last_known(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}, 1d) and on (cluster, instance) up) >= 4

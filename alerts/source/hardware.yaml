@@ -89,7 +89,7 @@ groups:
         description: >-
           {{ $labels.path }} does not answer, or the node no longer has it.
           {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }}
-          {{- range query $down | sortByLabel "ceph_daemon" }} {{ .Labels.ceph_daemon }} is down.{{ end }}
+          {{- with query $down | sortByLabel "ceph_daemon" }}$first_five() {{ .Labels.ceph_daemon }} is down.$rest(" … and %d more."){{ end }}
           If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, delete its file in
           /var/lib/quorate-exporter/disks on {{ $labels.node }}.
 

@@ -38,10 +38,10 @@ groups:
           Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }}
           {{- $cluster := or $labels.cluster "" }}
           {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }}
-          {{- range $i, $guest := $failed | query | sortByLabel "id" }}
-          {{- if $i }},{{ else }}, of{{ end }} $id(.Labels.id)$name_of(.Labels.id)
+          {{- with $failed | query | sortByLabel "id" }}, of $counted(guest, guests):
+          $list($id(.Labels.id)$name_of(.Labels.id)
           {{- with printf "quorate_guest_migration_failed_target_info{cluster=%q, node=%q, id=%q}" $cluster $labels.node .Labels.id | query }}
-          to {{ . | first | label "target" }}{{ end }}
+          to {{ . | first | label "target" }}{{ end }})
           {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.
 
       - alert: MigrationFailing

@@ -172,8 +172,8 @@ groups:
         end_delay: 2m
         description: >-
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
-          {{- range printf "topk by (node) (1, timestamp(quorate_network_fault_info{%s}))" $in | query | sortByLabel "node" }}{{ .Labels.node }}:
-          {{ .Labels.text }}. {{ else }}No node reaches another one. {{ end }}Guests with disks in Ceph hang. They continue when the
+          {{- with printf "topk by (node) (1, timestamp(quorate_network_fault_info{%s}))" $in | query | sortByLabel "node" }}$first_five(){{ .Labels.node }}:
+          {{ .Labels.text }}. $rest("… and %d more. "){{ else }}No node reaches another one. {{ end }}Guests with disks in Ceph hang. They continue when the
           network is back. HA does not react to this.$storage_guests()
 
       # 1 if the network of a node is down, and no outage explains it. After a boot, a port needs up to a minute. If both networks
@@ -266,10 +266,10 @@ groups:
         end: the nodes reach each other again on the network {{ $labels.network }}
         description: >-
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
-          {{- range printf "label_join((quorate:ceph_network_split{%s} or $last_known(quorate:ceph_network_split:lasting{%[1]s}, 7d)) == 1, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}No way from
-          {{ .Labels.path }}. {{ end }}
-          {{- range printf "quorate_network_port_up == 0 and on (cluster, node, device) quorate_network_port_info{%s}" $in | query | sortByLabel "node" }}Port
-          {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.
+          {{- with printf "label_join((quorate:ceph_network_split{%s} or $last_known(quorate:ceph_network_split:lasting{%[1]s}, 7d)) == 1, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}$first_five()No way from
+          {{ .Labels.path }}. $rest("… and %d more. "){{ end }}
+          {{- with printf "quorate_network_port_up == 0 and on (cluster, node, device) quorate_network_port_info{%s}" $in | query | sortByLabel "node" }}$first_five()Port
+          {{ .Labels.device }} of {{ .Labels.node }} is down. $rest("… and %d more. "){{ end }}OSDs can go down and come back again and again, and guests can hang.
 
       # Members that lose full-size packets to all others. If there is none: those that lose them to some. Not while a worse alert
       # reports the loss.
@@ -316,8 +316,8 @@ groups:
           {{- else }}full-size packets are lost{{ end }}
         end: the MTU of node {{ $labels.node }} on the network {{ $labels.network }} is right again
         description: >-
-          {{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }}
-          {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of
+          {{ with printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }}$first_five()
+          {{- .Labels.node }} has {{ .Value }}. $rest("… and %d more. "){{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of
           Ceph can hang, although ping works.
           {{- if printf "ceph_healthcheck_slow_ops{cluster=%q} > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }}
           {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The

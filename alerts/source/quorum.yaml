@@ -112,9 +112,9 @@ groups:
           {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
           {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job='proxmox'} == 1)" $in }}
           {{- $others := printf "group by (node) (corosync_member_up{%s} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers }}
-          {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum on $nodes(query $answers | sortByLabel "node"):
-          {{ with printf "(%s) and on (node) quorate:node_alive{%s} == 1" $others $in | query | sortByLabel "node" }}cut off from $nodes(.)
-          {{- else }}no answer from $nodes(query $others | sortByLabel "node"){{ end }}
+          {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum on {{ with query $answers | sortByLabel "node" }}$nodes(){{ end }}:
+          {{ with printf "(%s) and on (node) quorate:node_alive{%s} == 1" $others $in | query | sortByLabel "node" }}cut off from $nodes()
+          {{- else }}no answer from {{ with query $others | sortByLabel "node" }}$nodes(){{ end }}{{ end }}
           {{- else }}The cluster has no quorum{{ end }}
         end: the cluster has quorum again
         description: >-
@@ -122,17 +122,17 @@ groups:
           {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job='proxmox'} == 0)" $in }}
           {{- $alive := printf "quorate_node_alive{%s} == 1 and on (cluster, instance) up{job='proxmox'} == 1" $in }}
           {{- $reached := printf "corosync_member_up{%s} == 1 and on (cluster, instance) up{job='proxmox'} > corosync_quorate" $in }}
-          {{- with query $silent | sortByLabel "node" }}Nodes that do not answer:
-          $nodes(.).
-          {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph:
-          $nodes(.).
+          {{- with query $silent | sortByLabel "node" }}$counted(node does, nodes do) not answer:
+          $nodes().
+          {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}$counted(node still answers, nodes still answer) in Ceph:
+          $nodes().
           {{ end }}
-          {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off:
-          $guests(.).
+          {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}$counted(guest, guests) may be off:
+          $guests().
           {{ end }}{{ end }}You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.
-          {{- "" }}$affected_guests(reset, That stops these guests)
+          {{- "" }}$affected_guests(reset, That stops $counted(guest, guests))
           {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~'corosync.+'})" (or $labels.cluster "") }}
-          {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }}
+          {{- with query $faults | sortByLabel "node" }}$first_five() On {{ .Labels.node }}, {{ .Labels.text }}.$rest(" … and %d more."){{ end }}
           {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}
 
       # Exists while the cluster has no quorum, or does not answer.
@@ -466,7 +466,7 @@ groups:
         description: >-
           {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
           {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}}
-          Nodes without its vote: $nodes(.).
+          $counted(node lacks, nodes lack) its vote: $nodes().
           {{ if printf "corosync_qdevice_cast_vote{%s} == 1 unless up == 0" $in | query -}}
           It votes for another node, so check the service corosync-qdevice on these nodes. {{ end }}{{ end -}}
           Guests are not affected now, but the next failure of a node can end the quorum.
@@ -478,8 +478,8 @@ groups:
         title: The vote of the quorum device is lost again and again
         end: the vote of the quorum device is no longer lost again and again
         description: >-
-          {{ range printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon='corosync-qdevice'}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }}
-          {{- .Labels.node }} lost it at least {{ .Value }} times. {{ end }}If a node fails at such a time, the cluster can lose quorum.
+          {{ with printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon='corosync-qdevice'}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }}$first_five()
+          {{- .Labels.node }} lost it at least {{ .Value }} times. $rest("… and %d more. "){{ end }}If a node fails at such a time, the cluster can lose quorum.
 
       # 1 if a node with quorum has an older corosync.conf than another one has, or last had while it answered.
       - alert: CorosyncConfigDiffers
@@ -560,7 +560,7 @@ groups:
         title: $lost_node(does not answer)
         end: node {{ $labels.node }} is back
         description: >-
-          {{ define "guests" }}$guests(sortByLabel "id" .).{{ end }}
+          {{ define "guests" }}{{ with sortByLabel "id" . }}$guests(){{ end }}.{{ end }}
           {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
           {{- $runs := printf "quorate:node_alive{%s} == 1" $of | query -}}
@@ -591,8 +591,8 @@ groups:
           {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}}
           {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
           {{- with query $ran | sortByLabel "id" }}
-          The state of these guests is unknown:
-          $guests(.).
+          The state of $counted(guest, guests) is unknown:
+          $guests().
           {{- end }}
 
       - alert: StandaloneNodeDown

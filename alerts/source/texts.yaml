@@ -17,15 +17,32 @@ macros:
       {{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") ID | query }}
       ({{ . | first | label "name" }}){{ end }}
 
-  # The guests in the result of a query, with commas between them.
+  # A list has at most five items, so that a message fits a phone at any size of the cluster. The text between $first_five() and $rest() is
+  # repeated for the first series in the dot. FORMAT gets the number of the other series, if there are any.
+  - name: first_five
+    text: '{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}'
+
+  - name: rest
+    parameters: [FORMAT]
+    text: '{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf FORMAT }}{{ end }}{{ end }}'
+
+  # The series in the dot as "a, b, c, d, e and 7 more". ITEM is the text for one of them.
+  - name: list
+    parameters: [ITEM]
+    text: '$first_five(){{ if $i }}, {{ end }}ITEM$rest(" and %d more")'
+
+  # The number of series in the dot, with the words for one or for several.
+  - name: counted
+    parameters: [ONE, SEVERAL]
+    text: '{{ len . }} {{ if eq (len .) 1 }}ONE{{ else }}SEVERAL{{ end }}'
+
+  # The list of the guests in the dot.
   - name: guests
-    parameters: [SERIES]
-    text: '{{ range $i, $g := SERIES }}{{ if $i }}, {{ end }}$guest($g.Labels){{ end }}'
+    text: $list($guest($g.Labels))
 
   # The same for nodes.
   - name: nodes
-    parameters: [SERIES]
-    text: '{{ range $i, $n := SERIES }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}'
+    text: $list({{ .Labels.node }})
 
   # A sentence about why the guest of the alert has failed, if that is known. The caller adds {{ else }} or {{ end }}.
   - name: with_guest_failure
@@ -47,18 +64,18 @@ macros:
     text: >-
       {{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect='EFFECT'}" (or $labels.cluster "") -}}
       {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))" $affected | query | sortByLabel "id" }}
-      HEAD: $guests(.).{{ end }}
+      HEAD: $guests().{{ end }}
 
   - name: storage_guests
-    text: $affected_guests(storage, Guests whose storage does not work)
+    text: $affected_guests(storage, Storage does not work for $counted(guest, guests))
 
   # A sentence with the other things that are down, from the dashboard's list of problems. An Alertmanager without the relay has no other
   # way to name a second fault, whose own message can be minutes away. OWN is the name of the alert.
   - name: other_alerts
     parameters: [OWN]
     text: >-
-      {{ with printf "topk(8, quorate:problem{cluster=%q, alertname=~'.+Down|Migration.+', alertname!='OWN'})" (or $labels.cluster "") | query | sortByLabel "what" }}
-      Other alerts, also pending ones: {{ range $i, $a := . }}{{ if $i }}, {{ end }}{{ $a.Labels.alertname }} ({{ $a.Labels.what }}){{ end }}.{{ end }}
+      {{ with printf "quorate:problem{cluster=%q, alertname=~'.+Down|Migration.+', alertname!='OWN'}" (or $labels.cluster "") | query | sortByLabel "what" }}
+      $counted(other alert, other alerts), firing or pending: $list({{ .Labels.alertname }} ({{ .Labels.what }})).{{ end }}
 
   # The title of NodeDown. "Cut off" and "down" need a witness, such as Ceph. Without one, the node is only SILENT.
   - name: lost_node

@@ -22,7 +22,7 @@ tests:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
               summary: 'A backup on node pve1 failed for ct:101, vm:100 (db)'
-              description: 'No successful backup since then: ct:101 to pbs, vm:100 (db) to pbs.'
+              description: '2 backups have not succeeded since then: ct:101 to pbs, vm:100 (db) to pbs.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - eval_time: 5m
         alertname: BackupFailed
@@ -30,7 +30,7 @@ tests:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
               summary: 'A backup on node pve1 failed for vm:100 (db)'
-              description: 'No successful backup since then: vm:100 (db) to pbs.'
+              description: '1 backup has not succeeded since then: vm:100 (db) to pbs.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - {eval_time: 7m, alertname: BackupFailed}
       - {eval_time: 12m, alertname: BackupFailed}
@@ -129,7 +129,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed for vm:100, vm:101, vm:102 and more, 50 guests in all'
-              description: 'No successful backup since then: vm:100 to pbs, vm:101 to pbs, vm:102 to pbs, vm:103 to pbs, vm:104 to pbs, vm:105 to pbs, vm:106 to pbs, vm:107 to pbs, vm:108 to pbs, vm:109 to pbs,
-                vm:110 to pbs, vm:111 to pbs, vm:112 to pbs, vm:113 to pbs, vm:114 to pbs, vm:115 to pbs, vm:116 to pbs, vm:117 to pbs, vm:118 to pbs, vm:119 to pbs and more.'
+              summary: 'A backup on node pve1 failed for vm:100, vm:101, vm:102, vm:103, vm:104 and 45 more'
+              description: '50 backups have not succeeded since then: vm:100 to pbs, vm:101 to pbs, vm:102 to pbs, vm:103 to pbs, vm:104 to pbs and 45 more.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md

@@ -168,5 +168,5 @@ tests:
           - exp_labels: {severity: warning, subject: migration, node: pve1}
             exp_annotations:
               summary: 'A migration away from node pve1 failed'
-              description: 'Failed migrations in the last 10 minutes: 1, of vm:100 (mail) to pve2. The guests usually still run on pve1. HA does not report this error.'
+              description: 'Failed migrations in the last 10 minutes: 1, of 1 guest: vm:100 (mail) to pve2. The guests usually still run on pve1. HA does not report this error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md

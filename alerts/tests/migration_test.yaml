@@ -36,7 +36,7 @@ tests:
           - exp_labels: {severity: warning, subject: migration, cluster: east, node: pve1}
             exp_annotations:
               summary: 'A migration away from node pve1 failed (east)'
-              description: 'Failed migrations in the last 10 minutes: 2, of ct:101, vm:100 (mail). The guests usually still run on pve1. HA does not report this error.'
+              description: 'Failed migrations in the last 10 minutes: 2, of 2 guests: ct:101, vm:100 (mail). The guests usually still run on pve1. HA does not report this error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
   - name: without a label cluster, and asked of two exporters, it is the same one alert

@@ -223,7 +223,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Nodes that do not answer: pve2, pve3. Guests that may be off: vm:100 (mail). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: '2 nodes do not answer: pve2, pve3. 1 guest may be off: vm:100 (mail). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: nor does a node whose corosync crashes then

@@ -25,7 +25,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', quorum: lost, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 stopped answering during the loss of quorum (a)'
-              description: 'pve2 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. The state of these guests is unknown: vm:102 (vm2).'
+              description: 'pve2 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. The state of 1 guest is unknown: vm:102 (vm2).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: one scrape fails

@@ -25,7 +25,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail). Guests whose storage does not work: vm:102 (db).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail). Storage does not work for 1 guest: vm:102 (db).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node with HA guests that still runs is reported before its watchdog resets it

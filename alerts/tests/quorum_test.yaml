@@ -511,7 +511,7 @@ tests:
           - exp_labels: {cluster: a, severity: warning, subject: quorum}
             exp_annotations:
               summary: 'The quorum device does not vote (a)'
-              description: 'Nodes without its vote: pve1, pve2. Guests are not affected now, but the next failure of a node can end the quorum.'
+              description: '2 nodes lack its vote: pve1, pve2. Guests are not affected now, but the next failure of a node can end the quorum.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md'
       - eval_time: 16m30s
         alertname: ClusterQuorumAtRisk
@@ -568,7 +568,7 @@ tests:
           - exp_labels: {cluster: a, severity: warning, subject: quorum}
             exp_annotations:
               summary: 'The quorum device does not vote (a)'
-              description: 'Nodes without its vote: pve1. It votes for another node, so check the service corosync-qdevice on these nodes. Guests are not affected now, but the next failure of a node can end the quorum.'
+              description: '1 node lacks its vote: pve1. It votes for another node, so check the service corosync-qdevice on these nodes. Guests are not affected now, but the next failure of a node can end the quorum.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md'
       - {eval_time: 6m30s, alertname: CorosyncExpectedVotesForced}
 

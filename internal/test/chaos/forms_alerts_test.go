@@ -110,12 +110,9 @@ func (s standIn) query(_ context.Context, expr string, _ time.Time) (promql.Vect
 		return answer, nil
 	}
 
-	sizes := []int{0, 0, 1, 2}
-	switch {
-	case s.alert == "BackupFailed": // it shortens long lists
-		sizes = append(sizes, 21)
-	case s.alert == "ClusterQuorumLost" && strings.HasPrefix(expr, "group by (node) ("): // each side of a split has a node
-		sizes = []int{1, 2}
+	sizes := []int{0, 0, 0, 1, 2, 7}                                                    // a list of 7 is shortened
+	if s.alert == "ClusterQuorumLost" && strings.HasPrefix(expr, "group by (node) (") { // each side of a split has a node
+		sizes = []int{1, 2, 7}
 	}
 
 	var answer promql.Vector

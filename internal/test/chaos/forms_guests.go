@@ -15,8 +15,8 @@ func guestForms() []form {
 		return []assertion{countsGuests, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes, underHA(ha)}
 	}
 	return []form{
-		says(`The state of these guests is unknown: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
-		says(`Guests that may be off: {G}`, guestsMayBeOff, guestsShouldRun),
+		says(`The state of {X} guests? is unknown: {G}`, countsGuests, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
+		says(`{X} guests? may be off: {G}`, countsGuests, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
 		says(`{X} guests? without HA stays? off if the watchdog resets {N}`+list, countsGuests, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} guests? without HA may have been off before the loss`+list, countsGuests, guestsAreOfLostNodes, underHA(false)),
@@ -48,9 +48,9 @@ func guestForms() []form {
 		says(`Not yet seen running again: {X} guests?: {G}`, countsGuests, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? may still be off`+list, countsGuests, guestsMayBeOff, guestsShouldRun),
 		says(`guest {G} runs again`, guestsRunAgain),
-		says(`Guests whose storage does not work: {G}`, guestsLackStorage),
-		says(`These guests have disks in Ceph: {G}`, cephIsUnread),
-		details(`Other alerts, also pending ones: .+`), // the views check the same list
+		says(`Storage does not work for {X} guests?: {G}`, countsGuests, guestsLackStorage),
+		says(`{X} guests? (has|have) disks in Ceph: {G}`, countsGuests, cephIsUnread),
+		details(`{X} other alerts?, firing or pending: .+`), // the views check the same list
 		says(`Affected \((storage \w+: .+|Ceph network is down)\): {X} guests?: {G}`, guestsLackStorage),
 		says(`Affected \(node is offline\): {X} guests?: {G}`, countsGuests, guestsAreOfLostNodes),
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
@@ -122,7 +122,7 @@ func guestForms() []form {
 			`It has ended at least {X} times in {P}, although no task has stopped it`,
 			`HA started it again each time`,
 			`In the last {P}, guests of {N} were not restarted on another node in time \(number: {X}\)`,
-			`Failed migrations in the last (hour|{P}): {X}(, of {G}( to {N}(, {G})?)*)?`,
+			`Failed migrations in the last (hour|{P}): {X}(, of {X} guests?: {G}( to {N}(, {G})?)*)?`,
 			`The HA manager has tried to fence {N} for more than {P}`,
 			`The node of {G} was lost, and HA was disarmed before the guest ran on another node`,
 			`{N} has been offline for at least {P}, and the HA manager does not start {G} on another node`,

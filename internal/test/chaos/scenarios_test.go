@@ -101,7 +101,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		{
 			name: "a node dies during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "power-loss"}),
-			want:   "The state of these guests is unknown: ct:100 (srv-aa)",
+			want:   "The state of 3 guests is unknown: ct:100 (srv-aa)",
 		},
 		{
 			name: "all nodes die during a loss of quorum", shape: watchedFromOutside, first: atBoot,

@@ -142,10 +142,10 @@ func (d draft) fromPager(i int) draft {
 
 func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 	nodeDown := draft{alert: "NodeDown", node: "pve3", severity: "critical", summary: "Node pve3 is down"}
-	nodeDownWithGuest := nodeDown.with("The state of these guests is unknown: vm:102 (srv-ac).")
+	nodeDownWithGuest := nodeDown.with("The state of 1 guest is unknown: vm:102 (srv-ac).")
 	noQuorum := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
 	cutOff := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "No quorum on pve1: cut off from pve2, pve3"}
-	cutOff.description = "Guests that may be off: vm:101 (srv-ab), vm:102 (srv-ac)."
+	cutOff.description = "2 guests may be off: vm:101 (srv-ab), vm:102 (srv-ac)."
 	full := draft{alert: "StorageFull", node: "pve3", severity: "warning", summary: "Storage local of pve3 is full"}
 	fullIsSolved := full.solved()
 	fullIsInDoubt := full.ending("Ended: Prometheus no longer reports this, and it may not be solved: " + full.summary)
@@ -220,17 +220,17 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 func TestTheEndOfAnOutageMustNameTheGuestsThatAreStillOff(t *testing.T) {
 	start := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
 	end := start.ending("Solved: the cluster has quorum again")
-	const first = "Guests that may be off: vm:100 (srv-aa)"
+	const first = " guests may be off: vm:100 (srv-aa)"
 	const named = "Not yet seen running again: 3 guests: vm:100 (srv-aa), vm:101 (srv-ab), vm:102 (srv-ac)"
 
 	// The nodes boot after 2 minutes, and start their guests 30 s later.
 	blackout := []event{{at: warmUp, lasts: time.Minute, action: "blackout"}}
 	for description, want := range map[string][]effect{
-		"":                     {omittedGuests},
-		named:                  nil,
-		first + " and 1 more.": {omittedGuests},
-		first + " and 2 more.": nil,
-		first + " and 3 more.": {omittedGuests},
+		"":                           {omittedGuests},
+		named:                        nil,
+		"2" + first + " and 1 more.": {omittedGuests},
+		"3" + first + " and 2 more.": nil,
+		"4" + first + " and 3 more.": {omittedGuests},
 	} {
 		s := playDeaf(t, threeNodes(0), 2*time.Minute+tick, blackout, func(s *sequence) {
 			start.send(s)
