@@ -84,8 +84,7 @@ func (c Content) Files(compose bool) (map[string][]byte, error) {
 	}
 
 	maps.Copy(files, manual.Files())
-	files[amtemplate.SlackPath] = []byte(amtemplate.SlackFile)
-	files[amtemplate.Path] = amtemplate.File()
+	maps.Copy(files, amtemplate.Files())
 	for name, text := range c.Rules {
 		files["rules/"+name] = text
 	}

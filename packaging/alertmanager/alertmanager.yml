@@ -8,6 +8,7 @@
 
 templates:
   - /etc/prometheus/quorate/templates/*.tmpl
+  - /etc/prometheus/quorate/templates/defaults/*.tmpl
 
 route:
   receiver: day
@@ -294,7 +295,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "CorosyncLinkLossy|CorosyncLinkSlow|QuorateLinksNotMeasured"']
     equal: [cluster, node]
 
-# A receiver needs the fields with templates for a readable message. docs/reference/alerts.md lists them for each service.
+# Chat and push services get a short text by default. docs/reference/alerts.md lists the fields for titles, mail and PagerDuty.
 receivers:
   # Critical alerts. Replace the webhook with a service that wakes you: pagerduty_configs, opsgenie_configs, pushover_configs, …
   - name: page

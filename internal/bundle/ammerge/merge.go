@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -92,16 +93,19 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if pasted > 0 {
 		r.Notes = append(r.Notes, "Commented out and replaced: "+human.Count(pasted, "inhibition rule")+" from the example of Quorate.")
 	}
-	if theirs.hasEmptySlackText() {
-		r.Notes = append(r.Notes, "Slack shows the text of Quorate's alerts only if Alertmanager can read "+templates[0]+". Otherwise it shows only the title.")
+	if templates != nil {
+		r.Notes = append(r.Notes, "Alertmanager must be able to read "+strings.Join(templates, ", ")+
+			". Otherwise a message about Quorate's alerts can be empty, or too long for the service.")
 	}
 	return r, r.describe(theirs, example, all)
 }
 
 // neededTemplates returns the template files of the bundle in dir that the user's receivers use.
 func (c config) neededTemplates(dir string) (files []string) {
-	if c.hasEmptySlackText() {
-		files = append(files, path.Join(dir, amtemplate.SlackPath))
+	for _, d := range amtemplate.Defaults() {
+		if slices.ContainsFunc(yamledit.Items(c.root, "receivers"), d.IsUsedBy) {
+			files = append(files, path.Join(dir, d.Path()))
+		}
 	}
 	if c.callsOurTemplates() {
 		files = append(files, path.Join(dir, amtemplate.Path))
@@ -123,8 +127,8 @@ func ourBlocks(example config, all []alert, choice Choice, templates []string) (
 		block yamledit.Block
 		items []*yaml.Node
 	}{
-		// Our template files come first: a later definition wins, so the user's own default text for Slack stays in effect.
-		{yamledit.Block{Path: []string{"templates"}, First: true}, flowList(templates...).Content},
+		// Our template files come first: a later definition wins, so the user's own default texts stay in effect.
+		{yamledit.Block{Path: []string{"templates"}, First: true, Pinned: true}, flowList(templates...).Content},
 		{yamledit.Block{Path: []string{"route", "routes"}, First: true, Note: note}, ourRoutes(all, choice)},
 		{yamledit.Block{Path: []string{"inhibit_rules"}}, inhibitions},
 		{yamledit.Block{Path: []string{"receivers"}}, []*yaml.Node{receiver}},

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	hook    = "receivers: [{name: a, webhook_configs: [{url: 'http://localhost/hunter2'}]}, {name: b}]\n"
-	minimal = "route: {receiver: a}\n" + hook
+	hook     = "receivers: [{name: a, webhook_configs: [{url: 'http://localhost/hunter2'}]}, {name: b}]\n"
+	minimal  = "route: {receiver: a}\n" + hook
+	telegram = "route: {receiver: a}\nreceivers: [{name: a, telegram_configs: [{chat_id: 1}]}]\n"
 )
 
 func must[T any](value T, err error) T {
@@ -176,6 +177,7 @@ func TestRemoveGivesBackTheBytes(t *testing.T) {
 		sample("pasted"),
 		"\ufeff" + strings.ReplaceAll(sample("typical"), "\n", "\r\n"),
 		"route:\n  receiver: a\n  routes:\ninhibit_rules: []\nreceivers:\n- name: a",
+		telegram,
 		"route: {receiver: a, routes: [\n  {receiver: b}]}\n" + hook,
 	} {
 		merged := string(mergeTwice(t, original, Choice{Bundle: "/b"}).Text)
@@ -212,19 +214,30 @@ func TestRemoveLeavesNoReceiverWithoutItsTemplate(t *testing.T) {
 }
 
 func TestOnlyNeededTemplatesAreAdded(t *testing.T) {
-	for slack, want := range map[string][]string{
-		"{channel: a}":  {"/in/templates/slack.tmpl"},
-		"{text: Alert}": nil,
-		`{text: '{{ template "quorate.text" . }}'}`: {"/in/templates/quorate.tmpl"},
+	for configs, want := range map[string][]string{
+		"slack_configs: [{channel: a}]":                                          {"/in/templates/slack.tmpl"},
+		"slack_configs: [{text: Alert}]":                                         nil,
+		`slack_configs: [{text: '{{ template "quorate.text" . }}'}]`:             {"/in/templates/quorate.tmpl"},
+		"telegram_configs: [{chat_id: 1}], discord_configs: [{title: a}]":        {"/in/templates/defaults/discord.tmpl", "/in/templates/defaults/telegram.tmpl"},
+		"telegram_configs: [{message: a}], email_configs: [{to: a}]":             nil,
+		`webex_configs: [{message: '{{ template "webex.default.message" . }}'}]`: {"/in/templates/defaults/webex.tmpl"},
 	} {
-		r := must(Merge([]byte("route: {receiver: a}\nreceivers: [{name: a, slack_configs: ["+slack+"]}]\n"), Choice{Bundle: "/host"}, "/in"))
+		r := must(Merge([]byte("route: {receiver: a}\nreceivers: [{name: a, "+configs+"}]\n"), Choice{Bundle: "/host"}, "/in"))
 		var got []string
 		for _, item := range yamledit.Items(must(yamledit.Parse(r.Text)), "templates") {
 			got = append(got, item.Value)
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("%s: got %v", slack, got)
+			t.Errorf("%s: got %v", configs, got)
 		}
+	}
+}
+
+// The later definition of a template wins.
+func TestTemplatesOfTheUserComeAfterOurs(t *testing.T) {
+	merged := mergeTwice(t, telegram+"templates:\n- mine.tmpl\n# BEGIN quorate\n- quorate/templates/quorate.tmpl\n# END quorate\n", Choice{}).Text
+	if files := yamledit.Items(must(yamledit.Parse(merged)), "templates"); len(files) != 2 || files[1].Value != "mine.tmpl" {
+		t.Errorf("got\n%s", merged)
 	}
 }
 

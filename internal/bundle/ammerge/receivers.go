@@ -83,18 +83,6 @@ func (c config) checkRoutedReceivers(ours ...string) error {
 	return nil
 }
 
-// hasEmptySlackText reports whether a receiver sends Slack's default text, which is empty.
-func (c config) hasEmptySlackText() bool {
-	for _, r := range yamledit.Items(c.root, "receivers") {
-		for _, slack := range yamledit.Items(r, "slack_configs") {
-			if text := yamledit.Get(slack, "text"); text == nil || strings.Contains(text.Value, `"slack.default.text"`) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // templateCall matches a call of our templates in the canonical form of a node.
 var templateCall = regexp.MustCompile(`template +\\"quorate\.`)
 

@@ -1,8 +1,9 @@
-package amtemplate
+package amtemplate_test
 
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"mime"
@@ -17,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/test/mailserver"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -48,16 +50,19 @@ type alertmanager struct {
 	last map[string]string
 }
 
-func startAlertmanager(t *testing.T) *alertmanager {
+func newAlertmanager(t *testing.T) *alertmanager {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("needs Alertmanager")
 	}
-	address := testkit.Address(t)
-	a := &alertmanager{url: "http://" + address, last: map[string]string{}}
-	services := httptest.NewServer(a)
-	t.Cleanup(services.Close)
-	config := "templates: [quorate.tmpl]\nroute: {receiver: all, group_wait: 0s, group_interval: 100ms}\nreceivers:\n  - name: all\n" +
+	return &alertmanager{url: "http://" + testkit.Address(t), last: map[string]string{}}
+}
+
+// startAlertmanager starts an Alertmanager whose receiver calls the optional templates.
+func startAlertmanager(t *testing.T) *alertmanager {
+	t.Helper()
+	a := newAlertmanager(t)
+	config := "templates: [templates/quorate.tmpl]\nroute: {receiver: all, group_wait: 0s, group_interval: 100ms}\nreceivers:\n  - name: all\n" +
 		receiver("discord", "webhook_url: MOCK/discord") +
 		receiver("email", "to: a@example.com, from: b@example.com, require_tls: false, smarthost: "+mailserver.Server{Receive: a.storeMail}.Start(t)) +
 		receiver("opsgenie", "api_key: k, api_url: MOCK/opsgenie/") +
@@ -66,12 +71,41 @@ func startAlertmanager(t *testing.T) *alertmanager {
 		receiver("telegram", "bot_token: k, chat_id: 1, api_url: MOCK/telegram") +
 		receiver("victorops", "api_key: k, routing_key: k, api_url: MOCK/victorops/") +
 		receiver("webex", "room_id: r, http_config: {authorization: {credentials: k}}, api_url: MOCK/webex")
+	a.start(t, config)
+	return a
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// writeFiles returns a new directory with some files.
+func writeFiles(t *testing.T, files map[string][]byte) string {
+	t.Helper()
 	dir := t.TempDir()
-	for name, text := range map[string]string{"quorate.tmpl": string(File()), "am.yml": strings.ReplaceAll(config, "MOCK", services.URL)} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+	for name, text := range files {
+		file := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return dir
+}
+
+// start runs Alertmanager beside the templates of the bundle. MOCK in config stands for the URL of the services.
+func (a *alertmanager) start(t *testing.T, config string) {
+	t.Helper()
+	services := httptest.NewServer(a)
+	t.Cleanup(services.Close)
+
+	files := amtemplate.Files()
+	files["am.yml"] = []byte(strings.ReplaceAll(config, "MOCK", services.URL))
+	dir := writeFiles(t, files)
+
+	address := strings.TrimPrefix(a.url, "http://")
 	cmd := exec.CommandContext(t.Context(), "prometheus-alertmanager", "--config.file="+filepath.Join(dir, "am.yml"),
 		"--storage.path="+dir, "--web.listen-address="+address, "--cluster.listen-address=", "--log.level=warn")
 	cmd.Env = []string{"TZ=UTC"}
@@ -80,7 +114,6 @@ func startAlertmanager(t *testing.T) *alertmanager {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the context has killed it
-	return a
 }
 
 func (a *alertmanager) ServeHTTP(w http.ResponseWriter, r *http.Request) {

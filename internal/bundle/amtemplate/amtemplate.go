@@ -28,59 +28,85 @@ const header = `{{/* Message templates for Alertmanager. Written by "quorate bun
 {{- end }}
 `
 
-// mainAlert is template code that sets $main to the alert that the message is about. That is the newest firing critical alert, or else the
-// newest firing alert. If no alert fires, it is the first one that has ended.
-const mainAlert = `{{- $main := index (or .Alerts.Firing .Alerts) 0 }}
-  {{- range .Alerts.Firing }}
-    {{- $critical := eq .Labels.severity "critical" }}
-    {{- if eq $critical (eq $main.Labels.severity "critical") }}
-      {{- if .StartsAt.After $main.StartsAt }}{{ $main = . }}{{ end }}
-    {{- else if $critical }}{{ $main = . }}{{ end }}
-  {{- end }}`
+// mainAlert is template code that sets $main to the alert that the message is about, and $title to its title. $more is empty unless other
+// alerts have the same status.
+//
+//go:embed main_alert.tmpl
+var mainAlert string
+
+// Sizes in bytes of a whole message, with its title.
+const (
+	phoneLimit    = 1400
+	pushoverLimit = 1024
+	mailLimit     = 60_000
+	// countsSize is kept free for the last lines, which count the alerts that are not listed.
+	countsSize = 85
+)
 
 // Stages of template pipelines, which escape or format a text.
 const (
 	oneLine  = `reReplaceAll "[\\pC\\pZ]+" " " | reReplaceAll "^ | $" ""`
 	entities = ` | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;"`
 	// Markdown has no escape for a mention such as @all, so an invisible character is put after the @.
-	markdown   = ` | reReplaceAll "[\\\\*_~\x60|\\[\\]<>#]" "\\$0" | reReplaceAll "(?i)@(all|channel|here|everyone)\\b" "@\u2060$1"`
-	paragraphs = ` | reReplaceAll "\n+" "\n\n"`
-	htmlLines  = ` | reReplaceAll "(?m)^Runbook: (https?://[^\"\\s]+)$" "Runbook: <a href=\"$1\">$1</a>" | reReplaceAll "\n" "<br>\n" | safeHtml`
+	markdown  = ` | reReplaceAll "[\\\\*_~\x60|\\[\\]<>#]" "\\$0" | reReplaceAll "(?i)@(all|channel|here|everyone)\\b" "@\u2060$1"`
+	htmlLines = ` | reReplaceAll "(?m)^Runbook: (https?://[^\"\\s]+)$" "Runbook: <a href=\"$1\">$1</a>" | reReplaceAll "\n" "<br>\n" | safeHtml`
+	// ellipsis ends a text that was cut at any byte. It drops the last word, which can be a part of a number, a character or an escape.
+	ellipsis = `reReplaceAll "\\S{0,30}$" "…" | reReplaceAll "&[a-z]{0,3}…$" "…"`
 )
 
 // A format has the escapes and the length limit of one kind of message, such as HTML mail or Telegram.
 type format struct {
-	name      string
-	escape    string // pipeline stages for each text that comes from an alert
-	escapeURL string
-	finish    string // last pipeline stages for the summary in the title, and for the whole text
-	// limit is the size in bytes above which a message lists no further alerts. It is below the limit of the service, to leave room for the
-	// title and the last lines.
-	limit int
+	name       string
+	escape     string // pipeline stages for each text that comes from an alert
+	escapeURL  string
+	finish     string // last pipeline stages for the title and for the text
+	paragraphs bool   // only an empty line breaks a line, as in Markdown
+	limit      int
 }
 
 // File returns the template file.
 func File() []byte {
 	text := header
 	for _, f := range []format{
-		{name: "quorate", limit: 3500},
-		{name: "quorate.short", limit: 930}, // Pushover allows 1,024 characters
-		{name: "quorate.long", limit: 60_000},
-		{name: "quorate.html", limit: 60_000, escape: entities, escapeURL: entities, finish: htmlLines},
-		// Telegram allows 4,096 characters. Alertmanager counts each character of an HTML entity towards that limit.
-		{name: "quorate.telegram", limit: 3500, escape: entities, escapeURL: entities, finish: " | safeHtml"},
-		{name: "quorate.slack", limit: 3500, escape: entities, escapeURL: entities},
-		{name: "quorate.markdown", limit: 3500, escape: markdown, finish: paragraphs}, // Discord allows 4,096 characters
+		{name: "quorate", limit: phoneLimit},
+		{name: "quorate.short", limit: pushoverLimit},
+		{name: "quorate.long", limit: mailLimit},
+		{name: "quorate.html", limit: mailLimit, escape: entities, escapeURL: entities, finish: htmlLines},
+		{name: "quorate.telegram", limit: phoneLimit, escape: entities, escapeURL: entities, finish: " | safeHtml"},
+		{name: "quorate.slack", limit: phoneLimit, escape: entities, escapeURL: entities},
+		{name: "quorate.markdown", limit: phoneLimit, escape: markdown, paragraphs: true},
 	} {
-		text += "\n" + strings.NewReplacer(
-			"@NAME@", f.name,
-			"@MAIN@", mainAlert,
-			"@ESCAPE@", oneLine+f.escape,
-			"@ESCAPE_URL@", oneLine+f.escapeURL,
-			"@FINISH@", f.finish,
-			"@LIMIT@", strconv.Itoa(f.limit),
-			"@DESCRIPTION_LIMIT@", strconv.Itoa(f.limit*3/5),
-		).Replace(formatTemplates)
+		text += "\n" + f.templates("true")
 	}
 	return []byte(text)
+}
+
+// Files returns all template files, by their places in the bundle.
+func Files() map[string][]byte {
+	files := map[string][]byte{Path: File()}
+	for _, d := range Defaults() {
+		files[d.Path()] = d.File()
+	}
+	return files
+}
+
+// templates returns the definitions of a format. They print only the alerts for which the template condition selected is true.
+func (f format) templates(selected string) string {
+	lineBreak := `\n`
+	if f.paragraphs {
+		lineBreak = `\n\n`
+	}
+	room := f.limit - countsSize
+
+	return strings.NewReplacer(
+		"@NAME@", f.name,
+		"@SELECTED@", selected,
+		"@ESCAPE@", oneLine+f.escape,
+		"@ESCAPE_URL@", oneLine+f.escapeURL,
+		"@ELLIPSIS@", ellipsis,
+		"@BREAK@", lineBreak,
+		"@FINISH@", f.finish,
+		"@LIMIT@", strconv.Itoa(room),
+		"@ADVICE_LIMIT@", strconv.Itoa(room/4), // the longest title, first step and link together still leave room in each format
+	).Replace(strings.ReplaceAll(formatTemplates, "@MAIN@", mainAlert))
 }

@@ -1,4 +1,4 @@
-package amtemplate
+package amtemplate_test
 
 import (
 	"fmt"
@@ -7,7 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf16"
+
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 )
 
 const (
@@ -110,11 +111,11 @@ func TestALongMessageKeepsItsFirstStepAndCountsAllAlerts(t *testing.T) {
 	a := startAlertmanager(t)
 	all := []alert{firing("critical", strings.Repeat("ü", 500), strings.Repeat("😀<", 3000))}
 	for i := range 60 {
-		all = append(all, firing("warning", fmt.Sprint(strings.Repeat(`_"`, 35), i), ""))
+		all = append(all, firing("warning", fmt.Sprint(strings.Repeat(`_"`, 15), i), ""))
 	}
 	a.post(t, all...)
-	a.want(t, "CRITICAL pve: "+strings.Repeat("ü", 195)+"… (and 60 more)", "discord.embeds.title")
-	limits := map[string]int{"telegram.text": 4096, "discord.embeds.description": 4096, "slack.attachments.text": 4000, "slack.attachments.footer": 1024}
+	a.want(t, "CRITICAL pve: "+strings.Repeat("ü", 68)+"… (and 60 more)", "discord.embeds.title")
+	limits := map[string]int{"telegram.text": 1400, "discord.embeds.description": 1400, "slack.attachments.text": 1400, "slack.attachments.footer": 1024}
 	for name, limit := range limits {
 		poll.Eventually(t, func() error {
 			if text := a.text(name); !strings.HasSuffix(text, fmt.Sprintf("… and %d more", 60-strings.Count(text, "\n- "))) {
@@ -123,10 +124,29 @@ func TestALongMessageKeepsItsFirstStepAndCountsAllAlerts(t *testing.T) {
 			return nil
 		})
 		text := a.text(name)
-		if n := len(utf16.Encode([]rune(text))); n > limit || !strings.Contains(text, "First step: Try ping.") || strings.Contains(text, "\uFFFD") {
-			t.Errorf("%s has %d characters: %s", name, n, text)
+		if n := len(text); n > limit || !strings.Contains(text, "First step: Try ping.") || strings.Contains(text, "\uFFFD") {
+			t.Errorf("%s has %d bytes: %s", name, n, text)
 		}
 	}
+}
+
+func TestAMessageFitsIfEachOfItsPartsIsLong(t *testing.T) {
+	a := startAlertmanager(t)
+	long := firing("critical", strings.Repeat("a ", 999), strings.Repeat("b ", 999))
+	long.Annotations["first_step"] = strings.Repeat("c ", 999)
+	long.Annotations["runbook_url"] = strings.Repeat("d", 234) // the longest that Pushover gets
+	older := firing("critical", "z is critical", "")
+	older.StartsAt = older.StartsAt.Add(-time.Minute)
+	all := []alert{long, older}
+	for i := range 200 {
+		all = append(all, firing("warning", fmt.Sprint(i), ""))
+	}
+	a.post(t, all...)
+
+	for _, name := range []string{"telegram.text", "webex.markdown"} {
+		a.wantShort(t, []string{"(and 201 more)", "b b", "First step: c c", "Runbook: d", "- z is critical"}, name)
+	}
+	a.wantShort(t, []string{"b b", "First step: c c", "Runbook: d"}, "slack.attachments.footer")
 }
 
 func TestAlertmanagerAcceptsTheFieldsOfServicesWithoutAMock(t *testing.T) {
@@ -142,7 +162,7 @@ func TestAlertmanagerAcceptsTheFieldsOfServicesWithoutAMock(t *testing.T) {
 }
 
 func TestTheFileDefinesOnlyOwnNamesAndAllThatFieldsUse(t *testing.T) {
-	file := string(File())
+	file := string(amtemplate.File())
 	if strings.Count(file, `define "`) != strings.Count(file, `define "quorate.`) {
 		t.Error("a template could replace one of the user")
 	}

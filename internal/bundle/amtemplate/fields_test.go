@@ -1,4 +1,4 @@
-package amtemplate
+package amtemplate_test
 
 // A Field is a setting of a receiver.
 type Field struct {

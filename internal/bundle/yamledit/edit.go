@@ -26,6 +26,8 @@ type Block struct {
 	// First puts the block before the user's entries instead of after them. If the user has put entries above the block of an earlier
 	// run, they stay above it. In a list in flow style, the block is always first.
 	First bool
+	// Pinned, with First, also moves the block above such entries.
+	Pinned bool
 }
 
 // Theirs parses only the user's part of a file: like Parse, but without Quorate's blocks. The nodes keep the line numbers of text.
@@ -82,9 +84,11 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 	}
 
 	s := newSource(stripped)
-	var positions []int
-	for _, b := range blocks {
-		positions = append(positions, entriesBeforeBlock(text, want, b.Path))
+	positions := make([]int, len(blocks))
+	for i, b := range blocks {
+		if !b.Pinned {
+			positions[i] = entriesBeforeBlock(text, want, b.Path)
+		}
 	}
 
 	// Add all missing keys and line breaks first, and only then the blocks. A later run finds the keys and line breaks already there, so

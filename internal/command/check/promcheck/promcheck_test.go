@@ -312,7 +312,9 @@ receivers:
   - {name: gone, webhook_configs: [{url: 'http://%s'}]}
 `, slack, testkit.Address(t))
 	merged := string(must(ammerge.Merge(own, ammerge.Choice{}, "")).Text)
-	s.write("quorate/"+amtemplate.SlackPath, amtemplate.SlackFile)
+	for name, text := range amtemplate.Files() {
+		s.write("quorate/"+name, string(text))
+	}
 	s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", merged),
 		"--storage.path="+s.dir, "--cluster.listen-address=")
 
@@ -326,7 +328,7 @@ receivers:
 
 	expect(t, run("prod", false), "untested message text: the text for me needs a template file", "untested notifications: none since")
 	expect(t, run("prod", true))
-	if got := <-messages; !strings.Contains(got, `"text":"Test alert of Quorate\nThis is a test`) {
+	if got := <-messages; !strings.Contains(got, `"text":"CRITICAL Test alert of Quorate\n`) || !strings.Contains(got, `\nFirst step: You do not`) {
 		t.Errorf("the message is %s", got)
 	}
 	expect(t, run("other", true), "failed receivers: no address in none", "failed test alert: your routes send it to none", "untested notifications")

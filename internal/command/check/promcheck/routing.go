@@ -191,8 +191,8 @@ func (c routing) checkTemplates(samples []amroute.Labels) []check.Item {
 	for _, r := range yamledit.Items(c.root, "receivers") {
 		name := yamledit.Text(r, "name")
 		needsFile := strings.Contains(yamledit.Canonical(r), `template \"quorate.`)
-		for _, slack := range yamledit.Items(r, "slack_configs") {
-			needsFile = needsFile || yamledit.Text(slack, "text") == amtemplate.SlackDefault
+		for _, d := range amtemplate.Defaults() {
+			needsFile = needsFile || d.IsUsedBy(r)
 		}
 		if needsFile && slices.ContainsFunc(samples, func(a amroute.Labels) bool { return slices.Contains(c.route.Receivers(a), name) }) {
 			names = append(names, name)
@@ -202,7 +202,7 @@ func (c routing) checkTemplates(samples []amroute.Labels) []check.Item {
 		return nil
 	}
 	return []check.Item{untested("message text", "the text for "+list(names)+" needs a template file, and it is unknown if Alertmanager finds it",
-		"add --test-alert, and check that the message has a text")}
+		`add --test-alert, and check that a line of the message begins with "First step"`)}
 }
 
 // checkReceivers checks that the sample alerts reach a receiver with a real address: not an empty receiver, a placeholder from an example,
