@@ -39,9 +39,11 @@ func (s *anyService) RoundTrip(req *http.Request) (*http.Response, error) {
 		if err := json.Unmarshal(field[2], &value); err != nil {
 			return nil, err
 		}
-		if string(field[1]) == "title" {
+		switch name := string(field[1]); {
+		case name == "title":
 			s.title = value
-		} else {
+		case name == "summary" && req.URL.Host == "flow.invalid": // a copy of the title, for the preview in Teams
+		default:
 			s.text = strings.TrimPrefix(s.text+"\n"+value, "\n")
 		}
 	}
