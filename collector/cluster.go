@@ -354,6 +354,7 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 				Device: d.Label("device"),
 				Path:   d.Label("path"),
 				Model:  d.Label("model"),
+				Serial: d.Label("serial"),
 				Use:    d.Label("use"),
 				Lost:   true,
 			})
@@ -367,6 +368,7 @@ func (f Facts) ClusterDisks() (all []cluster.Disk) {
 			Device:   device,
 			Path:     d.Label("path"),
 			Model:    d.Label("model"),
+			Serial:   d.Label("serial"),
 			Use:      d.Label("use"),
 			Failing:  value(metricname.DiskFailing, device).V == 1,
 			SpareLow: value(metricname.DiskSpareLow, device).V == 1,

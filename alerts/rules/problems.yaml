@@ -31,8 +31,11 @@ groups:
           or quorate:alert:seen unless on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
       - record: quorate:problem:cause
         expr: |-
-          max by (cluster, severity, alertname, node, link, ceph_daemon, id) (
-            label_replace(
+          max by (
+            cluster, severity, alertname, node, link, ceph_daemon, id,
+            boot, check, chip, collector, daemon, device, device_class, flag, job, network, pool, sensor, serial, source, storage, type
+          ) (
+            label_replace(label_replace(label_replace(
               quorate:alert:since{severity=~"critical|warning"}
               unless (
               # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make rules"
@@ -235,7 +238,9 @@ groups:
               and on (cluster, node) quorate:alert:since{alertname="QuorateDown"}
               # end of the generated part
               ),
-              "id", "qemu/$1", "vmid", "(.+)"
+              "id", "qemu/$1", "vmid", "(.+)"),
+              "check", "$1", "name", "(.+)"),
+              "check", "", "id", ".+"
             )
             # The alert about a halted VM goes on if its node dies, because nothing is solved. But the VM is off then.
             unless on (cluster, id, subject) label_replace(quorate:guest_node_lost, "subject", "migration", "", "")
@@ -275,7 +280,7 @@ groups:
               "from", "fact", "", ""
             )
           )
-      - record: quorate:problem
+      - record: quorate:problem:named
         expr: |-
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
             label_join(
@@ -290,6 +295,8 @@ groups:
             "what", "link $1 of $2", "what", ";;([^;]+);;(.*)"),
             "what", "$1 $2", "what", "(?:(?:qemu|lxc)/)?([^;]+);([^;]*);.*"),
             "what", "cluster", "what", "")
+      - record: quorate:problem
+        expr: min by (cluster, severity, alertname, node, link, ceph_daemon, id, name, what) (quorate:problem:named)
   - name: quorate-problems-last-known
     interval: 4m
     rules:

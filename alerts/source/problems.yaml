@@ -40,11 +40,15 @@ groups:
           quorate:alert:seen and present_over_time(quorate:alert:seen[75s])
           or quorate:alert:seen unless on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
 
-      # The same without alerts that are only effects of another one.
+      # The same without alerts that are only effects of another one. It keeps the labels from which cluster.AlertOf makes the key of a
+      # fault. The label name of a health check becomes check. That of a guest is dropped, because it can change during a fault.
       - record: quorate:problem:cause
         expr: |
-          max by (cluster, severity, alertname, node, link, ceph_daemon, id) (
-            label_replace(
+          max by (
+            cluster, severity, alertname, node, link, ceph_daemon, id,
+            boot, check, chip, collector, daemon, device, device_class, flag, job, network, pool, sensor, serial, source, storage, type
+          ) (
+            label_replace(label_replace(label_replace(
               quorate:alert:since{severity=~"critical|warning"}
               unless (
               # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make rules"
@@ -247,7 +251,9 @@ groups:
               and on (cluster, node) quorate:alert:since{alertname="QuorateDown"}
               # end of the generated part
               ),
-              "id", "qemu/$1", "vmid", "(.+)"
+              "id", "qemu/$1", "vmid", "(.+)"),
+              "check", "$1", "name", "(.+)"),
+              "check", "", "id", ".+"
             )
             # The alert about a halted VM goes on if its node dies, because nothing is solved. But the VM is off then.
             unless on (cluster, id, subject) label_replace(quorate:guest_node_lost, "subject", "migration", "", "")
@@ -299,7 +305,7 @@ groups:
           )
 
       # The same with a label what, which names the subject: "pve3", "osd.1 on pve1", "link 0 of pve3", "105 ci-runner", "cluster".
-      - record: quorate:problem
+      - record: quorate:problem:named
         expr: |
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
             label_join(
@@ -314,3 +320,7 @@ groups:
             "what", "link $1 of $2", "what", ";;([^;]+);;(.*)"),
             "what", "$1 $2", "what", "(?:(?:qemu|lxc)/)?([^;]+);([^;]*);.*"),
             "what", "cluster", "what", "")
+
+      # The same with one series for all disks, ports or health checks of a subject. It has the time of the oldest.
+      - record: quorate:problem
+        expr: min by (cluster, severity, alertname, node, link, ceph_daemon, id, name, what) (quorate:problem:named)

@@ -37,6 +37,7 @@ type Alert struct {
 	Severity Severity  `json:"severity"`
 	Node     string    `json:"node,omitempty"`
 	Daemon   string    `json:"daemon,omitempty"`  // the Ceph daemon that it is about
+	Object   string    `json:"object,omitempty"`  // what it is about besides Node, Daemon and Guest: a disk, port, link, storage, …
 	Detail   string    `json:"detail,omitempty"`  // the storage, local pool, health check or replication job that it is about
 	Network  string    `json:"network,omitempty"` // the network that it is about
 	Reason   string    `json:"reason,omitempty"`  // why that network is down, if it is known
@@ -68,16 +69,17 @@ func (s *State) SetPager(p *Pager) {
 	}
 }
 
-// isReportedBy reports whether an alert is about the same fault as the problem.
+// isReportedBy reports whether an alert is about the same fault as the problem. One problem can stand for several faults, such as all
+// guests of a lost node.
 func (p Problem) isReportedBy(a Alert) bool {
 	if a.Code != p.Code && !slices.Contains(p.otherAlerts, a.Code) {
 		return false
 	}
-	if a.Detail != "" && p.detail != "" && a.Detail != p.detail {
+	if !a.mayBeAbout(p.object) {
 		return false
 	}
 	subject := a.subject()
-	if subject == "" && p.detail == rootStorage { // a storage alert without a node is about a shared storage
+	if subject == "" && p.object == rootStorage { // a storage alert without a node is about a shared storage
 		return false
 	}
 
@@ -225,13 +227,13 @@ func (s State) isOutdated(a Alert) bool {
 func (s State) isAccepted(a Alert) bool {
 	return s.Ceph.Runs() && slices.ContainsFunc(s.Ceph.Checks, func(k Check) bool {
 		code, _ := checkAlert(k)
-		return k.Muted && code == a.Code
+		return k.Muted && code == a.Code && a.mayBeAbout(k.object())
 	})
 }
 
 // alertProblem returns a new problem for an alert whose fault the state does not show.
 func (s State) alertProblem(a Alert) Problem {
-	p := Problem{Code: a.Code, Severity: a.Severity, Subject: cmp.Or(a.subject(), "cluster"), Text: a.Summary, diskUse: a.DiskUse}
+	p := Problem{Code: a.Code, Severity: a.Severity, Subject: cmp.Or(a.subject(), "cluster"), Text: a.Summary, object: a.Object}
 	p.onlyAlert = true
 	if !a.Since.Before(s.lostAt(a.Node)) { // the loss of a node cannot be the cause of an older alert
 		p.Cause = s.causeOn(a.Node)

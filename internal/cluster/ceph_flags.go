@@ -123,7 +123,7 @@ func (s State) flagProblems() (all []Problem) {
 			text := "guests cannot read or write: " + f.sentence()
 			all = append(all, Problem{Code: CephIOPaused, Severity: Critical, Subject: "Ceph", Cause: s.afterShutdown(), Text: text})
 		case harms && !slices.Contains(s.Ceph.Codes(), f.check()):
-			all = append(all, Problem{Code: CephFlagsLeftSet, Severity: Warning, Subject: "Ceph", Text: f.sentence()})
+			all = append(all, Problem{Code: CephFlagsLeftSet, Severity: Warning, Subject: "Ceph", Text: f.sentence(), object: f.object()})
 		}
 	}
 	return all

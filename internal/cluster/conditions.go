@@ -74,10 +74,10 @@ func (s State) LinkCondition(l Link) Condition {
 	}
 	aboutLinks := func(a Alert) bool {
 		mayBeThisLink := a.Node == l.Peer || a.Node == s.Reader || a.Node == ""
-		return strings.HasPrefix(string(a.Code), "CorosyncLink") && mayBeThisLink
+		return strings.HasPrefix(string(a.Code), "CorosyncLink") && mayBeThisLink && a.mayBeAbout(l.Number)
 	}
 	if _, fires := s.worstAlert(aboutLinks); fires {
-		return Condition{Info, "up"} // not OK: an Alert does not name its link, so it can be about this one
+		return Condition{Info, "up"} // not OK: an alert names only one end of a link, so it can be about this one
 	}
 	if s.Probes[l].Lost > 0 {
 		return Condition{Info, "up"} // only the alert rules decide how many lost probes are a fault
@@ -102,7 +102,7 @@ func (s State) worstAlert(matches func(Alert) bool) (worst Alert, fires bool) {
 
 // RootSeverity returns the severity of the problem or risk of a node's root file system, or "" if it has none.
 func (v Verdict) RootSeverity(node string) Severity {
-	isRoot := func(p Problem) bool { return p.Subject == node && p.detail == rootStorage }
+	isRoot := func(p Problem) bool { return p.Subject == node && p.object == rootStorage }
 	p, found := find(v.Problems, isRoot)
 	if !found {
 		p, _ = find(v.Risks, isRoot)

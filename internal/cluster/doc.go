@@ -19,6 +19,7 @@
 //   - A problem is broken now. A risk breaks at the next failure. An obstacle keeps an operation from starting. All three have the
 //     type Problem. Only problems make a cluster unhealthy.
 //   - An effect is a problem that follows from another one, its cause.
+//   - An object is the part of a node or cluster that a fault is about, such as a disk or a health check. See FaultKey.
 //   - The verdict is the list of all problems and risks.
 //   - A forecast says what would happen after a failure. A Loss is the forecast for the whole cluster, and a GuestForecast that for
 //     one guest. An issue is a reason why a guest would not start, and a target is a node on which HA can start it.

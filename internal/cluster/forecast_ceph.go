@@ -297,7 +297,7 @@ func (s State) rebuildRisks() (all []Problem) {
 		if r.Loss == crush.OSDDomain {
 			lost = "an OSD"
 		}
-		all = append(all, Problem{Code: CephRebuildImpossible, Severity: Warning, Subject: r.Subject(),
+		all = append(all, Problem{Code: CephRebuildImpossible, Severity: Warning, Subject: r.Subject(), object: r.Subject(),
 			Text: fmt.Sprintf("Ceph cannot rebuild the copies of %s: OSDs of class %s would be %.0f %% full, and it stops at %.0f %%",
 				lost, r.Subject(), 100*r.Fill, 100*r.Limit),
 			Fix: "add OSDs of this class, or delete data"})

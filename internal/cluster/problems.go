@@ -54,19 +54,18 @@ type Problem struct {
 
 	otherAlerts   []Code   // alerts with another name than Code that report the same fault
 	otherSubjects []string // daemons or nodes that its alerts can name instead of Subject
-	detail        string   // the storage, pool or health check; must match Alert.Detail
+	object        string   // the disk, port, storage or other object, as in Alert.Object
 	check         string   // the code of the Ceph health check, if the problem only repeats that check
 	onlyAlert     bool     // only an alert reports it; the state does not show it
 	isPast        bool     // only an alert reports it, and it may be over
 	network       string   // the Ceph network that is down
-	diskUse       string   // Disk.Use of the lost disk that it is about
 }
 
 // A Cause identifies the problem from which another one follows.
 type Cause struct {
 	Code    Code   `json:"code"`
 	Subject string `json:"subject"`
-	DiskUse string `json:"-"` // distinguishes the lost disks of a node
+	Object  string `json:"-"` // as in Alert.Object
 }
 
 // A Guest is a guest that a problem affects.
@@ -89,7 +88,7 @@ func guestOf(g pve.Guest) Guest { return Guest{ID: g.SID(), Name: g.Name} }
 // IsEffect reports whether the problem follows from another one.
 func (p Problem) IsEffect() bool { return p.Cause != Cause{} }
 
-func (p Problem) asCause() Cause { return Cause{Code: p.Code, Subject: p.Subject, DiskUse: p.diskUse} }
+func (p Problem) asCause() Cause { return Cause{Code: p.Code, Subject: p.Subject, Object: p.object} }
 
 // maxNamedGuests is the highest number of guests that a sentence names.
 const maxNamedGuests = 30

@@ -83,7 +83,7 @@ func (s State) monitorProblems() (all []Problem) {
 // osdProblems returns the problems of OSDs that are down. The OSDs of one node share a problem, and those on a lost disk get a separate
 // one. An OSD that is down and out stays a problem until it is repaired or removed.
 func (s State) osdProblems() (all []Problem) {
-	type place struct{ node, diskUse string }
+	type place struct{ node, disk string }
 	down := map[place][]pve.OSD{}
 	var places []place
 	for _, o := range s.Ceph.OSDs {
@@ -94,15 +94,15 @@ func (s State) osdProblems() (all []Problem) {
 		}
 	}
 
-	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.diskUse, b.diskUse)) })
+	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.disk, b.disk)) })
 	for _, at := range slices.Compact(places) {
-		all = append(all, s.osdProblem(at.node, at.diskUse, down[at]))
+		all = append(all, s.osdProblem(at.node, at.disk, down[at]))
 	}
 	return all
 }
 
-// osdProblem returns the problem of some OSDs of one node that are down. diskUse is the Disk.Use of the lost disk that they need, or "".
-func (s State) osdProblem(node, diskUse string, osds []pve.OSD) Problem {
+// osdProblem returns the problem of some OSDs of one node that are down. disk is the lost disk that they need, or "".
+func (s State) osdProblem(node, disk string, osds []pve.OSD) Problem {
 	slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
 
 	p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), otherAlerts: []Code{CephOSDHostDown}}
@@ -120,9 +120,9 @@ func (s State) osdProblem(node, diskUse string, osds []pve.OSD) Problem {
 		p.Text += " and out"
 		p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
 	}
-	if diskUse != "" && !p.IsEffect() {
-		p.diskUse = diskUse
-		p.Cause = Cause{Code: DiskLost, Subject: node, DiskUse: diskUse}
+	if disk != "" && !p.IsEffect() {
+		p.object = disk
+		p.Cause = Cause{Code: DiskLost, Subject: node, Object: disk}
 	}
 	return p
 }
@@ -303,11 +303,8 @@ func nthCopy(n int) string {
 func (s State) checkProblems(found []Problem) (all []Problem) {
 	c := s.Ceph
 	for _, k := range c.Checks {
-		p := Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code, check: k.Code}
+		p := Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code, check: k.Code, object: k.object()}
 		p.Code, p.Severity = checkAlert(k)
-		if p.Code == CephHealthWarning || p.Code == CephHealthError {
-			p.detail = k.Code
-		}
 		isSameFault := func(other Problem) bool { return other.Code == p.Code && other.Severity != Unknown }
 		if !k.isOwnProblem() || slices.ContainsFunc(found, isSameFault) {
 			continue

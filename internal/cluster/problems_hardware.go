@@ -31,27 +31,27 @@ func (p LocalPool) isUnavailable() bool {
 // isBroken reports whether guests cannot use their disks in the pool.
 func (p LocalPool) isBroken() bool { return p.isFull() || p.isUnavailable() }
 
-// lostDiskOf returns the Disk.Use of the lost disk that belongs to an OSD, or "" if the OSD has lost no disk.
+// lostDiskOf returns the lost disk that belongs to an OSD, named as in Alert.Object, or "" if the OSD has lost no disk.
 func (s State) lostDiskOf(o pve.OSD) string {
 	hasOSD := func(node, use string) bool {
 		return node == o.Node && slices.Contains(strings.Split(use, ", "), pve.OSDID(o.ID).String())
 	}
 	if d, found := find(s.Disks, func(d Disk) bool { return d.Lost && hasOSD(d.Node, d.Use) }); found {
-		return d.Use
+		return d.object()
 	}
 	if s.Pager == nil {
 		return ""
 	}
 	// The exporter's state has only the disks of its own node. The alerts show the lost disks of the other nodes.
 	a, _ := find(s.Pager.Alerts, func(a Alert) bool { return a.Code == DiskLost && hasOSD(a.Node, a.DiskUse) })
-	return a.DiskUse
+	return a.Object
 }
 
 // hardwareProblems returns the problems of lost disks, of degraded or broken local pools, and of exporters that fail to report their node.
 func (s State) hardwareProblems() (all []Problem) {
 	for _, d := range s.Disks {
 		if d.Lost {
-			all = append(all, Problem{Code: DiskLost, Severity: Warning, Subject: d.Node, Text: d.name() + " is missing or cannot be read", diskUse: d.Use})
+			all = append(all, Problem{Code: DiskLost, Severity: Warning, Subject: d.Node, Text: d.name() + " is missing or cannot be read", object: d.object()})
 		}
 	}
 
@@ -76,7 +76,7 @@ func (s State) hardwareProblems() (all []Problem) {
 			continue
 		}
 
-		p.detail = pool.Name
+		p.object = pool.Name
 		if pool.isBroken() {
 			p.Guests = s.guestsInPool(pool)
 		}

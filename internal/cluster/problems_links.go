@@ -21,7 +21,7 @@ func (s State) linkProblems() (all []Problem) {
 
 func (s State) linkProblem(l Link) Problem {
 	node := s.brokenEnd(l)
-	p := Problem{Code: CorosyncLinkDown, Severity: Warning, Subject: node}
+	p := Problem{Code: CorosyncLinkDown, Severity: Warning, Subject: node, object: l.Number}
 	p.Text = fmt.Sprintf("corosync link %s to %s is down", l.Number, node)
 	if node == s.Reader {
 		p.Text = fmt.Sprintf("corosync link %s of %s is down", l.Number, node)

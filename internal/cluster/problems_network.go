@@ -80,9 +80,10 @@ func (s State) cephNetworkProblems() (all []Problem) {
 	}
 	for _, name := range []string{CephPublicNetwork, CephClusterNetwork} {
 		for _, p := range s.problemsOfCephNetwork(name) {
-			if !slices.ContainsFunc(all, func(known Problem) bool { return known.asCause() == p.asCause() }) {
+			if !slices.ContainsFunc(all, func(known Problem) bool { return known.Code == p.Code && known.Subject == p.Subject }) {
 				p.Severity = Critical
 				p.network = name
+				p.object = name
 				all = append(all, p)
 			}
 		}
@@ -357,7 +358,7 @@ func (s State) mtuProblems(worse []Problem) (all []Problem) {
 			continue
 		}
 
-		p := Problem{Code: CephNetworkMTUWrong, Severity: Warning, Subject: n.Node}
+		p := Problem{Code: CephNetworkMTUWrong, Severity: Warning, Subject: n.Node, object: n.Name}
 		p.Text = fmt.Sprintf("the MTU of %s on %s is wrong: ", n.Node, cephNetworkName(n.Name))
 		switch others, isTie := s.otherMTUs(n); {
 		case isTie:
@@ -422,7 +423,8 @@ func (s State) portProblems() (all []Problem) {
 
 		takesDownCorosyncOrCeph := slices.ContainsFunc(down, func(name string) bool { return name != MigrationNetwork })
 		isNamed := s.HasQuorum() && len(s.Nodes) > 1 && takesDownCorosyncOrCeph
-		p := Problem{Code: NetworkPortDown, Severity: Warning, Subject: port.Node, Text: "port " + port.Name + " of " + port.Node}
+		p := Problem{Code: NetworkPortDown, Severity: Warning, Subject: port.Node, object: port.Name}
+		p.Text = "port " + port.Name + " of " + port.Node
 		switch {
 		case isNamed:
 			continue

@@ -38,9 +38,10 @@ func (s State) causeOn(node string) Cause {
 // cannot read the cluster.
 func (s State) serviceProblems() (all []Problem) {
 	for _, unit := range s.Down {
-		p := Problem{Code: QuorateSourceDown, Severity: Critical, Subject: s.reader()}
-		if unit == "corosync" {
-			p.Code = NodeCorosyncDown
+		p := Problem{Code: NodeCorosyncDown, Severity: Critical, Subject: s.reader()}
+		if unit != "corosync" {
+			p.Code = QuorateSourceDown
+			p.object = "pmxcfs"
 		}
 		p.Text = fmt.Sprintf("%s does not answer on %s; check `systemctl status %s` there", unit, s.reader(), unit)
 		all = append(all, p)
@@ -277,7 +278,7 @@ func (s State) answerProblems() (all []Problem) {
 			p.Text = a.Node + " does not answer, neither its API nor SSH"
 			if i := slices.IndexFunc(s.Links, func(l Link) bool { return l.Peer == a.Node }); i >= 0 {
 				// The API and SSH probably use the same network as the corosync link that is down.
-				p.Cause = Cause{Code: CorosyncLinkDown, Subject: s.brokenEnd(s.Links[i])}
+				p.Cause = s.linkProblem(s.Links[i]).asCause()
 			}
 			if !s.HasQuorum() {
 				p.Cause = quorumLost()

@@ -19,6 +19,7 @@ type Disk struct {
 	Device   string // the name in the kernel
 	Path     string // the name for smartctl
 	Model    string
+	Serial   string
 	Use      string
 	Failing  bool
 	SpareLow bool
@@ -41,7 +42,7 @@ func (d Disk) name() string {
 // Risks returns what is wrong with the disk.
 func (d Disk) Risks() (all []Problem) {
 	add := func(code Code, what string) {
-		all = append(all, Problem{Code: code, Severity: Warning, Subject: d.Node, Text: d.name() + " " + what})
+		all = append(all, Problem{Code: code, Severity: Warning, Subject: d.Node, Text: d.name() + " " + what, object: d.object()})
 	}
 	if d.Failing {
 		add(DiskFailing, "is failing according to SMART; replace it")
@@ -84,7 +85,7 @@ func (s State) risks() (all []Problem) {
 	for _, p := range s.LocalPools {
 		if p.ThinMetadata > thinNearFull && !p.isFull() {
 			text := fmt.Sprintf("the metadata of thin pool %s on %s is %.0f %% full", p.Name, p.Node, 100*p.ThinMetadata)
-			all = append(all, Problem{Code: ThinPoolMetadataNearFull, Severity: Warning, Subject: p.Node, Text: text})
+			all = append(all, Problem{Code: ThinPoolMetadataNearFull, Severity: Warning, Subject: p.Node, Text: text, object: p.Name})
 		}
 	}
 	return append(all, s.Growth.risks()...)
@@ -139,5 +140,6 @@ func (s State) poolRisks() (all []Problem) {
 
 // Risk returns the risk that a receiver gets no alerts.
 func (u Undelivered) Risk() Problem {
-	return Problem{Code: AlertsNotDelivered, Severity: Warning, Subject: u.Node, Text: u.Node + " cannot send alerts to " + u.To}
+	text := u.Node + " cannot send alerts to " + u.To
+	return Problem{Code: AlertsNotDelivered, Severity: Warning, Subject: u.Node, Text: text, object: u.object()}
 }

@@ -169,7 +169,7 @@ func (s State) storageProblems() (all []Problem) {
 func (s State) storageFindings() (all []Problem) {
 	for _, c := range s.StorageConditions() {
 		n, _ := s.Node(c.Node)
-		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), otherSubjects: append(c.missing, c.Node), detail: c.Name}
+		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), otherSubjects: append(c.missing, c.Node), object: c.Name}
 
 		switch {
 		case c.code == "":
@@ -204,7 +204,7 @@ func (s State) storageFindings() (all []Problem) {
 func (s State) rootFindings() (all []Problem) {
 	for _, n := range s.Nodes {
 		use := Storage{Size: n.RootSize, Used: n.RootUsed}.use()
-		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name, detail: rootStorage}
+		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name, object: rootStorage}
 		word := "nearly full"
 		if use > storageFull {
 			p.Code = StorageFull
@@ -229,7 +229,7 @@ type Growth struct {
 
 // risks returns a risk if the storage is nearly full, or will be within growthHorizon at its past rate of growth.
 func (g Growth) risks() []Problem {
-	p := Problem{Code: StorageGrowth, Severity: Warning, Subject: "storage " + g.Storage}
+	p := Problem{Code: StorageGrowth, Severity: Warning, Subject: "storage " + g.Storage, object: g.Storage}
 	switch left, ok := fullIn(g.Times, g.Used, g.Size*cephNearFull); {
 	case !ok || left > growthHorizon:
 		return nil

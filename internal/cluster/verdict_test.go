@@ -100,7 +100,7 @@ warning CephOSDDown: osd.1 on pve2 is down and out; Ceph does without it until y
 		{"an OSD is the effect of its lost disk", func(s *State) {
 			stopOSD(s, 1)
 			s.Ceph.Needed = map[string]bool{"pve1": true, "pve2": false, "pve3": true}
-			s.Disks = []Disk{{Node: "pve2", Path: "/dev/sdb", Use: "boot loader, osd.1", Lost: true}}
+			s.Disks = []Disk{{Node: "pve2", Device: "sdb", Path: "/dev/sdb", Use: "boot loader, osd.1", Lost: true}}
 		}, `
 warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
   warning CephOSDDown: osd.1 on pve2 is down
@@ -112,9 +112,9 @@ warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
 				s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: id, Node: "pve2", In: true})
 			}
 			s.Disks = []Disk{
-				{Node: "pve2", Path: "/dev/sda", Use: "ZFS pool rpool", Lost: true},
-				{Node: "pve2", Path: "/dev/sdb", Use: "osd.5, osd.6", Lost: true},
-				{Node: "pve2", Path: "/dev/sdc", Use: "osd.7", Lost: true},
+				{Node: "pve2", Device: "sda", Path: "/dev/sda", Use: "ZFS pool rpool", Lost: true},
+				{Node: "pve2", Device: "sdb", Path: "/dev/sdb", Use: "osd.5, osd.6", Lost: true},
+				{Node: "pve2", Device: "sdc", Path: "/dev/sdc", Use: "osd.7", Lost: true},
 			}
 		}, `
 warning DiskLost: /dev/sda on pve2 is missing or cannot be read
@@ -127,7 +127,7 @@ warning CephOSDDown: osd.8 on pve2 is down
 		{"only the pager has the lost disk of an OSD", func(s *State) {
 			s.Ceph.OSDs[1].Up = false
 			s.Pager = &Pager{Alerts: []Alert{
-				{Code: DiskLost, Severity: Warning, Node: "pve2", DiskUse: "osd.1", Summary: "Disk of osd.1 on pve2 is lost", Firing: true},
+				{Code: DiskLost, Severity: Warning, Node: "pve2", Object: "S1", DiskUse: "osd.1", Summary: "Disk of osd.1 on pve2 is lost", Firing: true},
 				{Code: CephOSDDown, Severity: Warning, Node: "pve2", Daemon: "osd.1", Firing: true, Inhibited: true},
 			}}
 		}, `
@@ -136,7 +136,7 @@ warning DiskLost: Disk of osd.1 on pve2 is lost [alert DiskLost fires]
 `},
 		{"an OSD is not the effect of another disk", func(s *State) {
 			s.Ceph.OSDs[1].Up = false
-			s.Disks = []Disk{{Node: "pve2", Path: "/dev/sdb", Use: "osd.12", Lost: true}}
+			s.Disks = []Disk{{Node: "pve2", Device: "sdb", Path: "/dev/sdb", Use: "osd.12", Lost: true}}
 		}, `
 warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
 warning CephOSDDown: osd.1 on pve2 is down

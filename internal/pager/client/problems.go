@@ -45,50 +45,57 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 
 // alertRows are the results of problemsQuery that are about alerts.
 type alertRows struct {
-	problems []*model.Sample        // the series of quorate:problem; each value is the time since which the problem is seen
-	firing   map[alertKey]bool      // the alerts that fire in Prometheus
-	pending  map[alertKey]time.Time // when each alert became pending
-	starts   map[alertKey]time.Time // when a node or the quorum was lost, if an exporter saw it happen
+	problems map[cluster.FaultKey]*model.Sample // each value is the time since which the problem is seen
+	firing   faultSet                           // the alerts that fire in Prometheus
+	pending  map[cluster.FaultKey]time.Time     // when each alert became pending
+	starts   map[cluster.FaultKey]time.Time     // when a node or the quorum was lost, if an exporter saw it happen
 }
 
 func alertRowsOf(rows model.Vector) alertRows {
-	found := alertRows{firing: map[alertKey]bool{}, pending: map[alertKey]time.Time{}, starts: map[alertKey]time.Time{}}
+	found := alertRows{
+		problems: map[cluster.FaultKey]*model.Sample{},
+		firing:   faultSet{},
+		pending:  map[cluster.FaultKey]time.Time{},
+		starts:   map[cluster.FaultKey]time.Time{},
+	}
 	for _, row := range rows {
+		a := cluster.AlertOf(row.Metric)
 		switch row.Metric["part"] {
 		case "problem":
-			found.problems = withProblem(found.problems, row)
+			// After a restart of Prometheus, the problem of a guest can briefly have a second series, which lacks the guest's name.
+			if found.problems[a.Key()] == nil || a.Guest.Name != "" {
+				found.problems[a.Key()] = row
+			}
 		case "outage":
 			addStart(found.starts, row, "ClusterQuorumLost", "ClusterUnreachable")
 		case "lost":
 			addStart(found.starts, row, "NodeDown", "NodeNotBack", "NodeCorosyncDown")
 		case "firing":
-			found.firing[alertKeyOf(row.Metric)] = true
+			found.firing.add(a)
 		case "pending":
-			found.pending[alertKeyOf(row.Metric)] = time.Unix(int64(row.Value), 0)
+			found.pending[a.Key()] = time.Unix(int64(row.Value), 0)
 		}
 	}
 	return found
 }
 
-// withProblem adds a series of quorate:problem to a list. For a short time, the problem of a guest can have two series that differ only in
-// the name of the guest, for example after a restart of Prometheus. The list keeps one of them, and prefers one with a name.
-func withProblem(all []*model.Sample, row *model.Sample) []*model.Sample {
-	i := slices.IndexFunc(all, func(other *model.Sample) bool { return isSameGuestProblem(other.Metric, row.Metric) })
-	if i < 0 {
-		return append(all, row)
+// seenSince returns the time since which Prometheus lists a problem, or zero if it does not list it.
+func (r alertRows) seenSince(key cluster.FaultKey) time.Time {
+	row := r.problems[key]
+	if row == nil {
+		return time.Time{}
 	}
-	if all[i].Metric["name"] == "" {
-		all[i] = row
-	}
-	return all
+	return time.Unix(int64(row.Value), 0)
 }
 
-// isSameGuestProblem reports whether two series of quorate:problem are about the same fault of the same guest.
-func isSameGuestProblem(a, b model.Metric) bool {
-	if a["id"] == "" || a["id"] != b["id"] {
-		return false
-	}
-	return alertKeyOf(a) == alertKeyOf(b) && a["severity"] == b["severity"] && a["cluster"] == b["cluster"]
+// A faultSet has the keys of the problems that some alerts report.
+type faultSet map[cluster.FaultKey]bool
+
+// add adds the key of an alert with and without its object, because the rules of older releases record one problem for all objects.
+func (s faultSet) add(a cluster.Alert) {
+	s[a.Key()] = true
+	a.Object = ""
+	s[a.Key()] = true
 }
 
 // addNodes adds the results of problemsQuery about absent nodes, boots, the corosync ring and the last `quorate shutdown`.
@@ -168,13 +175,13 @@ func addNetworkStates(out *cluster.Pager, rows model.Vector) {
 }
 
 // problemsQuery returns one query for all that Problems needs, so that all results are from the same moment. The label "part" of a result
-// says which subquery it is from.
+// says which subquery it is from. The rules of older releases have only quorate:problem, and not quorate:problem:named.
 //
 // The parts "port fault", "small only" (a wrong MTU) and "bad path" are possible causes of a network fault. Their value is a rank, and the
 // cause with the highest rank is shown. "* 0 + 2" and "* 0 + 1" set the ranks of the last two. A port fault has a timestamp as its value,
 // so it ranks above both.
 func problemsQuery(clusterName string) string {
-	expr := `label_replace(quorate:problem, "part", "problem", "", "")
+	expr := `label_replace(quorate:problem:named or on (cluster, alertname) quorate:problem, "part", "problem", "", "")
 		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
 		or label_replace(ALERTS_FOR_STATE{severity=~"critical|warning"}, "part", "pending", "", "")
 		or label_replace(quorate:guest_off, "part", "guest", "", "")
@@ -211,9 +218,9 @@ func OfCluster(expr, clusterName string) string {
 
 // addStart records the time in a row as the start of the fault for each of the named alerts. The start is not taken from quorate:problem,
 // because Alertmanager can have these alerts before that series does.
-func addStart(starts map[alertKey]time.Time, row *model.Sample, alerts ...string) {
-	for _, name := range alerts {
-		starts[alertKey{name: name, node: string(row.Metric["node"])}] = time.Unix(int64(row.Value), 0)
+func addStart(starts map[cluster.FaultKey]time.Time, row *model.Sample, alerts ...cluster.Code) {
+	for _, code := range alerts {
+		starts[cluster.FaultKey{Code: code, Node: string(row.Metric["node"])}] = time.Unix(int64(row.Value), 0)
 	}
 }
 
@@ -260,65 +267,53 @@ func (c networkCauses) add(row *model.Sample, text string) {
 	}
 }
 
-// An alertKey matches an alert with its series of quorate:problem. It has only the labels that both have.
-type alertKey struct{ name, node, link, daemon, id string }
-
-func alertKeyOf(labels model.Metric) alertKey {
-	i := alertKey{
-		name:   string(labels["alertname"]),
-		node:   string(labels["node"]),
-		link:   string(labels["link"]),
-		daemon: string(labels["ceph_daemon"]),
-		id:     string(labels["id"]),
-	}
-	if vmid := labels["vmid"]; vmid != "" {
-		i.id = pve.GuestIDOfKind(pve.KindVM, string(vmid)).Label()
-	}
-	return i
-}
-
 // mergeAlerts returns the alerts that Alertmanager has (managed), and the problems that only Prometheus has, sorted by their start. For the
 // start, it takes the first known time in this order: an exporter saw the fault begin, the problem was first seen, the alert became
 // pending, the alert fired.
 func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
-	seen := map[alertKey]time.Time{}
-	for _, row := range rows.problems {
-		seen[alertKeyOf(row.Metric)] = time.Unix(int64(row.Value), 0)
-	}
-
 	all := []cluster.Alert{}
-	inAlertmanager := map[alertKey]bool{}
+	inAlertmanager := faultSet{}
 	for _, m := range managed {
-		labels := model.Metric{}
-		for name, value := range m.Labels {
-			labels[model.LabelName(name)] = model.LabelValue(value)
-		}
-		id := alertKeyOf(labels)
-		a := newAlert(labels)
-		a.Since = cmp.Or(rows.starts[id], seen[id], rows.pending[id], m.StartsAt)
-		a.OnlySeen = rows.starts[id].IsZero()
+		a := cluster.AlertOf(m.Labels)
+		key := a.Key()
+		a.Since = cmp.Or(rows.starts[key], rows.seenSince(key), rows.pending[key], m.StartsAt)
+		a.OnlySeen = rows.starts[key].IsZero()
 		a.Firing = true
 		a.Silenced = len(m.Status.SilencedBy) > 0
 		a.Inhibited = len(m.Status.InhibitedBy) > 0
 		// Drop the name of the cluster from the summary: the status page and `quorate status` show only one cluster.
-		a.Summary = cmp.Or(strings.TrimSuffix(m.Annotations["summary"], " ("+m.Labels["cluster"]+")"), a.Summary)
-		inAlertmanager[id] = true
+		a.Summary = strings.TrimSuffix(m.Annotations["summary"], " ("+m.Labels["cluster"]+")")
+		if a.Summary == "" {
+			a.Summary = meaningOf(a.Code)
+		}
+		inAlertmanager.add(a)
 		all = append(all, a)
 	}
 
-	for _, row := range rows.problems {
-		if id := alertKeyOf(row.Metric); !inAlertmanager[id] {
-			a := newAlert(row.Metric)
-			a.Since = cmp.Or(rows.starts[id], seen[id])
-			a.OnlySeen = rows.starts[id].IsZero()
-			a.Firing = rows.firing[id]
-			all = append(all, a)
+	for key, row := range rows.problems {
+		if inAlertmanager[key] {
+			continue
 		}
+
+		a := newAlert(row.Metric)
+		a.Since = cmp.Or(rows.starts[key], rows.seenSince(key))
+		a.OnlySeen = rows.starts[key].IsZero()
+		a.Firing = rows.firing[key]
+		if !a.Firing {
+			a.Network = "" // a pending alert is no evidence that its network is down and that guests hang
+		}
+		all = append(all, a)
 	}
 
 	all = slices.DeleteFunc(all, isNoProblem)
 	slices.SortFunc(all, func(a, b cluster.Alert) int {
-		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Summary, b.Summary))
+		return cmp.Or(
+			a.Since.Compare(b.Since),
+			cmp.Compare(a.Code, b.Code),
+			cmp.Compare(a.Summary, b.Summary),
+			cmp.Compare(a.Key().Object, b.Key().Object),
+			cmp.Compare(a.Node, b.Node),
+		)
 	})
 	return all
 }
@@ -337,24 +332,16 @@ func isNoProblem(a cluster.Alert) bool {
 
 // newAlert builds a cluster.Alert from the labels of an alert. Its summary is the first sentence of the alert's runbook.
 func newAlert(labels model.Metric) cluster.Alert {
-	id := alertKeyOf(labels)
-	a := cluster.Alert{Code: cluster.Code(id.name), Severity: cluster.Severity(labels["severity"]), Node: id.node, Daemon: id.daemon}
-	a.Network = string(labels["network"])
-	a.DiskUse = string(labels["use"])
-	a.Detail = string(cmp.Or(labels["storage"], labels["pool"]))
-	if a.Code == cluster.CephHealthWarning || a.Code == cluster.CephHealthError {
-		a.Detail = string(labels["name"])
-	}
-	if a.Code == cluster.ReplicationFailed {
-		a.Detail = id.id
-	}
-
-	meaning := runbooks.PlainText(runbooks.Meaning(id.name))
-	a.Summary = cmp.Or(strings.TrimSuffix(meaning, "."), id.name)
-	if guest, _ := pve.ParseGuestID(id.id); guest.Kind != "" {
-		a.Guest = cluster.Guest{ID: guest.String(), Name: string(labels["name"])}
-	} else if what := labels["what"]; what != "" && what != "cluster" {
+	a := cluster.AlertOf(labels)
+	a.Summary = meaningOf(a.Code)
+	if what := labels["what"]; a.Guest.ID == "" && what != "" && what != "cluster" {
 		a.Summary = string(what) + ": " + a.Summary
 	}
 	return a
+}
+
+// meaningOf returns the first sentence of an alert's runbook, or the name of the alert if it has no runbook.
+func meaningOf(code cluster.Code) string {
+	meaning := runbooks.PlainText(runbooks.Meaning(string(code)))
+	return cmp.Or(strings.TrimSuffix(meaning, "."), string(code))
 }

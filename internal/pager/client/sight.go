@@ -24,12 +24,7 @@ const sightQuery = `
 // addSight fills p.Sight from the results of sightQuery, and sets Topic and Stale in each alert. p.Alerts must be complete.
 func addSight(p *cluster.Pager, rows model.Vector) {
 	topics := map[cluster.Code]string{}
-	type key struct {
-		code                cluster.Code
-		node, daemon, guest string
-	}
-	keyOf := func(a cluster.Alert) key { return key{a.Code, a.Node, a.Daemon, a.Guest.ID} }
-	stale := map[key]bool{}
+	stale := map[cluster.FaultKey]bool{}
 
 	for _, row := range rows {
 		if topic := row.Metric["subject"]; topic != "" {
@@ -50,12 +45,12 @@ func addSight(p *cluster.Pager, rows model.Vector) {
 		case "missed quorum":
 			p.Sight.MissedQuorum = true
 		case "stale":
-			stale[keyOf(newAlert(row.Metric))] = true
+			stale[cluster.AlertOf(row.Metric).Key()] = true
 		}
 	}
 
 	for i, a := range p.Alerts {
 		p.Alerts[i].Topic = topics[a.Code]
-		p.Alerts[i].Stale = stale[keyOf(a)]
+		p.Alerts[i].Stale = stale[a.Key()]
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -50,15 +50,15 @@ func (e *evidence) statusFaultTime(ctx context.Context, a Alert) collector.Fault
 	}
 
 	series := fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"])
-	if boot := a.Labels["boot"]; boot != "" { // quorate:problem:since has only one time for all boots of a node
+	if boot := a.Labels["boot"]; boot != "" { // the alert can begin long after the boot
 		series = fmt.Sprintf("quorate:boot_unexpected:timestamp_seconds{boot=%q}", boot)
 	}
 	seen := e.recordedTime(ctx, a, series)
 	return collector.FaultTime{At: cmp.Or(seen, a.faultStart()), Kind: collector.FaultSeen}
 }
 
-// recordedTime returns the start of a fault from the series of a recording rule, for the node, guest or daemon of an alert. It returns zero
-// if there is no such series. It also returns zero for a time after the start of the alert, because that belongs to a later fault.
+// recordedTime returns the start of an alert's fault from the series of a recording rule. It returns zero if there is no such series.
+// It also returns zero for a time after the start of the alert, because that belongs to a later fault.
 func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) time.Time {
 	// For a firing alert, evaluate the rule's own expression if startRules has it. For an ended alert, read the last sample before the end.
 	query := cmp.Or(startRules()[series], series)
@@ -70,7 +70,7 @@ func (e *evidence) recordedTime(ctx context.Context, a Alert, series string) tim
 
 	all, _ := e.query(ctx, query, at) // after an error, the caller estimates the time
 	for _, s := range all {
-		if since := time.Unix(int64(s.Value), 0); a.hasSubject(s.Metric) && !since.After(a.StartsAt) {
+		if since := time.Unix(int64(s.Value), 0); a.isFaultOf(s.Metric) && !since.After(a.StartsAt) {
 			return since
 		}
 	}
@@ -135,15 +135,9 @@ func withSentFaultTimes(all []collector.PagerMessage, records []sentRecord) []co
 	return all
 }
 
-// hasSubject returns whether a series is about the same cluster, node, link, Ceph daemon and guest as the alert.
-func (a Alert) hasSubject(series model.Metric) bool {
-	for _, name := range []string{"cluster", "node", "link", "ceph_daemon"} {
-		if string(series[model.LabelName(name)]) != a.Labels[name] {
-			return false
-		}
-	}
-	if vmid := a.Labels["vmid"]; vmid != "" {
-		return string(series["id"]) == pve.GuestIDOfKind(pve.KindVM, vmid).Label()
-	}
-	return string(series["id"]) == a.Labels["id"]
+// isFaultOf returns whether a series is about the same fault as the alert. The series need not have the label alertname.
+func (a Alert) isFaultOf(series model.Metric) bool {
+	named := series.Clone()
+	named["alertname"] = model.LabelValue(a.Labels["alertname"])
+	return string(series["cluster"]) == a.Labels["cluster"] && cluster.AlertOf(named).Key() == cluster.AlertOf(a.Labels).Key()
 }

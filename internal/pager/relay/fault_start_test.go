@@ -47,10 +47,23 @@ func TestAnEndHasTheTimeOfTheFirstMessage(t *testing.T) {
 	}
 }
 
+func TestASecondDiskHasItsOwnTime(t *testing.T) {
+	const row = `{"metric":{"alertname":"DiskLost","node":"pve1","serial":%q},"value":[0,"%d"]}`
+	l := newEndLab(t)
+	l.results["quorate:problem:since"] = fmt.Sprintf("["+row+","+row+"]", "A", 1000, "B", 2000)
+
+	for serial, want := range map[string]int64{"A": 1000, "B": 2000} {
+		a := Alert{Status: "firing", Labels: map[string]string{"alertname": "DiskLost", "node": "pve1", "serial": serial}, StartsAt: endNow()}
+		if got := newEvidence(l.relay).statusFaultTime(t.Context(), a).At.Unix(); got != want {
+			t.Errorf("disk %s: got %d, want %d", serial, got, want)
+		}
+	}
+}
+
 func TestEachBootHasItsOwnTime(t *testing.T) {
 	l := newEndLab(t)
 	l.results["quorate:problem:since"] = samples(`"node":"pve1"`, endNow().Add(-8*time.Minute).Unix())
-	l.results[`{boot="2"}`] = samples(`"node":"pve1"`, endNow().Add(-2*time.Minute).Unix())
+	l.results[`{boot="2"}`] = samples(`"node":"pve1","boot":"2"`, endNow().Add(-2*time.Minute).Unix())
 	a := Alert{Status: "firing", Labels: map[string]string{"alertname": "NodeRebootedUnexpectedly", "node": "pve1", "boot": "2"}, StartsAt: endNow()}
 	_, body := l.relay.withFaultTimes(t.Context(), receiver{}, Message{Alerts: []Alert{a}}).Text(endNow())
 	if want := "Seen since 03:14 (2 min)."; !strings.HasPrefix(body, want) {

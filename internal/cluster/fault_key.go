@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A FaultKey identifies a fault within a cluster. Alerts and series with equal keys are about the same fault, whatever their other labels
+// are.
+type FaultKey struct {
+	Code   Code
+	Node   string
+	Object string // the guest, daemon, disk, port or other object; "" for the whole node or cluster
+}
+
+// Key returns the key of the alert's fault.
+func (a Alert) Key() FaultKey {
+	return FaultKey{Code: a.Code, Node: a.Node, Object: joinNames(a.Guest.ID, a.Daemon, a.Object)}
+}
+
+// AlertOf returns the fields of an Alert that follow from its labels. It also accepts the labels of a series of quorate:problem:since.
+func AlertOf[Name, Value ~string](labels map[Name]Value) Alert {
+	label := func(name string) string { return string(labels[Name(name)]) }
+	a := Alert{
+		Code:     Code(label("alertname")),
+		Severity: Severity(label("severity")),
+		Node:     label("node"),
+		Daemon:   label("ceph_daemon"),
+		Detail:   cmp.Or(label("storage"), label("pool")),
+		Network:  label("network"),
+		DiskUse:  label("use"),
+	}
+
+	a.Object = objectOf(a.Code, label)
+	if a.Code == CephHealthWarning || a.Code == CephHealthError || a.Code == ReplicationFailed {
+		a.Detail = a.Object
+	}
+
+	id := label("id")
+	if vmid := label("vmid"); vmid != "" {
+		id = pve.GuestIDOfKind(pve.KindVM, vmid).Label()
+	}
+	if guest, _ := pve.ParseGuestID(id); guest.Kind != "" {
+		a.Guest = Guest{ID: guest.String(), Name: label("name")}
+	}
+	return a
+}
+
+// objectOf returns Alert.Object. label returns the value of a label. The rule quorate:problem:cause must keep each label that is read here.
+//
+// The labels are listed for each alert, because a user's Prometheus can add an external label such as "source" to all its alerts.
+func objectOf(code Code, label func(name string) string) string {
+	disk := Disk{Serial: label("serial"), Device: label("device")}
+
+	switch code {
+	case "DiskDamaged", "DiskFailing", "DiskHealthUnknown", "DiskHot", "DiskLost", "DiskSpareLow", "DiskWearOut":
+		return disk.object()
+	case "DiskErrors":
+		return joinNames(disk.object(), label("type"))
+	case "TemperatureCritical", "TemperatureUnusual":
+		return joinNames(label("chip"), label("sensor"))
+	case "ThinPoolMetadataFull", "ThinPoolMetadataNearFull", "ZFSPoolDegraded", "ZFSPoolUnavailable",
+		"CephPoolFull", "CephPoolGrowth", "CephPoolNearFull":
+		return label("pool")
+	case "GuestBackupOld", "GuestStorageLost", "StorageFull", "StorageGrowth", "StorageNearFull", "StorageUnavailable":
+		return label("storage")
+	case "ReplicationFailed":
+		return label("id")
+
+	case "NetworkPortDown", "NetworkPortErrors", "NetworkPortFlapping", "NetworkPortMissing", "NetworkPortSlow":
+		return label("device")
+	case "CephNetworkDown", "CephNetworkLossy", "CephNetworkMTUWrong", "CephNetworkOutage", "CephNetworkPartial":
+		return label("network")
+	case "CorosyncLinkDown", "CorosyncLinkFlapping", "CorosyncLinkLossy", "CorosyncLinkSlow":
+		return label("link")
+
+	case "CephHealthError", "CephHealthWarning", "CephMgrModuleFailed", "CephMonDiskLow":
+		return cmp.Or(label("check"), label("name")) // the recording rules rename the label to "check"
+	case "CephFlagsLeftSet":
+		return label("flag")
+	case "CephRebuildImpossible":
+		return label("device_class")
+
+	case "NodeRebootedUnexpectedly":
+		return label("boot")
+	case "NodeServiceFlapping":
+		return label("daemon")
+	case "QuorateCollectorFailing":
+		return label("collector")
+	case "QuorateSourceDown", "QuorateSourceStuck":
+		return label("source")
+	case "QuorateJobNotRead", "QuorateNoTargets":
+		return label("job")
+	case "AlertsNotDelivered":
+		return label("to") + " (" + label("kind") + ")"
+	}
+	return ""
+}
+
+// object returns the name of the disk in Alert.Object. It prefers the serial number, because names such as sda can change at each boot.
+func (d Disk) object() string { return cmp.Or(d.Serial, d.Device) }
+
+// object returns the name of the health check in Alert.Object. It is "" if the alert for this check does not name it.
+func (k Check) object() string {
+	code, _ := checkAlert(k)
+	return AlertOf(map[string]string{"alertname": string(code), "name": k.Code}).Object
+}
+
+// object returns the name of the OSD flag in Alert.Object. The flags of all groups share one alert.
+func (f setFlag) object() string {
+	if f.group != "" {
+		return "of a host or OSD"
+	}
+	return f.Name
+}
+
+// object returns the name of the receiver in Alert.Object: the text before the error.
+func (u Undelivered) object() string {
+	receiver, _, _ := strings.Cut(u.To, ": ")
+	return receiver
+}
+
+// mayBeAbout reports whether the alert can be about an object. The object "" stands for all objects, on either side. The exporters of older
+// releases send only Detail.
+func (a Alert) mayBeAbout(object string) bool {
+	own := cmp.Or(a.Object, a.Detail)
+	return own == "" || object == "" || own == object
+}
+
+// joinNames joins the names that are not empty.
+func joinNames(names ...string) string {
+	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == "" }), " ")
+}
