@@ -409,7 +409,7 @@ groups:
           severity: critical
           subject: backups
         annotations:
-          description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop at their next write, and can lose data.{{ end }}'
+          description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop when no space is left, and can lose data.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is full{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:storage_near_full:seen

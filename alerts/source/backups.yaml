@@ -459,7 +459,7 @@ groups:
         severity: critical
         title: '$storage() is full'
         end: $storage() is no longer full
-        description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop at their next write, and can lose data.{{ end }}'
+        description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop when no space is left, and can lose data.{{ end }}'
 
       - alert: StorageNearFull
         fault: quorate:storage_used:ratio > $threshold(StorageNearFull)

@@ -162,7 +162,7 @@ tests:
           - exp_labels: {severity: critical, subject: backups, storage: local-lvm, node: pve2}
             exp_annotations:
               summary: 'Storage local-lvm of pve2 is full'
-              description: '99% of the space is used. Guests with disks there stop at their next write, and can lose data.'
+              description: '99% of the space is used. Guests with disks there stop when no space is left, and can lose data.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
       - {eval_time: 3d, alertname: StorageGrowth, exp_alerts: []}
 
@@ -189,7 +189,7 @@ tests:
           - exp_labels: {severity: critical, subject: backups, storage: external}
             exp_annotations:
               summary: 'Storage external is full'
-              description: '99% of the space is used. Guests with disks there stop at their next write, and can lose data.'
+              description: '99% of the space is used. Guests with disks there stop when no space is left, and can lose data.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
 
   - name: a storage that grows every day, one that grew once, and one whose backups come and go

@@ -29,7 +29,7 @@ func (p LocalPool) isUnavailable() bool {
 }
 
 // isBroken reports whether guests cannot use their disks in the pool.
-func (p LocalPool) isBroken() bool { return p.isFull() || p.isUnavailable() }
+func (p LocalPool) isBroken() bool { return p.ThinFailed || p.ThinMetadata >= 1 || p.isUnavailable() }
 
 // lostDiskOf returns the lost disk that belongs to an OSD, named as in Alert.Object, or "" if the OSD has lost no disk.
 func (s State) lostDiskOf(o pve.OSD) string {

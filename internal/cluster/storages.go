@@ -20,6 +20,9 @@ const (
 	minHistory      = 7 * 24 * time.Hour  // a shorter history does not show how fast a storage grows
 )
 
+// unusableSpace is the free space, in bytes, that a storage can still report when writes fail. For example, ext4 keeps 16 MiB for itself.
+const unusableSpace = 32 << 20
+
 // rootStorage is the name of a root file system in alerts.
 const rootStorage = "/"
 
@@ -51,6 +54,9 @@ func (v Storage) use() float64 {
 	}
 	return float64(v.Used) / float64(v.Size)
 }
+
+// hasFreeSpace reports whether guests can still write new data.
+func (v Storage) hasFreeSpace() bool { return v.Size-v.Used > unusableSpace }
 
 // A StorageCondition is the state of a storage. A shared storage has one condition for the whole cluster, whose Node is "".
 type StorageCondition struct {
@@ -113,6 +119,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 	pool, poolIsBroken := s.brokenPoolOf(first)
 	pgsAreUnknown := s.Ceph == nil || s.Ceph.NoPGs
 	hasDisksOrBackups := c.hasGuestDisks() || strings.Contains(c.Content, "backup")
+	isLossWorse := c.guests != nil && c.hasFreeSpace() // some guests have lost the storage, and the others can still write
 
 	switch {
 	case poolIsBroken:
@@ -127,7 +134,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		c.Condition = Condition{Unknown, "unknown"}
 	case !c.Shared && s.isOffline(first.Node):
 		c.Condition = Condition{Warning, "node is offline"}
-	case c.use() > storageFull && c.hasGuestDisks():
+	case c.use() > storageFull && c.hasGuestDisks() && !isLossWorse:
 		c.code = StorageFull
 		c.Condition = Condition{Critical, "full"}
 	case c.missing != nil:
@@ -192,7 +199,7 @@ func (s State) storageFindings() (all []Problem) {
 			p.Text = fmt.Sprintf("%s is %s: %.0f %% of %s are used", c.title(), c.Text, 100*c.use(), human.Size(c.Size))
 		}
 		if c.code == StorageFull {
-			p.Next = "guests stop when they write new data"
+			p.Next = "guests stop when they write and no space is left"
 		}
 		all = append(all, p)
 	}

@@ -67,9 +67,13 @@ func (s State) guestsInPool(p LocalPool) (all []Guest) {
 	return all
 }
 
-// criticalStorages returns the storages that guests cannot use on at least one node.
+// criticalStorages returns the storages that guests cannot use on at least one node. A storage above the limit of StorageFull is
+// critical too, but works until its space is used up.
 func (s State) criticalStorages() []StorageCondition {
-	return slices.DeleteFunc(s.StorageConditions(), func(c StorageCondition) bool { return c.Severity != Critical })
+	return slices.DeleteFunc(s.StorageConditions(), func(c StorageCondition) bool {
+		stillWorks := c.code == StorageFull && c.hasFreeSpace()
+		return c.Severity != Critical || stillWorks
+	})
 }
 
 // diskCondition returns the state of a running guest whose disks do not work, or may not work. The second result is false for other guests.

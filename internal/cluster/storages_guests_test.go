@@ -127,6 +127,41 @@ critical VMStoppedByError: vm:104 (db) seems to hang: its QEMU does not answer, 
 	}
 }
 
+func TestLittleSpaceAloneAffectsNoGuest(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		free     int64
+		lostOn   string
+		metadata float64
+		affected int
+	}{
+		{name: "300 GiB are free", free: 300 << 30},
+		{name: "only the reserve of the file system is free", free: 16 << 20, affected: 1},
+		{name: "300 GiB are free, and the node has lost the storage", free: 300 << 30, lostOn: "pve1", affected: 1},
+		{name: "a thin pool has little metadata left", free: 10 << 40, metadata: 0.96},
+		{name: "a thin pool has no metadata left", free: 10 << 40, metadata: 1, affected: 1},
+	} {
+		s := withDisks()
+		s.Reader = "pve1"
+		s.LocalPools = []LocalPool{{Node: "pve1", Name: "pve/data", ThinMetadata: tt.metadata}}
+		for i, v := range s.Storages {
+			if v.Name == "nas" {
+				s.Storages[i].Size = 20 << 40
+				s.Storages[i].Used = 20<<40 - tt.free
+			}
+		}
+		loseStorage(&s, "nas", tt.lostOn)
+
+		rows := badRows(s)
+		if len(s.GuestsWithoutStorage()) != tt.affected || strings.Count(rows, "- critical vm:") != tt.affected {
+			t.Errorf("%s: want %d affected guests:%s", tt.name, tt.affected, rows)
+		}
+		if !strings.HasPrefix(rows, "\ncritical ") {
+			t.Errorf("%s: no problem is critical:%s", tt.name, rows)
+		}
+	}
+}
+
 func TestTooFewOSDsAreCriticalWithoutAManager(t *testing.T) {
 	s := withDisks()
 	s.Ceph.NoPGs = true

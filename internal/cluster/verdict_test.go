@@ -233,7 +233,7 @@ critical VMPausedAfterMigration: vm:100 (web) has been paused since its migratio
 			s.Nodes[2].RootUsed = 95 << 30
 			s.Disks = []Disk{{Node: "pve1", Path: "/dev/sda", Wear: pve.Float{V: 0.9, Known: true}}}
 		}, `
-critical StorageFull: storage thin on pve2 is full: 99 % of 100.0 GiB are used; guests stop when they write new data
+critical StorageFull: storage thin on pve2 is full: 99 % of 100.0 GiB are used; guests stop when they write and no space is left
 warning StorageUnavailable: storage nas is not available on pve1
 risk StorageNearFull: the root file system of pve3 is nearly full: 95 % of 100.0 GiB are used
 risk DiskWearOut: /dev/sda on pve1 is nearly worn out: 10 % of its life is left
