@@ -6,12 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// addAlerts adds events for the alerts that fired. An alert without a message is taken to be an effect of another alert, and is left out.
-// But if the relay has sent no message at all in the period, all alerts are listed.
+// addAlerts adds events for the alerts that fired. In a pager, an alert without a message is left out if another alert has
+// inhibited it. Without a relay, the messages and inhibitions are unknown, so all alerts are listed.
 func (b *builder) addAlerts() error {
 	timestamps, err := b.query("max by (cluster, alertname, kind) (" + metricname.PagerSentTimestamp + ")")
 	if err != nil {
@@ -19,6 +20,14 @@ func (b *builder) addAlerts() error {
 	}
 	sent := b.timestampsInPeriod(timestamps)
 	firing, err := b.readFiring()
+	if err != nil || len(firing) == 0 {
+		return err
+	}
+	withRelay, err := b.read(fmt.Sprintf("group by (cluster) (up{job=%q})", pager.RelayJob))
+	if err != nil {
+		return err
+	}
+	inhibited, err := b.read(inhibitedQuery)
 	if err != nil {
 		return err
 	}
@@ -27,7 +36,8 @@ func (b *builder) addAlerts() error {
 		s := mergeSpans(group)
 		name := s.label("alertname")
 		services := servicesThatSent(s, sent)
-		if services == nil && len(sent) > 0 {
+		lacksMessage := services == nil && overlapping(withRelay, s) != nil
+		if lacksMessage && wereInhibited(group, inhibited) {
 			continue
 		}
 
@@ -42,6 +52,9 @@ func (b *builder) addAlerts() error {
 		if services != nil {
 			text += ", sent by " + strings.Join(services, ", ")
 		}
+		if lacksMessage && !s.startedBefore { // the message about an older alert can be from before the period
+			text += ", no message recorded in this time"
+		}
 		e := newEvent("alert", s, text)
 		e.Severity = severityOf(group)
 		e.independent = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
@@ -50,6 +63,26 @@ func (b *builder) addAlerts() error {
 		b.events = append(b.events, e)
 	}
 	return nil
+}
+
+// inhibitedQuery selects the alerts that are effects of another one: quorate:problem applies the inhibition rules of Alertmanager.
+const inhibitedQuery = `group by (cluster, alertname, node) (quorate:alert:since) unless on (cluster, alertname, node) quorate:problem`
+
+// wereInhibited reports whether each of the alerts was inhibited while it fired. An effect can begin shortly before its cause and end
+// shortly after it, so detectionDelay is allowed for each of these.
+func wereInhibited(alerts, inhibited []span) bool {
+	for _, a := range alerts {
+		var covered time.Duration
+		for _, s := range overlapping(inhibited, a) {
+			if s.label("alertname") == a.label("alertname") && s.label("node") == a.label("node") {
+				covered += a.sharedTime(s)
+			}
+		}
+		if covered == 0 || a.length()-covered > 2*detectionDelay {
+			return false
+		}
+	}
+	return true
 }
 
 // servicesThatSent returns the sorted kinds of services, such as ntfy, through which the relay sent a message about an alert.

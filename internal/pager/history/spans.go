@@ -18,6 +18,11 @@ func overlapping(spans []span, s span) (all []span) {
 	return all
 }
 
+// sharedTime returns for how long two overlapping spans overlap.
+func (s span) sharedTime(o span) time.Duration {
+	return min(s.length(), o.length(), s.to.Sub(o.from), o.to.Sub(s.from))
+}
+
 // middle returns a span without up to two steps at each end. Near the ends, some nodes are already scraped in the new state and others not.
 func (b *builder) middle(s span) span {
 	margin := min(2*b.step, (s.to.Sub(s.from)-b.step)/2)
