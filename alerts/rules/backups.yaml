@@ -201,7 +201,7 @@ groups:
       - record: quorate:replication_failed:seen
         expr: |-
           max by (cluster, instance, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) >= 2
-          or group by (cluster, instance, id) (
+          or 0.5 * group by (cluster, instance, id) (
             time() - quorate_replication_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 3600
             unless (pve_replication_last_sync_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} == 0 and time() - pve_replication_last_try_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} < 86400)
           )
@@ -223,7 +223,7 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          description: The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.
+          description: The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if eq $value 1.0 }}failed in its last run{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
           summary: Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-storages

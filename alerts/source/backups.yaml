@@ -246,12 +246,12 @@ groups:
         end: the backup of the cluster's configuration is no longer overdue
         description: 'The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.'
 
-      # The number of failures, or 1 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
+      # The number of failures, or 0.5 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
       # first one copies whole disks, and gets a day.
       - alert: ReplicationFailed
         fault: |
           max by (cluster, instance, id) (pve_replication_failed_syncs) >= $threshold(ReplicationFailed)
-          or group by (cluster, instance, id) (
+          or 0.5 * group by (cluster, instance, id) (
             time() - quorate_replication_due_timestamp_seconds > 3600
             unless (pve_replication_last_sync_timestamp_seconds == 0 and time() - pve_replication_last_try_timestamp_seconds < 86400)
           )
@@ -270,7 +270,7 @@ groups:
         severity: warning
         title: 'Replication job {{ $labels.id }} fails'
         end: replication job {{ $labels.id }} no longer fails
-        description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
+        description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if eq $value 1.0 }}failed in its last run{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
 
   - name: quorate-storages
     interval: 15s
