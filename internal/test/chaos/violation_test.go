@@ -220,8 +220,8 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 func TestTheEndOfAnOutageMustNameTheGuestsThatAreStillOff(t *testing.T) {
 	start := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
 	end := start.ending("Solved: the cluster has quorum again")
-	const first = " guests may be off: vm:100 (srv-aa)"
-	const named = "Not yet seen running again: 3 guests: vm:100 (srv-aa), vm:101 (srv-ab), vm:102 (srv-ac)"
+	const first = " guests may be off: ct:100 (srv-aa)"
+	const named = "Not yet seen running again: 3 guests: ct:100 (srv-aa), vm:101 (srv-ab), vm:102 (srv-ac)"
 
 	// The nodes boot after 2 minutes, and start their guests 30 s later.
 	blackout := []event{{at: warmUp, lasts: time.Minute, action: "blackout"}}
