@@ -1,4 +1,4 @@
-rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml]
+rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml, ../rules/quorum.yaml]
 evaluation_interval: 1m
 group_eval_order: [ceph-recording, ceph-pg, ceph-usual]
 tests:
@@ -56,8 +56,9 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x100'}
       - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x30'}
       - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x30'}
-      - {series: 'ceph_daemon:ceph_osd_up:max{cluster="a",ceph_daemon="osd.2",node="pve3"}', values: '0x30'}
-      - {series: 'cluster_node_state:pve_ha_state:max{cluster="a",node="pve3",state="maintenance"}', values: '1x30'}
+      - {series: 'ceph_osd_up{cluster="a",job="proxmox",instance="pve1",ceph_daemon="osd.2"}', values: '0x30'}
+      - {series: 'ceph_osd_metadata{cluster="a",job="proxmox",instance="pve1",ceph_daemon="osd.2",hostname="pve3"}', values: '1x30'}
+      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1",id="node/pve3",state="maintenance"}', values: '1x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: CephPGsDegraded, exp_alerts: []}
 
@@ -68,7 +69,10 @@ tests:
       - {series: 'ceph_pg_degraded{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 0x5'}
       - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 0x5'}
       - {series: 'ceph_osd_flag_noout{cluster="a",job="proxmox",instance="pve1"}', values: '0x24 1x10'}
-      - {series: 'cluster:ceph_pg_inactive:sum{cluster="a"}', values: '0x29 16x5'}
+      - {series: 'ceph_pg_total{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x35'}
+      - {series: 'ceph_pg_active{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '16x29 0x5'}
+      - {series: 'ceph_pg_creating{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x35'}
+      - {series: 'ceph_pg_stale{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x35'}
     alert_rule_test:
       - eval_time: 29m
         alertname: CephPGsDegraded

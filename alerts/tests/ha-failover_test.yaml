@@ -1,4 +1,4 @@
-rule_files: [../rules/ha.yaml]
+rule_files: [../rules/ha.yaml, ../rules/boot.yaml, ../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
 group_eval_order: [quorate-ha-guests, quorate-ha]
 tests:
@@ -7,10 +7,10 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x23 0x7 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103"}', values: '_x12 1+15x11 0x7 stale'}
-      - {series: 'quorate:guest_failure:timestamp_seconds{cluster="a",id="qemu/103",node="pve2",cause="other"}', values: '170x24'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '_x12 1+15x11 0x7 stale'}
+      - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",id="qemu/103",node="pve2",cause="other"}', values: '_x12 170x12'}
     alert_rule_test:
       - {eval_time: 3m15s, alertname: HAFailoverFailed, exp_alerts: []}
       - eval_time: 3m30s
@@ -28,10 +28,10 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x19 stale _x9 0x50'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x19 stale _x9 0x50'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x19 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103"}', values: '_x12 1+15x7 stale _x9 1+15x29 0x7 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="failover",id="qemu/103"}', values: '1x19 stale _x9 1x29 0x7 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '_x12 1+15x7 stale _x9 1+15x29 0x7 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="failover",id="qemu/103",node=""}', values: '1x19 stale _x9 1x29 0x7 stale'}
     alert_rule_test:
       - eval_time: 14m
         alertname: HAFailoverFailed
@@ -48,7 +48,7 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="recovery",id="qemu/103",node="pve3"}', values: '_x8 1+15x30'}
     alert_rule_test:
@@ -67,7 +67,7 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1",id="qemu/103",state="fence"}', values: '1x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
     alert_rule_test:
@@ -86,7 +86,7 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="unfenced",id="qemu/103",node="pve3"}', values: '1+15x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
     alert_rule_test:
@@ -105,8 +105,8 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="disarmed",id="qemu/103"}', values: '1+15x40'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="disarmed",id="qemu/103",node=""}', values: '1+15x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
     alert_rule_test:
       - {eval_time: 5m45s, alertname: HAFailoverFailed, exp_alerts: []}
@@ -124,7 +124,7 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '1+15x40'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '1+15x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
     alert_rule_test:
       - {eval_time: 5m45s, alertname: HAFailoverFailed, exp_alerts: []}
@@ -142,7 +142,7 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
     alert_rule_test:
       - {eval_time: 5m45s, alertname: HAFailoverFailed, exp_alerts: []}
@@ -160,9 +160,9 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x12 0x7 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103"}', values: '_x16 1+15x30'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '_x16 1+15x30'}
     alert_rule_test:
       - {eval_time: 5m, alertname: HAFailoverFailed, exp_alerts: []}
       - {eval_time: 10m, alertname: HAFailoverFailed, exp_alerts: []}
@@ -172,9 +172,11 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/103",name="db1",node="pve2"}', values: '1x80'}
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager"}', values: '0x80'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x80'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '1+15x40'}
-      - {series: 'quorate:guest_in_question{cluster="a",id="qemu/103",node="pve2"}', values: '0x15 1x25'}
-      - {series: 'quorate:node_up{cluster="a",node="pve2"}', values: '1x40'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/103"}', values: '0x15 1x25'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '_x12 1+15x28'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1",node="pve2",node_id="2"}', values: '1x40'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1"}', values: '1x40'}
     alert_rule_test:
       - {eval_time: 8m, alertname: HAFailoverFailed, exp_alerts: []}
