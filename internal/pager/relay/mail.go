@@ -71,19 +71,24 @@ func NewClient(proxy *url.URL) *http.Client {
 	t := &http.Transport{IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second, ForceAttemptHTTP2: true}
 	t.Proxy = http.ProxyFromEnvironment
 	if proxy != nil {
-		vpn := netip.MustParsePrefix("100.64.0.0/10") // shared address space (RFC 6598), used by Tailscale and carrier-grade NAT
 		t.Proxy = func(req *http.Request) (*url.URL, error) {
 			addresses, err := (&net.Resolver{}).LookupNetIP(req.Context(), "ip", req.URL.Hostname())
-			if err == nil && len(addresses) > 0 {
-				to := addresses[0].Unmap()
-				if to.IsPrivate() || to.IsLoopback() || vpn.Contains(to) {
-					return nil, nil
-				}
+			if err == nil && isPrivateHost(addresses) {
+				return nil, nil
 			}
 			return proxy, nil
 		}
 	}
 	return &http.Client{Transport: t}
+}
+
+// isPrivateHost returns whether any address of a host is private. In a LAN with IPv6, the first address is usually a public one.
+func isPrivateHost(addresses []netip.Addr) bool {
+	vpn := netip.MustParsePrefix("100.64.0.0/10") // shared address space (RFC 6598), used by Tailscale and carrier-grade NAT
+	return slices.ContainsFunc(addresses, func(to netip.Addr) bool {
+		to = to.Unmap()
+		return to.IsPrivate() || to.IsLoopback() || vpn.Contains(to)
+	})
 }
 
 // sendMail sends a message to the mailbox of an smtp:// address. It closes the connection if ctx ends.

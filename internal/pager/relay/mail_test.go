@@ -2,6 +2,7 @@ package relay
 
 import (
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -125,5 +126,15 @@ func TestTheProxyOfTheClusterIsForTheInternet(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: proxy %q, want %q", to, got, want)
 		}
+	}
+}
+
+func TestAHostOfTheLANCanAlsoHaveAPublicAddress(t *testing.T) {
+	public, private := netip.MustParseAddr("2001:db8::5"), netip.MustParseAddr("::ffff:192.168.1.5")
+	if !isPrivateHost([]netip.Addr{public, private}) {
+		t.Error("a host with a private address is reached through the proxy")
+	}
+	if isPrivateHost([]netip.Addr{public}) || isPrivateHost(nil) {
+		t.Error("a host without a private address bypasses the proxy")
 	}
 }
