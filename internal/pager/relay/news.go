@@ -154,6 +154,11 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 	}
 
 	a.end = e.endOf(ctx, a)
+	mayContinue := a.end == endUnknown || a.end == endNodeUnknown || a.end == endNotOver
+	if mayContinue && t.to.hasIncidents() {
+		// A closed incident shows no doubt, and stops the escalation. The missingEndSender closes it once the alert is certainly over.
+		return a, alertOutdated
+	}
 	if a.end == endNotOver {
 		a.end = endUnknown
 		return a, alertUndecided

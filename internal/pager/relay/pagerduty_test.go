@@ -2,6 +2,7 @@ package relay
 
 import (
 	"bytes"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -126,4 +127,51 @@ func TestALargeGroupGetsThroughTheRateLimitOfPagerDuty(t *testing.T) {
 	if first != http.StatusUnprocessableEntity || second != http.StatusOK || len(l.open) != len(group) {
 		t.Errorf("status %d and %d, with %d incidents", first, second, len(l.open))
 	}
+}
+
+func TestAnIncidentStaysOpenUntilTheFaultIsKnownToBeOver(t *testing.T) {
+	const disk = `"alertname":"DiskFailing","node":"pve3","severity":"critical"`
+	for _, in := range []struct {
+		name, alert string
+		hideRepair  func(*endLab)
+	}{
+		{"the node is still offline", "NodeDown", func(l *endLab) { l.results["quorate:node_up"] = samples(`"node":"pve3"`, 0) }},
+		{"Prometheus is down", "DiskFailing", func(l *endLab) { clear(l.results) }},
+		{"the alert is pending again", "DiskFailing", func(l *endLab) { l.pending = samples(disk, 1) }},
+	} {
+		t.Run(in.name, func(t *testing.T) {
+			service, l := newPagerDutyLab(t, ""), newEndLab(t)
+			transport := &http.Transport{TLSClientConfig: &tls.Config{}} // without it, HTTP/2 would also register https
+			transport.RegisterProtocol("https", service.relay.Client.Transport)
+			l.relay.Client, l.relay.Notify = &http.Client{Transport: transport}, service.relay.Notify
+			l.send("firing " + in.alert + " pve3")
+
+			in.hideRepair(l)
+			l.send("resolved "+in.alert+" pve3", "firing DiskFailing pve1")
+			service.wantOpen("critical: CRITICAL "+in.alert+" on pve3", "critical: CRITICAL DiskFailing on pve1")
+
+			l.relay.Prometheus = healthyPrometheus(t)
+			ends := missingEndSender{relay: l.relay, to: receiversOf(l.relay.Notify)[0]}
+			for _, after := range []time.Duration{time.Hour, 2 * time.Hour} {
+				l.relay.Now = func() time.Time { return endNow().Add(after) }
+				other := Alert{Labels: labelsOf("DiskFailing", "pve1")}
+				l.relay.firing.set(map[string]Alert{other.key(): other}, l.relay.Now())
+				ends.sendNext(t.Context())
+			}
+			service.wantOpen("critical: CRITICAL DiskFailing on pve1")
+		})
+	}
+}
+
+// healthyPrometheus returns the URL of a Prometheus without alerts, in which the cluster has quorum and pve3 is online.
+func healthyPrometheus(t *testing.T) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		result := "[]"
+		if query := req.FormValue("query"); strings.Contains(query, "quorate:node_up") || strings.Contains(query, "quorate:cluster_quorate") {
+			result = samples(`"node":"pve3"`, 1)
+		}
+		fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, result)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
 }
