@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // minLastingTime is the age from which a problem is more than a moment of a restart, a boot or an election.
@@ -19,7 +21,7 @@ func (s State) onlyLasting(all []Problem, guests []GuestCondition) ([]Problem, [
 	var lasting, passing []Problem
 	causes := map[Cause]bool{}
 	for _, p := range all { // each cause is before its effects
-		if causes[p.Cause] || p.hasLasted(s.At) {
+		if causes[p.Cause] || p.hasLasted(s.At) || s.isLastingCephOutage(p) {
 			lasting = append(lasting, p)
 			causes[p.asCause()] = true
 		} else {
@@ -28,11 +30,7 @@ func (s State) onlyLasting(all []Problem, guests []GuestCondition) ([]Problem, [
 	}
 
 	// The guests of an omitted problem are omitted with it.
-	stopsCeph := func(p Problem) bool {
-		isSilence := p.Code == CephMonitorsUnreachable && p.Severity == Critical
-		return isSilence || p.blocksDisks()
-	}
-	if slices.ContainsFunc(passing, stopsCeph) && !slices.ContainsFunc(lasting, stopsCeph) {
+	if slices.ContainsFunc(passing, Problem.blocksDisks) && !slices.ContainsFunc(lasting, Problem.blocksDisks) {
 		return lasting, nil
 	}
 	named := GuestsNamedBy(passing)
@@ -48,4 +46,18 @@ func (p Problem) hasLasted(now time.Time) bool {
 	}
 	isOld := !p.Since.IsZero() && now.Sub(p.Since) >= minLastingTime
 	return isOld || p.Alerts != nil || !slices.Contains(passing, p.Code)
+}
+
+// isLastingCephOutage reports whether the state itself shows that an outage of Ceph is no passing state. At the end of a loss of quorum,
+// such a problem has no age, because the alerts about Ceph wait during that loss.
+func (s State) isLastingCephOutage(p Problem) bool {
+	switch p.Code {
+	case CephMonitorsUnreachable:
+		return p.Severity == Critical // an election is Unknown
+	case CephPGsInactive:
+		// Ceph raises the check after a minute, but can do so at once for idle placement groups that peer.
+		isStuck := s.Ceph.hasCheck(cephhealth.PGAvailability) && s.Ceph.BlockedPGs() > s.Ceph.Peering
+		return isStuck || s.Ceph.hasTooFewOSDs()
+	}
+	return false
 }
