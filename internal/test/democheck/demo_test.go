@@ -41,10 +41,10 @@ func TestLabTour(t *testing.T) {
 	d.Shell(t, tour[0]).Want(t, 0, "Cluster quorate-lab: healthy", "survives the loss of any one node", "0 firing", "are simulated")
 	lost := time.Now()
 	d.Shell(t, tour[1]).Want(t, 0)
-	const subject = "CRITICAL Node pve3 " // it "is down" only if Ceph has lost it by then
-	d.Shell(t, tour[2]).Want(t, 0, subject, "What is wrong:", "pve3 is offline", "off; HA ", "vm:103 (db1)", "ci-runner", "First step:")
+	const subject = "Node pve3 " // it "is down" only if Ceph has lost it by then, and "Guests hang: " precedes it while Ceph peers
+	d.Shell(t, tour[2]).Want(t, 0, "CRITICAL ", subject, "What is wrong:", "pve3 is offline", "; HA ", "vm:103 (db1)", "ci-runner", "First step:")
 	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
-	WaitPage(t, pages.Messages, subject, "are simulated")
+	WaitPage(t, pages.Messages, "CRITICAL ", subject, "are simulated")
 	poll.Eventually(t, func() error { // the message can be faster than the next step of the history
 		return Lacks(d.Shell(t, tour[3]).Want(t, 0).Text(), "pve3 lost contact with the cluster", "db1")
 	})
