@@ -88,7 +88,8 @@ func (d *draft) dropLines(keeps func(lines []string, i int) bool) {
 	keepFirst := func(count int) {
 		d.lines = nil
 		for i, line := range all {
-			if i < count || keeps(all, i) || isAdvice(line) {
+			setsOffAdvice := line == "" && i+1 < len(all) && isAdvice(all[i+1])
+			if i < count || keeps(all, i) || isAdvice(line) || setsOffAdvice {
 				d.lines = append(d.lines, line)
 			} else {
 				d.lines = append(d.lines, omission)
