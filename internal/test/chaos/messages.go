@@ -105,9 +105,17 @@ func (r *reader) read(m message) {
 func (m message) lists(a relay.Alert) bool {
 	summary := a.Annotations["summary"]
 	if a.Status == "firing" {
-		return strings.Contains(m.text, summary) || strings.Contains(m.text, "… and ")
+		return strings.Contains(m.text, summary) || strings.Contains(m.text, "… and ") || m.countsFiringAlerts()
 	}
 	return strings.Contains(m.text, resolvedMark+summary) || strings.Contains(m.text, solvedLine(a)) || listsOtherEnd(m.text, a)
+}
+
+// countsFiringAlerts returns whether the list of alerts was shortened, and the title has their right number.
+func (m message) countsFiringAlerts() bool {
+	title, body, _ := strings.Cut(m.text, "\n")
+	_, others, _ := strings.Cut(body, "\nOther alerts:")
+	firing := where(m.hook.Alerts, func(a relay.Alert) bool { return a.Status == "firing" })
+	return strings.Contains(others, "\n…") && strings.HasSuffix(title, fmt.Sprintf(" (and %d more)", len(firing)-1))
 }
 
 func (r *reader) readAlerts(m message, title string) {
