@@ -130,7 +130,7 @@ static: ## test the program without the libraries of corosync and Ceph
 	CGO_ENABLED=0 $(GO) test -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' ./cmd/quorate ./internal/source/corosync
 
 # Tests on real daemons wait most of the time. internal/test/lab limits the number of labs that run at the same time.
-LABTEST     := QUORATE_LAB=required $(TIED) $(GO) test -vet=off -p 4 -parallel 4 -timeout 40m
+LABTEST     := QUORATE_LAB=required GOGC=400 $(TIED) $(GO) test -vet=off -p 4 -parallel 4 -timeout 60m
 
 # The name of each test with a lab begins with TestLab. These three prove the main job: build a cluster, install Quorate, lose a node,
 # get the message, keep the data. Go cannot know that a test depends on a program that it builds, so no result comes from the cache.

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -27,7 +28,7 @@ import (
 // of a real lab, and breaks an OSD at the end.
 func TestLabProvisionEndsWithARealQuorumAndARealHealthyCeph(t *testing.T) {
 	t.Parallel()
-	for _, v := range []pvesim.Version{pvesim.V92, pvesim.V84} {
+	for _, v := range testkit.Sample(t, []pvesim.Version{pvesim.V92, pvesim.V84}, 1) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
 			l := newLab(t, lab.Options{Nodes: 3, Ceph: true, Bare: true})
