@@ -25,7 +25,7 @@ groups:
           )
         for: 10m
         labels:
-          severity: critical
+          severity: warning
           subject: exporter
         annotations:
           description: The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.

@@ -26,7 +26,7 @@ groups:
             unless quorate_scrape_collector_success{collector="ceph", $any_job()}
           )
         for: 10m # after a job was renamed, Prometheus keeps its old series for 5 minutes
-        severity: critical # it hides critical alerts, such as those about Ceph
+        severity: warning
         title: 'The alert rules do not read the job {{ $labels.job }}'
         end: 'the alert rules no longer miss the data of job {{ $labels.job }}'
         description: 'The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.'

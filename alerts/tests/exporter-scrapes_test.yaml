@@ -107,7 +107,7 @@ tests:
       - eval_time: 11m
         alertname: QuorateJobNotRead
         exp_alerts:
-          - exp_labels: {severity: critical, subject: exporter, cluster: a, job: storage}
+          - exp_labels: {severity: warning, subject: exporter, cluster: a, job: storage}
             exp_annotations:
               summary: The alert rules do not read the job storage (a)
               description: The job storage scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.

@@ -338,7 +338,6 @@ var onlyByPager = map[string]string{
 	"CephClientsBlocked":  "it is CephSlowOps that lasts for 10 minutes",
 	"CephPGRepairFailed":  "it is a kind of CephPGsDamaged",
 	"TemperatureCritical": "a CPU reaches this temperature for seconds under load, so one moment says nothing",
-	"QuorateJobNotRead":   "it is about the configuration of Prometheus, which no node can read",
 }
 
 // alertSeverities returns the severity of each shipped alert.
