@@ -132,20 +132,16 @@ static: ## test the program without the libraries of corosync and Ceph
 # Tests on real daemons wait most of the time. internal/test/lab limits the number of labs that run at the same time.
 LABTEST     := QUORATE_LAB=required GOGC=400 $(TIED) $(GO) test -vet=off -p 4 -parallel 4 -timeout 60m
 
-# The name of each test with a lab begins with TestLab. These three prove the main job: build a cluster, install Quorate, lose a node,
-# get the message, keep the data. Go cannot know that a test depends on a program that it builds, so no result comes from the cache.
-GOLDEN      := ^TestLabTheGoldenPath$$
+# The name of each test with a lab begins with TestLab. These two prove the main job: build a cluster, install Quorate, lose a node,
+# get the message. Go cannot know that a test depends on a program that it builds, so no result comes from the cache.
 TOUR        := ^TestLabTour$$
 MAINJOB     := ^TestLabTheMainJob$$
 LABPACKAGES  = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestLab' .)))
 
-.PHONY: lab-main-job lab-golden lab-tour
+.PHONY: lab-main-job lab-tour
 
 main-labs:
-	@$(TIED) $(MAKE) --no-print-directory -j 2 lab-main-job lab-golden lab-tour
-
-lab-golden:
-	$(LABTEST) -count=1 -run '$(GOLDEN)' ./internal/test/acceptance
+	@$(TIED) $(MAKE) --no-print-directory -j 2 lab-main-job lab-tour
 
 lab-tour:
 	$(LABTEST) -count=1 -run '$(TOUR)' ./internal/test/democheck
@@ -154,7 +150,7 @@ lab-main-job:
 	$(LABTEST) -count=1 -run '$(MAINJOB)' ./internal/test/acceptance
 
 other-labs:
-	$(LABTEST) -count=1 -run '^TestLab' -skip '$(GOLDEN)|$(TOUR)|$(MAINJOB)' $(LABPACKAGES)
+	$(LABTEST) -count=1 -run '^TestLab' -skip '$(TOUR)|$(MAINJOB)' $(LABPACKAGES)
 
 long:
 	$(LABTEST) -skip '^TestLab' ./...

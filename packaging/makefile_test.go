@@ -40,13 +40,13 @@ func TestMakeTestNamesEachOfItsPackages(t *testing.T) {
 // go test passes if -run matches nothing. So a renamed test would leave make test without notice.
 func TestMakeTestNamesTestsThatExist(t *testing.T) {
 	commands := commandsOf(t, "core-rules")
-	for _, target := range []string{"lab-golden", "lab-tour", "lab-main-job"} {
+	for _, target := range []string{"lab-tour", "lab-main-job"} {
 		commands += commandsOf(t, target)
 	}
 
 	names := regexp.MustCompile(`\^(Test\w+)\$`).FindAllStringSubmatch(commands, -1)
-	if len(names) != 6 {
-		t.Fatalf("make test names %d tests, want 3 of the rules and 3 labs:\n%s", len(names), commands)
+	if len(names) != 5 {
+		t.Fatalf("make test names %d tests, want 3 of the rules and 2 labs:\n%s", len(names), commands)
 	}
 
 	for _, name := range names {
