@@ -92,13 +92,13 @@ func TestPartsNameRulesThatExist(t *testing.T) {
 func TestOnlyKnownValuesAreOld(t *testing.T) {
 	want := map[string][]string{
 		// The wear changes over months.
-		"quorate-disks": {"disk_wear:ratio", "disk_wear:in90d"},
+		"quorate-disks":        {"disk_wear:ratio", "disk_wear:in90d"},
+		"ceph-pg":              {"ceph_degraded_pgs"},    // only in texts
+		"quorate-ha-failovers": {"ha_condition:seconds"}, // only in a text
 		// It changes when a person edits a job, and its alert waits for a day.
-		"ceph-pg":                     {"ceph_degraded_pgs"},    // only in texts
-		"quorate-ha-failovers":        {"ha_condition:seconds"}, // only in a text
 		"quorate-backup-ages-cluster": {"guest_backup_jobs:max"},
 		// All are from the same evaluation.
-		"quorate-guests-other": {"ha_requested", "guest_up", "guest_listed", "guest_excused", "guest_interrupted"},
+		"quorate-guests-other": {"ha_requested", "guest_up", "guest_listed", "node_online", "guest_runs", "guest_excused", "guest_interrupted"},
 		// Only a description reads link_shares_fault. The other one is about a fault that has lasted for a minute.
 		"quorate-network": {"ceph_network_failed_first", "link_shares_fault"},
 		// All are from the same evaluation, and the part compares them with no scraped value. So it is only late.
