@@ -68,6 +68,6 @@ func TestAGuestIsOffUntilItIsSeenRunning(t *testing.T) {
 	n.add(`quorate:guest_off{id="qemu/104",node="pve2"}`, at(10, 1))
 	n.expect(t, `
 02:10  2m 0s        pve2 lost contact with the cluster
-02:10  50m 0s …       guests off: vm:104 (db) (not under HA)
+02:10  50m 0s …       guests still off: vm:104 (db) (not under HA)
 `)
 }
