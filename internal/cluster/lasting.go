@@ -38,10 +38,11 @@ func (s State) onlyLasting(all []Problem, guests []GuestCondition) ([]Problem, [
 }
 
 // hasLasted reports whether a problem is more than a passing state. Those that also occur in a restart need evidence of their age.
+// A guest that does not run needs none: after a boot, its problem is new, although it has been off since the fault began.
 func (p Problem) hasLasted(now time.Time) bool {
 	passing := []Code{
 		CephHealthWarning, CephMonDown, CephMonitorsUnreachable, CephNoActiveMgr, CephOSDDown, CephPGsDegraded, CephPGsInactive, CephSlowOps,
-		CorosyncLinkDown, CorosyncQdeviceLost, GuestDown, HAGuestNotAsRequested, HAManagerDead, HANoMaster,
+		CorosyncLinkDown, CorosyncQdeviceLost, HAManagerDead, HANoMaster,
 		NodeLossNotTolerated, NodeStatusUnknown, QuorateSourceDown, StorageUnavailable,
 	}
 	isOld := !p.Since.IsZero() && now.Sub(p.Since) >= minLastingTime
