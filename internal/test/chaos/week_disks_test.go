@@ -34,7 +34,10 @@ func TestADeadDiskAndItsOSDAreOneMessage(t *testing.T) {
 		beside func(*week)
 		others []string // a part of each further message
 	}{
-		{"the only OSD of a node, so that Ceph cannot restore the copies", sites.MiniPCs(), func(*week) {}, []string{"CRITICAL Guests hang", "Solved: the data in Ceph no longer lacks a spare copy"}},
+		{"the only OSD of a node, so that Ceph cannot restore the copies", sites.MiniPCs(), func(*week) {}, []string{
+			"CRITICAL Guests hang", "Placement groups in Ceph are degraded",
+			"Solved: the data in Ceph no longer lacks a spare copy", "Solved: Ceph no longer reports degraded placement groups",
+		}},
 		{"one of two OSDs", withTwoOSDs(sites.MiniPCs()), func(*week) {}, nil},
 		{"just after a message about another disk", withTwoOSDs(sites.MiniPCs()), func(k *week) {
 			k.after(dies-9*time.Minute, func() {
