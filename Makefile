@@ -152,8 +152,9 @@ lab-main-job:
 other-labs:
 	$(LABTEST) -count=1 -run '^TestLab' -skip '$(TOUR)|$(MAINJOB)' $(LABPACKAGES)
 
+# `make test-all` has run the RULEFILES in core-rules.
 long:
-	$(LABTEST) -skip '^TestLab' ./...
+	$(LABTEST) -skip '^TestLab|$(RULEFILES)' ./...
 
 goceph: ## test the build with go-ceph in place of the own binding of librados
 	@.ci/deps build lab
