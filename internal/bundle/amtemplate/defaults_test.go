@@ -65,6 +65,9 @@ func TestAlertsOfTheUserKeepTheDefaultText(t *testing.T) {
 				if strings.Contains(want, "not defined") && newerService.MatchString(d.Name()) {
 					t.Skip("this Alertmanager does not have the service")
 				}
+				if err != nil {
+					t.Fatal(err)
+				}
 				if got, err := render(t, d.Name(), kind, d.File(), group...); err != nil || got != want {
 					t.Errorf("%v: got\n%q, want\n%q", err, got, want)
 				}
