@@ -281,6 +281,7 @@ func (c *Cluster) changeNodelist() {
 // enter lets a listed node into the cluster. What it had in its own pmxcfs is gone.
 func (c *Cluster) enter(n *node) {
 	c.admitFilesOf(n)
+	delete(n.halted, "corosync") // a join starts it
 	n.alone, n.members, n.quorate, n.lostAt = nil, map[int]bool{n.id: true}, false, c.now
 	n.frozen, n.pending, n.viewSince, n.seen = c.live.clone(), c.now, c.now, map[int]*sample{}
 }
