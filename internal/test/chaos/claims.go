@@ -57,6 +57,10 @@ var claims = map[string]claim{
 
 	"QuorateDown":       of("node", exporterDown, unplugged),
 	"QuorateSourceDown": of("node", apiDown),
+	"NodeStatusUnknown": of("node", statusStale),
+	"ReplicationFailed": of("", replicationLate),
+
+	"NodeClusterServiceDown": of("node", nodeLost),
 
 	"GuestDown":        of("id", guestOff, guestLost),
 	"GuestStillDown":   of("id", guestOff, guestLost),
@@ -93,6 +97,8 @@ var claims = map[string]claim{
 	"CephNoActiveMgr":         of("", noManager),
 	"CephMgrStandbyLost":      of("", mgrDown),
 	"CephHealthError":         of("", cephError),
+	"CephHealthWarning":       of("", mdsDown),
+	"CephMonClockSkew":        of("", clockSkew),
 	"CephIOPaused":            of("", cephPaused),
 
 	"CephOSDDown":         of("ceph_daemon", osdDown).after(daemonCauses()...),
@@ -177,7 +183,8 @@ func isCause(labels map[string]string, t *trouble) bool {
 	switch t.kind {
 	case guestOff:
 		stuck := slices.Contains([]string{"HAServiceError", "HARecoveryStuck", "HAServiceFrozenOnDeadNode", "HAFailoverDisarmed"}, name)
-		return (stuck && labels["id"] == t.guest.id()) || (!t.guest.node.reachable() && isAboutNode(t.guest.node))
+		isOutside := !t.guest.node.reachable() || !t.guest.node.serves(unitPmxcfs)
+		return (stuck && labels["id"] == t.guest.id()) || (isOutside && isAboutNode(t.guest.node))
 	case allOff, noExporter:
 		return name == "StandaloneNodeDown"
 	case unplugged:

@@ -94,13 +94,26 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 func (e *exporter) statuses() map[string][]func() source.Status {
 	all := map[string][]func() source.Status{}
 	add := func(collector, name string, configured bool, up func() bool) {
-		all[collector] = append(all[collector], func() source.Status { return source.Status{Name: name, Configured: configured, Up: configured && up()} })
+		all[collector] = append(all[collector], func() source.Status {
+			return source.Status{Name: name, Configured: configured, Up: configured && up(), Stuck: e.stuckFor(name)}
+		})
 	}
 	add("corosync", "corosync", !e.standalone(), func() bool { return !e.self.corosyncOff })
+	add("pve-node", "pmxcfs", true, func() bool { return e.self.serves(unitPmxcfs) })
+	add("ha", "ha", true, func() bool { return e.self.serves(unitPmxcfs) })
 	add("pve", "pve", true, func() bool { return e.self.apiAnswers() })
 	add("ceph", "ceph", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.reachesCeph(e.self) })
 	add("ceph", "ceph_mgr", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.world.ceph.mgrRuns && e.reachesCeph(e.self) })
 	return all
+}
+
+// stuckFor returns the age of a call that does not return. Requests to the API and to Ceph end with a timeout.
+func (e *exporter) stuckFor(name string) time.Duration {
+	needs := map[string]unit{"corosync": unitCorosync, "pmxcfs": unitPmxcfs, "ha": unitPmxcfs}
+	if age := e.now - e.self.brokenAt; e.self.hangs(needs[name]) && age >= source.StuckAfter {
+		return age
+	}
+	return 0
 }
 
 func (e *exporter) readCeph(context.Context) (ceph.Snapshot, error) {
@@ -124,11 +137,17 @@ func (e *exporter) readCeph(context.Context) (ceph.Snapshot, error) {
 }
 
 func (e *exporter) readHA(context.Context) (watch.HAView, error) {
+	if !e.self.serves(unitPmxcfs) {
+		return watch.HAView{Counts: e.tracker.Counts()}, errNoClusterFiles
+	}
 	return watch.HAView{HA: e.haStatus(), Counts: e.tracker.Counts()}, nil
 }
 
 // readFailover returns what the forecast needs. The real exporter reads it from the files of the cluster, and only with quorum.
 func (e *exporter) readFailover(context.Context) (*pve.Failover, error) {
+	if !e.self.serves(unitPmxcfs) {
+		return nil, errNoClusterFiles
+	}
 	if !e.quorate() {
 		return nil, nil
 	}
@@ -176,7 +195,7 @@ func (a exporterAPI) ClusterStatus(ctx context.Context) (pve.Members, error) {
 }
 
 func (a exporterAPI) Resources(context.Context) ([]pve.Resource, error) {
-	if !a.viewpoint.self.apiAnswers() {
+	if !a.viewpoint.self.proxyAnswers() {
 		return nil, errNoAnswer
 	}
 	return a.viewpoint.resources(), nil

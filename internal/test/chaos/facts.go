@@ -18,6 +18,7 @@ const (
 	inMaintenance   kind = "a node is in maintenance mode"
 	plannedAbsence  kind = "a node is off or in maintenance mode on purpose"
 	exporterRuns    kind = "the exporter runs"
+	sendsStatus     kind = "pvestatd reports to the cluster"
 	apiAnswers      kind = "the API answers"
 	onCephNetwork   kind = "a node reaches Ceph"
 	disksHang       kind = "disks hang on a node"
@@ -92,6 +93,7 @@ func (t *truth) observeFacts() {
 		t.note(w.master != nil, subject{kind: haStateIs(n.haState), node: n})
 		t.note(w.master == n, subject{kind: isMaster, node: n})
 		t.note(n.exporterRuns, subject{kind: exporterRuns, node: n})
+		t.note(w.writes(n) && n.sendsStatus(), subject{kind: sendsStatus, node: n})
 		t.note(n.apiAnswers(), subject{kind: apiAnswers, node: n})
 		t.note(n.on && w.reachesCeph(n), subject{kind: onCephNetwork, node: n})
 		t.note(!w.disksWork(n) || w.lastPathIsBroken(), subject{kind: disksHang, node: n})

@@ -58,7 +58,7 @@ func nodeForms() []form {
 		says(`node {N} was removed from the cluster`, nodesAreMembers(false)),
 		says(`the API of {N} does not answer, but SSH does`, nodesLack(apiAnswers)),
 		// In the model, only a node that has been outside of the cluster lacks a status.
-		says(`pvestatd on {N} reports nothing, so the state of its guests and storages is unknown`, nodesLack(nodeInCluster)),
+		says(`pvestatd on {N} reports nothing, so the state of its guests and storages is unknown`, nodesLack(sendsStatus)),
 		says(`The exporter of node {N} does not answer`, alert("QuorateDown")),
 		says(`The exporter on node {N} gets no data from pve`, alert("QuorateSourceDown")),
 		says(`The exporter on node {N} gets no data from corosync`, nodesLack(corosyncRuns)),

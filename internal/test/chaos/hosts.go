@@ -66,7 +66,7 @@ func (s *sequence) stepHosts(ctx context.Context) (err error) {
 		if ring, err := h.ringOfCorosync(ctx); err == nil {
 			h.exporter.faults.ObserveRing(h.clock(h.now), ring)
 		}
-		if h.master != nil {
+		if h.master != nil && h.self.serves(unitPmxcfs) {
 			h.exporter.tracker.Observe(h.haStatus())
 		}
 		if h.exporter.probes != nil {

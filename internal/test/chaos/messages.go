@@ -37,6 +37,13 @@ type notice struct {
 	wasUnseen      bool // at some time since its start, its end could not have been seen
 }
 
+// A sentStart is a message that lists an alert as firing.
+type sentStart struct {
+	labels map[string]string
+	at     time.Duration
+	text   string
+}
+
 // A message is what the reader gets.
 type message struct {
 	from *monitor
@@ -54,6 +61,7 @@ type reader struct {
 
 	unsentQuorum string // the labels of a loss of quorum whose message had no way out, until it is sent
 
+	starts        []sentStart    // all, without those about unexpected boots
 	counts        []guestCount   // of all messages
 	announcements []announcement // of this tick
 	overdue       []*trouble     // whose message is late, and not yet missing
@@ -87,6 +95,7 @@ func (r *reader) read(m message) {
 	}
 	r.messages = append(r.messages, entry{r.world.now, m.text})
 	r.noteCounts(m.text)
+	r.noteStarts(m)
 	r.checkText(m)
 	switch {
 	case isLate(m.text):
@@ -98,6 +107,14 @@ func (r *reader) read(m message) {
 	default:
 		r.readAlerts(m, title)
 		r.checkQuorumMessage(m.text)
+	}
+}
+
+func (r *reader) noteStarts(m message) {
+	for _, a := range m.hook.Alerts {
+		if a.Status == "firing" && a.Labels["alertname"] != rebootAlert && m.lists(a) {
+			r.starts = append(r.starts, sentStart{labels: a.Labels, at: r.world.now, text: m.text})
+		}
 	}
 }
 

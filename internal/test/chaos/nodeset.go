@@ -81,7 +81,7 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 	case "/cluster/status":
 		rows = append(rows, object{"type": "cluster", "id": "cluster", "name": clusterName, "quorate": v.quorate()})
 		for _, n := range v.members() {
-			online := v.sees(n) || v.self.corosyncOff
+			online := v.listsOnline(n)
 			rows = append(rows, object{"type": "node", "id": "node/" + n.name, "name": n.name, "nodeid": n.id, "ip": addressOf(n), "online": online, "local": n == v.self})
 		}
 	case "/cluster/resources":

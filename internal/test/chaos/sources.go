@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
@@ -26,6 +27,14 @@ func (v viewpoint) sees(n *node) bool {
 	return n == v.self || (n.inRing && v.self.inRing) || v.sharesIsland(n)
 }
 
+var errNoClusterFiles = errors.New("/etc/pve is not mounted, or does not answer")
+
+// listsOnline returns whether pmxcfs has a node as online. Without its corosync, it keeps the nodes that it had.
+func (v viewpoint) listsOnline(n *node) bool {
+	keepsOldList := v.self.corosyncOff && !v.self.bootedWithout(unitCorosync)
+	return (v.sees(n) || keepsOldList) && !n.lacks(unitPmxcfs)
+}
+
 func (v viewpoint) sharesIsland(n *node) bool { return together(v.self, n) && talks(v.self, n) }
 
 // quorate returns whether this node reports quorum.
@@ -37,7 +46,7 @@ func (v viewpoint) quorate() bool {
 func (v viewpoint) partitionVotes() (present, expected int) {
 	partition := len(where(v.members(), v.sees))
 	present, expected = v.votes(partition)
-	if !v.self.inRing {
+	if !v.self.inRing || !v.self.serves(unitQDevice) {
 		return partition, expected
 	}
 	return present, expected
@@ -46,6 +55,9 @@ func (v viewpoint) partitionVotes() (present, expected int) {
 func (v viewpoint) corosync(context.Context) (corosync.Snapshot, error) {
 	if v.standalone() {
 		return corosync.Snapshot{Standalone: true}, nil
+	}
+	if v.self.hangs(unitCorosync) {
+		return corosync.Snapshot{}, v.errOfHang()
 	}
 	if v.self.corosyncOff {
 		return corosync.Snapshot{}, errNoAnswer
@@ -79,15 +91,26 @@ func (v viewpoint) corosync(context.Context) (corosync.Snapshot, error) {
 		s.Totem.ScheduleMiss = corosync.Some(corosync.ScheduleMiss{At: v.clock(v.self.starvedAt), Delay: 2500 * time.Millisecond})
 	}
 	if v.shape.qdevice {
-		s.QDevice = corosync.QDevice{Configured: true, Votes: 1, Registered: true, Alive: true, CastVote: present > len(partition)}
+		s.QDevice = corosync.QDevice{Configured: true, Votes: 1, CastVote: present > len(partition)}
+		s.QDevice.Registered = !v.self.bootedWithout(unitQDevice)
+		s.QDevice.Alive = v.self.serves(unitQDevice)
 	}
 	for _, n := range v.members() {
-		s.Members = append(s.Members, corosync.Member{ID: uint32(n.id), Name: n.name, Up: v.sees(n), Votes: 1, GetsDeviceVote: v.sees(n) && s.QDevice.CastVote})
+		getsVote := v.sees(n) && n.serves(unitQDevice) && (s.QDevice.CastVote || !v.self.serves(unitQDevice))
+		s.Members = append(s.Members, corosync.Member{ID: uint32(n.id), Name: n.name, Up: v.sees(n), Votes: 1, GetsDeviceVote: getsVote})
 		if n != v.self {
 			s.Links = append(s.Links, v.links(n)...)
 		}
 	}
 	return s, nil
+}
+
+// errOfHang returns the error of a call to the unit that hangs. The first call times out, and the later ones find it stuck.
+func (v viewpoint) errOfHang() error {
+	if age := v.now - v.self.brokenAt; age >= source.StuckAfter {
+		return &source.StuckError{For: age}
+	}
+	return context.DeadlineExceeded
 }
 
 // ringOfCorosync adds the time since the last token. The token stops while the ring has a member that does not pass it on.
@@ -134,6 +157,10 @@ func known[T int | int64 | uint64](n T) pve.Int { return pve.Int{V: int64(n), Kn
 func addressOf(n *node) string { return fmt.Sprint("192.0.2.", n.id) }
 
 func (v viewpoint) membersFile(context.Context) (pve.Members, error) {
+	if !v.self.serves(unitPmxcfs) {
+		return pve.Members{}, errNoClusterFiles
+	}
+
 	m := pve.Members{Node: v.self.name}
 	if !v.standalone() {
 		m.Name = clusterName
@@ -141,13 +168,16 @@ func (v viewpoint) membersFile(context.Context) (pve.Members, error) {
 		m.Version = known(v.configVersion)
 	}
 	for _, n := range v.members() {
-		// Without its corosync, pmxcfs keeps each node online.
-		m.Nodes = append(m.Nodes, pve.Member{Name: n.name, ID: known(n.id), IP: addressOf(n), Online: pve.Bool{V: v.sees(n) || v.self.corosyncOff, Known: true}})
+		m.Nodes = append(m.Nodes, pve.Member{Name: n.name, ID: known(n.id), IP: addressOf(n), Online: pve.Bool{V: v.listsOnline(n), Known: true}})
 	}
 	return m, nil
 }
 
 func (v viewpoint) guestFiles(context.Context) (map[pve.GuestID]bool, error) {
+	if !v.self.serves(unitPmxcfs) {
+		return nil, errNoClusterFiles
+	}
+
 	all := map[pve.GuestID]bool{}
 	for _, g := range v.ownGuests() {
 		all[pve.GuestID{Kind: g.kind, VMID: g.vmid}] = g.onBoot
@@ -157,14 +187,20 @@ func (v viewpoint) guestFiles(context.Context) (map[pve.GuestID]bool, error) {
 
 // hasStatus returns whether Proxmox VE on this node has values of a node that are not too old.
 func (v viewpoint) hasStatus(n *node) bool {
+	if n.statusExpired || (n == v.self && n.bootedWithout(unitPvestatd)) {
+		return false
+	}
 	return n == v.self || v.sharesIsland(n) || (n.reports && v.self.reports)
 }
 
 func (v viewpoint) resources() (all []pve.Resource) {
 	for _, n := range v.members() {
 		row := pve.Resource{ID: "node/" + n.name, Type: "node", Node: n.name, Status: "offline"}
-		if v.sees(n) {
+		if v.sees(n) && !n.lacks(unitPmxcfs) {
 			row.Status = "online"
+			if !n.sendsStatus() && !v.hasStatus(n) {
+				row.Status = "unknown"
+			}
 		}
 		if v.hasStatus(n) {
 			row.Uptime = v.uptime(n, n.bootedAt)
@@ -196,9 +232,14 @@ func (v viewpoint) resources() (all []pve.Resource) {
 	return all
 }
 
+// hasCurrentStatus returns whether the status of a node reaches this one, even if that is outside of the ring.
+func (v viewpoint) hasCurrentStatus(n *node) bool {
+	return (n == v.self || v.sharesIsland(n)) && n.sendsStatus()
+}
+
 // knowsRunning returns whether a guest runs in the last status that this node has of it.
 func (v viewpoint) knowsRunning(g *guest) bool {
-	if g.node == v.self || v.sharesIsland(g.node) {
+	if v.hasCurrentStatus(g.node) {
 		return g.running
 	}
 	return g.reported
@@ -207,7 +248,7 @@ func (v viewpoint) knowsRunning(g *guest) bool {
 // qemuStatus returns the last status that this node has of a guest with a process. pvestatd sends that of QEMU.
 func (v viewpoint) qemuStatus(g *guest) string {
 	halted := g.reportedHalt
-	if g.node == v.self || v.sharesIsland(g.node) {
+	if v.hasCurrentStatus(g.node) {
 		halted = g.halted
 	}
 	if halted == pausedByMigration {
@@ -222,6 +263,9 @@ func (v viewpoint) uptime(n *node, start time.Duration) pve.Int {
 	at := v.now
 	if n != v.self && !v.sharesIsland(n) {
 		at = min(n.inRingAt, v.self.inRingAt)
+	}
+	if !n.sendsStatus() {
+		at = n.statusSentAt
 	}
 	return known(int64(max(at-start, time.Second).Seconds()))
 }

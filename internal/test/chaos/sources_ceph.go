@@ -86,6 +86,8 @@ func (c *cephCluster) health() ceph.Health {
 	raise("OSDMAP_FLAGS", warning, c.noout || w.has(cephPaused))
 	raise("PG_DEGRADED", warning, copies < poolSize || w.has(pgsUndersized, pgsDegraded, heavyRecovery))
 	raise("PG_AVAILABILITY", warning, copies < poolMinSize || w.has(pgsPeering))
+	raise("MON_CLOCK_SKEW", warning, slices.ContainsFunc(c.mons, func(m *daemon) bool { return m.node.clockIsWrong }))
+	raise("MDS_INSUFFICIENT_STANDBY", warning, slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.serves(unitMDS) })) // one of two
 	raise("MON_DISK_CRIT", failure, w.has(monDiskFull))
 	raise("MDS_DAMAGE", failure, w.has(cephError))
 	raise("OSD_FULL", failure, w.has(osdFull))

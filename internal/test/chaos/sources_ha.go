@@ -87,6 +87,9 @@ func (v viewpoint) haStatus() pve.HA {
 		}
 		s := pve.HAService{SID: g.haID, Known: true, State: pve.HAState(g.haState), Node: g.node.name, Requested: pve.HARequest(g.haRequested), FailedNodes: g.failedNodes}
 		s.Running = g.haState == "started" && g.reported
+		if !g.node.serves(unitPvestatd) { // the LRM looks at the process
+			s.Running = g.haState == "started" && g.running
+		}
 		if g.haTarget != nil {
 			s.Target = g.haTarget.name
 		}

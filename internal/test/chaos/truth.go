@@ -185,6 +185,7 @@ func (t *truth) observe() {
 	t.observeNetwork()
 	for _, n := range w.members() {
 		t.observeNode(n)
+		t.observeUnits(n)
 	}
 	for _, g := range w.guests {
 		t.observeGuest(g)
@@ -257,6 +258,8 @@ func (n *node) lost() string {
 		return "cut off"
 	case n.on && n.corosyncOff && !n.joins:
 		return "without corosync"
+	case n.on && !n.serves(unitPmxcfs):
+		return "without pmxcfs"
 	}
 	return ""
 }
@@ -343,7 +346,7 @@ func (t *truth) observeGuest(g *guest) {
 
 func (t *truth) observeHAGuest(g *guest) {
 	w, n := t.world, g.node
-	isLeft := !n.inRing && n.missing() && g.haRequested == "started"
+	isLeft := !n.online() && n.missing() && g.haRequested == "started"
 	t.addIf(g.haState == "error", subject{kind: haError, guest: g})
 	t.addIf(g.haState == "recovery" && w.nodeFor(g) == nil, subject{kind: recoveryStuck, guest: g})
 	t.addIf(isLeft && g.haState == "freeze" && !w.has(disarmed) && n.lrmMode != "restart", subject{kind: frozen, guest: g})

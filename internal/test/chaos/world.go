@@ -72,9 +72,12 @@ type node struct {
 	pager    pagerState
 	journal  *nodeJournal
 
+	failsNextBoot unit // "" if all units will start
+
 	inRingAt, reachableAt, quorateAt time.Duration // the last times
 	lrmWroteAt, lockRenewedAt        time.Duration
 	joinedAt, exporterStartedAt      time.Duration
+	statusSentAt                     time.Duration
 	onlineForHAAt                    time.Duration
 	corosyncStoppedAt                time.Duration // in good order, while the node ran on
 	failedAfterStopAt                time.Duration // it failed in the minute after that
@@ -83,6 +86,7 @@ type node struct {
 type nodeState struct {
 	portState
 	splitState
+	unitState
 	member        bool // in the configuration of the cluster
 	on            bool
 	boots         int
@@ -316,7 +320,12 @@ func (n *node) corosyncRuns() bool { return n.member && n.on && !n.corosyncOff }
 
 func (n *node) reachable() bool { return n.corosyncRuns() && !n.cutOff }
 
-func (n *node) apiAnswers() bool { return n.on && !n.apiOff && !n.apiStarts }
+// proxyAnswers returns whether pveproxy answers the requests that need no root. It needs pmxcfs to check a token.
+func (n *node) proxyAnswers() bool {
+	return n.on && !n.apiOff && !n.apiStarts && n.serves(unitPveproxy, unitPmxcfs)
+}
+
+func (n *node) apiAnswers() bool { return n.proxyAnswers() && n.serves(unitPvedaemon) }
 
 // hasQuorum returns whether the node itself reports quorum.
 func (w *world) hasQuorum(n *node) bool { return n.corosyncRuns() && n.inRing && w.quorate }
@@ -386,6 +395,7 @@ func (w *world) stepNode(n *node) {
 		n.inRingAt = w.now
 	}
 	n.reports = w.now-n.inRingAt <= statusLasts
+	w.stepUnits(n)
 	runs := n.on && n.member && !n.exporterOff && w.now-n.bootedAt >= exporterStart
 	if runs && !n.exporterRuns {
 		n.exporterStart++
@@ -395,25 +405,20 @@ func (w *world) stepNode(n *node) {
 	if !n.on {
 		return
 	}
-	if w.hasQuorum(n) && n.reachable() {
+	if w.writes(n) {
 		n.quorateAt = w.now
 	}
 	n.forced = n.forced && w.quorate // it would be the right thing to do then, and the node would be the cluster
 	n.apiStarts = n.apiStarts && !w.hasQuorum(n) && w.now-n.bootedAt < apiWaits
 	if n.lrmLock && w.now-n.quorateAt > watchdogTime {
-		w.note("the watchdog resets %s", n.name)
-		for _, g := range where(w.guestsOn(n), func(g *guest) bool { return g.running }) {
-			g.resets = append(g.resets, w.now)
-		}
-		w.crash(n)
-		w.bootLater(n)
+		w.resetByWatchdog(n)
 		return
 	}
-	if !n.startedGuests && w.hasQuorum(n) && w.now-n.bootedAt >= guestsStart {
+	if !n.startedGuests && w.hasQuorum(n) && n.serves(unitPmxcfs) && w.now-n.bootedAt >= guestsStart {
 		w.startAll(n)
 	}
 	for _, g := range w.guests {
-		if g.node == n && n.inRing && n.reachable() {
+		if g.node == n && n.inRing && n.reachable() && n.sendsStatus() {
 			g.reported = g.running
 			g.reportedHalt = g.halted
 		}
@@ -421,6 +426,15 @@ func (w *world) stepNode(n *node) {
 			g.excused = false
 		}
 	}
+}
+
+func (w *world) resetByWatchdog(n *node) {
+	w.note("the watchdog resets %s", n.name)
+	for _, g := range where(w.guestsOn(n), func(g *guest) bool { return g.running }) {
+		g.resets = append(g.resets, w.now)
+	}
+	w.crash(n)
+	w.bootLater(n)
 }
 
 // crash switches a node off without a shutdown.
@@ -490,6 +504,11 @@ func (w *world) boot(n *node) {
 	n.starvedAt = 0
 	n.startedGuests = false
 	n.resetCounters()
+	n.unitState = unitState{}
+	if n.failsNextBoot != "" {
+		w.breakUnit(n, n.failsNextBoot, failsAtBoot)
+		n.failsNextBoot = ""
+	}
 	if n.planned {
 		w.afterOn(n, guestsStart+3*tick, func() { n.planned = false })
 	}

@@ -169,6 +169,7 @@ func (c *cephCluster) step() {
 		case o.runs:
 			o.up = true
 			o.in = true
+		case o.node.hangs(unitOSD) && now-o.ranAt <= osdGrace: // its port stays open, so only the missing heartbeats show it
 		case o.node.on && c.world.reachesCeph(o.node) || o.node.leaving || now-o.ranAt > osdGrace:
 			o.up = false
 			o.in = o.in && (now-o.ranAt < osdOutAfter || !c.canMarkOut())

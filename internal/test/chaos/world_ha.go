@@ -60,7 +60,9 @@ func (w *world) wakeHA() {
 }
 
 // writes returns whether a node can write to the cluster file system.
-func (w *world) writes(n *node) bool { return w.hasQuorum(n) && n.reachable() }
+func (w *world) writes(n *node) bool { return w.hasQuorum(n) && n.reachable() && n.serves(unitPmxcfs) }
+
+func (w *world) canBeMaster(n *node) bool { return w.writes(n) && n.serves(unitCRM, unitWatchdog) }
 
 // lockHasExpired returns whether a lock of pmxcfs is free. Its time begins again when the nodes of a new ring compare their data.
 func (w *world) lockHasExpired(renewedAt time.Duration) bool {
@@ -71,10 +73,10 @@ func (w *world) electMaster() bool {
 	if w.has(managerDead, noMaster) {
 		return false
 	}
-	if w.writes(w.master) && w.master.bootedAt <= w.masterWroteAt {
+	if w.canBeMaster(w.master) && w.master.bootedAt <= w.masterWroteAt {
 		return true
 	}
-	candidates := where(w.nodes, w.writes)
+	candidates := where(w.nodes, w.canBeMaster)
 	if len(candidates) == 0 || !w.master.leaving && !w.lockHasExpired(w.masterWroteAt) {
 		return false
 	}
@@ -86,7 +88,7 @@ func (w *world) electMaster() bool {
 }
 
 func (w *world) stepLRM(n *node) {
-	n.lrmWrites = w.writes(n) && !w.hasOn(n, agentDead)
+	n.lrmWrites = w.writes(n) && !w.hasOn(n, agentDead) && n.agentRuns()
 	if !n.lrmWrites {
 		return
 	}
@@ -142,7 +144,7 @@ func (w *world) serve(g *guest) {
 }
 
 func (w *world) manageNode(n *node) {
-	if n.inRing {
+	if n.online() {
 		n.onlineForHAAt = w.now
 	}
 	switch {
@@ -157,9 +159,9 @@ func (w *world) manageNode(n *node) {
 				g.wasFenced = true
 			}
 		}
-	case n.inRing && n.lrmMode == "maintenance":
+	case n.online() && n.lrmMode == "maintenance":
 		n.haState = "maintenance"
-	case n.inRing:
+	case n.online():
 		n.haState = "online"
 	case n.haState == "unknown" && !n.member:
 		n.haState = "gone"
@@ -174,7 +176,7 @@ func (w *world) nodeFor(g *guest) (best *node) {
 		return len(where(w.guests, func(g *guest) bool { return g.ha && g.haState != "stopped" && (g.node == n || g.haTarget == n) }))
 	}
 	for _, n := range w.nodes {
-		if n != g.node && n.haState == "online" && n.inRing && !w.hasFor(g, pinned) && (best == nil || load(n) < load(best)) {
+		if n != g.node && n.haState == "online" && n.online() && !w.hasFor(g, pinned) && (best == nil || load(n) < load(best)) {
 			best = n
 		}
 	}
@@ -210,12 +212,12 @@ func (w *world) manageGuest(g *guest) {
 		switch {
 		case (n.lrmMode == "restart" || w.isDisarmed()) && g.haTarget == nil:
 			g.haState = "freeze"
-		case !n.inRing && w.now-n.onlineForHAAt >= fenceDelay && g.haState != "stopped":
+		case !n.online() && w.now-n.onlineForHAAt >= fenceDelay && g.haState != "stopped":
 			g.haState = "fence"
 			n.haState = "fence"
 		case g.haState == "stopped" && g.haRequested == "started":
 			g.haState = "started"
-		case g.haState == "started" && n.inRing:
+		case g.haState == "started" && n.online():
 			w.manageStarted(g)
 		}
 	}
@@ -253,7 +255,7 @@ func (w *world) manageStarted(g *guest) {
 	case g.node.haState == "maintenance" && to != nil:
 		g.haHome = g.node
 		g.moveTo(to)
-	case g.haHome != nil && g.haHome.haState == "online" && g.haHome.inRing:
+	case g.haHome != nil && g.haHome.haState == "online" && g.haHome.online():
 		if g.haHome != g.node {
 			g.moveTo(g.haHome)
 		}

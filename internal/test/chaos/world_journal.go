@@ -33,6 +33,8 @@ type nodeJournal struct {
 	neverPanics bool // each crash looks like a power loss
 	history     []*bootTruth
 	nearMisses  []*incident
+
+	updatesStopped bool // watchdog-mux has logged that it no longer updates the device
 }
 
 // An incident is something that needs one message.
@@ -58,6 +60,7 @@ func (b *bootTruth) unexpected() bool { return b.reason != "" && b.reason != byS
 // A guestJournal is the truth about the kills of a guest.
 type guestJournal struct {
 	alwaysKilled bool // a test asks that each crash is a kill
+	neverKilled  bool // a test asks that no crash is a kill
 	crashesSeen  int
 	killedAt     time.Duration // the last time; 0 if never
 	killedOn     *node
@@ -122,7 +125,7 @@ func (w *world) stepJournals(seed uint64) {
 	for _, g := range where(w.guests, func(g *guest) bool { return g.crashes > g.crashesSeen }) {
 		g.crashesSeen = g.crashes
 		killed := g.alwaysKilled || newRandom(seed, fmt.Sprint("kill ", g.vmid, g.crashes)).IntN(2) == 0
-		if killed && g.node.on {
+		if killed && !g.neverKilled && g.node.on {
 			w.note("the kernel has killed %s for lack of memory", g.id())
 			g.node.journal.Kill(w.clock(w.now), g.id())
 			g.node.journal.changes++
@@ -151,6 +154,8 @@ func (w *world) endJournal(n *node, seed uint64) {
 	case n.planned && !n.forcedOff:
 		j.end = byShutdown
 		j.Shutdown(w.clock(w.now))
+	case j.updatesStopped:
+		j.end = byWatchdog
 	case j.warned: // a power loss in the last 10 s before the reset looks the same
 		j.end = byWatchdog
 		if r.IntN(2) == 0 { // the last line is often lost
@@ -163,6 +168,7 @@ func (w *world) endJournal(n *node, seed uint64) {
 	}
 	j.open = false
 	j.warned = false
+	j.updatesStopped = false
 }
 
 func (w *world) beginJournal(n *node) {

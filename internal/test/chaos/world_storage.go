@@ -14,8 +14,11 @@ func (w *world) guestStorage() (name, kind string) {
 	return "rbd", "rbd"
 }
 
-// reachesCeph returns whether the daemons and the clients on a node can talk to those on other nodes.
-func (w *world) reachesCeph(n *node) bool { return w.onCephNetwork(n) && !w.hasOn(n, firewalled) }
+// reachesCeph returns whether the daemons and the clients on a node can talk to those on other nodes. At their start they
+// need ceph.conf, which is in /etc/pve.
+func (w *world) reachesCeph(n *node) bool {
+	return w.onCephNetwork(n) && !w.hasOn(n, firewalled) && !n.bootedWithout(unitPmxcfs)
+}
 
 // disksWork returns whether the guests that run on a node can read and write.
 func (w *world) disksWork(n *node) bool {

@@ -1,0 +1,116 @@
+package chaos
+
+import "time"
+
+// rebootTime is the time from the command to reboot until the services start: the shutdown, and the boot of a rowCluster.
+const rebootTime = 8*tick + 2*time.Minute
+
+func (w *world) rebootFaultyNode() { w.reboot(event{pick: w.faultyNode().id - 1}) }
+
+// breaks begins the row of a unit. A unit fails to start after a planned reboot, which sends no message by itself.
+func (c rowCluster) breaks(u unit, how failureMode) singleFault {
+	f := singleFault{part: string(u), fault: string(how), cluster: c}
+	switch {
+	case c.idle:
+		f.fault += " on a node without HA guests"
+	case c.master:
+		f.fault += " on the HA master"
+	}
+
+	f.begin = func(w *world) { w.breakUnit(w.faultyNode(), u, how) }
+	if how == failsAtBoot {
+		f.onset = rebootTime
+		f.begin = func(w *world) {
+			w.faultyNode().failsNextBoot = u
+			w.rebootFaultyNode()
+		}
+	}
+	return f
+}
+
+func (c rowCluster) breaksAfterPowerLoss(u unit) singleFault {
+	return singleFault{part: string(u), fault: "does not start after a power loss", cluster: c, begin: func(w *world) {
+		w.faultyNode().failsNextBoot = u
+		w.cutPower(w.faultyNode(), tick)
+	}}
+}
+
+// harmless returns the three rows of a unit that no guest needs, and whose faults all send the same alerts.
+func (c rowCluster) harmless(u unit, alerts ...wantedAlert) []singleFault {
+	return []singleFault{
+		c.breaks(u, unitDead).gives(keepsRunning, keepsRunning, alerts...),
+		c.breaks(u, unitHangs).gives(keepsRunning, keepsRunning, alerts...),
+		c.breaks(u, failsAtBoot).gives(startsAgain, startsAgain, alerts...),
+	}
+}
+
+// untilSkew counts the delays from the time at which the clock is wrong.
+func (f singleFault) untilSkew() singleFault {
+	f.fault += " and the clock is 50 ms off"
+	f.onset = skewTime
+	return f
+}
+
+// withCrash adds a later crash of the guest without HA, and counts the delays from that.
+func (f singleFault) withCrash() singleFault {
+	first := f.begin
+	f.fault += " and a VM crashes"
+	f.onset = 3 * time.Minute
+	f.begin = func(w *world) {
+		first(w)
+		w.after(f.onset, func() { w.endProcess(w.plainGuest(), false) })
+	}
+	return f
+}
+
+// A rowGuest is the guest that fails in a row.
+type rowGuest struct {
+	cluster rowCluster
+	ha      bool
+}
+
+func (r rowGuest) row(fault string, begin func(*world, *guest)) singleFault {
+	part, find := "VM", (*world).plainGuest
+	if r.cluster.containers {
+		part = "container"
+	}
+	if r.ha {
+		part, find = "HA "+part, (*world).haGuest
+	}
+	return singleFault{part: part, fault: fault, cluster: r.cluster, begin: func(w *world) { begin(w, find(w)) }}
+}
+
+func (r rowGuest) crashes() singleFault {
+	return r.row("crashes", func(w *world, g *guest) { w.endProcess(g, false) })
+}
+
+func (r rowGuest) isKilled() singleFault {
+	return r.row("is killed for lack of memory", func(w *world, g *guest) { w.endProcess(g, true) })
+}
+
+func (r rowGuest) doesNotStart() singleFault {
+	f := r.row(string(failsAtBoot), func(w *world, g *guest) {
+		g.broken = true
+		w.rebootFaultyNode()
+	})
+	f.onset = rebootTime
+	return f
+}
+
+func (w *world) endProcess(g *guest, killed bool) {
+	w.note("%s %s crashes", g.id(), g.name)
+	g.alwaysKilled = killed
+	g.neverKilled = !killed
+	g.running = false
+	g.diedAt = w.now
+	g.crashes++
+}
+
+// repairRow does what a person does after the message.
+func (w *world) repairRow() {
+	w.repairUnit(w.faultyNode())
+	for _, g := range w.guests {
+		g.broken = false
+		w.startByHand(g)
+	}
+}
