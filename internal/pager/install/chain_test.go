@@ -84,7 +84,7 @@ func startNode(t *testing.T, c Config, self Node, out *http.Client) *testNode {
 		queryLimits, queryLimits,
 		// The same story, faster.
 		"15s", "1s", "10s", "1s", "group_interval: 1m\n", "group_interval: 2s\n",
-		"group_interval: "+relay.RetryInterval.String(), "group_interval: 24s", "peer-timeout="+relay.PeerTimeout.String(), "peer-timeout=8s",
+		"group_interval: "+c.retryInterval().String(), "group_interval: 24s", "peer-timeout="+relay.PeerTimeout.String(), "peer-timeout=8s",
 		"--web.listen", "--log.level=warn --web.listen",
 	)
 	start := writeFiles(t, c, self, root, change)

@@ -2,6 +2,7 @@ package install
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/relay"
@@ -32,7 +33,7 @@ func (c Config) alertmanager() ([]byte, error) {
 	routes, _ := doc.Route["routes"].([]any)
 	for _, r := range routes {
 		if route, ok := r.(object); ok && route["receiver"] == pager.PageReceiver {
-			route["group_interval"] = relay.RetryInterval.String()
+			route["group_interval"] = c.retryInterval().String()
 		}
 	}
 	doc.Route["routes"] = append(pagerRoutes(), routes...)
@@ -48,6 +49,15 @@ func (c Config) alertmanager() ([]byte, error) {
 		"equal":           []string{"cluster"},
 	})
 	return marshal(doc)
+}
+
+// retryInterval returns the time between two attempts of one pager to send a critical message. Several pagers take turns, so there is
+// an attempt each minute with any number of pagers.
+func (c Config) retryInterval() time.Duration {
+	if len(c.Pagers) == 1 {
+		return time.Minute
+	}
+	return relay.RetryInterval
 }
 
 // relayWebhooks returns the webhook_configs that point to the relay, by the name of their receiver.

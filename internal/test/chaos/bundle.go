@@ -91,7 +91,8 @@ func loadBundle() (b *bundle, err error) {
 func (b *bundle) pagerFiles(guests int) (map[string][]byte, error) {
 	self := install.Node{Name: firstPager, Addr: netip.MustParseAddr("127.0.0.1")}
 	nodes := []install.Node{self}
-	files, err := install.Config{Cluster: clusterName, Nodes: nodes, Pagers: nodes, Exporter: 9921, Notify: b.notify, Guests: guests}.Files(self)
+	pagers := []install.Node{self, {Name: "pve2", Addr: self.Addr.Next()}} // several pagers have a longer group_interval than a single one
+	files, err := install.Config{Cluster: clusterName, Nodes: nodes, Pagers: pagers, Exporter: 9921, Notify: b.notify, Guests: guests}.Files(self)
 	all := map[string][]byte{}
 	for _, f := range files {
 		if name, isRule := strings.CutPrefix(f.Path, pager.Dir+"/rules/"); isRule {
