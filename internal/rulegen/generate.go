@@ -1,7 +1,6 @@
 package rulegen
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
 )
@@ -31,7 +29,7 @@ type Change struct {
 }
 
 // Header is the first line of each generated file.
-const Header = "# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.\n"
+const Header = "# Generated from alerts/source in the repository of Quorate. Do not edit.\n"
 
 const (
 	runbookBase   = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
@@ -51,7 +49,7 @@ func generate(source fs.FS, s Settings) (map[string][]byte, error) {
 	}
 
 	g := newGenerator(files, s)
-	groups := map[string][]alerts.Group{}
+	groups := map[string][]Group{}
 	for _, file := range files {
 		for _, group := range file.Groups {
 			generated, err := g.group(file.name, group)
@@ -64,9 +62,13 @@ func generate(source fs.FS, s Settings) (map[string][]byte, error) {
 	g.memory.addGroups(groups, s.Names)
 
 	texts := map[string][]byte{}
-	for name := range groups {
-		if texts[name], err = marshal(groups[name]); err != nil {
-			return nil, fmt.Errorf("rule file %s: %w", name, err)
+	for _, file := range files {
+		if len(groups[file.name]) == 0 {
+			continue
+		}
+		generated := File{Groups: groups[file.name], comment: file.comment}
+		if texts[file.name], err = generated.Marshal(Header); err != nil {
+			return nil, fmt.Errorf("rule file %s: %w", file.name, err)
 		}
 	}
 	return texts, nil
@@ -93,15 +95,15 @@ func newGenerator(files []sourceFile, s Settings) generator {
 	return g
 }
 
-func (g generator) group(file string, source sourceGroup) (alerts.Group, error) {
+func (g generator) group(file string, source sourceGroup) (Group, error) {
 	g.memory.file = file
-	group := alerts.Group{Name: source.Name, Interval: source.Interval}
+	group := Group{Name: source.Name, Interval: source.Interval, comments: source.comments}
 	for _, rule := range source.Rules {
 		rules, err := g.rules(file, rule)
 		if err != nil {
 			return group, fmt.Errorf("%s%s: %w", rule.Alert, rule.Record, err)
 		}
-		for _, generated := range rules {
+		for _, generated := range g.withComments(rule, rules) {
 			isAlertSwitchedOff := generated.Alert != "" && g.Changes[generated.Alert].Off
 			if !isAlertSwitchedOff {
 				group.Rules = append(group.Rules, generated)
@@ -192,12 +194,4 @@ func (g generator) alertRules(file string, source sourceRule, functions map[stri
 func subjectOf(file string) string {
 	subject, _, _ := strings.Cut(strings.TrimSuffix(file, ".yaml"), "-")
 	return subject
-}
-
-func marshal(groups []alerts.Group) ([]byte, error) {
-	b := bytes.NewBufferString(Header)
-	encoder := yaml.NewEncoder(b)
-	encoder.SetIndent(2)
-	err := encoder.Encode(struct{ Groups []alerts.Group }{groups})
-	return b.Bytes(), err
 }

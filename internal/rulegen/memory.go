@@ -80,7 +80,7 @@ func (m *memory) copyOf(name, holdText string, hold time.Duration) string {
 
 // addGroups adds the collected rules to the files, in one new group for each file. The copy of a recorded series goes to the file that
 // records it. The copy of an exported metric goes to the first file that uses it.
-func (m *memory) addGroups(files map[string][]alerts.Group, names Names) {
+func (m *memory) addGroups(files map[string][]Group, names Names) {
 	recordedIn := map[string]string{}
 	for file, groups := range files {
 		for _, group := range groups {
@@ -90,17 +90,19 @@ func (m *memory) addGroups(files map[string][]alerts.Group, names Names) {
 		}
 	}
 
-	byFile := map[string][]alerts.Rule{}
+	byFile := map[string][]Rule{}
 	for _, c := range m.copies {
 		file, isRecorded := recordedIn[c.metric]
 		if !isRecorded {
 			file = c.firstCallerFile
 		}
-		byFile[file] = append(byFile[file], alerts.Rule{Record: c.Record, Expr: names.fromAnyCephJob(names.Query(c.Expr), `"`)})
+		c.Expr = names.fromAnyCephJob(names.Query(c.Expr), `"`)
+		byFile[file] = append(byFile[file], Rule{Rule: c.Rule})
 	}
 
+	purpose := comments{above: "# The last known values of series. Long ranges are expensive, so only this slow group reads them."}
 	for file, rules := range byFile {
 		name := "quorate-" + strings.TrimSuffix(file, ".yaml") + MemoryGroupSuffix
-		files[file] = append(files[file], alerts.Group{Name: name, Interval: memoryInterval, Rules: rules})
+		files[file] = append(files[file], Group{Name: name, Interval: memoryInterval, Rules: rules, comments: purpose})
 	}
 }

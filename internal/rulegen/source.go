@@ -13,10 +13,11 @@ import (
 
 // A sourceFile is a file of alerts/source. If it has no groups, no rule file is generated from it.
 type sourceFile struct {
-	name   string
-	Macros []macro
-	States []state
-	Groups []sourceGroup
+	name    string
+	comment string
+	Macros  []macro
+	States  []state
+	Groups  []sourceGroup
 	// OtherAlerts are alerts whose rules are not in alerts/source. Only the texts for their ends are defined here.
 	OtherAlerts []sourceRule `yaml:"other_alerts"`
 }
@@ -27,12 +28,16 @@ type state struct {
 	Group  string
 	Record string
 	Expr   string
+
+	comments comments
 }
 
 type sourceGroup struct {
 	Name     string
 	Interval string
 	Rules    []sourceRule
+
+	comments comments
 }
 
 // A sourceRule is a recording rule or an alert, as written in alerts/source. docs/dev/alerts.md describes its keys.
@@ -58,6 +63,8 @@ type sourceRule struct {
 	EndIf            string        `yaml:"end_if"`
 	EndDelay         time.Duration `yaml:"end_delay"`
 	Description      string
+
+	comments comments
 }
 
 // readSource returns the files in the order of their names. The states are already inserted into their groups.
@@ -80,6 +87,9 @@ func readSource(dir fs.FS) ([]sourceFile, error) {
 		if err := decoder.Decode(&file); err != nil {
 			return nil, fmt.Errorf("alerts/source/%s: %w", name, err)
 		}
+		if err := file.readComments(text); err != nil {
+			return nil, fmt.Errorf("alerts/source/%s: %w", name, err)
+		}
 		files = append(files, file)
 	}
 
@@ -90,7 +100,7 @@ func placeStates(files []sourceFile) error {
 	byGroup := map[string][]sourceRule{}
 	for _, file := range files {
 		for _, s := range file.States {
-			byGroup[s.Group] = append(byGroup[s.Group], sourceRule{Record: s.Record, Expr: s.Expr})
+			byGroup[s.Group] = append(byGroup[s.Group], sourceRule{Record: s.Record, Expr: s.Expr, comments: s.comments})
 		}
 	}
 

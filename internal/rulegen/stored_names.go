@@ -25,7 +25,7 @@ func (n Names) RecordFile() ([]byte, error) {
 		labels["prefix"] = n.Prefix
 	}
 	rule := alerts.Rule{Record: NamesRecord, Expr: "vector(1)", Labels: labels}
-	return marshal([]alerts.Group{{Name: "quorate-names", Interval: "15s", Rules: []alerts.Rule{rule}}})
+	return File{Groups: []Group{{Name: "quorate-names", Interval: "15s", Rules: []Rule{{Rule: rule}}}}}.Marshal(Header)
 }
 
 // NamesOfRecord returns the names in a series of NamesRecord.

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -42,7 +43,13 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	named := wordsIn(rules)
+	uncommented := maps.Clone(rules)
+	for name, text := range rules {
+		if name != alertconfig.OwnFile { // a user may name a metric in a comment to keep it
+			uncommented[name] = rulegen.WithoutComments(text)
+		}
+	}
+	named := wordsIn(uncommented)
 	maps.Copy(named, wordsIn(dashboards))
 
 	keep := readByCommands()

@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/packaging"
 )
@@ -60,7 +59,7 @@ func CheckLabel(name, value string) error {
 func rulesUseLabel(name string) (bool, error) {
 	files, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
 	for _, text := range files {
-		for line := range strings.Lines(string(text)) {
+		for line := range strings.Lines(string(rulegen.WithoutComments(text))) {
 			if !strings.Contains(line, name) {
 				continue
 			}
@@ -122,16 +121,16 @@ func EditAlerts(files map[string][]byte, edit func(*alerts.Rule)) error {
 }
 
 func editFile(text []byte, edit func(*alerts.Rule)) ([]byte, error) {
-	var f ruleFile
-	if err := yaml.Unmarshal(text, &f); err != nil {
+	f, err := rulegen.ParseFile(text)
+	if err != nil {
 		return nil, err
 	}
 	for _, g := range f.Groups {
 		for i, r := range g.Rules {
 			if r.Alert != "" {
-				edit(&g.Rules[i])
+				edit(&g.Rules[i].Rule)
 			}
 		}
 	}
-	return marshal(f)
+	return f.Marshal(Header)
 }
