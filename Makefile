@@ -266,7 +266,7 @@ demo-down: ## remove the demo
 rules: ## generate alerts/rules from alerts/source and the inhibitions, and the lists of alerts in the docs
 	$(GO) test ./alerts -run '^TestProblemsAreCurrent$$' -update
 	$(GO) test ./internal/rulegen -run '^TestRulesAreCurrent$$' -update
-	$(GO) test ./alerts -run '^Test(AlertsDoc|RunbookIndex|PromisedRecordsDoc)IsCurrent$$' -update
+	$(GO) test ./alerts -run '^Test(AlertsDoc|RunbookIndex)IsCurrent$$' -update
 
 docs: rules ## generate the man pages, and the lists of commands, alerts, metrics, fields and checks in docs/reference
 	$(GO) test ./collector -run TestMetricsDocIsCurrent -update

@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,7 +12,7 @@ import (
 // promisedRecords returns the recording rules that the docs or dashboards of a release name. Users build their own on these.
 func promisedRecords(t *testing.T) []string {
 	t.Helper()
-	list, err := os.ReadFile("testdata/released_recording_rules.txt")
+	list, err := os.ReadFile("../internal/rulegen/promised.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,17 +51,22 @@ func TestNamedRecordingRulesArePromised(t *testing.T) {
 			}
 			for _, name := range recordName.FindAllString(strings.ReplaceAll(string(text), `\n`, " "), -1) {
 				if recorded[name] && !slices.Contains(promised, name) {
-					t.Errorf("%s names %s: add it to testdata/released_recording_rules.txt", filepath.Base(file), name)
+					t.Errorf("%s names %s: add it to internal/rulegen/promised.txt", filepath.Base(file), name)
 				}
 			}
 		}
 	}
 }
 
-func TestPromisedRecordsDocIsCurrent(t *testing.T) {
-	var b strings.Builder
-	for _, name := range promisedRecords(t) {
-		fmt.Fprintf(&b, "- `%s`\n", name)
+func TestEachPromisedRecordHasItsMeaning(t *testing.T) {
+	page, err := os.ReadFile("../docs/reference/recording-rules.md")
+	if err != nil {
+		t.Fatal(err)
 	}
-	generated(t, "../docs/reference/recording-rules.md", b.String())
+	for _, name := range promisedRecords(t) {
+		row := regexp.MustCompile("(?m)^[|] `" + name + "` [|][^|\n]*[|] .{10,} [|]$")
+		if !row.Match(page) {
+			t.Errorf("docs/reference/recording-rules.md has no row with the labels and the meaning of %s", name)
+		}
+	}
 }

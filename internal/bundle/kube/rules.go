@@ -14,6 +14,9 @@ type ruleSpec struct {
 	Groups []ruleGroup `yaml:"groups"`
 }
 
+// IsZero keeps the encoder from omitting a spec without groups. Kubernetes refuses a PrometheusRule without a spec.
+func (ruleSpec) IsZero() bool { return false }
+
 type ruleGroup struct {
 	Name        string            `yaml:"name"`
 	Interval    string            `yaml:"interval,omitempty"`

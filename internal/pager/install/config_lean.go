@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/metricname"
+	"github.com/quorate/quorate/packaging"
 )
 
 // readByCommands returns the metrics that `quorate history`, the relay, the status page or a runbook needs. They must be listed here,
@@ -43,13 +45,18 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	uncommented := maps.Clone(rules)
-	for name, text := range rules {
-		if name != alertconfig.OwnFile { // a user may name a metric in a comment to keep it
-			uncommented[name] = rulegen.WithoutComments(text)
-		}
+
+	// All shipped rules count, also those that are switched off, because commands read their metrics too.
+	shipped, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	if err != nil {
+		return nil, err
 	}
-	named := wordsIn(uncommented)
+	readers := map[string][]byte{}
+	maps.Copy(readers, rules)
+	for name, text := range shipped {
+		readers[name] = rulegen.WithoutComments(text)
+	}
+	named := wordsIn(readers)
 	maps.Copy(named, wordsIn(dashboards))
 
 	keep := readByCommands()

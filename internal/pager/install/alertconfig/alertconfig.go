@@ -22,9 +22,10 @@ const MaxSize = 1 << 20
 
 // A Config is the content of the file. The zero value changes nothing.
 type Config struct {
-	changes []change
-	groups  *yaml.Node // the groups with the user's own rules; nil if there are none
-	own     []OwnRule
+	changes  []change
+	subjects []subjectSwitch
+	groups   *yaml.Node // the groups with the user's own rules; nil if there are none
+	own      []OwnRule
 }
 
 // An OwnRule is a rule that the user has added.
@@ -39,6 +40,8 @@ type change struct {
 	alert       string
 	line        int
 	off         bool
+	on          bool // the file has "enabled: true", which keeps the alert if its subject is off
+	exempt      []exemption
 	threshold   *float64
 	forDuration string            // the new value of "for"; "" keeps it
 	labels      map[string]string // the labels to set, including severity
@@ -69,19 +72,21 @@ func Parse(data []byte) (c Config, err error) {
 		return c, errorAt(docs[1].Line, "a second YAML document begins here: remove the --- above")
 	}
 
-	err = eachKey(root, "the sections alerts: and groups:", func(key, value *yaml.Node) error {
+	err = eachKey(root, "the sections subjects:, alerts: and groups:", func(key, value *yaml.Node) error {
 		switch key.Value {
+		case "subjects":
+			return eachKey(value, "the name of a subject, and a colon", c.readSubject)
 		case "alerts":
 			return eachKey(value, "the name of an alert, and a colon", c.readChange)
 		case "groups":
 			return c.readGroups(value)
 		}
-		return unknownKey(key, "alerts, groups")
+		return unknownKey(key, "alerts, groups, subjects")
 	})
 	return c, err
 }
 
-// eachKey calls read for each entry of a mapping, and refuses repeated keys. It skips the sections alerts: and groups: if they are empty.
+// eachKey calls read for each entry of a mapping, and refuses repeated keys. It skips the sections of the file if they are empty.
 // expected describes the mapping for the error if the node is not one.
 func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Node) error) error {
 	if slip := yamlfile.MissingSpace(mapping); slip != nil {
@@ -98,7 +103,7 @@ func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Nod
 			return errorAt(key.Line, "%.40q is already in line %d: remove one of them", key.Value, first)
 		}
 		lines[key.Value] = key.Line
-		if yamlfile.IsNull(value) && slices.Contains([]string{"alerts", "groups"}, key.Value) {
+		if yamlfile.IsNull(value) && slices.Contains([]string{"alerts", "groups", "subjects"}, key.Value) {
 			continue
 		}
 		if err := read(key, value); err != nil {
@@ -121,15 +126,18 @@ func unknownKey(key *yaml.Node, known string) error {
 // readChange reads the settings of one alert in the section alerts:.
 func (c *Config) readChange(name, settings *yaml.Node) error {
 	one := change{alert: name.Value, line: name.Line, labels: map[string]string{}}
-	const keys = "enabled, threshold, for, severity, labels"
+	const keys = "enabled, threshold, for, severity, labels, except"
 	err := eachKey(settings, "an indented line below the alert, with one of "+keys, func(key, value *yaml.Node) error {
 		switch key.Value {
 		case "enabled":
-			var enabled bool
-			if yamlfile.IsNull(value) || value.Decode(&enabled) != nil {
-				return errorAt(value.Line, "enabled: expected true or false")
+			enabled, err := readEnabled(value)
+			if err != nil {
+				return err
 			}
+			one.on = enabled
 			one.off = !enabled
+		case "except":
+			return eachKey(value, "guests: or nodes: below except:, with a list", one.readExemptions)
 		case "threshold":
 			number, err := strconv.ParseFloat(value.Value, 64)
 			if err != nil || math.IsNaN(number) {
@@ -236,15 +244,28 @@ func (c Config) HasOwnRules() bool { return c.groups != nil }
 
 // Summary says what the file changes, or returns "".
 func (c Config) Summary() string {
-	var off, changed, parts []string
+	var kept, off, changed, parts []string
 	for _, one := range c.changes {
+		if one.on {
+			kept = append(kept, one.alert)
+		}
 		if one.off {
 			off = append(off, one.alert)
-		} else if one.threshold != nil || one.forDuration != "" || len(one.labels) > 0 {
+		} else if one.threshold != nil || one.forDuration != "" || len(one.labels) > 0 || len(one.exempt) > 0 {
 			changed = append(changed, one.alert)
 		}
 	}
 
+	if subjects := c.subjectsOff(); subjects != nil {
+		parts = append(parts, "switches off the alerts about "+strings.Join(subjects, ", "))
+		if slices.Contains(subjects, "quorum") {
+			kept = append(kept, Causes()...)
+		}
+		if kept != nil {
+			slices.Sort(kept)
+			parts = append(parts, "keeps "+strings.Join(slices.Compact(kept), ", "))
+		}
+	}
 	if off != nil {
 		parts = append(parts, "switches off "+strings.Join(off, ", "))
 	}

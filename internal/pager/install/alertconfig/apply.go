@@ -28,7 +28,8 @@ type ruleFile struct {
 // Apply returns all rule files by file name, with the user's changes and with the annotation first_step. The result has the shipped rules,
 // the files in pagerFiles, and OwnFile. The shipped rules use the job and metric names in names.
 //
-// An alert that is switched off is removed, so it cannot inhibit other alerts in Alertmanager.
+// An alert that is switched off is removed, so it cannot inhibit other alerts in Alertmanager. The recording rules that only such alerts
+// read are removed too.
 func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[string][]byte, error) {
 	files, err := shippedFiles(names)
 	if err != nil {
@@ -36,7 +37,7 @@ func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[st
 	}
 	maps.Copy(files, pagerFiles)
 
-	if len(c.changes) > 0 {
+	if len(c.changes) > 0 || len(c.subjects) > 0 {
 		if err := c.applyChanges(files, names, pagerFiles); err != nil {
 			return nil, err
 		}
@@ -66,17 +67,21 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 		}
 		parsed[name] = f
 	}
-	if err := c.checkNames(parsed); err != nil {
-		return err
-	}
-	if err := c.checkThresholds(); err != nil {
+	known := alertsByName(parsed)
+	if err := cmp.Or(c.checkNames(known), c.checkSubjects(known), c.checkExemptions(known), c.checkThresholds()); err != nil {
 		return err
 	}
 
 	// The shipped rules are generated again with the changes.
 	changes := map[string]rulegen.Change{}
 	for _, one := range c.changes {
-		changes[one.alert] = rulegen.Change{Off: one.off, For: one.forDuration, Threshold: one.threshold}
+		changes[one.alert] = rulegen.Change{For: one.forDuration, Threshold: one.threshold}
+	}
+	off := c.alertsOff(known)
+	for _, name := range off {
+		one := changes[name]
+		one.Off = true
+		changes[name] = one
 	}
 	generated, err := rulegen.Generate(rulegen.Settings{Names: names, Changes: changes})
 	if err != nil {
@@ -97,7 +102,43 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 			return fmt.Errorf("rule file %s: %w", name, err)
 		}
 	}
-	return c.changeLabels(files)
+
+	if err := c.changeLabelsAndExemptions(files, known); err != nil {
+		return err
+	}
+	if len(off) == 0 {
+		return nil
+	}
+
+	if err := c.removeUnusedRecords(files, pagerFiles); err != nil {
+		return err
+	}
+	return rulegen.AddSettingRecord(files, rulegen.AlertsOffRule(off), "The alerts that are switched off. `quorate check` reads this list.")
+}
+
+func (c Config) changeLabelsAndExemptions(files map[string][]byte, known map[string]alerts.Rule) error {
+	if !slices.ContainsFunc(c.changes, func(one change) bool { return len(one.labels) > 0 || len(one.exempt) > 0 }) {
+		return nil
+	}
+	return EditAlerts(files, func(r *alerts.Rule) {
+		maps.Copy(r.Labels, c.changeOf(r.Alert).labels)
+		r.Expr = c.withExemptions(*r, known)
+	})
+}
+
+// alertsByName returns one rule for each name of an alert.
+func alertsByName(files map[string]ruleFile) map[string]alerts.Rule {
+	known := map[string]alerts.Rule{}
+	for _, f := range files {
+		for _, g := range f.Groups {
+			for _, r := range g.Rules {
+				if r.Alert != "" {
+					known[r.Alert] = r
+				}
+			}
+		}
+	}
+	return known
 }
 
 // Causes returns the alerts that must not be switched off. For the faults that these alerts report, the other rules do not fire. So if one
@@ -106,20 +147,10 @@ func Causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachabl
 
 // checkNames refuses changes to alerts that do not exist, and changes that would break the alerting. An alert without the label "subject",
 // such as the heartbeat, is needed by the pager itself, and cannot be changed at all.
-func (c Config) checkNames(files map[string]ruleFile) error {
-	subjects := map[string]string{}
-	for _, f := range files {
-		for _, g := range f.Groups {
-			for _, r := range g.Rules {
-				if r.Alert != "" {
-					subjects[r.Alert] = r.Labels["subject"]
-				}
-			}
-		}
-	}
-
+func (c Config) checkNames(known map[string]alerts.Rule) error {
 	for _, one := range c.changes {
-		subject, exists := subjects[one.alert]
+		rule, exists := known[one.alert]
+		subject := rule.Labels["subject"]
 		if exists && subject == "" {
 			return errorAt(one.line, "the pager needs the alert %s as it is: remove it from the file", one.alert)
 		}
@@ -134,7 +165,10 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 			continue
 		}
 
-		for _, name := range slices.Sorted(maps.Keys(subjects)) {
+		for _, name := range slices.Sorted(maps.Keys(known)) {
+			if one.alert != "" && one.alert == known[name].Labels["subject"] {
+				return errorAt(one.line, "%s is a subject: move it to the section subjects:", one.alert)
+			}
 			if strings.EqualFold(name, one.alert) {
 				return errorAt(one.line, "unknown alert %.60q: write %s", one.alert, name)
 			}

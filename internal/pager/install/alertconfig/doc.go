@@ -8,5 +8,7 @@
 //   - shipped rules: the rules that are built into Quorate.
 //   - own rules: the rules that the user has added in the section groups:.
 //   - change: the user's settings for one shipped alert, in the section alerts:.
+//   - subject: the alerts with one value of the label "subject", such as ceph.
+//   - exemption: a guest or node for which one alert does not fire.
 //   - first step: the first action in the runbook of an alert. Apply adds it to the alert as an annotation.
 package alertconfig

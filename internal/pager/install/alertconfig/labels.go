@@ -74,21 +74,8 @@ func rulesUseLabel(name string) (bool, error) {
 	return false, err
 }
 
-func (c Config) changeLabels(files map[string][]byte) error {
-	labels := map[string]map[string]string{} // by alert
-	for _, one := range c.changes {
-		if len(one.labels) > 0 {
-			labels[one.alert] = one.labels
-		}
-	}
-	if len(labels) == 0 {
-		return nil
-	}
-	return EditAlerts(files, func(r *alerts.Rule) { maps.Copy(r.Labels, labels[r.Alert]) })
-}
-
-// EditAlerts calls edit for each alert in the rule files, except in OwnFile, and stores the result in files. edit may change labels and
-// annotations.
+// EditAlerts calls edit for each alert in the rule files, except in OwnFile, and stores the result in files. edit may change the
+// expression, the labels and the annotations.
 func EditAlerts(files map[string][]byte, edit func(*alerts.Rule)) error {
 	added := map[string]bool{}
 	for name, text := range files {
