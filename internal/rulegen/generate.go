@@ -23,7 +23,7 @@ type Settings struct {
 
 // A Change applies to all rules with the same alert name.
 type Change struct {
-	Off       bool     // omit the alert; its recording rules stay, because other rules can read them
+	Off       bool     // omit the alert; UnusedRecords finds the recording rules that only it has read
 	For       string   // a duration of Prometheus; "" for the shipped one
 	Threshold *float64 // in the unit of Threshold.Meaning
 }

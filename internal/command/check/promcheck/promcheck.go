@@ -70,9 +70,10 @@ type snapshot struct {
 
 	rules        []rule
 	userRules    []userrules.Rule
-	names        rulegen.Names // the job names and the metric prefix that the loaded rules use
-	namesKnown   bool          // the loaded rules show their names; otherwise names has only defaults
-	readsAllJobs bool          // the rules are from an older version, which reads metrics of any job
+	names        rulegen.Names   // the job names and the metric prefix that the loaded rules use
+	namesKnown   bool            // the loaded rules show their names; otherwise names has only defaults
+	readsAllJobs bool            // the rules are from an older version, which reads metrics of any job
+	leftOut      map[string]bool // recording rules that only switched-off alerts read
 	rulesErr     error
 }
 
@@ -95,6 +96,9 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	if recorded, found := recordedNames(groups); found && len(recorded.Beside) > 0 {
 		s.names.Prefix = recorded.Prefix
 		s.names.Beside = recorded.Beside
+	}
+	if s.leftOut, err = recordsLeftOut(groups); err != nil {
+		return s, err
 	}
 
 	s.targets, s.cephIn, s.targetsErr = s.readTargets(ctx, p)

@@ -84,7 +84,8 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 			JobLabels:    []string{"mine"},
 			MetricPrefix: "my_",
 			RunbookURL:   "https://wiki.example/quorate",
-			AlertsFile:   s.write("changes", "alerts: {GuestNotBackedUp: {enabled: false}, StorageNearFull: {threshold: 95}, DiskLost: {for: 1m}}"),
+			AlertsFile: s.write("changes", "alerts: {GuestNotBackedUp: {enabled: false}, StorageNearFull: {threshold: 95}, DiskLost: {for: 1m},\n"+
+				"  GuestDown: {except: {guests: [100, 101@lab], nodes: [pve1]}}}\nsubjects: {network: {enabled: false}}"),
 		})
 		for name, text := range must(mimir.SplitFiles(s.rules)) {
 			s.rules[name] = bytes.ReplaceAll(text, []byte("- name: "), []byte("- name: my-"))

@@ -145,9 +145,11 @@ var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + 
 var labelsOfAlert = regexp.MustCompile(`without\s*\([^)]*\balertstate\b[^)]*\)`)
 
 // signature reduces a PromQL expression to its sorted names, strings and operators, so that two rules can be compared. The signature stays
-// the same if Prometheus reformats the expression, or if a user changes a threshold. The PromQL parser is not used, because linking it
-// would add much to the memory of the exporter, which is the same program.
+// the same if Prometheus reformats the expression, or if a user changes a threshold or an exemption. The PromQL parser is not used,
+// because linking it would add much to the memory of the exporter, which is the same program.
 func signature(expr string) string {
+	expr = alertconfig.WithoutExemptions(expr)
+
 	var tokens []string
 	for _, token := range promQLToken.FindAllString(labelsOfAlert.ReplaceAllString(expr, ""), -1) {
 		switch {
@@ -173,7 +175,9 @@ func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule
 		return []check.Item{failed("rules", "Prometheus has no rules of Quorate",
 			"run `quorate bundle write DIR` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
 	}
-	return append(compareRules(s.rules, shipped, s.names), checkEvaluation(ctx, p, s.rules)...)
+
+	needed := slices.DeleteFunc(slices.Clone(shipped), func(r rule) bool { return s.leftOut[r.Name] })
+	return append(compareRules(s.rules, needed, s.names), checkEvaluation(ctx, p, s.rules)...)
 }
 
 // compareRules reports the rules that Prometheus has loaded twice, in another version, or not at all. A missing alert is usually no fault,
