@@ -68,7 +68,7 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		validateExample(t, cluster+example)
 	case key == "nics":
 		validateExample(t, withExampleNICs(cluster, example))
-	case key == "alerts", key == "groups":
+	case key == "alerts", key == "groups", key == "subjects":
 		checkAlertsExample(t, example)
 	case key == "tls_server_config":
 		checkWebExample(t, example)

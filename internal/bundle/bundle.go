@@ -59,6 +59,9 @@ func Render(s Settings) (c Content, err error) {
 	if err != nil {
 		return c, err
 	}
+	if err := s.recordFirstExporters(c.Rules); err != nil {
+		return c, err
+	}
 	rebase(c.Rules, forRules)
 	rebase(c.Dashboards, forDashboards)
 	if s.Mimir {

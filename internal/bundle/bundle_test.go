@@ -47,6 +47,26 @@ func TestLinksLeadToANodeThatRuns(t *testing.T) {
 	checkLinks(t, Settings{JobLabels: []string{"mine"}}, "http://NODE:9921", "http://n2:9921")
 }
 
+func TestLinksDoNotGrowWithTheClusters(t *testing.T) {
+	s := twoClusters()
+	want, _, err := s.linkBases()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s.Clusters = append(s.Clusters, Cluster{Name: "c", Nodes: []string{"c1"}}, Cluster{Name: "d", Nodes: []string{"d1"}, CAFile: "ca.pem"})
+	if got, _, err := s.linkBases(); got != want || err != nil {
+		t.Errorf("with four clusters, the link has %d bytes instead of %d: %v", len(got), len(want), err)
+	}
+}
+
+func TestRulesKeepTheirComments(t *testing.T) {
+	content, err := Render(twoClusters())
+	if text := string(content.Rules["quorum.yaml"]); err != nil || !strings.Contains(text, "\n      # ") || strings.Count(text, "# Written by") != 1 {
+		t.Errorf("%v\n%.1000s", err, text)
+	}
+}
+
 func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 	t.Helper()
 	content, err := Render(s)
@@ -54,6 +74,7 @@ func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 		t.Fatal(err)
 	}
 	link := ""
+	record := ""
 	for name, text := range content.Rules {
 		var file struct{ Groups []alerts.Group }
 		if err := yaml.Unmarshal(text, &file); err != nil || strings.Contains(string(text), manual.SourceURL) {
@@ -61,6 +82,9 @@ func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 		}
 		for _, g := range file.Groups {
 			for _, r := range g.Rules {
+				if r.Record == firstExporterRecord {
+					record = fmt.Sprintf("{record: %q, expr: %q}, ", r.Record, r.Expr)
+				}
 				if r.Alert == "NodeDown" {
 					link = r.Annotations["runbook_url"]
 				}
@@ -76,6 +100,7 @@ func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 		{"no quorum", "pve", "01", "__", "http://n2:9921"},
 		{"the exporter of the member is down", "pve", "01", "10", "http://n2:9921"},
 		{"all are lost", "pve", "00", "__", allLost},
+		{"an unknown cluster is lost", "c", "00", "__", allLost},
 		{"the other cluster", "b", "01", "01", otherCluster},
 	} {
 		tests += "- name: " + c.name + "\n  interval: 1m\n  input_series:\n"
@@ -89,7 +114,7 @@ func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 			c.cluster, c.want+"/runbooks/NodeDown")
 	}
 	dir := t.TempDir()
-	writeFile(t, dir, "rules.yaml", fmt.Sprintf("groups: [{name: g, rules: [{alert: A, expr: group by (cluster) (up), annotations: {link: %q}}]}]", link))
+	writeFile(t, dir, "rules.yaml", fmt.Sprintf("groups: [{name: g, rules: [%s{alert: A, expr: group by (cluster) (up), annotations: {link: %q}}]}]", record, link))
 	promtool(t, "test", "rules", writeFile(t, dir, "test.yaml", tests))
 }
 

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // runningExporterQuery finds one exporter of a cluster that answers, for the link to a runbook. When an alert begins, the last scrape of a
@@ -24,17 +26,39 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 		return base, base, err
 	}
 	query := strings.ReplaceAll(runningExporterQuery, `job="proxmox"`, fmt.Sprintf("job=%q", s.Names().NodeJob))
+	ofAlert := "(printf `" + query + "` $labels.cluster)"
 	if len(s.Clusters) == 0 {
-		return "http://" + instanceOf("(printf `"+query+"` $labels.cluster)", "NODE:"+exporterPort), "", nil
+		return "http://" + instanceOf(ofAlert, "NODE:"+exporterPort), "", nil
 	}
 
-	// Each further cluster wraps the template in an "if". The first cluster is the last "else", so it also gets alerts without a cluster.
 	first := s.Clusters[0]
-	rules = first.runningNode(query)
-	for _, c := range s.Clusters[1:] {
-		rules = fmt.Sprintf(`{{ if eq $labels.cluster %q }}%s{{ else }}%s{{ end }}`, c.Name, c.runningNode(query), rules)
+	firstURL := first.scheme() + "://" + first.Targets()[0]
+	if len(s.Clusters) == 1 {
+		return "http" + first.runningNode(query), firstURL, nil
 	}
-	return "http" + rules, first.scheme() + "://" + first.Targets()[0], nil
+
+	// An alert without one of these clusters links to the first node of the first cluster.
+	rules = "http{{ with query (printf `" + firstExporterRecord + "{cluster=%q}` $labels.cluster) }}" +
+		"{{ if . | first | label `scheme` | eq `https` }}s{{ end }}://" + instanceOf(ofAlert, "{{ . | first | label `address` }}") +
+		"{{ else }}" + strings.TrimPrefix(firstURL, "http") + "{{ end }}"
+	return rules, firstURL, nil
+}
+
+// firstExporterRecord has the scheme and the first address of each cluster, so that a link need not list the clusters.
+const firstExporterRecord = "quorate:first_exporter"
+
+// recordFirstExporters adds firstExporterRecord to the rule files, if their links read it.
+func (s Settings) recordFirstExporters(files map[string][]byte) error {
+	if s.RunbookURL != "" || len(s.Clusters) < 2 {
+		return nil
+	}
+
+	var series []string
+	for _, c := range s.Clusters {
+		series = append(series, rulegen.ConstantSeries("cluster", c.Name, "scheme", c.scheme(), "address", c.Targets()[0]))
+	}
+	rule := alerts.Rule{Record: firstExporterRecord, Expr: strings.Join(series, "\nor ")}
+	return rulegen.AddSettingRecord(files, rule, "The first exporter of each cluster, for the links to runbooks.")
 }
 
 // runningNode returns a template for the URL of an exporter that answers, or else of the cluster's first node. The result begins with "://"
