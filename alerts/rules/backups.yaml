@@ -1,4 +1,6 @@
-# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
+# Generated from alerts/source in the repository of Quorate. Do not edit.
+
+# Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
 groups:
   - name: quorate-backups
     interval: 1m
@@ -7,21 +9,27 @@ groups:
         expr: |-
           pve_task_failed_total{type="vzdump", job=~"proxmox|ceph|quorate-ceph"}
           * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"})
+
+      # The guests with their names, for the text.
       - record: quorate:backup_failed:guest
         expr: |-
           group by (cluster, node, id, name, storage) (
             quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, id) group_left (name) topk by (cluster, id) (1, quorate:guest_listed)
             or on (cluster, id) quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
           )
+
+      # The fault that BackupFailed reports.
       - record: quorate:backup_failed
         expr: |-
           max by (cluster, instance, node) (
             quorate_node_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
             or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
           )
+
+      # An exporter of an earlier release only counts the failed tasks. Then each counts for a day.
       - alert: BackupFailed
         expr: max by (cluster, node) (quorate:backup_failed > 0 or (((last_over_time(quorate:backup_failed[2h]) or last_over_time(quorate:backup_failed:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
-        for: 0s
+        for: 0s # the task has ended with an error
         labels:
           severity: warning
           subject: backups
@@ -29,25 +37,33 @@ groups:
           description: '{{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query | sortByLabel "storage" | sortByLabel "id" -}} {{ len . }} {{ if eq (len .) 1 }}backup has{{ else }}backups have{{ end }} not succeeded since then: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ with $g.Labels.storage }} to {{ . }}{{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed{job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.node | query -}} Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
           summary: A backup on node {{ $labels.node }} failed {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }} {{- with sortByLabel "id" $all }} for {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+  # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. A node can be off, and Proxmox VE
+  # removes old task logs. So a series :gone has the last value of one that has just ended, and counts for 30 days. It has few samples.
   - name: quorate-backup-ages
     interval: 1m
     rules:
+      # 1 for each guest that is in no backup job. The ID of the cluster has 0, so the series exists if that list was read.
       - record: quorate:not_backed_up
         expr: |-
           max by (cluster, id) ((pve_not_backed_up_info{job=~"proxmox|ceph|quorate-ceph"} or 0 * pve_not_backed_up_total{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
           ))
+
       - record: quorate:guest_exists
         expr: group by (cluster, id) (present_over_time(quorate:guest_listed[10m]))
+
       - record: quorate:guest_backup_jobs:gone
         expr: |-
           max by (cluster, id) (
             last_over_time(quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"}
           )
+
       - record: quorate:guest_backup_jobs:max
         expr: |-
           max by (cluster, id) (quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"})
           or last_over_time(quorate:guest_backup_jobs:gone[30d]) and on (cluster, id) quorate:guest_exists
+
       - record: quorate:guest_created_timestamp_seconds:gone
         expr: |-
           max by (cluster, id) (
@@ -57,6 +73,8 @@ groups:
             )
             or last_over_time(quorate_guest_created_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_created_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
+
+      # VMIDs are used again. A backup from before this time is of another guest.
       - record: quorate:guest_created_timestamp_seconds:max
         expr: |-
           max by (cluster, id) (
@@ -64,32 +82,39 @@ groups:
             or quorate_guest_created_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or max_over_time(quorate:guest_created_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
+
       - record: quorate:guest_backup_timestamp_seconds:gone
         expr: |-
           max by (cluster, id) (
             last_over_time(quorate_guest_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
+
       - record: quorate:guest_backup_timestamp_seconds:any
         expr: |-
           max by (cluster, id) (
             quorate_guest_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or max_over_time(quorate:guest_backup_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
+
       - record: quorate:guest_backup_timestamp_seconds:max
         expr: |-
           quorate:guest_backup_timestamp_seconds:any
           unless quorate:guest_backup_timestamp_seconds:any < quorate:guest_created_timestamp_seconds:max
+
       - record: quorate:guest_backup_storage_timestamp_seconds:gone
         expr: |-
           max by (cluster, id, storage) (
             last_over_time(quorate_guest_backup_storage_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_backup_storage_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
+
       - record: quorate:guest_backup_storage_timestamp_seconds:max
         expr: |-
           max by (cluster, id, storage) (
             quorate_guest_backup_storage_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or max_over_time(quorate:guest_backup_storage_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
+
+      # The last backup task for each storage on which the guest should have a backup. If no task names a storage, each counts for all.
       - record: quorate:guest_scheduled_backup_timestamp_seconds:max
         expr: |-
           (
@@ -100,14 +125,21 @@ groups:
             0 * max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
             + on (cluster, id) group_left () quorate:guest_backup_timestamp_seconds:max
           )
+
+      # Guests that may be off only because of their node: it is offline, or Proxmox VE has no status of them. Rules look back 15
+      # minutes, in which the guests start again.
       - record: quorate:guest_status_unknown
         expr: |-
           group by (cluster, id) (
             quorate:guest_listed unless on (cluster, id) quorate:guest_up
             or quorate:guest_listed and on (cluster, node) quorate:node_online == 0
           )
+
+      # The fault that GuestNotBackedUp reports.
       - record: quorate:guest_not_backed_up:seen
         expr: (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestNotBackedUp reads the last value.
       - record: quorate:guest_not_backed_up:lasting
         expr: |-
           quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 12h and quorate:guest_not_backed_up:seen offset 1d
@@ -115,11 +147,14 @@ groups:
             ((last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting:last_7d[2h])) > 0) and on (cluster) quorate:not_backed_up and on (cluster) quorate:node_online
             unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
           ) unless quorate:guest_not_backed_up:seen
+
+      # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
+      # whose jobs are all disabled; such a guest has the value 2.
       - alert: GuestNotBackedUp
         expr: |-
           quorate:guest_not_backed_up:seen
           or ((last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 1d
+        for: 1d # time to add a new guest to a backup job
         labels:
           severity: warning
           subject: backups
@@ -127,6 +162,9 @@ groups:
           description: '{{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs, but has not been in {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is in no {{ if gt $value 1.0 }}enabled {{ end }}backup job{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # Guests that a scheduled run has not saved. The value is the age of the last backup task, or 0 if there is none. A guest without
+      # any counts only if it was in the job at that run.
       - record: quorate:guest_backup_missed:seconds
         expr: |-
           time() - (
@@ -141,10 +179,14 @@ groups:
               < on (cluster, id) group_left () quorate:guest_created_timestamp_seconds:max
             )
           )
+
+      # The guests that the next alert holds, and whose status is known.
       - record: quorate:guest_backup_old:earlier
         expr: |-
           (last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting:last_7d[2h])) > 0 and on (cluster) quorate:node_online
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+
+      # The fault that GuestBackupOld reports.
       - record: quorate:guest_backup_old:seen
         expr: |-
           (
@@ -161,6 +203,8 @@ groups:
             )
           )
           and on (cluster, id) quorate:guest_up == 1
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestBackupOld reads the last value.
       - record: quorate:guest_backup_old:lasting
         expr: |-
           group without () (quorate:guest_backup_old:seen) and quorate:guest_backup_old:seen offset 30m and quorate:guest_backup_old:seen offset 1h
@@ -174,11 +218,15 @@ groups:
             or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"} > 0
             unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           ) unless quorate:guest_backup_old:seen
+
+      # The second part is for guests whose schedules no exporter reports. It assumes that a backup is missing after two intervals and
+      # at least two days. If only one backup is known, it may be weekly.
+      # It is over with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
       - alert: GuestBackupOld
         expr: |-
           quorate:guest_backup_old:seen
           or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 1h
+        for: 1h # time for a node that has the log of the last backup to reboot
         labels:
           severity: warning
           subject: backups
@@ -186,11 +234,14 @@ groups:
           description: '{{ if $labels.storage }}A scheduled run of its backup job has not saved {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }}. {{- with $value }} The last backup task that did is {{ . | humanizeDuration }} old.{{ end }} {{- else }}The last successful backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than two days{{ end }} old, which is longer than its usual interval.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
           summary: The last backup of guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # A cluster that has never made such a backup has no such metric, so the alert does not fire there.
       - record: quorate:cluster_backup_age:seconds
         expr: max by (cluster) (time() - quorate_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+
       - alert: ClusterBackupOld
         expr: (last_over_time(quorate:cluster_backup_age:seconds[2h]) or last_over_time(quorate:cluster_backup_age:seconds:last_30d[2h])) > 2 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
-        for: 1h
+        for: 1h # after an outage the timer first makes the backup that it missed
         labels:
           severity: warning
           subject: backups
@@ -198,6 +249,8 @@ groups:
           description: The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterBackupOld.md
           summary: The backup of the cluster's configuration is too old{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that ReplicationFailed reports.
       - record: quorate:replication_failed:seen
         expr: |-
           max by (cluster, instance, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) >= 2
@@ -205,6 +258,8 @@ groups:
             time() - quorate_replication_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 3600
             unless (pve_replication_last_sync_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} == 0 and time() - pve_replication_last_try_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} < 86400)
           )
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, ReplicationFailed reads the last value.
       - record: quorate:replication_failed:lasting
         expr: |-
           group without () (quorate:replication_failed:seen) and quorate:replication_failed:seen offset 15m and quorate:replication_failed:seen offset 30m
@@ -214,11 +269,15 @@ groups:
             and on (cluster, instance)
             quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} * quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1
           ) unless quorate:replication_failed:seen
+
+      # The number of failures, or 0.5 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
+      # first one copies whole disks, and gets a day.
+      # It is over with a successful replication, or if its node answers and no node has the job.
       - alert: ReplicationFailed
         expr: |-
           max by (cluster, id) ((quorate:replication_failed:seen
           or 0 * ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
-        for: 30m
+        for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         labels:
           severity: warning
           subject: backups
@@ -226,22 +285,31 @@ groups:
           description: The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if eq $value 1.0 }}failed in its last run{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
           summary: Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
+
   - name: quorate-storages
     interval: 15s
     rules:
+      # 1 if a storage is available on a node, 0 if not. Absent if the node is offline, or reports nothing.
       - record: quorate:storage_up
         expr: |-
           max by (cluster, node, storage) (max by (cluster, job, instance, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
             unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)") unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
           ))
+
+      # Each storage on each node: 1 if it is shared, else 0. Proxmox VE does not list disabled storages.
       - record: quorate:storage_listed
         expr: |-
           max by (cluster, node, storage, plugintype, content) ((max by (cluster, job, instance, id) (pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} or 0 * pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1
           ))
+
+      # Storages that are not known to be available on a node, also because the node is offline or reports nothing.
       - record: quorate:storage_not_up
         expr: group by (cluster, node, storage) (quorate:storage_listed) unless quorate:storage_up == 1
+
+      # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
+      # The hour bridges a failure of the exporter.
       - record: quorate:storage_away
         expr: |-
           (quorate:storage_up == 0) + 1
@@ -250,10 +318,14 @@ groups:
             or quorate:storage_listed{plugintype=~"rbd|cephfs"}
             and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~".+"}[1h]) == 0)
           )
+
+      # Storages that were away, and are not known to be available.
       - record: quorate:storage_missed
         expr: |-
           (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and quorate:storage_not_up
           or (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:storage_listed) unless on (cluster) quorate:node_up)
+
+      # Storages that are not back on all nodes. A node that is offline does not count if the storage is shared and works on another.
       - record: quorate:storage_not_back
         expr: |-
           group by (cluster, storage) (
@@ -264,28 +336,37 @@ groups:
               and on (cluster, storage) (quorate:storage_listed == 1 and on (cluster, node, storage) quorate:storage_up == 1)
             )
           )
+
       - record: quorate:storage_needed_away
         expr: quorate:storage_away and quorate:storage_needed unless on (cluster, node) quorate:node_up == 0
+
+      # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_needed_away:spread
         expr: |-
           count by (cluster, storage) (quorate:storage_needed_away) > 1
           or 0 * group by (cluster, storage) (quorate:storage_listed) unless on (cluster, storage) quorate:storage_needed_away
           and on (cluster, storage) (last_over_time(quorate:storage_needed_away[2h]) or last_over_time(quorate:storage_needed_away:last_7d[2h]))
+
+      # The fault that GuestStorageLost reports.
       - record: quorate:storage_needed_away:seen
         expr: |-
           quorate:storage_needed_away unless on (cluster, storage) (last_over_time(quorate:storage_needed_away:spread[2h]) or last_over_time(quorate:storage_needed_away:spread:last_7d[2h])) > 0
           or count by (cluster, storage) (quorate:storage_needed_away) and (last_over_time(quorate:storage_needed_away:spread[2h]) or last_over_time(quorate:storage_needed_away:spread:last_7d[2h])) > 0
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestStorageLost reads the last value.
       - record: quorate:storage_needed_away:lasting
         expr: |-
           group without () (quorate:storage_needed_away:seen) and quorate:storage_needed_away:seen offset 1m30s and quorate:storage_needed_away:seen offset 3m
           or 0 * (
             ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
           ) unless quorate:storage_needed_away:seen
+
+      # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
       - alert: GuestStorageLost
         expr: |-
           quorate:storage_needed_away:seen
           or ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 3m
+        for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         labels:
           severity: critical
           subject: backups
@@ -293,26 +374,35 @@ groups:
           description: 'Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }} {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }} {{- with printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }} {{ len . }} {{ if eq (len .) 1 }}guest with disks there hangs or gets{{ else }}guests with disks there hang or get{{ end }} I/O errors: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- else }} Guests with disks there hang or get I/O errors.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
           summary: Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_away:spread
         expr: |-
           count by (cluster, storage) (quorate:storage_away) > 1
           or 0 * group by (cluster, storage) (quorate:storage_listed) unless on (cluster, storage) quorate:storage_away
           and on (cluster, storage) (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h]))
+
+      # The fault that StorageUnavailable reports.
       - record: quorate:storage_away:seen
         expr: |-
           quorate:storage_away unless on (cluster, storage) (last_over_time(quorate:storage_away:spread[2h]) or last_over_time(quorate:storage_away:spread:last_7d[2h])) > 0
           or count by (cluster, storage) (quorate:storage_away) and (last_over_time(quorate:storage_away:spread[2h]) or last_over_time(quorate:storage_away:spread:last_7d[2h])) > 0
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageUnavailable reads the last value.
       - record: quorate:storage_away:lasting
         expr: |-
           group without () (quorate:storage_away:seen) and quorate:storage_away:seen offset 7m30s and quorate:storage_away:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
           ) unless quorate:storage_away:seen
+
+      # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is added.
+      # If it shrinks, no new alert begins.
       - alert: StorageUnavailable
         expr: |-
           quorate:storage_away:seen
           or 0 * ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 15m
+        for: 15m # longer than a file server or a backup server takes to reboot
         labels:
           severity: warning
           subject: backups
@@ -320,9 +410,13 @@ groups:
           description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
           summary: Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+  # Which guest needs which storage changes seldom.
   - name: quorate-storage-guests
     interval: 1m
     rules:
+      # The guests that ran when their status was last known, with each storage of their disks. If no exporter reports the disks of any guest,
+      # they count as on Ceph.
       - record: quorate:guest_disk
         expr: |-
           group by (cluster, id, storage) (quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"})
@@ -330,15 +424,23 @@ groups:
           or quorate:guest_ran * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
             group by (cluster, node, storage) (quorate:storage_listed{plugintype="rbd"}) unless on (cluster) quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"}
           )
+
+      # Those of them whose storage is not known to be available on their node, for the texts of alerts.
       - record: quorate:guest_storage_not_up
         expr: |-
           group by (cluster, id, name, node, storage) (quorate:guest_disk and on (cluster, node, storage) quorate:storage_not_up)
           unless on (cluster, node) quorate:node_up == 0
+
       - record: quorate:storage_needed
         expr: group by (cluster, node, storage) (quorate:guest_disk)
+
   - name: quorate-storage-space
     interval: 1m
     rules:
+      # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
+      # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
+      # provisioning is left out too: a volume group can be allocated completely on purpose. The pools of the cluster's own
+      # Ceph have their own alerts. A Ceph storage that is much fuller than all of them is on another Ceph cluster.
       - record: quorate:storage_used:ratio
         expr: |-
           max by (cluster, node, storage) (
@@ -375,6 +477,9 @@ groups:
             ),
             "storage", "/", "", ""
           )
+
+      # Storages and root file systems that exist, but whose use is unknown: they are not available, or their node reports nothing. The
+      # series without a node is for shared storages.
       - record: quorate:storage_unmeasured
         expr: |-
           (
@@ -383,15 +488,22 @@ groups:
             or label_replace(group by (cluster, node) (label_replace(pve_node_info{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
           )
           unless quorate:storage_used:ratio
+
       - record: quorate:storages_unlisted
         expr: (quorate:instance_node unless on (cluster, node) (quorate:storage_used:ratio or quorate:storage_unmeasured) unless on (cluster) quorate:node_up)
+
+      # Proxmox VE shows the last values of a lost node for 5 minutes. Only its own exporter has new ones.
       - record: quorate:storages_outdated
         expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 1)
+
+      # The fault that StorageFull reports.
       - record: quorate:storage_full:seen
         expr: |-
           quorate:storage_used:ratio > 0.98
           and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or quorate:storage_listed{content=~".*(images|rootdir).*"})
           unless on (cluster, node) quorate:storages_outdated
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageFull reads the last value.
       - record: quorate:storage_full:lasting
         expr: |-
           group without () (quorate:storage_full:seen) and quorate:storage_full:seen offset 2m30s and quorate:storage_full:seen offset 5m
@@ -400,11 +512,13 @@ groups:
           unless (quorate:storage_used:ratio > 0.98 or quorate:storage_unmeasured)
           unless on (cluster, node) quorate:storages_unlisted unless on (cluster, node) quorate:storages_outdated
           ) unless quorate:storage_full:seen
+
+      # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
       - alert: StorageFull
         expr: |-
           quorate:storage_full:seen
           or 0 * ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 5m
+        for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         labels:
           severity: critical
           subject: backups
@@ -412,8 +526,12 @@ groups:
           description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop when no space is left, and can lose data.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is full{{ with $labels.cluster }} ({{ . }}){{ end }}'
+
+      # The fault that StorageNearFull reports.
       - record: quorate:storage_near_full:seen
         expr: quorate:storage_used:ratio > 0.9
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageNearFull reads the last value.
       - record: quorate:storage_near_full:lasting
         expr: |-
           group without () (quorate:storage_near_full:seen) and quorate:storage_near_full:seen offset 3h and quorate:storage_near_full:seen offset 6h
@@ -422,11 +540,12 @@ groups:
           unless (quorate:storage_used:ratio > 0.9 or quorate:storage_unmeasured)
           unless on (cluster, node) quorate:storages_unlisted
           ) unless quorate:storage_near_full:seen
+
       - alert: StorageNearFull
         expr: |-
           quorate:storage_near_full:seen
           or 0 * ((last_over_time(quorate:storage_near_full:lasting[2h]) or last_over_time(quorate:storage_near_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 6h
+        for: 6h # longer than the backups of a night, after which old ones are removed
         labels:
           severity: warning
           subject: backups
@@ -434,6 +553,9 @@ groups:
           description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}If the rest is used up, {{ if eq $labels.storage "/" }}services of the node fail{{ else }}guests with disks there stop, and backups to it fail{{ end }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}'
+
+      # The time until the storage is full. It is calculated from the smaller growth of the last two days, so a disk that was
+      # moved to the storage once does not count.
       - record: quorate:storage_full:seconds
         expr: |-
           86400 * (1 - quorate:storage_used:ratio)
@@ -444,8 +566,12 @@ groups:
               or (quorate:storage_used:ratio offset 1d - quorate:storage_used:ratio offset 2d)
             ) > 0
           )
+
+      # The fault that StorageGrowth reports.
       - record: quorate:storage_growth:seen
         expr: quorate:storage_full:seconds < 4 * 86400 unless quorate:storage_used:ratio > 0.9
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageGrowth reads the last value.
       - record: quorate:storage_growth:lasting
         expr: |-
           group without () (quorate:storage_growth:seen) and quorate:storage_growth:seen offset 1h30m and quorate:storage_growth:seen offset 3h
@@ -454,11 +580,13 @@ groups:
           unless (quorate:storage_used:ratio > 0.9 or quorate:storage_unmeasured)
           unless on (cluster, node) quorate:storages_unlisted
           ) unless quorate:storage_growth:seen
+
+      # If the storage becomes nearly full, the alert goes on.
       - alert: StorageGrowth
         expr: |-
           quorate:storage_growth:seen
           or 0 * ((last_over_time(quorate:storage_growth:lasting[2h]) or last_over_time(quorate:storage_growth:lasting:last_30d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 3h
+        for: 3h # longer than a backup takes, after which old ones are removed
         labels:
           severity: warning
           subject: backups
@@ -466,34 +594,49 @@ groups:
           description: It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} fills up{{ with $labels.cluster }} ({{ . }}){{ end }}'
+
+  # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-backups-last-known
     interval: 4m
     rules:
       - record: quorate:backup_failed:last_7d
         expr: last_over_time(quorate:backup_failed[6d22h])
+
       - record: quorate:guest_not_backed_up:lasting:last_7d
         expr: last_over_time(quorate:guest_not_backed_up:lasting[6d22h])
+
       - record: quorate:guest_backup_old:lasting:last_7d
         expr: last_over_time(quorate:guest_backup_old:lasting[6d22h])
+
       - record: quorate:cluster_backup_age:seconds:last_30d
         expr: last_over_time(quorate:cluster_backup_age:seconds[29d22h])
+
       - record: quorate:replication_failed:lasting:last_7d
         expr: last_over_time(quorate:replication_failed:lasting[6d22h])
+
       - record: quorate:storage_away:last_7d
         expr: last_over_time(quorate:storage_away[6d22h])
+
       - record: quorate:storage_needed_away:last_7d
         expr: last_over_time(quorate:storage_needed_away[6d22h])
+
       - record: quorate:storage_needed_away:spread:last_7d
         expr: last_over_time(quorate:storage_needed_away:spread[6d22h])
+
       - record: quorate:storage_needed_away:lasting:last_7d
         expr: last_over_time(quorate:storage_needed_away:lasting[6d22h])
+
       - record: quorate:storage_away:spread:last_7d
         expr: last_over_time(quorate:storage_away:spread[6d22h])
+
       - record: quorate:storage_away:lasting:last_7d
         expr: last_over_time(quorate:storage_away:lasting[6d22h])
+
       - record: quorate:storage_full:lasting:last_7d
         expr: last_over_time(quorate:storage_full:lasting[6d22h])
+
       - record: quorate:storage_near_full:lasting:last_7d
         expr: last_over_time(quorate:storage_near_full:lasting[6d22h])
+
       - record: quorate:storage_growth:lasting:last_30d
         expr: last_over_time(quorate:storage_growth:lasting[29d22h])

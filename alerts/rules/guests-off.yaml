@@ -1,8 +1,12 @@
-# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
+# Generated from alerts/source in the repository of Quorate. Do not edit.
+
+# Guests that are off although nobody asked for it, for the dashboards, the status page and the end of an outage. No alert reads these series.
 groups:
   - name: quorate-guests-off
-    interval: 5s
+    interval: 5s # people look at this list in the first minute
     rules:
+      # Nodes whose guests do not run: the cluster has lost them, or it has no quorum and their exporter does not answer. A node that
+      # was shut down has stopped its guests before, and one that still answers can still run them, unless it has been off.
       - record: quorate:node_off
         expr: |-
           group by (cluster, node) (
@@ -19,14 +23,24 @@ groups:
             quorate:node_alive == 1
             unless (max by (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"}) or 1 - (last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h]))) == 0
           )
+
+      # The guests in question that run. That series is up to 15 s old, so the loss of their node counts before it. After a restart of
+      # Prometheus, quorate:node_off can outlive the loss by 5 minutes.
       - record: quorate:guest_runs_again
         expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_up == 0 or quorate:node_off unless quorate:node_up)
+
+      # The time at which a running guest lost its node.
       - record: quorate:guest_node_lost
         expr: |-
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_of_absent_node and on (cluster, node) quorate:node_off))
           * on (cluster, node) group_left () (quorate:node_offline:since or time() * quorate:node_off)
+
+      # The time at which a node without quorum runs guests.
       - record: quorate:node_runs_apart:at
         expr: max by (cluster, node) (timestamp(quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"}) and quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} > 0 and on (cluster, instance) pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 0)
+
+      # The time since which a guest does not run on its node, as the exporters report it. Of the losses of its node, the last one counts.
+      # If the node ran on after that, its own report is the better one.
       - record: quorate:guest_not_running
         expr: |-
           min by (cluster, id, node, name) (
@@ -41,11 +55,16 @@ groups:
             and on (cluster, id, node) quorate:guest_in_question unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
           unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
+
+      # The guests that went off, and that nobody has seen running since. A node that runs guests and has not booted since then has
+      # kept its guests, or reports them itself.
       - record: quorate:guest_not_back
         expr: |-
           quorate:guest_went_off:held > 0
           unless on (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
           or (quorate:guest_went_off:held > 0) < on (cluster, node) group_left () max by (cluster, node) (quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+
+      # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
       - record: quorate:guest_off
         expr: |-
           (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
@@ -58,6 +77,8 @@ groups:
           * on (cluster, id) group_left (node, name)
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_in_question{name!=""} or on (cluster, id) quorate:guest_in_question))
           or on (cluster, id) bottomk by (cluster, id) (1, quorate:guest_not_back unless quorate:guest_went_off:held == 0)
+
+      # The time in which HA restarts a guest of a lost node. Absent if the exporters do not expect that.
       - record: quorate:guest_restart:seconds
         expr: |-
           clamp_min(
@@ -65,10 +86,13 @@ groups:
             0
           )
           unless on (cluster, id) quorate:guest_outlook{outcome!="starts"}
+
+  # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-guests-off-last-known
     interval: 4m
     rules:
       - record: quorate:node_runs_apart:at:last_14d
         expr: last_over_time(quorate:node_runs_apart:at[13d22h])
+
       - record: quorate:guest_off_timestamp_seconds:last_1d
         expr: last_over_time(quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[22h])

@@ -1,8 +1,12 @@
-# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
+# Generated from alerts/source in the repository of Quorate. Do not edit.
+
+# For `quorate history` and the events of the status page. Without these rules they read each step of each series, which takes ten
+# times as long in a large cluster.
 groups:
   - name: quorate-history
     interval: 4m
     rules:
+      # Exists if no guest has started, stopped, moved or got another name in the last 10 minutes, and the same exporters knew that.
       - record: quorate:history_steady:guests
         expr: |-
           group by (cluster) (up{job="proxmox"})
@@ -14,6 +18,8 @@ groups:
             or count_over_time(pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40
           )
+
+      # Exists if each series of these metrics has had one value for the last 10 minutes, and Prometheus has run.
       - record: quorate:history_steady:nodes
         expr: |-
           group by (cluster) (up{job="proxmox"})

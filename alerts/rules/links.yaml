@@ -1,14 +1,24 @@
-# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
+# Generated from alerts/source in the repository of Quorate. Do not edit.
+
+# Corosync links and the corosync token. Each node reports its links to the other nodes. If the cable of one node is broken,
+# all other nodes report this node, and this node reports all others. So an alert names the node whose port is down, or that reaches
+# no other one. Else it names the node that most others report.
+#
+# Only nodes with quorum count as observers, and only links between members of the cluster are checked. A node that is not a
+# member is NodeDown, and not a problem of a link.
 groups:
   - name: quorate-links-facts
     interval: 15s
     rules:
+      # 1 if the node has no working port for the link, else 0.
       - record: quorate:link_port_down
         expr: |-
           max by (cluster, instance, node, link) (
             label_replace(1 - quorate_network_up{network=~"corosync.+", job=~"proxmox|ceph|quorate-ceph"}, "link", "$1", "network", "corosync(.+)")
             * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"})
           )
+
+      # 1 if the observer (label instance) does not reach the node on the link.
       - record: quorate:link_down
         expr: |-
           max by (cluster, instance, node, link) (
@@ -16,6 +26,8 @@ groups:
           )
           and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
           and on (cluster, instance, node) (corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 1)
+
+      # 1 if the fault is at the observer: it reaches no node, and its port is down, or more than one port of the others is not.
       - record: quorate:link_down:isolated
         expr: |-
           min by (cluster, instance, link) (quorate:link_down unless on (cluster, instance) up{job="proxmox"} == 0) == 0
@@ -26,12 +38,18 @@ groups:
             quorate:link_port_down == 1
             or count by (cluster, instance, link) (quorate:link_down unless on (cluster, node, link) quorate:link_port_down == 1) > 1
           )
+
+      # The same, if it has lasted. A good node can reach no other one at the moment at which a node fails.
       - record: quorate:link_down:isolated:confirmed
         expr: min_over_time(quorate:link_down:isolated[90s]) and quorate:link_down:isolated
+
+      # If only two nodes are left, both ends of a link look the same. The fault stays where it was before.
       - record: quorate:link_down:own
         expr: |-
           quorate:link_down:isolated
           or (last_over_time(quorate:link_down:isolated:confirmed[2h]) or last_over_time(quorate:link_down:isolated:confirmed:last_1d[2h])) == 1 and on (cluster, instance, link) quorate:link_down
+
+      # Share of the other nodes that do not reach the node. An observer with a fault of its own reports only about itself.
       - record: quorate:link_down:share
         expr: |-
           max by (cluster, node, link) (
@@ -41,6 +59,9 @@ groups:
               quorate:link_down and present_over_time(quorate:link_down[1m]) unless on (cluster, instance, link) quorate:link_down:own == 1
             )
           )
+
+      # How often the link went down in 10 minutes, or since a restart of corosync on the observer. increase() would extrapolate: in a new
+      # series, it counts one drop as up to 3. An observer that has left the cluster in this time lost all its links with that, and does not count.
       - record: quorate:link_down:increase10m
         expr: |-
           max by (cluster, instance, node, link) (
@@ -48,6 +69,9 @@ groups:
           )
           and on (cluster, instance) (max_over_time(corosync_quorate{job=~"proxmox|ceph|quorate-ceph"}[10m]) == 1)
           unless on (cluster, instance) (quorate:instance_node and on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
+
+      # Share of the connections to and from a node that went down more than twice. A restart of corosync at the other end counts
+      # once, so 2 can be an update with a reboot. A connection does not count if the port at its other end was down, or the node there away.
       - record: quorate:link_flaps:share
         expr: |-
           avg by (cluster, node, link) (
@@ -60,29 +84,45 @@ groups:
             )
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
+
+      # 1 for the nodes with the largest share, else 0.
       - record: quorate:link_flaps:worst
         expr: |-
           (quorate:link_flaps:share > bool 0)
           * (quorate:link_flaps:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_flaps:share))
+
+      # 1 if the link to a peer went down between the last two scrapes, else 0.
       - record: quorate:link_fell
         expr: sgn(-idelta(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}[3m]) > 0 or abs(idelta(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"}[3m]))) and corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}
+
+      # Share of observers for which the link went down in the last minute.
       - record: quorate:link_fell:share
         expr: |-
           avg by (cluster, node, link) (
             label_replace(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"} > bool corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"} offset 1m, "node", "$1", "peer", "(.+)")
             and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
+
+      # 1 for the nodes with the largest share, else 0. A good node between two bad ones has as many reports in 10 minutes as they
+      # have, but not at the same time.
       - record: quorate:link_fell:worst
         expr: |-
           (quorate:link_fell:share > bool 0)
           * (quorate:link_fell:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_fell:share))
+
+      # How often the node has lost its link to the peer in 5 minutes.
       - record: quorate:link_drops:seen
         expr: |-
           max by (cluster, node, peer, link) (
             (corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"} - min_over_time(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) > 0) * on (cluster, instance) group_left (node) quorate:instance_node
           )
+
+      # The number of those peers. It tells the bad node from a good one also if the exporter of a third one does not answer.
       - record: quorate:link_drops:peers
         expr: count by (cluster, node, link) (quorate:link_drops:seen)
+
+      # The drops that both ends have counted, unless the port of the peer explains them. A reboot or a restart of corosync is counted
+      # only at the other end.
       - record: quorate:link_drops:mutual
         expr: |-
           sum by (cluster, node, link) (
@@ -90,12 +130,17 @@ groups:
             label_join(label_join(label_join(quorate:link_drops:seen, "swap", "", "node"), "node", "", "peer"), "peer", "", "swap")
             unless on (cluster, peer, link) label_replace(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"} > 1, "peer", "$1", "node", "(.+)")
           )
+
+      # The same for the nodes at fault. A good node loses only the bad ones, so it has at most 2/3 of the highest number. In the first minute,
+      # not all nodes have been scraped.
       - record: quorate:link_drops:own
         expr: |-
           quorate:link_drops:mutual and quorate:link_drops:mutual offset 1m
           and sum_over_time(quorate:link_drops:mutual[3m])
           > on (cluster, link) group_left () 0.75 * max by (cluster, link) (sum_over_time(quorate:link_drops:mutual[3m]))
           unless quorate:link_drops:peers < on (cluster, link) group_left () 0.6 * max by (cluster, link) (quorate:link_drops:peers)
+
+      # A drop that is at least the fourth separate one, or follows an hour of drops. The first one must be 45 minutes before it.
       - record: quorate:link_drops:again
         expr: |-
           quorate:link_drops:own and present_over_time(quorate:link_drops:own[3h] offset 50m) and
@@ -103,8 +148,12 @@ groups:
             count_over_time((quorate:link_drops:own unless quorate:link_drops:own offset 1m)[4h:1m]) >= 4
             or count_over_time(quorate:link_drops:own[4h:1m]) >= 60
           )
+
       - record: quorate:link_unstable
         expr: present_over_time(quorate:link_drops:again[90m])
+
+      # How often the token was lost in 15 minutes, on the node with the most losses. Losses in a gap of the data do not count,
+      # because nodes may have failed in it.
       - record: quorate:token_lost:increase15m
         expr: |-
           max by (cluster) (
@@ -114,9 +163,12 @@ groups:
             )
             and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
+
   - name: quorate-links
     interval: 15s
     rules:
+      # The share, for the nodes with the largest one. The link must stay down from one scrape to the next: one that flaps can be
+      # down at each scrape.
       - record: quorate:link_broken
         expr: |-
           quorate:link_down:share
@@ -127,14 +179,21 @@ groups:
             quorate:link_down:share > 0 and on (cluster, node, link)
             (label_replace(quorate:link_fell, "node", "$1", "peer", "(.+)") or quorate:link_fell * on (cluster, instance) group_left (node) quorate:instance_node) == 1
           )
+
+      # Such a link has the alert CorosyncLinkFlapping. Its next failure gets a message of its own only after 5 minutes.
       - record: quorate:link_unstable:up
         expr: quorate:link_unstable and quorate:link_broken == 0
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, CorosyncLinkDown reads the last value.
       - record: quorate:link_broken:lasting
         expr: |-
           quorate:link_broken and quorate:link_broken offset 1m > 0 and min_over_time(quorate:link_broken[1m]) > 0
           or 0 * (
             ((last_over_time(quorate:link_broken:lasting[2h]) or last_over_time(quorate:link_broken:lasting:last_7d[2h])) > 0) and quorate:link_broken == 0 or ((last_over_time(quorate:link_broken:lasting[2h]) or last_over_time(quorate:link_broken:lasting:last_7d[2h])) > 0) and on (cluster) quorate:link_configured unless quorate:link_configured
           )
+
+      # The links of a dead node go down before corosync removes the node: up to 32 s earlier (token + consensus timeout).
+      # Two scrapes of 15 s are added.
       - alert: CorosyncLinkDown
         expr: |-
           (quorate:link_broken > 0
@@ -147,6 +206,10 @@ groups:
           description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes{job=~''proxmox|ceph|quorate-ceph''} - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''} < on (cluster, job, instance) corosync_quorum_votes{job=~''proxmox|ceph|quorate-ceph''} and on (cluster, job, instance) corosync_quorate{job=~''proxmox|ceph|quorate-ceph''} == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`, job=~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # A node is named at once if all its connections flap. Otherwise it must have had the largest share for a minute, because the
+      # observers are scraped at different times. If it left the cluster, as in a reboot or an outage, its links went down with that.
+      # The pager on that node has not seen it leave. If another node leaves, the shares change, so then a new drop is needed.
       - record: quorate:link_flapping:seen
         expr: |-
           max by (cluster, node, link) (quorate:link_down:increase10m > 2)
@@ -156,6 +219,8 @@ groups:
           unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
           unless on (cluster, node) quorate:node_uptime:seconds < 600
           unless on (cluster) max_over_time(quorate:outage[10m])
+
+      # The fault that CorosyncLinkFlapping reports.
       - record: quorate:link_flapping:state
         expr: |-
           max by (cluster, node, link) (quorate:link_down:increase10m > 2) and quorate:link_flapping:seen
@@ -168,6 +233,10 @@ groups:
             unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
           )
           unless on (cluster, node) quorate:node_up == 0
+
+      # A node that was named stays so while any observer counts more than 2, unless that comes from the link of another node.
+      # It also stays so for 10 minutes after each drop of its own. The value is 1 for a link that drops seldom, but for long.
+      # The value already covers 10 minutes.
       - alert: CorosyncLinkFlapping
         expr: ((last_over_time(quorate:link_flapping:state[2h]) or last_over_time(quorate:link_flapping:state:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 0s
@@ -178,6 +247,11 @@ groups:
           description: The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}. Each time the cluster can stop for some seconds. This does not stop guests. {{- range printf "quorate_port_failure_periods{cluster=%q, node=%q, link=%q, job=~'proxmox|ceph|quorate-ceph'} > 2" (or $labels.cluster "") $labels.node $labels.link | query }} Its port {{ .Labels.device }} went down too.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The loss of a node explains up to 3 losses of the token, one in each state of the protocol. A single loss without a
+      # lost node can be a switch that changed its paths. After a loss of quorum the lost nodes are unknown, and
+      # ClusterQuorumLost has already fired.
+      # The value already covers 15 minutes. NodeDown suppresses this alert, and needs 2 minutes to fire.
       - alert: CorosyncTokenLosses
         expr: |-
           quorate:token_lost:increase15m
@@ -199,6 +273,8 @@ groups:
           description: Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncTokenLosses.md
           summary: Corosync loses its token again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # At once: corosync reports a wait only if it took most of the token timeout.
       - alert: CorosyncStarved
         expr: |-
           max by (cluster, node) (
@@ -217,15 +293,20 @@ groups:
           description: Corosync waited for {{ $value | humanizeDuration }} in the last 10 minutes. The guests on {{ $labels.node }} probably stood still too. If it waits longer, the cluster loses {{ $labels.node }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncStarved.md
           summary: Corosync on node {{ $labels.node }} had to wait for a CPU{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+  # With 20 nodes, each of these metrics has 760 series. Their values cover 5 minutes.
   - name: quorate-links-probes
     interval: 1m
     rules:
+      # The links of each node, also of one that is off.
       - record: quorate:link_configured
         expr: |-
           group by (cluster, node, link) (
             label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "peer", "(.+)")
             or (corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0) * on (cluster, instance) group_left (node) quorate:instance_node
           )
+
+      # 95 % of the round trips are faster than this. The second half is for a Prometheus that stores only native histograms.
       - record: quorate:link_rtt:p95
         expr: |-
           max by (cluster, instance, node, link) (
@@ -238,6 +319,9 @@ groups:
           unless on (cluster, instance, node, link) (quorate:link_down == 1)
           and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           and on (cluster, node) (quorate:node_up == 1)
+
+      # Share of observers that measure more than 5 ms, which is the limit of Proxmox VE. A round trip is bad from both ends, so the node
+      # itself is an observer too, with its best path. One good path then clears it, also if the exporter at the other end does not answer.
       - record: quorate:link_slow:share
         expr: |-
           avg by (cluster, node, link) (
@@ -245,6 +329,8 @@ groups:
             or
             min by (cluster, instance, link) (quorate:link_rtt:p95 > bool 0.005) * on (cluster, instance) group_left (node) quorate:instance_node
           )
+
+      # Share of lost probes. It is unknown if the node was away in this time.
       - record: quorate:link_loss:ratio
         expr: |-
           max by (cluster, instance, node, link) (
@@ -257,6 +343,9 @@ groups:
           and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           and on (cluster, node) (quorate:node_up == 1)
           unless on (cluster, instance, node) (min_over_time(corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}[5m]) == 0)
+
+      # Share of observers that lose more than 1 %. If nearly all probes are lost, but the heartbeats of corosync are not, the
+      # exporter of the other node does not run. The link is good then. The node itself counts as above.
       - record: quorate:link_lossy:share
         expr: |-
           avg by (cluster, node, link) (
@@ -265,11 +354,15 @@ groups:
             min by (cluster, instance, link) ((quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95))
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
+
+      # The fault that CorosyncLinkSlow reports.
       - record: quorate:link_slow
         expr: |-
           max by (cluster, node, link) (quorate:link_rtt:p95 >= 0)
           * (quorate:link_slow:share > bool 0)
           * (quorate:link_slow:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_slow:share))
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, CorosyncLinkSlow reads the last value.
       - record: quorate:link_slow:lasting
         expr: |-
           quorate:link_slow and quorate:link_slow offset 10m > 0 and min_over_time(quorate:link_slow[10m]) > 0
@@ -277,6 +370,10 @@ groups:
             ((last_over_time(quorate:link_slow:lasting[2h]) or last_over_time(quorate:link_slow:lasting:last_7d[2h])) > 0) and on (cluster) quorate:link_configured
             unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_slow == 0)
           )
+
+      # The round-trip time, for the nodes with the largest share.
+      # The value covers 5 minutes. A migration or a backup that fills the network for a short time is over after 10 more. A
+      # slow link is not urgent: a cluster of 3 nodes still works at 800 ms.
       - alert: CorosyncLinkSlow
         expr: |-
           quorate:link_slow > 0
@@ -289,11 +386,15 @@ groups:
           description: 5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}5 ms. Guests are not affected yet, but the cluster can become unstable.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that CorosyncLinkLossy reports.
       - record: quorate:link_lossy
         expr: |-
           max by (cluster, node, link) (quorate:link_loss:ratio >= 0)
           * (quorate:link_lossy:share > bool 0)
           * (quorate:link_lossy:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_lossy:share))
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, CorosyncLinkLossy reads the last value.
       - record: quorate:link_lossy:lasting
         expr: |-
           quorate:link_lossy and quorate:link_lossy offset 10m > 0 and min_over_time(quorate:link_lossy[10m]) > 0
@@ -301,6 +402,10 @@ groups:
             ((last_over_time(quorate:link_lossy:lasting[2h]) or last_over_time(quorate:link_lossy:lasting:last_7d[2h])) > 0) and on (cluster) quorate:link_configured
             unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_lossy == 0)
           )
+
+      # The loss, for the nodes with the largest share.
+      # The value covers 5 minutes, in which 1 % is 3 of 300 probes. A restart of the exporter on the other node loses as
+      # many, but does not count after 10 minutes.
       - alert: CorosyncLinkLossy
         expr: |-
           quorate:link_lossy > 0
@@ -313,20 +418,28 @@ groups:
           description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+  # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-links-last-known
     interval: 4m
     rules:
       - record: quorate:link_down:isolated:confirmed:last_1d
         expr: last_over_time(quorate:link_down:isolated:confirmed[22h])
+
       - record: quorate:link_broken:lasting:last_7d
         expr: last_over_time(quorate:link_broken:lasting[6d22h])
+
       - record: quorate:link_flapping:seen:last_7d
         expr: last_over_time(quorate:link_flapping:seen[6d22h])
+
       - record: quorate:link_drops:again:last_7d
         expr: last_over_time(quorate:link_drops:again[6d22h])
+
       - record: quorate:link_flapping:state:last_7d
         expr: last_over_time(quorate:link_flapping:state[6d22h])
+
       - record: quorate:link_slow:lasting:last_7d
         expr: last_over_time(quorate:link_slow:lasting[6d22h])
+
       - record: quorate:link_lossy:lasting:last_7d
         expr: last_over_time(quorate:link_lossy:lasting[6d22h])

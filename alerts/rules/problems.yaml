@@ -1,10 +1,20 @@
-# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
+# Generated from alerts/source in the repository of Quorate. Do not edit.
+
+# The problems of a cluster, for dashboards.
 groups:
   - name: quorate-problems
-    interval: 5s
+    interval: 5s # people look at this list in the first minute
     rules:
+      # The time since which each target was scraped. Its samples also show when Prometheus has run, at any scrape interval.
       - record: quorate:scraped_at
         expr: min by (cluster) (timestamp(up{job="proxmox"}))
+
+      # The time at which an alert became pending, if it fires or says that something is down. Some of the latter are pending for a moment
+      # when a node is lost, during an election or while a guest moves. They are here only after 30 s, and after a further scrape.
+      # A guest that only waits for its start is not down. Nor is a Ceph manager whose node does not reach Ceph.
+      #
+      # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
+      # for long enough to write its alerts again.
       - record: quorate:alert:seen
         expr: |-
           ALERTS_FOR_STATE{subject=~".+"}
@@ -25,10 +35,15 @@ groups:
             ALERTS_FOR_STATE{subject=~".+"} unless present_over_time(ALERTS_FOR_STATE{subject=~".+"}[75s])
             and on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
           )
+
+      # If an alert has ended just before the restart, it is the series of the rule above that stays.
       - record: quorate:alert:since
         expr: |-
           quorate:alert:seen and present_over_time(quorate:alert:seen[75s])
           or quorate:alert:seen unless on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
+
+      # The same without alerts that are only effects of another one. It keeps the labels from which cluster.AlertOf makes the key of a
+      # fault. The label name of a health check becomes check. That of a guest is dropped, because it can change during a fault.
       - record: quorate:problem:cause
         expr: |-
           max by (
@@ -247,19 +262,29 @@ groups:
             # The guests of a lost node have no forecast, so its alert cannot end.
             unless on (cluster, id, alertname) label_replace(quorate:guest_of_absent_node, "alertname", "HAFailoverImpossible", "", "")
           )
+
+      # The first sight of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
+      # Without a restart, this group runs 60 times in 5 minutes.
       - record: quorate:problem:began
         expr: |-
           quorate:problem:cause unless quorate:problem:cause offset 20s
           unless (present_over_time(quorate:problem:cause[100s] offset 20s) unless on (cluster) count_over_time(quorate:scraped_at[5m]) >= 60)
+
+      # The start of the fault of a problem, if an exporter has witnessed it.
       - record: quorate:problem:start
         expr: |-
           0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_lost:start
           or 0 * quorate:problem:cause{alertname=~"Cluster(QuorumLost|Unreachable)"} + on (cluster) group_left () quorate:quorum_lost:start
+
+      # The time since which an exporter sees an HA guest in the state error. It is rounded up, so that each scrape gives the same.
       - record: quorate:ha_error:since
         expr: |-
           30 * ceil(
             min by (cluster, id) (timestamp(quorate_ha_condition_seconds{condition="error", job=~"proxmox|ceph|quorate-ceph"}) - (quorate_ha_condition_seconds{condition="error", job=~"proxmox|ceph|quorate-ceph"} > 0)) / 30
           )
+
+      # The time since which each problem is seen: its start, or else its first sight by an exporter or by this Prometheus. The fault can
+      # be older than that. The time of an exporter is the same on all pagers.
       - record: quorate:problem:since
         expr: |-
           quorate:problem:start
@@ -280,6 +305,8 @@ groups:
               "from", "fact", "", ""
             )
           )
+
+      # The same with a label what, which names the subject: "pve3", "osd.1 on pve1", "link 0 of pve3", "105 ci-runner", "cluster".
       - record: quorate:problem:named
         expr: |-
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
@@ -295,8 +322,12 @@ groups:
             "what", "link $1 of $2", "what", ";;([^;]+);;(.*)"),
             "what", "$1 $2", "what", "(?:(?:qemu|lxc)/)?([^;]+);([^;]*);.*"),
             "what", "cluster", "what", "")
+
+      # The same with one series for all disks, ports or health checks of a subject. It has the time of the oldest.
       - record: quorate:problem
         expr: min by (cluster, severity, alertname, node, link, ceph_daemon, id, name, what) (quorate:problem:named)
+
+  # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-problems-last-known
     interval: 4m
     rules:

@@ -1,8 +1,26 @@
-# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
+# Generated from alerts/source in the repository of Quorate. Do not edit.
+
+# Quorum and membership. Each exporter reports what its own node sees. The rules use what the nodes with quorum report.
+#
+# Corosync needs some time to give up a dead node (token + consensus timeout): 8 s with 3 nodes, 12 s with 20 nodes of a
+# new cluster (token_coefficient 125), and 32 s with 20 nodes of an older one. The metrics change only after that, so `for`
+# does not include this time. Prometheus sees a change with the next scrape, up to 15 s later, and not from all nodes at the
+# same time.
+#
+# If an exporter ends while Prometheus restarts, its last values stay for 5 minutes. So rules leave out targets with up == 0.
 groups:
+  # The outage of a whole cluster. HA resets the nodes 60 s after the loss of quorum. If Prometheus runs on the nodes, the
+  # message must leave before that, so this group is evaluated every 5 s. Its alerts fire until a node has quorum again: if
+  # no node answers, the outage is not over.
+  #
+  # From the loss to the message: 8 s for corosync, up to 15 s until the next scrape, up to 10 s for the scrape, 5 s here.
   - name: quorate-outage
     interval: 5s
     rules:
+      # 1 if a node that answers has quorum, 0 if none has. A 0 only counts if the exporter already answered a minute ago.
+      # Otherwise its node boots, or Prometheus itself has just started and still has the values from before. For the same
+      # reason, values do not count if their target does not answer. A node that has long been outside of the cluster knows nothing
+      # about the others, so its 0 counts only after they have missed two scrapes: their exporter may be restarting.
       - record: quorate:cluster_quorate
         expr: |-
           max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (up{job="proxmox"} == 0))
@@ -17,23 +35,36 @@ groups:
           )
           or on (cluster)
           (max by (cluster) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"})
+
+      # The number of targets of a cluster.
       - record: quorate:targets
         expr: count by (cluster) (up{job="proxmox"})
+
+      # Exists if Prometheus has scraped without a pause for 3 minutes, but evaluates this group less often than every 15 s. It is overloaded,
+      # or it is a ruler with a shortest interval.
       - record: quorate:evaluated_slowly
         expr: |-
           group by (cluster) (count_over_time(present_over_time(up{job="proxmox"}[75s])[3m:15s]) >= 12)
           and count_over_time(quorate:targets[3m]) < 12 and quorate:targets
+
+      # 1 if Prometheus has run for half of the last minute, and has scraped all targets: one of them twice. Before that, its last values
+      # can be from before a long pause.
       - record: quorate:watched
         expr: |-
           quorate:evaluated_slowly
           or count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           or 0 * quorate:targets
+
+      # 1 while no node answers. With a single target, a planned reboot looks the same as a failure, so that needs 10 minutes. One outage is
+      # one alert: after a loss of quorum, this counts only if guests have run on.
       - record: quorate:cluster_silent
         expr: |-
           max by (cluster) (up{job="proxmox"}) == bool 0 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           and (quorate:targets > 1 or max by (cluster) (max_over_time(up{job="proxmox"}[10m])) == 0)
           unless ((last_over_time(quorate:cluster_quorate[2h]) or last_over_time(quorate:cluster_quorate:last_1d[2h])) == 0 unless on (cluster) (last_over_time(quorate:guests_without_quorum[2h]) or last_over_time(quorate:guests_without_quorum:last_1d[2h])) > 0)
           or 0 * quorate:targets
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, ClusterUnreachable reads the last value.
       - record: quorate:cluster_silent:lasting
         expr: |-
           quorate:cluster_silent and quorate:cluster_silent offset 2m > 0 and min_over_time(quorate:cluster_silent[2m]) > 0
@@ -41,6 +72,9 @@ groups:
             ((last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"} == 1
             unless on (cluster) ((pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} or pve_up{id=~"(cluster|node|storage)/.+", job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate:cluster_quorate == 1)
           )
+
+      # It is over when a node has quorum, or answers without a source for the quorum.
+      # 8 scrapes. A router between Prometheus and the cluster can restart in this time.
       - alert: ClusterUnreachable
         expr: |-
           quorate:cluster_silent > 0
@@ -53,8 +87,13 @@ groups:
           description: All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
           summary: No node of the cluster answers{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
       - record: quorate:quorum_lost
         expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and (last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) == 1)
+
+      # Exists if the nodes that do not answer have enough votes for a quorum of their own. If no exporter can read the votes, each node counts
+      # as one. With a tie breaker, half of the votes can be enough.
       - record: quorate:quorum_elsewhere
         expr: |-
           max by (cluster) (ceil(corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} / 2) and corosync_tie_breaker_node_id{job=~"proxmox|ceph|quorate-ceph"} or corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} - corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"})
@@ -64,6 +103,9 @@ groups:
           )
           or avg by (cluster) (up{job="proxmox"}) <= 0.5
           and max by (cluster) (quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1) == 0
+
+      # If a node that answers has quorum, NodeDown fires for the others.
+      # At once, because the message must leave before HA resets the last node.
       - alert: ClusterQuorumLost
         expr: ((last_over_time(quorate:quorum_lost[2h]) or last_over_time(quorate:quorum_lost:last_1d[2h])) > 0) and quorate:watched == 1
         for: 0s
@@ -74,23 +116,34 @@ groups:
           description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job=''proxmox''} == 0)" $in }} {{- $alive := printf "quorate_node_alive{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, instance) up{job=''proxmox''} == 1" $in }} {{- $reached := printf "corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, instance) up{job=''proxmox''} > corosync_quorate{job=~''proxmox|ceph|quorate-ceph''}" $in }} {{- with query $silent | sortByLabel "node" }}{{ len . }} {{ if eq (len .) 1 }}node does{{ else }}nodes do{{ end }} not answer: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}{{ len . }} {{ if eq (len .) 1 }}node still answers{{ else }}nodes still answer{{ end }} in Ceph: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{ end }} {{- with printf "group by (id, name) ((quorate_guest_lost_info{job=~''proxmox|ceph|quorate-ceph''} or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}{{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }} may be off: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{ end }}{{ end }}You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss. {{- "" }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''reset'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} That stops {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }} {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" (or $labels.cluster "") }} {{- with query $faults | sortByLabel "node" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " … and %d more." }}{{ end }}{{ end }}{{ end }} {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
           summary: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job=''proxmox''} == 1)" $in }} {{- $others := printf "group by (node) (corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers }} {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum on {{ with query $answers | sortByLabel "node" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}: {{ with printf "(%s) and on (node) quorate:node_alive{%s} == 1" $others $in | query | sortByLabel "node" }}cut off from {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }} {{- else }}no answer from {{ with query $others | sortByLabel "node" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}{{ end }} {{- else }}The cluster has no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+
+      # Exists while the cluster has no quorum, or does not answer.
       - record: quorate:outage
         expr: ((last_over_time(quorate:quorum_lost[2h]) or last_over_time(quorate:quorum_lost:last_1d[2h])) == 1 or (last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) == 1) and quorate:targets
+
   - name: quorate-pause
     interval: 30s
     rules:
+      # Exists for 10 minutes after a long pause of Prometheus that has begun without quorum, as in a shutdown of the cluster. The quorum
+      # can be back before the group with the last known values has run.
       - record: quorate:outage_before_pause
         expr: |-
           last_over_time(quorate:quorum_lost[1d] offset 10m) == 1
           unless present_over_time(quorate:targets[2h] offset 10m)
+
+  # Seldom, so that a range of weeks is cheap.
   - name: quorate-targets
     interval: 4m
     rules:
       - record: quorate:instance_node:seen_at
         expr: timestamp(quorate:instance_node:seen)
+
+  # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
   - name: quorate-quorum
     interval: 15s
     rules:
+      # 1 if the node is a member of the partition with quorum, 0 if not. Absent while no partition has quorum. If no exporter can read
+      # corosync, the value comes from the API of Proxmox VE. A forced quorum beside a real one does not count.
       - record: quorate:node_up
         expr: |-
           max by (cluster, node) (
@@ -103,10 +156,16 @@ groups:
           )
           or max by (cluster, node) (label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)") and on (cluster, instance) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1)
           unless on (cluster) corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
+
+      # The HA state of each node.
       - record: cluster_node_state:pve_ha_state:max
         expr: max by (cluster, node, state) (label_replace((pve_ha_state{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0)), "node", "$1", "id", "node/(.+)"))
+
+      # The node that is the HA master, or was the last one.
       - record: quorate:ha_master
         expr: group by (cluster, node) (pve_ha_manager_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
+
+      # The node of an exporter is the member to which it has no corosync link.
       - record: quorate:instance_node:seen
         expr: |-
           group by (cluster, instance, node) (
@@ -118,6 +177,9 @@ groups:
           count by (cluster, instance) (
             corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, instance, node) label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "peer", "(.+)")
           ) == 1
+
+      # The node on which the exporter of a target runs: as corosync reports it, or last reported it. If corosync never
+      # did, it is the host in the address of the target, without its domain.
       - record: quorate:instance_node
         expr: |-
           group by (cluster, instance, node) (
@@ -135,6 +197,8 @@ groups:
               "node", "$1", "node", "([a-zA-Z][^.]*)[.].*"
             )
           )
+
+      # Exporters on nodes that belong to no cluster.
       - record: quorate:standalone:seen
         expr: |-
           group by (cluster, instance) (
@@ -142,11 +206,16 @@ groups:
             and on (cluster, instance) (pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} or pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"})
             unless on (cluster, instance) (quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} or corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"})
           )
+
+      # The same, also while they do not answer.
       - record: quorate:standalone
         expr: |-
           quorate:standalone:seen
           or (last_over_time(quorate:standalone:seen[2h]) or last_over_time(quorate:standalone:seen:last_7d[2h])) and on (cluster, instance) up{job="proxmox"} == 0
           unless on (cluster, instance) (last_over_time(quorate:instance_node:seen_at[2h]) or last_over_time(quorate:instance_node:seen_at:last_7d[2h]))
+
+      # Nodes that the cluster lost because corosync does not answer there. Their exporter does, which can reach
+      # Prometheus on another network. The value is the time in seconds for which corosync hangs, 0 if it does not run.
       - record: quorate:node_corosync_down
         expr: |-
           max by (cluster, node) (
@@ -159,10 +228,16 @@ groups:
             quorate:instance_node
           )
           and on (cluster, node) (quorate:node_up == 0)
+
+      # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence. Else 1.
       - record: quorate:node_absent
         expr: 1 - quorate:node_up or 0 * (last_over_time(quorate:node_up[2h]) or last_over_time(quorate:node_up:last_1d[2h])) and on (cluster) quorate:node_up
+
+      # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
         expr: max by (cluster, node) (quorate_node_failed{job=~"proxmox|ceph|quorate-ceph"} and ignoring (node_id) corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+
+      # For a node that is not a member: 1 if it answers Prometheus, a node without quorum or in Ceph, 0 if Ceph has lost it too.
       - record: quorate:node_alive
         expr: |-
           max by (cluster, node) (
@@ -174,14 +249,22 @@ groups:
             unless on (cluster, instance) up{job="proxmox"} == 0
           )
           unless quorate:node_up == 1
+
+      # 1 for a node whose exporter has run on without corosync. In a shutdown, the exporter stops first or at about the same time.
       - record: quorate:node_stayed
         expr: quorate:node_absent == 0 or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 30s)
+
+      # The last value says whether the node was shut down, also while the exporters that saw that do not answer.
       - record: quorate:node_shut_down
         expr: 1 - quorate:node_failed or quorate:node_absent == 0
+
+      # 1 for a node that was shut down or rebooted.
       - record: quorate:node_left
         expr: |-
           (1 - quorate:node_failed or (last_over_time(quorate:node_shut_down[2h]) or last_over_time(quorate:node_shut_down:last_1d[2h]))) == 1 and on (cluster) up{job="proxmox"}
           unless (last_over_time(quorate:node_stayed[2h]) or last_over_time(quorate:node_stayed:last_1d[2h])) == 1
+
+      # The guests that ran on a node that is not a member. Exporters that saw the node leave know them best.
       - record: quorate:guest_of_absent_node
         expr: |-
           group by (cluster, node, id, name, outcome) (
@@ -192,6 +275,8 @@ groups:
             unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 0 and on (cluster) quorate:node_up)
           )
           unless on (cluster, node) quorate:node_up == 1
+
+      # The same with one outcome for each guest: the worst one. Before the loss, the exporter on its node can have known more than the others.
       - record: quorate:guest_outlook
         expr: |-
           quorate:guest_of_absent_node{outcome=~"no-ha|disarmed"}
@@ -201,6 +286,8 @@ groups:
             "outcome", "may-not-start", "", ""
           )
           or on (cluster, id) quorate:guest_of_absent_node
+
+      # The time from the loss of a node until HA has restarted its guests. It is longer if the HA master was there, or if quorum was lost too.
       - record: quorate:failover:minutes
         expr: |-
           round((
@@ -208,25 +295,38 @@ groups:
             - max by (cluster, node) (quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           ) / 60) >= 2
           or 3 * quorate:ha_master and quorate:node_up == 0
+
+      # 1 for a node in maintenance mode: enabled by a command, or by a shutdown with the policy "migrate". HA keeps this
+      # state while the node is off, also after a failure. So it does not count for a node that was lost with running guests.
       - record: quorate:node_maintenance
         expr: |-
           max by (cluster, node) (cluster_node_state:pve_ha_state:max{state="maintenance"})
           unless on (cluster, node) (quorate:guest_of_absent_node unless on (cluster, node) quorate:node_left)
+
+      # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
+      # same time. One that has booted and does not join is not included.
       - record: quorate:node_boots
         expr: |-
           quorate:node_absent == 1
           and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
+
+      # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused
         expr: |-
           (quorate:node_left or quorate:node_maintenance or quorate:node_boots and present_over_time(quorate:node_boots[1m]))
           and quorate:node_up == 0
           or 0 * quorate:node_absent
+
+      # The number of guests that run on a node without quorum. After 90 s, the nodes with active HA guests have reset themselves.
       - record: quorate:guests_without_quorum
         expr: |-
           0 * quorate:node_absent
           or max by (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
           and on (cluster) max_over_time(quorate:cluster_quorate[90s]) == 0
+
+      # 1 for a node with such guests that has missed two scrapes, and that no other node reaches. If no node answers, ClusterUnreachable
+      # fires instead.
       - record: quorate:node_lost_without_quorum
         expr: |-
           quorate:node_absent == 0
@@ -237,8 +337,14 @@ groups:
             unless on (cluster, node) quorate:node_alive == 1
             unless on (cluster) max_over_time(quorate:cluster_silent[3m]) == 1
           )
+
+      # 1 for a node that has booted since its loss, and has not joined. It answers, but its guests are off.
       - record: quorate:node_reset
         expr: group by (cluster, node) (quorate_node_not_joined{job=~"proxmox|ceph|quorate-ceph"} == 1) unless quorate:node_up == 1
+
+      # 1 for a node that was lost with running guests, and shows no sign of life, was reset or is about to be. If its exporter has
+      # reported the loss of the cluster, it must miss two scrapes: it can be restarting. A node with HA guests is about to be reset after
+      # 30 s outside of the cluster. That is longer than a restart of corosync, and than the last scrape counts as a sign of life.
       - record: quorate:node_lost_with_guests
         expr: |-
           quorate:node_absent == 0
@@ -252,8 +358,12 @@ groups:
             )
           )
           unless (quorate:node_left or (last_over_time(quorate:node_lost_without_quorum[2h]) or last_over_time(quorate:node_lost_without_quorum:last_1d[2h])) == 1)
+
+      # 0 for a cluster in which a node with quorum answers. Only then is it known that a fault of its votes is over.
       - record: quorate:votes_read
         expr: 0 * group by (cluster) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+
+      # The fault that ClusterQuorumAtRisk reports.
       - record: quorate:quorum_at_risk
         expr: |-
           group by (cluster) (
@@ -276,6 +386,12 @@ groups:
             unless on (cluster) (corosync_qdevice_configured{job=~"proxmox|ceph|quorate-ceph"} == 1 and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
           or quorate:votes_read
+
+      # Votes are missing, and the loss of a node or of the quorum device would end the quorum. A complete cluster that is too
+      # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing. For an exporter
+      # of an earlier release, which has no corosync_quorum_at_risk, the rule counts the votes.
+      # While one of three nodes reboots, quorum is at risk. A big server needs up to 10 minutes for that, and 5 minutes are
+      # a reserve. If a node fails, NodeDown fires earlier.
       - alert: ClusterQuorumAtRisk
         expr: ((last_over_time(quorate:quorum_at_risk[2h]) or last_over_time(quorate:quorum_at_risk:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 15m
@@ -286,6 +402,8 @@ groups:
           description: Votes are missing. If one more node or the quorum device fails, all nodes lose quorum. Then you cannot start or change guests, and nodes with HA guests reset themselves.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
           summary: The cluster loses quorum with the next failure{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The number of partitions that have quorum. Two of them cannot both have a majority: then their values are from different times.
       - record: quorate:quorate_partitions
         expr: |-
           group by (cluster) (
@@ -298,14 +416,21 @@ groups:
             )
           )
           or 0 * group by (cluster) (up{job="proxmox"})
+
+      # The fault that ClusterSplitView reports.
       - record: quorate:split_partitions
         expr: quorate:quorate_partitions > 1 or 0 * quorate:quorate_partitions
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, ClusterSplitView reads the last value.
       - record: quorate:split_partitions:lasting
         expr: |-
           quorate:split_partitions and quorate:split_partitions offset 1m15s > 0 and min_over_time(quorate:split_partitions[1m15s]) > 0
           or 0 * (
             ((last_over_time(quorate:split_partitions:lasting[2h]) or last_over_time(quorate:split_partitions:lasting:last_1d[2h])) > 0) and quorate:quorate_partitions == 1
           )
+
+      # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape, which can
+      # take a minute.
       - alert: ClusterSplitView
         expr: |-
           quorate:split_partitions > 0
@@ -318,6 +443,8 @@ groups:
           description: The cluster has split into {{ with $value }}{{ . | humanize }} {{ end }}parts, and each has quorum. Each part can start the same guests and destroy their disks.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterSplitView.md
           summary: 'Split brain: several parts of the cluster have quorum{{ with $labels.cluster }} ({{ . }}){{ end }}'
+
+      # The fault that CorosyncExpectedVotesForced reports.
       - record: quorate:forced_votes
         expr: |-
           min by (cluster) (
@@ -326,6 +453,12 @@ groups:
           )
           unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1)
           or quorate:votes_read
+
+      # The expected votes if they were lowered, else 0. They are compared with the votes of the nodes, without the quorum device: corosync
+      # leaves out the votes of the device when it starts or reloads its configuration while a node is off. After a restart, Prometheus can
+      # still have the votes of a removed node.
+      # When a node joins or is removed, the configuration and the expected votes change within seconds. Two scrapes of
+      # 15 s see both, two more confirm the alert.
       - alert: CorosyncExpectedVotesForced
         expr: ((last_over_time(quorate:forced_votes[2h]) or last_over_time(quorate:forced_votes:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1m
@@ -336,14 +469,20 @@ groups:
           description: The expected votes were lowered{{ with $value }} to {{ . | humanize }}{{ end }}, normally with pvecm expected. If the missing nodes still run, both sides can have quorum and start the same guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncExpectedVotesForced.md
           summary: The cluster needs fewer votes for quorum than configured{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The nodes with quorum for which the device does not vote. Without a majority it is correct that it votes for the other nodes.
       - record: quorate:instance_without_qdevice
         expr: |-
           group by (cluster, instance) (
             (corosync_qdevice_configured{job=~"proxmox|ceph|quorate-ceph"} == 1) and (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1) unless (corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"} == 1 or up{job=~"proxmox|ceph|quorate-ceph"} == 0)
             unless (2 * corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} <= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} and on (cluster) corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
+
+      # The fault that CorosyncQdeviceLost reports.
       - record: quorate:nodes_without_qdevice
         expr: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
+
+      # The server of the device can reboot in about 4 minutes. corosync-qdevice then connects again within 8 s.
       - alert: CorosyncQdeviceLost
         expr: ((last_over_time(quorate:nodes_without_qdevice[2h]) or last_over_time(quorate:nodes_without_qdevice:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
@@ -354,9 +493,10 @@ groups:
           description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}} {{ len . }} {{ if eq (len .) 1 }}node lacks{{ else }}nodes lack{{ end }} its vote: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{ if printf "corosync_qdevice_cast_vote{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 unless up{job=~''proxmox|ceph|quorate-ceph''} == 0" $in | query -}} It votes for another node, so check the service corosync-qdevice on these nodes. {{ end }}{{ end -}} Guests are not affected now, but the next failure of a node can end the quorum.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
           summary: The quorum device does not vote{{ with $labels.cluster }} ({{ . }}){{ end }}
+
       - alert: CorosyncQdeviceFlapping
         expr: max by (cluster) ((last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:service_failure_periods:last_1d{daemon="corosync-qdevice"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
-        for: 0s
+        for: 0s # the value already covers 45 minutes
         labels:
           severity: warning
           subject: quorum
@@ -364,10 +504,16 @@ groups:
           description: '{{ with printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon=''corosync-qdevice'', job=~''proxmox|ceph|quorate-ceph''}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }} {{- .Labels.node }} lost it at least {{ .Value }} times. {{ else if eq $i 5 }}{{ slice $listed 5 | len | printf "… and %d more. " }}{{ end }}{{ end }}{{ end }}If a node fails at such a time, the cluster can lose quorum.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceFlapping.md
           summary: The vote of the quorum device is lost again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that CorosyncConfigDiffers reports.
       - record: quorate:config_outdated
         expr: |-
           min by (cluster) (corosync_config_version{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           < bool max by (cluster) ((last_over_time(corosync_config_version{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:corosync_config_version:last_1d[2h])) and up{job=~"proxmox|ceph|quorate-ceph"})
+
+      # 1 if a node with quorum has an older corosync.conf than another one has, or last had while it answered.
+      # pmxcfs writes a new corosync.conf to all nodes and loads it within seconds. While a node joins, the versions can
+      # differ for one or two minutes.
       - alert: CorosyncConfigDiffers
         expr: ((last_over_time(quorate:config_outdated[2h]) or last_over_time(quorate:config_outdated:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
@@ -378,14 +524,22 @@ groups:
           description: Some nodes use an older corosync.conf than others. The cluster still works, but these nodes may not find the others after their next restart.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncConfigDiffers.md
           summary: Nodes use different versions of corosync.conf{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that NodeCorosyncDown reports.
       - record: quorate:node_corosync_down:seen
         expr: quorate:node_corosync_down unless quorate:node_maintenance
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeCorosyncDown reads the last value.
       - record: quorate:node_corosync_down:lasting
         expr: |-
           group without () (quorate:node_corosync_down:seen) and quorate:node_corosync_down:seen offset 45s and quorate:node_corosync_down:seen offset 1m30s
           or 0 * (
             ((last_over_time(quorate:node_corosync_down:lasting[2h]) or last_over_time(quorate:node_corosync_down:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
           ) unless quorate:node_corosync_down:seen
+
+      # If the node stops answering, NodeDown suppresses it.
+      # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
+      # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
       - alert: NodeCorosyncDown
         expr: |-
           (quorate:node_corosync_down:seen
@@ -398,9 +552,10 @@ groups:
           description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them. Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
           summary: Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
       - alert: NodeServiceFlapping
         expr: max by (cluster, node, daemon) ((last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:service_failure_periods:last_1d{daemon!="corosync-qdevice"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
-        for: 0s
+        for: 0s # the value already covers 45 minutes
         labels:
           severity: warning
           subject: quorum
@@ -408,18 +563,26 @@ groups:
           description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceFlapping.md
           summary: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that NodeDown reports.
       - record: quorate:node_missing
         expr: |-
           quorate:node_absent == 1 and quorate:node_excused == 0
           unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
           unless ((last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h])) == 1 or (last_over_time(quorate:node_lost_without_quorum[2h]) or last_over_time(quorate:node_lost_without_quorum:last_1d[2h])) == 1)
           or 0 * quorate:node_absent
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeDown reads the last value.
       - record: quorate:node_missing:lasting
         expr: |-
           quorate:node_missing and quorate:node_missing offset 2m > 0 and min_over_time(quorate:node_missing[2m]) > 0
           or 0 * (
             ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
           )
+
+      # 1 for a node that is not a member, has no excuse, and no alert that says more.
+      # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
+      # can be back by then.
       - alert: NodeDown
         expr: |-
           quorate:node_missing > 0
@@ -432,6 +595,10 @@ groups:
           description: '{{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it. {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network. {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" $of | query | sortByLabel "text" }} On {{ $labels.node }}, {{ .Labels.text }}.{{ end }} {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''NodeDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}does not answer{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The same at once, if guests ran on the node and it shows no sign of life, or is about to reset itself.
+      # Corosync has waited already, and an orderly shutdown is known when the node leaves. From the loss to the message: up
+      # to 25 s until the scrape of the node has failed, 15 s until this rule, and 5 s in Alertmanager.
       - alert: NodeDown
         expr: ((last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h])) > 0) and on (cluster) (last_over_time(quorate:watched[1m]) == 1 or quorate:evaluated_slowly)
         for: 0s
@@ -443,9 +610,11 @@ groups:
           description: '{{ define "guests" }}{{ with sortByLabel "id" . }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} {{- $runs := printf "quorate:node_alive{%s} == 1" $of | query -}} The cluster lost contact with {{ $labels.node }}{{ if not $runs }}, and it does not answer Prometheus{{ end }}. {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }} {{- if $runs }} if the watchdog resets {{ $labels.node }}{{ else }}, unless {{ $labels.node }} still runs{{ end }}{{ end }}: {{ template "guests" . }}{{ end }} {{- "" }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''NodeDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}does not answer{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
       - alert: NodeDown
         expr: ((last_over_time(quorate:node_lost_without_quorum[2h]) or last_over_time(quorate:node_lost_without_quorum:last_1d[2h])) > 0) and on (cluster) (last_over_time(quorate:watched[1m]) == 1 or quorate:evaluated_slowly)
-        for: 0s
+        for: 0s # the expression waits for two scrapes, in which an exporter restarts
         labels:
           guests: "off"
           quorum: lost
@@ -455,6 +624,9 @@ groups:
           description: '{{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}} {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. {{- with query $ran | sortByLabel "id" }} The state of {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }} is unknown: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}stopped answering during the loss of quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # If no target answers, ClusterUnreachable fires.
+      # No other node can tell whether it was shut down. A big server needs up to 10 minutes for a reboot.
       - alert: StandaloneNodeDown
         expr: |-
           max by (cluster, node) (
@@ -470,14 +642,20 @@ groups:
           description: '{{ $labels.node }} belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StandaloneNodeDown.md
           summary: Node {{ $labels.node }} does not answer{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that NodeNotBack reports.
       - record: quorate:node_left:seen
         expr: quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeNotBack reads the last value.
       - record: quorate:node_left:lasting
         expr: |-
           group without () (quorate:node_left:seen) and quorate:node_left:seen offset 7m30s and quorate:node_left:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
           ) unless quorate:node_left:seen
+
+      # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
       - alert: NodeNotBack
         expr: |-
           (quorate:node_left:seen
@@ -490,6 +668,12 @@ groups:
           description: '{{ $labels.node }} was shut down or rebooted more than 15 minutes ago. Its guests are off, unless they were moved to other nodes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
           summary: Node {{ $labels.node }} was shut down and is not back{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # No message is sent for this alert. It suppresses the alerts that follow from a node that is away on purpose, or is not
+      # back yet after an outage. In the second case it fires until NodeDown can fire. After a node is back, its OSDs and
+      # its monitor need up to two minutes to start. Maintenance mode explains no fault of a node that is online. A node that was
+      # removed counts for two more minutes, in which the alerts about its daemons end.
+      # At once, because the alerts that it suppresses must not fire earlier.
       - alert: NodeAway
         expr: |-
           (last_over_time(quorate:node_excused[2h]) or last_over_time(quorate:node_excused:last_1d[2h])) == 1 and on (cluster) up{job="proxmox"}
@@ -506,52 +690,76 @@ groups:
           description: '{{ $labels.node }} is in maintenance mode, was shut down or rebooted, or is not back yet after an outage of the cluster. Alerts that follow from this are not sent.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeAway.md
           summary: Node {{ $labels.node }} is away on purpose or still boots{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+  # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-quorum-last-known
     interval: 4m
     rules:
       - record: quorate:node_lost_with_guests:last_1d
         expr: last_over_time(quorate:node_lost_with_guests[22h])
+
       - record: quorate:node_up:last_1d
         expr: last_over_time(quorate:node_up[22h])
+
       - record: quorate:cluster_quorate:last_1d
         expr: last_over_time(quorate:cluster_quorate[22h])
+
       - record: quorate:guests_without_quorum:last_1d
         expr: last_over_time(quorate:guests_without_quorum[22h])
+
       - record: quorate:cluster_silent:lasting:last_1d
         expr: last_over_time(quorate:cluster_silent:lasting[22h])
+
       - record: quorate:quorum_lost:last_1d
         expr: last_over_time(quorate:quorum_lost[22h])
+
       - record: quorate:instance_node:seen_at:last_30d
         expr: last_over_time(quorate:instance_node:seen_at[29d22h])
+
       - record: quorate:standalone:seen:last_7d
         expr: last_over_time(quorate:standalone:seen[6d22h])
+
       - record: quorate:instance_node:seen_at:last_7d
         expr: last_over_time(quorate:instance_node:seen_at[6d22h])
+
       - record: quorate:node_shut_down:last_1d
         expr: last_over_time(quorate:node_shut_down[22h])
+
       - record: quorate:node_stayed:last_1d
         expr: last_over_time(quorate:node_stayed[22h])
+
       - record: quorate:node_lost_without_quorum:last_1d
         expr: last_over_time(quorate:node_lost_without_quorum[22h])
+
       - record: quorate:quorum_at_risk:last_1d
         expr: last_over_time(quorate:quorum_at_risk[22h])
+
       - record: quorate:split_partitions:lasting:last_1d
         expr: last_over_time(quorate:split_partitions:lasting[22h])
+
       - record: quorate:forced_votes:last_1d
         expr: last_over_time(quorate:forced_votes[22h])
+
       - record: quorate:nodes_without_qdevice:last_1d
         expr: last_over_time(quorate:nodes_without_qdevice[22h])
+
       - record: quorate:service_failure_periods:last_1d
         expr: last_over_time(quorate_service_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[22h])
+
       - record: quorate:corosync_config_version:last_1d
         expr: last_over_time(corosync_config_version{job=~"proxmox|ceph|quorate-ceph"}[22h])
+
       - record: quorate:config_outdated:last_1d
         expr: last_over_time(quorate:config_outdated[22h])
+
       - record: quorate:node_corosync_down:lasting:last_1d
         expr: last_over_time(quorate:node_corosync_down:lasting[22h])
+
       - record: quorate:node_missing:lasting:last_1d
         expr: last_over_time(quorate:node_missing:lasting[22h])
+
       - record: quorate:node_left:lasting:last_1d
         expr: last_over_time(quorate:node_left:lasting[22h])
+
       - record: quorate:node_excused:last_1d
         expr: last_over_time(quorate:node_excused[22h])
