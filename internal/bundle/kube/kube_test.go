@@ -22,6 +22,13 @@ func documents(t *testing.T, c bundle.Content) []string {
 	return strings.SplitAfter(string(text), "\n---\n")
 }
 
+func TestAFileWithoutRulesStillHasASpec(t *testing.T) {
+	got := documents(t, bundle.Content{Rules: map[string][]byte{"hardware.yaml": []byte("groups: []")}})
+	if !strings.HasSuffix(got[0], "spec:\n  groups: []\n") {
+		t.Error(got)
+	}
+}
+
 func TestObjectsHaveTheFieldsOfTheOperator(t *testing.T) {
 	s := bundle.Settings{Clusters: []bundle.Cluster{{Name: "no", Nodes: []string{"pve1"}, CAFile: "/ca", PasswordFile: "/password"}}}
 	got := documents(t, bundle.Content{

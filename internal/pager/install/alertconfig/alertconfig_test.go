@@ -86,6 +86,10 @@ func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
 		want[name] = text
 	}
 	delete(want, "GuestNotBackedUp")
+	for _, record := range []string{"not_backed_up", "guest_not_backed_up:seen", "guest_not_backed_up:lasting", "guest_not_backed_up:lasting:last_7d"} {
+		delete(want, "quorate:"+record)
+	}
+	want["quorate:alerts_off"] = fmt.Sprint(alerts.Rule{Record: "quorate:alerts_off", Expr: `absent(ALERTS{alertname=~"GuestNotBackedUp"})`})
 	want["StorageNearFull"] = strings.ReplaceAll(before["StorageNearFull"], " 6h ", " 12h ")
 	// StorageGrowth does not begin above the limit of StorageNearFull.
 	for _, name := range []string{"quorate:storage_near_full:seen", "quorate:storage_growth:seen", "quorate:storage_growth:lasting"} {
