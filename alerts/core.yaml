@@ -36,16 +36,28 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
 
       # The nodes with quorum have lost a node, and it was not shut down (for that, quorate_node_failed is 0).
+      # Or the exporter of a node answers, but its corosync does not.
       - alert: NodeDown
         expr: |
           group by (cluster, node) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1)
             unless max by (cluster, node) (quorate_node_failed) == 0
-        for: 30s
+          or group by (cluster, node) (quorate_node_info and on (cluster, instance) quorate_source_up{source="corosync"} == 0)
+        for: 1m
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: Node {{ $labels.node }} is offline in the cluster
-          description: It has failed or is cut off, or its service corosync or pve-cluster does not work. Its guests may be off.
+          description: It has failed or is cut off, or its corosync does not work. Its guests may be off.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+
+      # The service pve-cluster (pmxcfs) of a node is dead or hangs. Corosync can still count that node as a member.
+      - alert: NodeClusterServiceDown
+        expr: max by (cluster, node) (quorate_node_pmxcfs_down) == 1
+        for: 30s
+        labels: {severity: critical, subject: quorum}
+        annotations:
+          summary: pve-cluster does not work on node {{ $labels.node }}
+          description: The node cannot start guests. If it has active HA guests, it resets itself.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
 
       # A node left the cluster in an orderly way, as in a shutdown or a reboot, and has not joined again.
       - alert: NodeNotBack
@@ -173,13 +185,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
       # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
-      # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and guests with
-      # "Start at boot" in the first 15 minutes after the boot of their node, because they start one after the other.
+      # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and those that may wait
+      # for their turn to start: their node has booted less than 15 minutes ago, and still runs a task, such as "Start all".
       - alert: GuestDown
         expr: |
-          group by (cluster, id, name) (quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"} > 0)
+          group by (cluster, id, name) (quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"} > 0
             unless on (cluster, id) pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
-            unless on (cluster, id) (pve_onboot_status == 1 and on (cluster, node) time() - quorate_boot_timestamp_seconds < 900)
+            unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0))
         for: 3m
         labels: {severity: critical, subject: guests}
         annotations:

@@ -1,7 +1,7 @@
 // Package alerts has the alert rules, the code that reads them, and the tests that check that every rule follows the same
 // conventions.
 //
-//	core.yaml                 the core alerts, an alternative to all other rules; tests/core/ has their promtool tests
+//	core.yaml                 the core alerts, an alternative to all other rules; testdata/core_cases.yaml has their tests
 //	source/SUBJECT.yaml       the rules, one file for each subject, or several SUBJECT-PART.yaml; see ../docs/dev/alerts.md
 //	rules/SUBJECT.yaml        generated from it by make rules, for any Prometheus
 //	tests/SUBJECT_test.yaml   promtool unit tests of that file

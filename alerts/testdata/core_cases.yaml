@@ -1,0 +1,204 @@
+# The tests of core.yaml. Each case plays 25 minutes of a cluster with three nodes in promtool.
+#
+# series: "12 SERIES = VALUE" says that the exporters of pve1 and pve2 report a series. It replaces the healthy one.
+#         VALUE is a constant, or has the notation of promtool, with a step of 15 s.
+# gone:   the nodes whose exporters answer only the first scrape.
+# fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
+healthy:
+  - 123 up = 1
+  - 123 pve_cluster_quorum = 1
+  - 123 corosync_quorate = 1
+  - 123 corosync_quorum_at_risk = 0
+  - 123 corosync_total_votes = 3
+  - 123 corosync_configured_votes = 3
+  - 123 corosync_member_up{node="pve1"} = 1
+  - 123 corosync_member_up{node="pve3"} = 1
+  - 12 corosync_link_connected{peer="pve3", link="0"} = 1
+  - 12 corosync_link_connected{peer="pve3", link="1"} = 1
+  - 3 quorate_node_info{node="pve3"} = 1
+  - 3 quorate_source_up{source="corosync"} = 1
+  - 3 quorate_node_pmxcfs_down{node="pve3"} = 0
+  - 123 quorate_source_up{source="ceph"} = 1
+  - 123 ceph_mon_quorum_status{ceph_daemon="mon.pve3"} = 1
+  - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1
+  - 123 ceph_pg_total{pool_id="1"} = 128
+  - 123 ceph_pg_active{pool_id="1"} = 128
+  - 123 ceph_pg_degraded{pool_id="1"} = 0
+  - 123 ceph_pg_undersized{pool_id="1"} = 0
+  - 123 quorate_ha_condition_seconds{condition="manager"} = 0
+
+cases:
+  - name: no node has quorum
+    series:
+      - 123 pve_cluster_quorum = 1+0x3 0+0x100
+      - 123 corosync_quorate = 1+0x3 0+0x100
+      - 12 corosync_member_up{node="pve3"} = 1+0x3 0+0x100
+    fires:
+      ClusterQuorumLost: 1m
+
+  - name: a node without quorum has old values, and has lost all others
+    series:
+      - 3 pve_cluster_quorum = 0
+      - 3 corosync_quorate = 0
+      - 3 corosync_member_up{node="pve1"} = 0
+      - 3 quorate_node_failed{node="pve1"} = 0
+      - 3 pve_up{id="qemu/100"} = 0
+      - 3 pve_ha_state{id="qemu/100", state="error"} = 1
+      - 12 corosync_member_up{node="pve3"} = 0
+      - 12 quorate_node_failed{node="pve3"} = 1
+      - 12 corosync_link_connected{peer="pve3", link="0"} = 0
+      - 12 corosync_link_connected{peer="pve3", link="1"} = 0
+    fires:
+      NodeDown{node="pve3"}: 1m
+
+  - name: a node is lost, and no exporter has seen how
+    gone: [3]
+    series:
+      - 12 corosync_member_up{node="pve3"} = 0
+      - 12 corosync_quorum_at_risk = 1
+      - 12 corosync_total_votes = 2
+      - 12 ceph_mon_quorum_status{ceph_daemon="mon.pve3"} = 0
+      - 12 ceph_osd_up{ceph_daemon="osd.2"} = 0
+      - 12 ceph_pg_degraded{pool_id="1"} = 128
+      - 12 ceph_health_detail{name="OSD_HOST_DOWN", severity="HEALTH_WARN"} = 1
+      - 12 ceph_health_detail{name="PG_DEGRADED", severity="HEALTH_WARN"} = 1
+    fires:
+      NodeDown{node="pve3"}: 1m
+      ClusterQuorumAtRisk: 15m
+      CephMonDown{ceph_daemon="mon.pve3"}: 15m
+      CephOSDDown{ceph_daemon="osd.2"}: 15m
+      QuorateDown{instance="pve3:9921"}: 15m15s
+      CephPGsDegraded: 20m
+
+  - name: a node reboots for 5 minutes, and its corosync does not start
+    series:
+      - 12 corosync_member_up{node="pve3"} = 0
+      - 12 quorate_node_failed{node="pve3"} = 0
+      - 3 quorate_source_up{source="corosync"} = _x20 0+0x100
+    fires:
+      NodeDown{node="pve3"}: 6m
+      QuorateSourceDown{source="corosync"}: 10m
+      NodeNotBack{node="pve3"}: 15m
+
+  - name: a node has corosync but no pve-cluster
+    series:
+      - 123 quorate_node_pmxcfs_down{node="pve3"} = 1
+    fires:
+      NodeClusterServiceDown{node="pve3"}: 30s
+
+  - name: one link of a node is down, and it cannot read Ceph
+    series:
+      - 12 corosync_link_connected{peer="pve3", link="1"} = 0
+      - 3 corosync_link_connected{peer="pve1", link="1"} = 0
+      - 3 corosync_link_connected{peer="pve1", link="0"} = 1
+      - 3 quorate_source_up{source="ceph"} = 0
+    fires:
+      CorosyncLinkDown{link="1"}: 1m
+      QuorateSourceDown{source="ceph"}: 5m
+
+  - name: PGs of two pools are inactive or undersized, and an OSD is full
+    series:
+      - 123 ceph_pg_active{pool_id="1"} = 100
+      - 123 ceph_pg_undersized{pool_id="1"} = 28
+      - 123 ceph_pg_total{pool_id="2"} = 1
+      - 123 ceph_pg_active{pool_id="2"} = 0
+      - 123 ceph_health_detail{name="OSD_FULL", severity="HEALTH_ERR"} = 1
+      - 123 ceph_health_detail{name="OSD_NEARFULL", severity="HEALTH_WARN"} = 1
+      - 123 ceph_health_detail{name="SLOW_OPS", severity="HEALTH_WARN"} = 1
+    fires:
+      CephPGsInactive: 1m
+      CephHealthError{name="OSD_FULL"}: 1m
+      CephOSDNearFull: 5m
+      CephHealthWarning{name="SLOW_OPS"}: 15m
+      CephPGsDegraded: 20m
+
+  - name: the monitors do not answer
+    series:
+      - 123 quorate_source_up{source="ceph"} = 0
+    fires:
+      CephMonitorsUnreachable: 1m
+      QuorateSourceDown{source="ceph"}: 5m
+
+  - name: one failover hangs, one ends in an error, and the manager is dead
+    series:
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x100
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/101", node="pve3"} = 15+15x100
+      - 12 quorate_ha_condition_seconds{condition="error", id="qemu/101"} = _x12 1+15x100
+      - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x100
+    fires:
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+      HAFailoverFailed{id="qemu/101", node="pve3"}: 3m30s
+      HAManagerDead: 3m
+
+  - name: guests are off
+    series:
+      - 123 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve1", cause="ha"} = 1
+      - 123 quorate_ha_condition_seconds{condition="error", id="qemu/100"} = 1+15x100
+      - 1 quorate_guest_off_timestamp_seconds{id="lxc/101", name="dns", node="pve1", cause="oom_kill"} = 1
+      - 2 quorate_guest_off_timestamp_seconds{id="qemu/102", name="ci", node="pve2", cause="interrupted"} = 1
+      - 2 quorate_guest_tasks_running{node="pve2", kind="other"} = 0
+      - 2 quorate_boot_timestamp_seconds{node="pve2"} = 0
+      - 3 quorate_guest_off_timestamp_seconds{id="qemu/103", name="web", node="pve3", cause="onboot"} = 1
+      - 3 quorate_guest_tasks_running{node="pve3", kind="other"} = 1
+      - 3 quorate_boot_timestamp_seconds{node="pve3"} = 0
+    fires:
+      GuestDown{id="qemu/100", name="db"}: 3m
+      GuestDown{id="lxc/101", name="dns"}: 3m
+      GuestDown{id="qemu/102", name="ci"}: 3m
+      GuestDown{id="qemu/103", name="web"}: 18m
+
+  - name: guests hang
+    series:
+      - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="storage"} = 1
+      - 1 quorate_guest_affected_info{id="qemu/101", node="pve1", effect="storage"} = 1
+      - 1 qemu_vm_halted{vmid="100", status="io-error"} = 1
+      - 1 qemu_vm_silent_seconds{vmid="101"} = 15+15x100
+      - 2 qemu_paused_after_migration_seconds{vmid="102"} = 0+15x100
+      - 2 qemu_migration_active{vmid="103"} = 1
+      - 2 qemu_migration_converging{vmid="103"} = 0+0x10 1 0+0x100
+    fires:
+      GuestStorageLost{node="pve1"}: 3m
+      VMStoppedByError{vmid="100", status="io-error"}: 30s
+      VMStoppedByError{vmid="101"}: 10m30s
+      VMPausedAfterMigration{vmid="102"}: 45s
+      MigrationNotConverging{vmid="103"}: 5m
+
+  - name: no exporter answers
+    gone: [1, 2, 3]
+    fires:
+      ClusterUnreachable: 2m15s
+      QuorateNoTargets: 10m15s
+
+  - name: states that need no alert
+    series:
+      # A complete cluster is too small to lose a node.
+      - 123 corosync_quorum_at_risk = 1
+      # pve-cluster restarts, and PGs peer.
+      - 123 quorate_node_pmxcfs_down{node="pve3"} = 0 1 1 0+0x100
+      - 123 ceph_pg_active{pool_id="1"} = 128 90 90 128+0x100
+      # Health checks are over, muted, or about keys.
+      - 123 ceph_health_detail{name="OSD_FULL", severity="HEALTH_ERR"} = 0
+      - 123 ceph_health_detail{name="PG_DAMAGED", severity="HEALTH_ERR"} = 1
+      - 123 quorate_ceph_health_muted{name="PG_DAMAGED"} = 1
+      - 123 ceph_health_detail{name="RECENT_CRASH", severity="HEALTH_WARN"} = 1
+      - 123 quorate_ceph_health_muted{name="RECENT_CRASH"} = 1
+      - 123 ceph_health_detail{name="AUTH_INSECURE_SERVICE_TICKETS", severity="HEALTH_ERR"} = 1
+      # A failover with a new master succeeds.
+      - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x9 0+0x100
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x13 0+0x100
+      # Guests run again, were shut down from inside, or have the tag.
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/100", cause="ha"} = 0
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", cause="ended"} = 1
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/102", cause="onboot"} = 1
+      - 123 pve_guest_info{id="qemu/102", tags="lab;no-alert"} = 1
+      # The monitors have their own alert.
+      - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="monitors"} = 1
+      # A paused VM has migrated.
+      - 1 qemu_migration_source_paused_timestamp_seconds{vmid="103"} = 1+0x40 stale
+      - 2 qemu_paused_after_migration_seconds{vmid="103"} = 0+15x100
+      - 2 qemu_vm_halted{vmid="103", status="paused"} = 1
+      # One migration is long, and one ends after almost 5 minutes without progress.
+      - 1 qemu_migration_active{vmid="104"} = 1
+      - 1 qemu_migration_converging{vmid="104"} = 1
+      - 1 qemu_migration_active{vmid="105"} = 1+0x18 stale
+      - 1 qemu_migration_converging{vmid="105"} = 0+0x18 stale
