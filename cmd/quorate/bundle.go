@@ -94,6 +94,9 @@ func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings,
 	hasNodes := len(settings.Clusters) > 0
 	switch {
 	case compose:
+		if settings.Rules != "" {
+			printText(stdout, "To fit the inhibition rules to the set %s, run `quorate bundle alertmanager alertmanager.yml --bundle . --write` in %s.\n", settings.Rules, dir)
+		}
 		return createComposeConfigs(stdout, dir, hasNodes)
 	case !hasNodes && settings.RunbookURL == "":
 		printText(stdout, "To get scrape jobs, and working links in the dashboards, add --cluster NAME --nodes HOSTS.\n")

@@ -46,6 +46,7 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 		return err
 	}
 
+	choice.Core = settings.Rules == bundle.CoreRules
 	merged, err := ammerge.Merge(text, choice, settings.MountedAt)
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)

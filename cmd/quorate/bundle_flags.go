@@ -42,7 +42,7 @@ func (f *settingFlag) update(setting *string) {
 // bundleFlags are the flags of `quorate bundle write` that change the stored bundle.Settings.
 type bundleFlags struct {
 	cluster, nodes, caFile, passwordFile, runbookURL, alertsFile settingFlag
-	jobs, beside, metricPrefix, mountedAt, severity              settingFlag
+	jobs, beside, metricPrefix, mountedAt, severity, rules       settingFlag
 
 	labels map[string]string
 
@@ -63,6 +63,7 @@ func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 	c.Flag("beside", "Rename only the metrics that these exporters have too: ceph, node, pve or smartctl, separated by commas (default for a new bundle: those that `quorate bundle prometheus` finds).").PlaceHolder("EXPORTERS").SetValue(&f.beside)
 	c.Flag("metric-prefix", "With --beside: the prefix of the renamed metrics (default: quorate_compat_). Alone: put this before all of pve_*, ceph_*, node_* and smartctl_*. An empty value renames nothing.").PlaceHolder("PREFIX").SetValue(&f.metricPrefix)
 	c.Flag("runbook-url", "Link to the runbooks of the exporter at this address (default: a node that runs).").PlaceHolder("URL").SetValue(&f.runbookURL)
+	c.Flag("rules", "Write this set of alert rules: full, or the short file core (default for a new bundle: full).").PlaceHolder("SET").SetValue(&f.rules)
 	c.Flag("alerts", "Read thresholds and switched-off alerts from this file (default for a new bundle: "+alertconfig.Path+", if it can be read).").PlaceHolder("FILE").SetValue(&f.alertsFile)
 	c.Flag("mimir", "Split the rule groups that are too large for Mimir's default limit. Some alerts then come later.").IsSetByUser(&f.mimirGiven).BoolVar(&f.mimir)
 	return f
@@ -70,8 +71,12 @@ func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 
 // apply returns the stored settings with the changes of the flags.
 func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
+	if f.rules.given {
+		s.Rules = bundle.RuleSet(f.rules.value)
+	}
+
 	// Only a new bundle gets the default file with alert thresholds. An existing bundle keeps its setting, even if that is empty.
-	if !s.Stored {
+	if !s.Stored && s.Rules != bundle.CoreRules {
 		if _, err := os.ReadFile(alertconfig.Path); err == nil {
 			s.AlertsFile = alertconfig.Path
 		}

@@ -41,6 +41,11 @@ func Render(s Settings) (c Content, err error) {
 		return c, err
 	}
 
+	if s.Rules == CoreRules { // its groups are small enough for Mimir
+		err = c.useCore(s)
+		return c, err
+	}
+
 	var changes []byte
 	if s.AlertsFile != "" {
 		if changes, err = textfile.Read(s.AlertsFile, alertconfig.MaxSize); err != nil {

@@ -40,6 +40,7 @@ var (
 // Settings are the choices of the user. The zero value gives the shipped rules and no scrape job.
 type Settings struct {
 	Clusters   []Cluster `yaml:"clusters,omitempty"`
+	Rules      RuleSet   `yaml:"rules,omitempty"`
 	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": link to the exporter of a node that runs
 	AlertsFile string    `yaml:"alerts_file,omitempty"` // in the format of package alertconfig
 	Mimir      bool      `yaml:"mimir,omitempty"`       // split the rule groups that are too large for Mimir
@@ -100,6 +101,9 @@ func (s Settings) Validate() error {
 	}
 	if s.MountedAt != "" && !containerPath.MatchString(s.MountedAt) {
 		return fmt.Errorf("%.200q cannot be the path of the bundle in a container: give an absolute path of letters, digits and _ . / -", s.MountedAt)
+	}
+	if err := s.validateRules(); err != nil {
+		return err
 	}
 	if err := s.validateNames(); err != nil {
 		return err

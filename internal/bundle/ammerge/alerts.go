@@ -2,6 +2,7 @@ package ammerge
 
 import (
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -17,8 +18,10 @@ import (
 // alert of the same name, so only name and subject together identify one of ours.
 type alert = amroute.Labels
 
-func ourAlerts() ([]alert, error) {
-	groups, err := alerts.Load(alerts.Rules())
+func ourAlerts() ([]alert, error) { return alertsIn(alerts.Rules()) }
+
+func alertsIn(rules fs.FS) ([]alert, error) {
+	groups, err := alerts.Load(rules)
 	var all []alert
 	for _, g := range groups {
 		for _, r := range g.Rules {

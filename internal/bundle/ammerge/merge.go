@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
@@ -97,6 +98,12 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 		r.Notes = append(r.Notes, "Alertmanager must be able to read "+strings.Join(templates, ", ")+
 			". Otherwise a message about Quorate's alerts can be empty, or too long for the service.")
 	}
+	if choice.Core {
+		r.Notes = append(r.Notes, "The bundle has the core alerts, so the file gets no inhibition rules.")
+		if all, err = alertsIn(alerts.Core()); err != nil {
+			return nil, err
+		}
+	}
 	return r, r.describe(theirs, example, all)
 }
 
@@ -120,6 +127,10 @@ func ourBlocks(example config, all []alert, choice Choice, templates []string) (
 	if err := errors.Join(inhibitionsErr, noteErr); err != nil {
 		return nil, err
 	}
+	if choice.Core {
+		inhibitions = nil
+	}
+
 	receiver := &yaml.Node{Kind: yaml.MappingNode}
 	yamledit.Set(receiver, "name", yamledit.String(discardReceiver))
 

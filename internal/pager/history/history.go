@@ -32,7 +32,7 @@ type Event struct {
 }
 
 // errNoRules means that Prometheus lacks the recording rules.
-var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wait two minutes if it has just started, else install the rules: with `quorate pager install`, or with `quorate bundle write` for your own Prometheus")
+var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wait two minutes if it has just started, else install the full set of rules: with `quorate pager install`, or with `quorate bundle write` for your own Prometheus")
 
 // detectionDelay is the longest time until Prometheus shows all effects of one fault: the timeout of corosync, two scrapes and two rule
 // evaluations. Changes that are closer to each other than this can have happened at the same time.
