@@ -23,6 +23,7 @@ type deliveryCheck struct {
 	samples             []amroute.Labels // a few alerts, with the labels that the checked Prometheus would give them; nil if these are unknown
 	loaded              []amroute.Labels // all loaded alerts, with such labels
 	lacksExternalLabels bool             // the external labels of Prometheus could not be read
+	isCore              bool             // Prometheus has only the core alerts
 	testAlert           bool
 	show                func(line string)
 }
@@ -101,6 +102,9 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 
 	answers := good(alertmanagerItem, address+" answers")
 	inhibitions := config.checkInhibitions(d.example, d.alerts)
+	if d.isCore {
+		inhibitions = inhibitionsForCore(inhibitions)
+	}
 	if d.samples == nil {
 		items := append([]check.Item{answers, inhibitions}, notChecked("routes", "receivers", "notifications")...)
 		if d.testAlert {

@@ -103,7 +103,9 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 		repair = "set `labels: {cluster: NAME}` on the targets of both jobs, with one name for each cluster"
 	)
 
-	if without := s.targetNames(func(t target) bool { return t.cluster == "" }); without != nil {
+	without := s.targetNames(func(t target) bool { return t.cluster == "" })
+	needsNoLabel := s.core != nil && len(without) == len(s.targets) && !clusters[""].mixesClusters()
+	if without != nil && !needsNoLabel {
 		items = append(items, failed(name, "no label cluster on "+list(without), repair))
 	}
 
@@ -132,6 +134,9 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 	if with := s.targetNames(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
 		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with),
 			"remove the label node from the targets and from relabel_configs"))
+	}
+	if needsNoLabel {
+		return orGood(items, name, "one cluster, which needs no label")
 	}
 	return orGood(items, name, "cluster: "+list(labels))
 }

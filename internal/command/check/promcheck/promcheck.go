@@ -49,7 +49,7 @@ func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line str
 		report.Items = []check.Item{unreadable("Prometheus", err)}
 		return report, nil
 	}
-	delivery := deliveryCheck{example: example, alerts: alertLabels(shipped), testAlert: testAlert, show: show}
+	delivery := deliveryCheck{example: example, alerts: alertLabels(shipped), isCore: s.core != nil, testAlert: testAlert, show: show}
 	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkOverlap(ctx, p),
 		s.checkAlertmanagers(ctx, p, delivery))
 	return report, nil
@@ -69,10 +69,11 @@ type snapshot struct {
 	targetsErr error
 
 	rules        []rule
+	core         *coreSetup // nil unless all rules are core alerts
 	userRules    []userrules.Rule
 	names        rulegen.Names   // the job names and the metric prefix that the loaded rules use
 	namesKnown   bool            // the loaded rules show their names; otherwise names has only defaults
-	readsAllJobs bool            // the rules are from an older version, which reads metrics of any job
+	readsAllJobs bool            // the rules read metrics of any job: a copy of the core, or those of an older version
 	leftOut      map[string]bool // recording rules that only switched-off alerts read
 	rulesErr     error
 }
@@ -91,6 +92,11 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	groups, err := p.RuleGroups(ctx)
 	s.rulesErr = err
 	s.rules, s.userRules = splitRules(groups, shipped)
+	if core, full := s.filesOfSets(); core != nil && full == nil {
+		err = s.readCoreSetup(ctx, p, groups)
+		return s, err
+	}
+
 	s.names, s.readsAllJobs = namesIn(s.rules)
 	s.namesKnown = selectsNodeJob(s.rules, s.names)
 	if recorded, found := recordedNames(groups); found && len(recorded.Beside) > 0 {

@@ -96,6 +96,9 @@ func (s snapshot) sampleAlerts(alerts []amroute.Labels, external map[string]stri
 		if rules := loaded[name]; rules != nil {
 			labels = rules[0].Labels
 		}
+		if s.core != nil && labels["severity"] == "info" { // the core has no such alerts
+			continue
+		}
 		all = append(all, s.inEachCluster(name, labels, external)...)
 	}
 	return all

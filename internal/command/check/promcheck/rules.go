@@ -168,12 +168,18 @@ func signature(expr string) string {
 }
 
 func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule) []check.Item {
+	core, full := s.filesOfSets()
 	switch {
 	case s.rulesErr != nil:
 		return []check.Item{unreadable("rules", s.rulesErr)}
 	case len(s.rules) == 0:
 		return []check.Item{failed("rules", "Prometheus has no rules of Quorate",
 			"run `quorate bundle write DIR` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
+	case core != nil && full != nil:
+		return []check.Item{failed("rules", "both the core ("+list(core)+") and the full set ("+slices.Min(full)+") are loaded, so alerts come twice",
+			"delete the files of one set or remove them from rule_files, and reload Prometheus")}
+	case s.core != nil:
+		return append(s.compareCore(), checkEvaluation(ctx, p, s.rules)...)
 	}
 
 	needed := slices.DeleteFunc(slices.Clone(shipped), func(r rule) bool { return s.leftOut[r.Name] })

@@ -83,7 +83,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 		if t.url, err = url.Parse(a.ScrapeURL); err != nil {
 			t.url = &url.URL{} // Prometheus cannot scrape this URL either, so LastError reports it
 		}
-		t.inNodeJob = s.namesKnown && t.job == s.names.NodeJob
+		t.inNodeJob = s.isNodeJob(t.job)
 		t.isRead = s.reads(t)
 
 		// Use only the series that belong to this active target. Those of a removed target remain in query results for some minutes.
@@ -156,6 +156,9 @@ func (s snapshot) checkTargets() []check.Item {
 		return s.checkTargetsWithoutNames()
 	}
 	if !slices.ContainsFunc(s.targets, func(t target) bool { return !t.isForCeph() }) {
+		if s.hasCopiedCore() {
+			return []check.Item{failed("job name", "Prometheus has no job that scrapes the exporters", "add a job with the target NODE:9921 for each node, and reload Prometheus")}
+		}
 		return []check.Item{failed("job name", "Prometheus has no job "+s.names.NodeJob+" that scrapes the exporters",
 			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
 	}
@@ -194,6 +197,7 @@ func (s snapshot) checkJobName() (items []check.Item) {
 			fmt.Sprintf("set `job_name: %s` in prometheus.yml, or `job: %[1]s` in the labels of the targets", s.names.NodeJob)+bundleJobsHint))
 	}
 	items = append(items, s.checkUnreadJobs(name)...)
+	items = append(items, s.checkLoneTargets()...)
 
 	foreign := s.targetNames(func(t target) bool {
 		return t.isMain() && t.Health == v1.HealthGood && !t.isExporter && t.ScrapeInterval <= model.Duration(maxInterval)

@@ -1,0 +1,173 @@
+package promcheck
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A coreSetup describes a Prometheus that has the core alerts, and no rule of the full set.
+type coreSetup struct {
+	shipped []rule
+	// isCopy is set if the file is not from a bundle. Its rules then read each job, and the user may have changed them.
+	isCopy bool
+	// nodeJobs are the jobs with the main scrapes of the exporters. They are set only for a copy.
+	nodeJobs []string
+}
+
+// isCore reports whether a loaded rule is from the core. A user can rename the file or its groups.
+func (r rule) isCore() bool {
+	return strings.HasPrefix(r.group, "quorate-core-") || path.Base(r.file) == alerts.CoreFile
+}
+
+// filesOfSets returns the files of the loaded core alerts, and those of the full set.
+func (s snapshot) filesOfSets() (core, full []string) {
+	for _, r := range s.rules {
+		if r.isCore() {
+			core = append(core, r.file)
+		} else {
+			full = append(full, r.file)
+		}
+	}
+	return core, full
+}
+
+func (s snapshot) hasCopiedCore() bool { return s.core != nil && s.core.isCopy }
+
+// readCoreSetup completes the snapshot of a Prometheus with only the core alerts: their names, and the targets.
+func (s *snapshot) readCoreSetup(ctx context.Context, p client.Pager, loaded []client.RuleGroup) error {
+	groups, err := alerts.Load(alerts.Core())
+	if err != nil {
+		return err
+	}
+	s.core = &coreSetup{shipped: rulesOf(groups)}
+
+	s.names = rulegen.DefaultNames()
+	if recorded, found := recordedNames(loaded); found {
+		s.names = recorded
+	}
+	s.core.isCopy = !slices.ContainsFunc(s.rules, s.isUnchangedCore) // compares with the rules of a bundle, because isCopy is still false
+	if s.core.isCopy {
+		s.findJobs(ctx, p)
+	}
+
+	s.namesKnown = true
+	s.readsAllJobs = s.core.isCopy
+	if s.targetsErr == nil {
+		s.targets, s.cephIn, s.targetsErr = s.readTargets(ctx, p)
+	}
+	return nil
+}
+
+// findJobs takes the names of the jobs from the targets that seem to be exporters, because a copy of the core names no job.
+func (s *snapshot) findJobs(ctx context.Context, p client.Pager) {
+	s.names = rulegen.DefaultNames()
+	s.targets, _, s.targetsErr = s.readTargets(ctx, p)
+
+	var nodeJobs, all []string
+	for _, t := range s.targets {
+		all = append(all, t.job)
+		if !t.isForCeph() {
+			nodeJobs = append(nodeJobs, t.job)
+		}
+	}
+	if nodeJobs == nil {
+		return
+	}
+
+	s.core.nodeJobs = distinct(nodeJobs)
+	s.names.NodeJob = s.core.nodeJobs[0]
+	s.names.OtherJobs = slices.DeleteFunc(distinct(all), func(job string) bool { return job == s.names.NodeJob })
+}
+
+// isNodeJob reports whether the rules take the state of nodes from a job.
+func (s snapshot) isNodeJob(job string) bool {
+	if s.hasCopiedCore() {
+		return slices.Contains(s.core.nodeJobs, job)
+	}
+	return s.namesKnown && job == s.names.NodeJob
+}
+
+// isUnchangedCore reports whether a loaded alert has the expression that this program gives it, apart from numbers.
+func (s snapshot) isUnchangedCore(r rule) bool {
+	shipped := byName(s.core.shipped)[r.Name]
+	if shipped == nil {
+		return false
+	}
+
+	want := shipped[0].Query
+	if !s.core.isCopy {
+		want = s.names.Query(want)
+	}
+	return signature(r.Query) == signature(want)
+}
+
+// compareCore reports core alerts that are loaded twice, differ, or are missing. In a copy, only the first is a fault.
+func (s snapshot) compareCore() []check.Item {
+	const name = "rules"
+	loaded := byName(s.rules)
+	var different, filesOfDoubles []string
+	for _, r := range s.rules {
+		if !s.isUnchangedCore(r) {
+			different = append(different, r.Name)
+		}
+		if groupCount(loaded[r.Name]) > 1 {
+			filesOfDoubles = append(filesOfDoubles, r.file)
+		}
+	}
+	for _, r := range s.core.shipped {
+		if loaded[r.Name] == nil {
+			different = append(different, r.Name)
+		}
+	}
+
+	found := human.Count(len(s.rules), "core alert") + " loaded"
+	switch {
+	case filesOfDoubles != nil:
+		return []check.Item{failed(name, "core alerts are loaded twice, from "+list(filesOfDoubles), "remove one copy from rule_files, and reload Prometheus")}
+	case different == nil:
+		return []check.Item{good(name, found)}
+	case s.core.isCopy:
+		return []check.Item{good(name, found+"; changed, removed or from another version: "+list(different))}
+	}
+	return []check.Item{failed(name, "from an older or newer version of Quorate, or edited: "+list(different),
+		"run `quorate bundle write` again with the newest version, and reload Prometheus")}
+}
+
+// checkLoneTargets fails for a node that has a job to itself. The core's QuorateDown needs another target of the same job and cluster.
+func (s snapshot) checkLoneTargets() []check.Item {
+	if !s.hasCopiedCore() {
+		return nil
+	}
+
+	lone := s.targetNames(func(t target) bool {
+		var jobsOfOthers []string
+		for _, other := range s.targets {
+			if other.isMain() && other.cluster == t.cluster && other.instance != t.instance {
+				jobsOfOthers = append(jobsOfOthers, other.job)
+			}
+		}
+		return t.isMain() && jobsOfOthers != nil && !slices.Contains(jobsOfOthers, t.job)
+	})
+	if lone == nil {
+		return nil
+	}
+	return []check.Item{failed("job name", "QuorateDown cannot fire for a node that is alone in its job: "+list(lone), "put all nodes of a cluster into one job")}
+}
+
+// inhibitionsForCore converts the result of checkInhibitions. The core alerts lack labels that the inhibition rules compare, so these
+// rules can suppress an alert about another node.
+func inhibitionsForCore(forFullSet check.Item) check.Item {
+	if forFullSet.State != check.OK {
+		return good(forFullSet.Name, "the core alerts need none")
+	}
+	return warning(forFullSet.Name, "those of the full set are loaded, and can suppress core alerts about another fault",
+		"remove them from alertmanager.yml; with a bundle, "+mergeRepair)
+}

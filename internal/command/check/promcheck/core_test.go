@@ -1,0 +1,71 @@
+package promcheck
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+func jobWithoutLabels(name string, targets ...string) bundle.Job {
+	return bundle.Job{Name: name, Interval: "15s", Timeout: "10s", Scheme: "http", Path: "/metrics", Static: []bundle.TargetGroup{{Targets: targets}}}
+}
+
+func TestTheCoreInARealPrometheus(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Prometheus and Alertmanager")
+	}
+	core := must(fs.ReadFile(alerts.Core(), alerts.CoreFile))
+	var all sync.WaitGroup // the cases mostly wait, so the limit of t.Parallel is too low
+	defer all.Wait()
+	run := func(name string, change func(*site), want ...string) {
+		all.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				s := &site{T: t, dir: t.TempDir(), alertmanager: testkit.Address(t), rules: map[string][]byte{"pve.yaml": core}}
+				s.routing = fmt.Sprintf("route: {receiver: me}\nreceivers: [{name: me, webhook_configs: [{url: 'http://%s'}]}]\n", testkit.Address(t))
+				s.jobs = []bundle.Job{jobWithoutLabels("pve", s.cluster("home").Nodes...)}
+				change(s)
+				expect(t, withoutUntestedDelivery(t, s, must(Run(t.Context(), s.start(), false, nil)).Items), want...)
+			})
+		})
+	}
+
+	run("a changed copy with a job without labels", func(s *site) {
+		s.rules["pve.yaml"] = bytes.ReplaceAll(core, []byte("no-alert"), []byte("test"))
+	})
+
+	run("two copies, and two clusters without labels", func(s *site) {
+		s.rules["core.yaml"] = core
+		s.jobs = append(s.jobs, jobWithoutLabels("lab", s.cluster("lab").Nodes...))
+	},
+		"failed labels: no label cluster",
+		"failed rules: core alerts are loaded twice")
+
+	run("a copy with a job for each node, a missing node, and another exporter in a job", func(s *site) {
+		nodes := s.jobs[0].Static[0].Targets
+		s.jobs = []bundle.Job{jobWithoutLabels("one", nodes[0], s.cephModule()), jobWithoutLabels("two", nodes[1])}
+	},
+		"failed job name: QuorateDown cannot fire .* in job two",
+		"failed job name: no metrics of Quorate from .* in job one",
+		"unknown nodes: no data from pve3")
+
+	run("a bundle with other names, one changed alert, and old inhibitions", func(s *site) {
+		s.render(bundle.Settings{Rules: bundle.CoreRules, Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}, MetricPrefix: "my_"})
+		s.rules["core.yaml"] = bytes.ReplaceAll(s.rules["core.yaml"], []byte("no-alert"), []byte("test"))
+		s.routing = strings.ReplaceAll(exampleRouting(), "127.0.0.1:9095", testkit.Address(s))
+	},
+		"failed rules: .* or edited: GuestDown =>",
+		"warning inhibitions: those of the full set")
+}
+
+func TestBothSetsOfRulesAreAFault(t *testing.T) {
+	s := snapshot{rules: []rule{{file: "pve.yaml", group: "quorate-core-ceph"}, {file: "ha.yaml", group: "quorate-ha"}}}
+	expect(t, s.checkRules(t.Context(), client.Pager{}, nil), `failed rules: both the core \(pve.yaml\) and the full set \(ha.yaml\)`)
+}
