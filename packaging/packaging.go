@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/manual"
 )
 
@@ -125,7 +126,12 @@ func (d Deb) installedFiles() ([]debFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	coreAlerts, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	if err != nil {
+		return nil, err
+	}
 	data = slices.Concat(data, completions, manPages, nutExamples)
+	data = append(data, debFile{"usr/share/doc/quorate/examples/" + alerts.CoreFile, 0o644, coreAlerts})
 
 	pages := manual.Files()
 	for _, name := range manual.Names() {
