@@ -1,0 +1,108 @@
+package acceptance
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/incidents"
+	"github.com/quorate/quorate/internal/test/lab"
+)
+
+// TestLabTheCoreAlone follows the shortest way of chapter 4: a scrape job without labels, a copy of core.yaml, and no bundle. Each
+// incident must fire exactly one alert of its name.
+func TestLabTheCoreAlone(t *testing.T) {
+	lab.Soak(t)
+	t.Parallel()
+	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
+	w := startWorkstation(t, l, 4)
+	buildByChapter9(t, w)
+	busy := lab.VMOptions{ID: 111, Name: "busy", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 2}
+	if err := l.StartVM(t.Context(), 1, busy); err != nil {
+		t.Fatal(err)
+	}
+
+	var times strings.Builder
+	defer func() { keepTSDB(t, w, times.String()) }()
+	reached := func(state string) {
+		fmt.Fprintln(&times, time.Now().Unix(), state)
+	}
+	incident := func(name, labels string, fault ...string) {
+		t.Helper()
+		alert := incidents.Named(name).Alert
+		everFired := fmt.Sprintf("max_over_time(%s[1h])", ourAlert(alert))
+		w.wantNoSeries(t, everFired)
+		if err := l.Inject(t.Context(), fault[0], fault[1:]...); err != nil {
+			t.Fatal(err)
+		}
+
+		w.awaitSeries(t, fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", %s}`, alert, labels))
+		reached(name)
+	}
+
+	monitorWithTheCore(t, w)
+	w.awaitSeries(t, "absent(ALERTS)")
+	reached("healthy")
+
+	incident(incidents.MigrationStuck, `vmid="111"`, incidents.MigrationStuck)
+	if err := l.Heal(t.Context(), incidents.MigrationStuck); err != nil {
+		t.Fatal(err)
+	}
+	w.awaitSeries(t, "absent(ALERTS)")
+
+	incident(incidents.PGsDegraded, `severity="warning"`, "host-down", "3")
+	w.wantNoSeries(t, `max_over_time(ALERTS{alertstate="firing", severity="critical"}[1h])`)
+	incident(incidents.FailoverFailed, `id="qemu/103", node="pve3"`, incidents.FailoverFailed)
+	w.awaitSeries(t, ourAlert("NodeDown"))
+	incident(incidents.QuorumLost, `severity="critical"`, "node-down", "2")
+	w.awaitSeries(t, ourAlert("CephMonitorsUnreachable"))
+
+	for _, i := range incidents.All() {
+		w.wantNoSeries(t, fmt.Sprintf("count(max_over_time(%s[1h])) > 1", ourAlert(i.Alert)))
+	}
+	w.wantNoSeries(t, `max_over_time(ALERTS{alertname="NodeDown", alertstate="firing", node!="pve3"}[1h])`)
+	w.awaitMessage(t, "#oncall", `\[FIRING:1\] ClusterQuorumLost`)
+}
+
+// monitorWithTheCore gives Prometheus the configuration of the manual. It changes only one thing in core.yaml: no alert waits for more
+// than a minute.
+func monitorWithTheCore(t *testing.T, w *workstation) {
+	core, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.write(t, "/etc/prometheus/core.yaml", regexp.MustCompile(`for: \d+m`).ReplaceAllString(string(core), "for: 1m"))
+
+	const alerting = "\nalerting: {alertmanagers: [{static_configs: [{targets: ['localhost:9093']}]}]}\n"
+	w.write(t, "/etc/prometheus/prometheus.yml", manualBlock(t, "04-prometheus.md", "The core alerts")+alerting)
+	w.reload(t, "prometheus")
+
+	w.awaitSeries(t, `count(pve_cluster_quorum == 1) == 3`)
+	w.awaitSeries(t, `count(ceph_osd_up == 1) == 9`)
+	w.run(t, "quorate check --prometheus http://localhost:9090")
+}
+
+// keepTSDB copies the data of Prometheus into the new directory QUORATE_KEEP_TSDB, if that is set, with times as the file times.txt.
+func keepTSDB(t *testing.T, w *workstation, times string) {
+	dir := os.Getenv("QUORATE_KEEP_TSDB")
+	if dir == "" {
+		return
+	}
+
+	if err := w.l.StopDaemon(t.Context(), w.node, "prometheus", syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(w.l.NodeDir(w.node), "tsdb"))); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "times.txt"), []byte(times), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
