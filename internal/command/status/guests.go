@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,11 +74,7 @@ func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from
 	}
 
 	_, err := parallel.MapLimit(nameless, maxParallelGuests, func(g *pve.Guest) (struct{}, error) {
-		dir := "qemu-server"
-		if g.Kind == "lxc" {
-			dir = "lxc"
-		}
-		config, err := nodes.Read(ctx, c.Nodes.Shell(from), fmt.Sprintf("/etc/pve/nodes/%s/%s/%d.conf", g.Node, dir, g.VMID))
+		config, err := nodes.Read(ctx, c.Nodes.Shell(from), configPath(g.Node, g.ID()))
 		if errors.Is(err, fs.ErrNotExist) { // the guest has moved
 			return struct{}{}, nil
 		}
@@ -92,11 +89,25 @@ func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from
 	return nil
 }
 
+// configPath returns the configuration file of a guest of a node.
+func configPath(node string, id pve.GuestID) string {
+	dir := "qemu-server"
+	if id.Kind == pve.KindContainer {
+		dir = "lxc"
+	}
+	return fmt.Sprintf("/etc/pve/nodes/%s/%s/%d.conf", node, dir, id.VMID)
+}
+
 // nameIn returns the name in the configuration of a VM or container.
 func nameIn(config string) string {
+	return cmp.Or(settingIn(config, "name"), settingIn(config, "hostname"))
+}
+
+// settingIn returns the value of a setting in the configuration of a VM or container, or "".
+func settingIn(config, name string) string {
 	current, _, _ := strings.Cut(config, "\n[") // without snapshots and pending changes
 	for line := range strings.Lines(current) {
-		if key, value, _ := strings.Cut(line, ":"); key == "name" || key == "hostname" {
+		if key, value, _ := strings.Cut(line, ":"); key == name {
 			return strings.TrimSpace(value)
 		}
 	}

@@ -27,6 +27,7 @@ type localExporter struct {
 	curlCode    int
 	undelivered string
 	shutdown    string // text of shutdown.MetricsFile; "" if it is missing
+	config      string // of vm:105 on pve3; "" if it cannot be read
 	request     []string
 }
 
@@ -51,6 +52,8 @@ func (e *localExporter) Run(_ context.Context, c nodes.Command) (nodes.Output, e
 		e.request = c.Argv
 		text, err := json.Marshal(e.answer)
 		return nodes.Output{Stdout: string(text)}, err
+	case strings.Contains(c.String(), "/etc/pve/nodes/pve3/qemu-server/105.conf") && e.config != "":
+		return nodes.Output{Stdout: e.config}, nil
 	case strings.Contains(c.String(), pager.UndeliveredFile):
 		return nodes.Output{Stdout: e.undelivered}, nil
 	case strings.Contains(c.String(), shutdown.MetricsFile) && e.shutdown != "":

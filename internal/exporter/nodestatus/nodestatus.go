@@ -49,11 +49,13 @@ type Problem struct {
 	NoteText string `json:"note"`
 }
 
-// A Guest has the data of a guest that `quorate status` needs to print tasks and locks.
+// A Guest has the data of a guest that `quorate status` needs to print tasks and locks, and to rule out a crash.
 type Guest struct {
 	ID   pve.GuestID   `json:"id"`
 	Name string        `json:"name"`
 	Lock pve.GuestLock `json:"lock,omitempty"`
+	// OffOn is the node of a guest without HA that is off on another node. The exporter cannot see whether such a guest has crashed.
+	OffOn string `json:"offOn,omitempty"`
 }
 
 // Tasks has the running tasks, and the tasks that have failed in the last 24 hours, each newest first.

@@ -23,6 +23,8 @@ import (
 const (
 	// startupPeriod is how long after its start the exporter may still lack the first values of some sources.
 	startupPeriod = time.Minute
+	// guestEndDelay is how long the pager can take to report that a guest of another node has crashed or was killed.
+	guestEndDelay = 3 * time.Minute
 	// tasksTimeout limits the read of the task list, so that an API that does not answer does not block the status.
 	tasksTimeout = 1500 * time.Millisecond
 )
@@ -179,9 +181,20 @@ func newStatus(s cluster.State, accept []string) nodestatus.Answer {
 		answer.Problems = append(answer.Problems, nodestatus.Problem{Problem: p, NoteText: p.Note(s.At)})
 	}
 	for _, g := range s.Guests {
-		answer.Guests = append(answer.Guests, nodestatus.Guest{ID: g.ID(), Name: g.Name, Lock: g.Lock})
+		guest := nodestatus.Guest{ID: g.ID(), Name: g.Name, Lock: g.Lock}
+		if isOffElsewhere(s, g) {
+			guest.OffOn = g.Node
+		}
+		answer.Guests = append(answer.Guests, guest)
 	}
 	return answer
+}
+
+// isOffElsewhere reports whether a guest of another node is off, and only that node can say whether it has crashed. A lock is no excuse,
+// because it can be left over.
+func isOffElsewhere(s cluster.State, g pve.Guest) bool {
+	g.Lock = ""
+	return g.Node != s.Reader && s.IsOff(g)
 }
 
 // statusGaps returns the reasons why the verdict may currently miss a problem. started is the start time of the exporter.
@@ -191,6 +204,11 @@ func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []s
 	}
 	for _, l := range unreadTile(f).Lines {
 		gaps = append(gaps, l.Name+": "+l.Text)
+	}
+	for _, seen := range s.LastSeen {
+		if g, _ := s.Guest(seen.VMID); s.At.Sub(seen.Stopped) < guestEndDelay && isOffElsewhere(s, g) {
+			gaps = append(gaps, "why "+g.String()+" has just stopped on "+g.Node)
+		}
 	}
 	if s.Pager == nil { // the verdict itself reports a pager that cannot be read
 		return gaps

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 func TestTheStatusIsOnlyForThisMachine(t *testing.T) {
@@ -85,5 +86,30 @@ func TestTheStatusAcceptsHealthChecks(t *testing.T) {
 	}
 	if got := newStatus(s, []string{"RECENT_CRASH"}).Problems; slices.ContainsFunc(got, ofCeph) {
 		t.Errorf("accepted: %v", got)
+	}
+}
+
+func TestTheStatusMarksGuestsThatAreOffOnOtherNodes(t *testing.T) {
+	s := cluster.State{At: time.Now(), Reader: "pve1", Quorate: new(true), HA: &pve.HA{}}
+	s.Nodes = []cluster.Node{{Name: "pve1", Online: true, Uptime: 7200}, {Name: "pve3", Online: true, Uptime: 7200}}
+	s.SetGuests([]pve.Guest{
+		{Kind: pve.KindVM, VMID: 100, Node: "pve1", Status: pve.StatusStopped},
+		{Kind: pve.KindVM, VMID: 101, Node: "pve3", Status: pve.StatusRunning},
+		{Kind: pve.KindVM, VMID: 102, Node: "pve3", Status: pve.StatusStopped},
+		{Kind: pve.KindVM, VMID: 103, Node: "pve3", Status: pve.StatusStopped},
+	})
+	s.LastSeen = []cluster.LastSeen{{VMID: 100, Stopped: s.At}, {VMID: 102, Stopped: s.At}, {VMID: 103, Stopped: s.At.Add(-time.Hour)}}
+
+	var offOn []string
+	for _, g := range newStatus(s, nil).Guests {
+		offOn = append(offOn, g.OffOn)
+	}
+	if want := []string{"", "", "pve3", "pve3"}; !slices.Equal(offOn, want) {
+		t.Errorf("the guests are off on %q, want %q", offOn, want)
+	}
+
+	want := []string{"why vm:102 has just stopped on pve3"}
+	if got := statusGaps(s, told(t, healthy), time.Time{}); !slices.Equal(got, want) {
+		t.Errorf("the gaps are %q, want %q", got, want)
 	}
 }
