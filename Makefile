@@ -61,7 +61,7 @@ endif
 
 # `make test` runs only the tests that are named here, and those of main-labs. No pattern matches packages, so a new one is not added by accident.
 SOURCES     := ./internal/source ./internal/source/corosync ./internal/source/ceph ./internal/source/qemu ./internal/source/linkprobe \
-               ./internal/source/netports ./internal/source/hardware ./internal/source/boot/bootreason ./internal/source/boot/bootwatch \
+               ./internal/source/netports ./internal/source/guestproc ./internal/source/hardware ./internal/source/boot/bootreason ./internal/source/boot/bootwatch \
                ./internal/pve/watch ./internal/pve/migration
 COLLECTOR   := ./collector
 VERDICT     := ./internal/cluster ./internal/cluster/faults

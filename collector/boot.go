@@ -78,5 +78,13 @@ func (f Facts) ClusterGuestFailures() (all []cluster.GuestFailure) {
 	for s, at := range f.Each(guestKilled.Name) {
 		add(s, at, cluster.OutOfMemory)
 	}
+
+	// The journal shows only the kills of this boot. The fault tracker remembers an earlier one while the guest stays off.
+	inJournal := f.By(guestKilled.Name, "id")
+	for s, at := range f.Each(guestOffAt.Name) {
+		if at > 0 && s.Label("cause") == cluster.OutOfMemory && inJournal[s.Label("id")] == 0 {
+			add(s, at, cluster.OutOfMemory)
+		}
+	}
 	return all
 }

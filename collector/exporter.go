@@ -241,6 +241,7 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	state.Reader = cmp.Or(s.exporter.sources.Node, state.Reader)
 	state.Failover = s.Failover()
 	state.Agents = s.haLRMs()
+	s.applyProcesses(&state)
 	s.faults.AddTo(&state)
 	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
 	if meter := s.exporter.sources.Links; meter != nil {
@@ -263,6 +264,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	state := f.readLossState(now).State
 	state.Reader = cmp.Or(e.sources.Node, state.Reader)
 	state.Failover = s.Failover()
+	corrected := s.applyProcesses(&state)
 	if slices.Contains(e.Names(), "ceph") {
 		state.Ceph = s.recentCeph(state.Ceph, now)
 	}
@@ -272,6 +274,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	}
 	if hasFaults && s.filter.selects("faults") {
 		s.observeFaults(&m, f, state)
+		m.addProcesses(corrected, s.faults.Guests)
 		s.addAffectedGuests(&m, f, state)
 		e.guests.Store(new(s.faults.Guests))
 	}

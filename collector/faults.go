@@ -33,7 +33,7 @@ var (
 		"For a node that is not a member: 1 if it answers on a network of Ceph or is up in Ceph, 0 if it fell silent there when it "+
 			"left the cluster. Else absent.", "node")
 	nodeLostGuests = NewGauge("quorate_node_lost_guests",
-		"For a node that has failed: the guests that ran there. The number stays when HA moves them.", "node")
+		"For a node that has failed: the guests that ran there. The number stays when HA moves them. Absent if they were not read.", "node")
 	guestLost = NewGauge("quorate_guest_lost_info",
 		"1 for each guest that ran on a node that is not a member. Label outcome says what HA does: starts, may-not-start, stays-off, "+
 			"disarmed, no-ha or unknown.", "node", "id", "name", "outcome")
@@ -47,7 +47,7 @@ var (
 		"1 if no task has stopped a guest of this node, and it starts at boot, was killed for lack of memory, or ran when the node "+
 			"failed. Else 0. It does not include the requests of HA. Absent for an HA guest without quorum.", "node", "id")
 	guestsRunning = NewGauge("quorate_guests_running",
-		"Guests that run on this node, also without quorum.", "node")
+		"Guests that run on this node, also without quorum. Absent if the status of one of its guests is unknown.", "node")
 )
 
 // FaultsSpec returns the collector for the fault tracker. Its Collect adds nothing: a Scrape adds these metrics afterwards, because they
@@ -60,7 +60,7 @@ func FaultsSpec() Spec {
 		Families: []*Family{
 			ownNode, nodeNotJoined, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt,
 			nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
-			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning, guestAffected,
+			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning, guestProcessUp, guestAffected,
 			poolsComplete,
 			portFailures, cephDaemonFailures, serviceFailures,
 		},
@@ -113,8 +113,8 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	}
 	m.addNodeFaults(s.faults)
 	m.addGuestFaults(s.faults, state.Reader)
-	if state.Guests != nil && state.Reader != "" {
-		m.Add(guestsRunning, float64(len(state.Running(state.Reader))), state.Reader)
+	if count, known := state.CountRunning(state.Reader); known && state.Reader != "" {
+		m.Add(guestsRunning, float64(count), state.Reader)
 	}
 }
 

@@ -67,8 +67,9 @@ type Metrics struct {
 	tasks    *watch.TaskCounts    // of the collector tasks
 	onBoot   map[pve.GuestID]bool // of the collector pve-node
 
-	daemons   []bootwatch.Daemon // of the collector boot
-	osdUpFrom map[string]float64 // of the collector ceph
+	processes map[pve.GuestID]bool // of the collector pve-node
+	daemons   []bootwatch.Daemon   // of the collector boot
+	osdUpFrom map[string]float64   // of the collector ceph
 
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
@@ -95,6 +96,9 @@ func (m *Metrics) merge(other Metrics) {
 	m.daemons = append(m.daemons, other.daemons...)
 	if other.osdUpFrom != nil {
 		m.osdUpFrom = other.osdUpFrom
+	}
+	if other.processes != nil {
+		m.processes = other.processes
 	}
 	if other.onBoot != nil {
 		m.onBoot = other.onBoot

@@ -81,6 +81,8 @@ type PVENodeSource struct {
 
 	// CephManager reports whether a Ceph manager should run on this node. It may be nil.
 	CephManager func(context.Context) (bool, error)
+	// Processes returns the guests that have a process on this node, or nil if that is unknown. It may be nil.
+	Processes func(context.Context) (map[pve.GuestID]bool, error)
 }
 
 // PVENodeSpec returns the collector of this node's onboot settings, replication jobs and subscription.
@@ -106,6 +108,9 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	var replicationErr error
 	reads := map[string]func() error{
 		"configurations of the guests": func() (err error) { guests, err = s.Guests(ctx); return err },
+	}
+	if s.Processes != nil {
+		reads["processes of the guests"] = func() (err error) { m.processes, err = s.Processes(ctx); return err }
 	}
 	if s.API != nil {
 		reads["replication"] = func() error {

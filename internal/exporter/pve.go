@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/guestproc"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
@@ -96,6 +97,7 @@ func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[p
 			Members:     members.Read,
 			Guests:      privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read,
 			CephManager: cephManagerReader(),
+			Processes:   processReader(),
 		}
 		s.Statuses["pve-node"] = []func() source.Status{members.Status}
 	}
@@ -127,6 +129,14 @@ func cephManagerReader() func(context.Context) (bool, error) {
 	calls := source.NewFlight[bool](source.NewStats("units", nil), 0)
 	return func(ctx context.Context) (bool, error) {
 		return calls.Do(ctx, func() (bool, error) { return ceph.ManagerEnabled("/etc/systemd/system") })
+	}
+}
+
+// processReader returns a function that lists the guests with a process on this node. It needs no privileges.
+func processReader() func(context.Context) (map[pve.GuestID]bool, error) {
+	calls := source.NewFlight[map[pve.GuestID]bool](source.NewStats("processes", nil), 0)
+	return func(ctx context.Context) (map[pve.GuestID]bool, error) {
+		return calls.Do(ctx, func() (map[pve.GuestID]bool, error) { return guestproc.Read(os.DirFS("/")) })
 	}
 }
 

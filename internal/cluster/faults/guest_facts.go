@@ -71,10 +71,22 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 
 	f.RanOn = map[string]int{}
 	for _, a := range f.Absences {
-		if a.How == cluster.Failed {
-			f.RanOn[a.Node] = t.memory.Absent[a.Node].Guests
+		count := t.memory.Absent[a.Node].Guests
+		isKnown := count > 0 || t.hasReadGuestsOf(a.Node, r)
+		if a.How == cluster.Failed && isKnown {
+			f.RanOn[a.Node] = count
 		}
 	}
+}
+
+// hasReadGuestsOf reports whether the list of guests is known, and each guest of a node has had a status in it.
+func (t *Tracker) hasReadGuestsOf(node string, r Reading) bool {
+	for _, g := range t.memory.Guests {
+		if g.Node == node && g.Name == "" {
+			return false
+		}
+	}
+	return r.State.Guests != nil
 }
 
 // lostGuests returns the guests of absent nodes that ran there or wait for their failover, each with what HA does about it.

@@ -213,6 +213,8 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	switch {
 	case !online && !g.staysOn(s.Reader):
 		return unknown
+	case shown.IsOff() && g.Name == "" && !g.Ran: // it can be a template: without pvestatd, Proxmox VE shows neither that nor the name
+		return unknown
 	case shown.IsOff() && !shown.Lock.IsSet():
 		return stopped
 	case shown.IsOff(), t.runsForBackup(g, shown):

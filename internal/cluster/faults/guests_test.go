@@ -258,3 +258,41 @@ func TestAGuestIsRememberedWithItsLostNodeUntilThatIsBack(t *testing.T) {
 	n.setMembers("pve1", "pve2", "pve3")
 	expect("after the return of the node", "")
 }
+
+func TestTheGuestsOfAFailedNodeAreCountedOnlyIfTheyWereRead(t *testing.T) {
+	for name, tt := range map[string]struct {
+		guests []pve.Guest
+		known  bool
+	}{
+		"the list was not read": {nil, false},
+		"a guest had no status": {[]pve.Guest{{Kind: pve.KindVM, VMID: 300, Node: "pve3", Status: "unknown"}}, false},
+		"the guest was off":     {[]pve.Guest{{Kind: pve.KindVM, VMID: 300, Name: "web", Node: "pve3", Status: "stopped"}}, true},
+		"there are no guests":   {[]pve.Guest{}, true},
+	} {
+		n := newNode(t)
+		n.tracker, _ = New(nil, n.now)
+		n.guests = tt.guests
+		n.run(time.Minute)
+
+		n.waitForToken()
+		n.setMembers("pve1", "pve2")
+		n.run(time.Minute)
+		if count, known := n.facts.RanOn["pve3"]; count != 0 || known != tt.known {
+			t.Errorf("%s: got %v", name, n.facts.RanOn)
+		}
+	}
+}
+
+func TestATemplateIsNotMissingAfterABootWithoutPVEStatd(t *testing.T) {
+	n := newNode(t)
+	n.own.ShutDown = n.now
+	n.boot()
+	template := pve.Guest{Kind: pve.KindVM, VMID: 900, Node: "pve1", Status: "stopped"}
+	n.guests = append(n.guests, template)
+	n.own.Guests[template.ID()] = OwnGuest{OnBoot: true}
+
+	n.run(5 * time.Minute)
+	if n.facts.Off != nil {
+		t.Errorf("got %v", n.facts.Off)
+	}
+}

@@ -1,0 +1,126 @@
+package collector
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
+)
+
+// A processNode is pve1 with one guest, which starts at boot.
+type processNode struct {
+	PVEAPI
+	now       time.Time
+	node      pve.Resource
+	guest     pve.Resource
+	processes map[pve.GuestID]bool
+}
+
+func (n *processNode) ClusterStatus(context.Context) (pve.Members, error) {
+	self := pve.Member{Name: "pve1", Online: pve.Bool{V: true, Known: true}}
+	return pve.Members{Name: "lab", Node: "pve1", Quorate: true, Nodes: []pve.Member{self}}, nil
+}
+
+func (n *processNode) Resources(context.Context) ([]pve.Resource, error) {
+	return []pve.Resource{n.node, n.guest}, nil
+}
+
+func (n *processNode) sources(id pve.GuestID) Sources {
+	boot := n.now.Add(-time.Hour)
+	tracker, _ := faults.New(nil, n.now) // only a saved memory can be wrong
+	return Sources{
+		Node:   "pve1",
+		Faults: tracker,
+		PVE:    &PVESource{API: n},
+		PVENode: &PVENodeSource{
+			Members:   n.ClusterStatus,
+			Guests:    func(context.Context) (map[pve.GuestID]bool, error) { return map[pve.GuestID]bool{id: true}, nil },
+			Processes: func(context.Context) (map[pve.GuestID]bool, error) { return n.processes, nil },
+		},
+		Tasks: func(context.Context) (watch.TaskCounts, error) {
+			return watch.TaskCounts{Node: "pve1", Boot: boot, Started: map[string]time.Time{id.Label(): boot.Add(time.Minute)}}, nil
+		},
+	}
+}
+
+func TestANodeKnowsItsGuestsWithoutPVEStatd(t *testing.T) {
+	const absent = -1
+	id := pve.IDOfVM(100)
+	alive, dead := map[pve.GuestID]bool{id: true}, map[pve.GuestID]bool{}
+
+	for _, tt := range []struct {
+		name, status       string
+		processes          map[pve.GuestID]bool
+		processUp, running float64
+		isDown             bool
+	}{
+		{"both agree", "running", alive, absent, 1, false},
+		{"it is paused", "paused", alive, absent, 1, false},
+		{"it crashes behind an old status", "running", dead, 0, 0, true},
+		{"it runs behind an old status", "stopped", alive, 1, 1, false},
+		{"it crashes without a status", "unknown", dead, 0, 0, true},
+		{"it runs without a status", "unknown", alive, 1, 1, false},
+		{"only Proxmox VE has a status", "running", nil, absent, 1, false},
+		{"nothing has a status", "unknown", nil, absent, absent, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			n := &processNode{now: time.Now(), processes: alive}
+			n.node = pve.Resource{ID: "node/pve1", Type: "node", Node: "pve1", Status: "online", Uptime: pve.Int{V: 3600, Known: true}}
+			n.guest = pve.Resource{ID: id.Label(), Type: id.Kind, Node: "pve1", Name: "mail", Status: "running"}
+			e := newTestExporter(t, Options{Now: func() time.Time { return n.now }}, n.sources(id), PVESpec(), PVENodeSpec(), TasksSpec(), FaultsSpec())
+			scrape := func() (cluster.State, Facts) {
+				n.now = n.now.Add(time.Minute)
+				return e.Scrape(t.Context(), Filter{}).State(n.now)
+			}
+			scrape()
+
+			n.processes = tt.processes
+			n.guest.Status = tt.status
+			if tt.status == "unknown" {
+				n.guest.Name = ""
+				n.node.Status = "unknown"
+				n.node.Uptime = pve.Int{}
+			}
+			scrape()
+			state, facts := scrape()
+
+			check := func(f *Family, label, value string, want float64) {
+				got, present := facts.By(f.Name, label)[value]
+				if !present {
+					got = absent
+				}
+				if got != want {
+					t.Errorf("%s is %v, want %v", f.Name, got, want)
+				}
+			}
+			check(guestProcessUp, "name", "mail", tt.processUp)
+			check(guestsRunning, "node", "pve1", tt.running)
+
+			problems, _ := cluster.Sentences(state.Verdict().Problems)
+			if strings.Contains(strings.Join(problems, "\n"), "vm:100 (mail) does not run") != tt.isDown {
+				t.Errorf("the problems are %q", problems)
+			}
+		})
+	}
+}
+
+func TestAKillIsTheReasonAfterAReboot(t *testing.T) {
+	var m Metrics
+	m.Add(guestOffAt, 500, "pve1", "qemu/100", "mail", "oom_kill")
+	m.Add(guestOffAt, 0, "pve1", "qemu/101", "back", "oom_kill")
+	m.Add(guestOffAt, 500, "pve1", "qemu/102", "crashed", "onboot")
+	families, err := m.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	want := cluster.NewGuestFailure("qemu/100", "pve1", cluster.OutOfMemory, time.Unix(500, 0))
+	if got := NewFacts(families).ClusterGuestFailures(); len(got) != 1 || got[0] != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
