@@ -42,6 +42,7 @@ var endsByItself = map[string]string{
 	"QuorateJobNotRead":       "is about the configuration of Prometheus",
 	"QuorateClustersMixed":    "is about the configuration of Prometheus",
 
+	"GuestKilledForMemory":     "is about the past hour",
 	"NodeRebootedUnexpectedly": "tells of the past hour",
 	"WatchdogNearlyExpired":    "tells of the past hour",
 

@@ -81,6 +81,7 @@ func problemTexts() map[string]string {
 		"GuestBackupOld":               "A backup of the guest is overdue",
 		"GuestDown":                    "The guest does not run",
 		"GuestNotBackedUp":             "The guest is in no backup job",
+		"GuestKilledForMemory":         "The guest was killed for memory",
 		"GuestRestartLoop":             "HA restarts the guest repeatedly",
 		"GuestStillDown":               "The guest is still off",
 		"GuestStorageLost":             "Running guests lost a storage",

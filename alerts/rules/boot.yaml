@@ -57,11 +57,11 @@ groups:
           topk by (cluster, id) (1,
             max by (cluster, id, node, cause) (
               quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
-              or label_replace(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}, "cause", "oom_kill", "", "")
+              or label_replace((quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or on (cluster, id, node) quorate_guest_off_timestamp_seconds{cause="oom_kill", job=~"proxmox|ceph|quorate-ceph"} > 0), "cause", "oom_kill", "", "")
             )
             and on (cluster, id, node) (quorate:guest_in_question or quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0)
           )
-          unless on (cluster, id) max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) <= (last_over_time(quorate:guest_failure_outdated:timestamp_seconds[2h]) or last_over_time(quorate:guest_failure_outdated:timestamp_seconds:last_1d[2h]))
+          unless on (cluster, id) max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or (quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or on (cluster, id, node) quorate_guest_off_timestamp_seconds{cause="oom_kill", job=~"proxmox|ceph|quorate-ceph"} > 0)) <= (last_over_time(quorate:guest_failure_outdated:timestamp_seconds[2h]) or last_over_time(quorate:guest_failure_outdated:timestamp_seconds:last_1d[2h]))
 
   - name: quorate-guest-starts
     interval: 30s
@@ -69,8 +69,22 @@ groups:
       # The time of a failure after which the guest was started, or has run. A start can be refused because the guest runs already.
       - record: quorate:guest_failure_outdated:timestamp_seconds
         expr: |-
-          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
-          or max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < time() - 120 and on (cluster, id) quorate:guest_runs
+          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or (quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or on (cluster, id, node) quorate_guest_off_timestamp_seconds{cause="oom_kill", job=~"proxmox|ceph|quorate-ceph"} > 0)) < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+          or max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or (quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or on (cluster, id, node) quorate_guest_off_timestamp_seconds{cause="oom_kill", job=~"proxmox|ceph|quorate-ceph"} > 0)) < time() - 120 and on (cluster, id) quorate:guest_runs
+
+      # It also fires if HA restarts the guest before GuestDown can fire.
+      - alert: GuestKilledForMemory
+        expr: |-
+          max by (cluster, node, id) (last_over_time(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[1h])) > time() - 3600
+          unless on (cluster, id) last_over_time(quorate:guest_listed{tags=~"(.*;)?no-alert(;.*)?"}[1h])
+        for: 0s # the journal has the kill already
+        labels:
+          severity: warning
+          subject: boot
+        annotations:
+          description: The guest has lost its unsaved data. This can happen again until the node or the container has more free memory.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestKilledForMemory.md
+          summary: The kernel of {{ $labels.node }} killed {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} for lack of memory{{ with $labels.cluster }} ({{ . }}){{ end }}
 
   # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-boot-last-known

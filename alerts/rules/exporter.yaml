@@ -226,7 +226,7 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeStatusUnknown reads the last value.
       - record: quorate:node_status_unknown:lasting
         expr: |-
-          group without () (quorate:node_status_unknown:seen) and quorate:node_status_unknown:seen offset 5m and quorate:node_status_unknown:seen offset 10m
+          group without () (quorate:node_status_unknown:seen) and quorate:node_status_unknown:seen offset 1m and quorate:node_status_unknown:seen offset 2m
           or 0 * (
             ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) quorate:node_online
             unless (quorate:node_online unless quorate:node_uptime:seconds)
@@ -236,19 +236,19 @@ groups:
       # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
       # guests and storages without a status show that the list of resources was read.
       # It is over with new numbers, or when the node is removed.
-      # When a node boots, pvestatd starts some minutes after corosync if a storage is slow.
+      # Proxmox VE has waited five minutes already. After a boot, pvestatd reports the node before it reads any storage.
       - alert: NodeStatusUnknown
         expr: |-
           quorate:node_status_unknown:seen
           or ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 10m
+        for: 2m
         labels:
           severity: warning
           subject: exporter
         annotations:
-          description: pvestatd on {{ $labels.node }} reports nothing, usually because a storage does not answer. Guests with disks there hang. Alerts about the guests and storages of this node cannot fire.
+          description: pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
-          summary: Proxmox VE does not know the status of guests on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: pvestatd on node {{ $labels.node }} reports nothing{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # Corosync uses the link, but the exporters get no answer on it. So no alert about delay or loss can fire for this link.
       # While exporters are installed on one node after the other, some do not answer yet.

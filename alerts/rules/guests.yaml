@@ -19,11 +19,18 @@ groups:
         expr: group by (cluster) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
 
       # 1 if a guest runs, 0 if not. Absent if that is unknown: Proxmox VE repeats the last status of a lost node for 5 minutes.
+      # If pvestatd is dead or hangs, the guest's own node reports the process. That counts from its second scrape, because Proxmox VE is
+      # also some seconds late at each start and stop.
       - record: quorate:guest_up
         expr: |-
-          max by (cluster, id, node, name) (max by (cluster, job, instance, id) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+          max by (cluster, id, node, name) (
+            quorate_guest_process_up{job=~"proxmox|ceph|quorate-ceph"} and count_over_time(quorate_guest_process_up{job=~"proxmox|ceph|quorate-ceph"}[150s]) > 1
+            unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0)
+            or on (cluster, id, node)
+            (max by (cluster, job, instance, id) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
           ))
+          )
           unless on (cluster, node) quorate:node_up == 0
 
       # Each guest that exists, without templates.
@@ -108,9 +115,13 @@ groups:
       - record: quorate:guest_interrupted
         expr: quorate:guest_missing and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
 
-      # The time of the boot of the node of a missing guest, in the first 15 minutes after it.
+      # The time of the boot of the node of a missing guest, in the first 15 minutes after it. Without pvestatd, the node has no uptime.
       - record: quorate:guest_boot_timestamp_seconds
-        expr: max by (cluster, id) (quorate:guest_missing * on (cluster, node) group_left () (time() - (quorate:node_uptime:seconds <= 900)))
+        expr: |-
+          max by (cluster, id) (
+            quorate:guest_missing * on (cluster, node) group_left ()
+            ((time() - quorate:node_uptime:seconds or max by (cluster, node) (quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})) >= time() - 900)
+          )
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
       # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen. After a restart of Prometheus,
@@ -194,9 +205,13 @@ groups:
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} is still off after the failure of {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # HA starts the guest again within seconds, so GuestDown does not fire.
+      # The second condition finds rarer crashes, and has the value 0. It needs one restart less than the threshold, but at least two.
       - alert: GuestRestartLoop
         expr: |-
-          max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[30m])) >= 3
+          (
+            max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[30m])) >= 3
+            or 0 * (quorate:guest_restarts:count1d > 1 >= 3 - 1)
+          )
           and on (cluster, id) last_over_time(quorate:ha_requested{state="started"}[2m])
           unless on (cluster, id) quorate:guest_excused
         for: 0s # the value already covers 30 minutes
@@ -204,7 +219,7 @@ groups:
           severity: warning
           subject: guests
         annotations:
-          description: It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time. {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q, job=~'proxmox|ceph|quorate-ceph'} > time() - 1800" (or $labels.cluster "") $labels.id | query }} The kernel of {{ . | first | label "node" }} killed it for lack of memory.{{ end }}
+          description: It has ended at least {{ with $value }}{{ . }} times in 30 minutes{{ else }}twice in about a day{{ end }}, although no task has stopped it. HA started it again each time. {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q, job=~'proxmox|ceph|quorate-ceph'} > time() - 1800" (or $labels.cluster "") $labels.id | query }} The kernel of {{ . | first | label "node" }} killed it for lack of memory.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
           summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
 
@@ -212,7 +227,7 @@ groups:
       - record: quorate:guest_in_question
         expr: |-
           max by (cluster, id, node, name) (
-            (quorate:guest_up == 1 or 0 * quorate:guest_listed)
+            (quorate:guest_up or on (cluster, id, node) 0 * quorate:guest_listed)
             and on (cluster, id) (
               label_replace(ALERTS{subject=~"guests|ha|backups|migration"} or qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}, "id", "qemu/$1", "vmid", "(.+)")
               or (last_over_time(quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:guest_off_timestamp_seconds:last_1d[2h]))
@@ -257,6 +272,17 @@ groups:
       # Its last value. The return of a node is no evidence about its guests, and the exporters need time to report them again.
       - record: quorate:guest_went_off:held
         expr: (last_over_time(quorate:guest_went_off:state[2h]) or last_over_time(quorate:guest_went_off:state:last_1d[2h])) and on (cluster) up{job="proxmox"}
+
+  - name: quorate-guest-restarts
+    interval: 30s
+    rules:
+      # The time of the last start of a guest after a crash, on any node, for 30 minutes.
+      - record: quorate:guest_restarted:timestamp_seconds
+        expr: max by (cluster, id) (last_over_time(quorate_guest_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[30m])) > time() - 1800
+
+      # For these guests, the number of such starts in a day. It reaches back 30 minutes further, so it includes a crash in each night.
+      - record: quorate:guest_restarts:count1d
+        expr: changes(quorate:guest_restarted:timestamp_seconds[1d]) + 1 and quorate:guest_restarted:timestamp_seconds
 
   # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-guests-last-known

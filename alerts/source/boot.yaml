@@ -1,8 +1,12 @@
 # What the journals of the nodes show. The alerts are about events: they fire for an hour, and their end solves nothing. They also
 # fire during an outage of the cluster, because they name its cause.
 macros:
+  # The time of the last kill of a guest. The journal shows only this boot, but the exporter remembers the cause while the guest stays off.
+  - name: last_kill
+    text: (quorate_guest_oom_kill_timestamp_seconds or on (cluster, id, node) quorate_guest_off_timestamp_seconds{cause="oom_kill"} > 0)
+
   - name: last_failure
-    text: max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
+    text: max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or $last_kill())
 
 groups:
   - name: quorate-boot
@@ -73,7 +77,7 @@ groups:
           topk by (cluster, id) (1,
             max by (cluster, id, node, cause) (
               quorate_guest_start_failed_timestamp_seconds
-              or label_replace(quorate_guest_oom_kill_timestamp_seconds, "cause", "oom_kill", "", "")
+              or label_replace($last_kill(), "cause", "oom_kill", "", "")
             )
             and on (cluster, id, node) (quorate:guest_in_question or quorate_guest_off_timestamp_seconds > 0)
           )
@@ -87,3 +91,13 @@ groups:
         expr: |
           $last_failure() < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
           or $last_failure() < time() - 120 and on (cluster, id) quorate:guest_runs
+
+      # It also fires if HA restarts the guest before GuestDown can fire.
+      - alert: GuestKilledForMemory
+        expr: |
+          max by (cluster, node, id) (last_over_time(quorate_guest_oom_kill_timestamp_seconds[1h])) > time() - 3600
+          unless on (cluster, id) last_over_time(quorate:guest_listed{tags=~"(.*;)?no-alert(;.*)?"}[1h])
+        for: 0s # the journal has the kill already
+        severity: warning
+        title: The kernel of {{ $labels.node }} killed $id($labels.id)$name_of($labels.id) for lack of memory
+        description: The guest has lost its unsaved data. This can happen again until the node or the container has more free memory.

@@ -164,12 +164,12 @@ groups:
           unless (quorate:node_online unless quorate:node_uptime:seconds)
           unless on (cluster, node) $unlisted(quorate:node_online)
         hold: 7d
-        # When a node boots, pvestatd starts some minutes after corosync if a storage is slow.
-        for: 10m
+        # Proxmox VE has waited five minutes already. After a boot, pvestatd reports the node before it reads any storage.
+        for: 2m
         severity: warning
-        title: 'Proxmox VE does not know the status of guests on node {{ $labels.node }}'
+        title: 'pvestatd on node {{ $labels.node }} reports nothing'
         end: Proxmox VE knows the status of guests on node {{ $labels.node }} again
-        description: 'pvestatd on {{ $labels.node }} reports nothing, usually because a storage does not answer. Guests with disks there hang. Alerts about the guests and storages of this node cannot fire.'
+        description: 'pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.'
 
       - alert: QuorateLinksNotMeasured
         # Corosync uses the link, but the exporters get no answer on it. So no alert about delay or loss can fire for this link.

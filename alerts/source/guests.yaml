@@ -69,9 +69,13 @@ groups:
       - record: quorate:guest_interrupted
         expr: quorate:guest_missing and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
 
-      # The time of the boot of the node of a missing guest, in the first 15 minutes after it.
+      # The time of the boot of the node of a missing guest, in the first 15 minutes after it. Without pvestatd, the node has no uptime.
       - record: quorate:guest_boot_timestamp_seconds
-        expr: max by (cluster, id) (quorate:guest_missing * on (cluster, node) group_left () (time() - (quorate:node_uptime:seconds <= 900)))
+        expr: |
+          max by (cluster, id) (
+            quorate:guest_missing * on (cluster, node) group_left ()
+            ((time() - quorate:node_uptime:seconds or max by (cluster, node) (quorate_boot_timestamp_seconds)) >= time() - 900)
+          )
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
       # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen. After a restart of Prometheus,
@@ -143,17 +147,21 @@ groups:
 
       - alert: GuestRestartLoop
         # HA starts the guest again within seconds, so GuestDown does not fire.
+        # The second condition finds rarer crashes, and has the value 0. It needs one restart less than the threshold, but at least two.
         expr: |
-          max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds[30m])) >= $threshold(GuestRestartLoop)
+          (
+            max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds[30m])) >= $threshold(GuestRestartLoop)
+            or 0 * (quorate:guest_restarts:count1d > 1 >= $threshold(GuestRestartLoop) - 1)
+          )
           and on (cluster, id) last_over_time(quorate:ha_requested{state="started"}[2m])
           unless on (cluster, id) quorate:guest_excused
         for: 0s # the value already covers 30 minutes
-        threshold: {value: 3, min: 1, max: 100, meaning: 'restarts in 30 minutes'}
+        threshold: {value: 3, min: 1, max: 100, meaning: 'restarts in 30 minutes; in a day, one less'}
         severity: warning
         title: HA guest $id($labels.id)$name_of($labels.id) ends again and again
         end: HA guest $id($labels.id) no longer ends again and again
         description: >-
-          It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time.
+          It has ended at least {{ with $value }}{{ . }} times in 30 minutes{{ else }}twice in about a day{{ end }}, although no task has stopped it. HA started it again each time.
           {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q} > time() - 1800" (or $labels.cluster "") $labels.id | query }}
           The kernel of {{ . | first | label "node" }} killed it for lack of memory.{{ end }}
 
@@ -161,7 +169,7 @@ groups:
       - record: quorate:guest_in_question
         expr: |
           max by (cluster, id, node, name) (
-            (quorate:guest_up == 1 or 0 * quorate:guest_listed)
+            (quorate:guest_up or on (cluster, id, node) 0 * quorate:guest_listed)
             and on (cluster, id) (
               label_replace(ALERTS{subject=~"guests|ha|backups|migration"} or qemu_paused_after_migration_seconds, "id", "qemu/$1", "vmid", "(.+)")
               or $last_known(quorate_guest_off_timestamp_seconds, 1d)
@@ -206,3 +214,14 @@ groups:
       # Its last value. The return of a node is no evidence about its guests, and the exporters need time to report them again.
       - record: quorate:guest_went_off:held
         expr: $last_known(quorate:guest_went_off:state, 1d) and on (cluster) up{job="proxmox"}
+
+  - name: quorate-guest-restarts
+    interval: 30s
+    rules:
+      # The time of the last start of a guest after a crash, on any node, for 30 minutes.
+      - record: quorate:guest_restarted:timestamp_seconds
+        expr: max by (cluster, id) (last_over_time(quorate_guest_restart_timestamp_seconds[30m])) > time() - 1800
+
+      # For these guests, the number of such starts in a day. It reaches back 30 minutes further, so it includes a crash in each night.
+      - record: quorate:guest_restarts:count1d
+        expr: changes(quorate:guest_restarted:timestamp_seconds[1d]) + 1 and quorate:guest_restarted:timestamp_seconds

@@ -111,11 +111,16 @@ states:
     expr: group by (cluster) $witnessed_by_ha(pve_ha_quorate)
 
   # 1 if a guest runs, 0 if not. Absent if that is unknown: Proxmox VE repeats the last status of a lost node for 5 minutes.
+  # If pvestatd is dead or hangs, the guest's own node reports the process. That counts from its second scrape, because Proxmox VE is
+  # also some seconds late at each start and stop.
   - group: quorate-guests
     record: quorate:guest_up
     expr: |
-      max by (cluster, id, node, name) $witnessed(
-        $with_info(pve_up{id=~"(qemu|lxc)/.+"}, pve_guest_info{template!="1"})
+      max by (cluster, id, node, name) (
+        quorate_guest_process_up and count_over_time(quorate_guest_process_up[150s]) > 1
+        unless on (cluster, job, instance) (up == 0 or pve_up{id=~"cluster/.+"} == 0)
+        or on (cluster, id, node)
+        $witnessed($with_info(pve_up{id=~"(qemu|lxc)/.+"}, pve_guest_info{template!="1"}))
       )
       unless on (cluster, node) quorate:node_up == 0
 

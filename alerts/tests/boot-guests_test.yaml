@@ -1,6 +1,6 @@
 rule_files: [../rules/boot.yaml, ../rules/guests.yaml, ../rules/ha.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-ha-guests, quorate-guests, quorate-boot, quorate-guest-failures, quorate-ha, quorate-guest-starts]
+group_eval_order: [quorate-guest-restarts, quorate-ha-guests, quorate-guests, quorate-boot, quorate-guest-failures, quorate-ha, quorate-guest-starts]
 tests:
   - name: the kernel has killed a guest
     interval: 1m
@@ -173,3 +173,41 @@ tests:
     promql_expr_test:
       - {eval_time: 1m, expr: 'count(quorate:guest_failure:timestamp_seconds)', exp_samples: [{labels: '{}', value: 1}]}
       - {eval_time: 15m, expr: 'quorate:guest_failure:timestamp_seconds'}
+
+  - name: a guest is killed and runs again; another one has the tag no-alert
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x65'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x65'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x65'}
+      - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1"}', values: '_ _ 100x63'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",node="pve1",name="test",tags="no-alert",type="qemu",template="0"}', values: '1x65'}
+      - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",node="pve1"}', values: '_ _ 100x63'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: GuestKilledForMemory}
+      - eval_time: 2m
+        alertname: GuestKilledForMemory
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, node: pve1, severity: warning, subject: boot}
+            exp_annotations:
+              summary: 'The kernel of pve1 killed vm:100 (web) for lack of memory (a)'
+              description: 'The guest has lost its unsaved data. This can happen again until the node or the container has more free memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestKilledForMemory.md
+      - {eval_time: 62m, alertname: GuestKilledForMemory}
+
+  - name: the node has rebooted since the kill
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x9'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x9'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x9'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",cause="oom_kill"}', values: '10x9'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GuestDown
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
+            exp_annotations:
+              summary: 'Guest vm:100 (web) does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md

@@ -554,14 +554,14 @@ tests:
       - {series: 'pve_up{cluster="a", instance="pve3:9921", job="proxmox", id="node/pve3"}', values: '1x80'}
       - {series: 'pve_uptime_seconds{cluster="a", instance="pve3:9921", job="proxmox", id="node/pve3"}', values: '7x20 stale'}
     alert_rule_test:
-      - {eval_time: 15m, alertname: NodeStatusUnknown}
-      - eval_time: 16m
+      - {eval_time: 7m, alertname: NodeStatusUnknown}
+      - eval_time: 8m
         alertname: NodeStatusUnknown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'Proxmox VE does not know the status of guests on node pve3 (a)'
-              description: 'pvestatd on pve3 reports nothing, usually because a storage does not answer. Guests with disks there hang. Alerts about the guests and storages of this node cannot fire.'
+              summary: 'pvestatd on node pve3 reports nothing (a)'
+              description: 'pvestatd on pve3 is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md'
 
   - name: one of three nodes that belong to no cluster is off

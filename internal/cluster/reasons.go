@@ -10,6 +10,7 @@ import (
 
 // Codes of the alerts about past events. They count as risks, because nothing is broken now.
 const (
+	GuestKilledForMemory     Code = "GuestKilledForMemory"
 	NodeRebootedUnexpectedly Code = "NodeRebootedUnexpectedly"
 	WatchdogNearlyExpired    Code = "WatchdogNearlyExpired"
 )
@@ -95,10 +96,13 @@ func (s State) addGuestReasons(problems []Problem) {
 
 // eventRisk returns the risk for an alert about a past event, such as an unexpected reboot. The second result is false for other alerts.
 func (s State) eventRisk(a Alert) (p Problem, is bool) {
-	if a.Code != NodeRebootedUnexpectedly && a.Code != WatchdogNearlyExpired {
+	if !slices.Contains([]Code{GuestKilledForMemory, NodeRebootedUnexpectedly, WatchdogNearlyExpired}, a.Code) {
 		return p, false
 	}
-	p = Problem{Code: a.Code, Severity: a.Severity, Subject: a.Node, Text: a.Summary}
+	p = Problem{Code: a.Code, Severity: a.Severity, Subject: a.subject(), Text: a.Summary}
+	if a.Guest.ID != "" {
+		p.Text = "the kernel of " + a.Node + " killed " + s.NamedGuest(a.Guest.ID) + " for lack of memory"
+	}
 	p.add(a)
 	return p, true
 }

@@ -40,7 +40,9 @@ func (e *evidence) isOldEvent(ctx context.Context, a Alert, state receiverState)
 	case a.Status != "firing":
 		return true
 	case a.Labels["alertname"] == "WatchdogNearlyExpired":
-		return e.lastNearMissIsBefore(ctx, a, state.start)
+		return e.lastEventIsBefore(ctx, metricname.WatchdogNearMissTimestamp, a, state.start)
+	case a.Labels["alertname"] == "GuestKilledForMemory":
+		return e.lastEventIsBefore(ctx, metricname.GuestOOMKillTimestamp, a, state.start)
 	}
 	// The label "boot" identifies one boot, so any earlier message about this alert was about the same boot.
 	return a.Labels["boot"] != "" && !state.start.IsZero()
@@ -54,12 +56,12 @@ func (a Alert) isNoticeOfOneTime() bool {
 	return isNotice && a.Labels[pager.NoticeTimeLabel] != ""
 }
 
-// lastNearMissIsBefore returns whether the last near miss on the alert's node happened before sentAt, the time of the last message. In a
-// near miss, the watchdog almost expires. The alerts about two near misses have equal labels, so only the time distinguishes them.
-func (e *evidence) lastNearMissIsBefore(ctx context.Context, a Alert, sentAt time.Time) bool {
-	const before = `max(last_over_time(` + metricname.WatchdogNearMissTimestamp + `{cluster=%q, node=%q}[1h])) < %d`
-	misses, err := e.query(ctx, fmt.Sprintf(before, a.Labels["cluster"], a.Labels["node"], sentAt.Unix()), e.now)
-	return err == nil && len(misses) > 0
+// lastEventIsBefore returns whether the last event of the alert's node or guest happened before sentAt, the time of the last message.
+// metric has the time of that event. The alerts about two such events have equal labels, so only the time distinguishes them.
+func (e *evidence) lastEventIsBefore(ctx context.Context, metric string, a Alert, sentAt time.Time) bool {
+	const before = `max(last_over_time(%s{cluster=%q, node=%q, id=%q}[1h])) < %d`
+	events, err := e.query(ctx, fmt.Sprintf(before, metric, a.Labels["cluster"], a.Labels["node"], a.Labels["id"], sentAt.Unix()), e.now)
+	return err == nil && len(events) > 0
 }
 
 // sentBoots returns the recent messages about boots, one for each boot and receiver. If a boot has several alerts, the latest time counts.

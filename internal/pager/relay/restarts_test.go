@@ -145,9 +145,17 @@ func TestAWarningIsNotRepeatedAsOftenAsACriticalAlert(t *testing.T) {
 }
 
 func TestANearMissIsSentAfterAResetOnlyIfItIsNew(t *testing.T) {
-	for isOld, want := range map[string][]string{samples("", 1): nil, "[]": toBoth("CRITICAL home: WatchdogNearlyExpired")} {
+	checkOnlyANewEventIsSent(t, "WatchdogNearlyExpired")
+}
+
+func TestAKillIsSentAfterAResetOnlyIfItIsNew(t *testing.T) {
+	checkOnlyANewEventIsSent(t, "GuestKilledForMemory")
+}
+
+func checkOnlyANewEventIsSent(t *testing.T, alert string) {
+	for isOld, want := range map[string][]string{samples("", 1): nil, "[]": toBoth("CRITICAL home: " + alert)} {
 		l := newResetLab(t)
-		a := l.fire("WatchdogNearlyExpired", "active")
+		a := l.fire(alert, "active")
 		a.Labels["subject"] = EventSubject
 		l.webhook(a, "firing")
 		l.messages = nil

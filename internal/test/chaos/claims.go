@@ -151,6 +151,8 @@ func isWorseThan(alert, first string) bool {
 		return first == "CephPGsDegraded"
 	case "CephClientsBlocked":
 		return first == "CephSlowOps"
+	case "GuestRestartLoop": // it says that the guest has ended before
+		return first == "GuestDown"
 	case "MigrationFailing":
 		return first == "HAMigrationFailed"
 	}

@@ -174,7 +174,7 @@ func (s standIn) labelValues() map[string][]string {
 		all["node"] = []string{"pve1", ""}
 	case "StorageFull":
 		all["storage"] = []string{"local", "/"}
-	case "GuestRestartLoop", "HAMigrationFailed", "VMPausedAfterMigration", "VMStoppedByError",
+	case "GuestKilledForMemory", "GuestRestartLoop", "HAMigrationFailed", "VMPausedAfterMigration", "VMStoppedByError",
 		"MigrationNotConverging", "MigrationLongPause": // their queries leave out other names
 		all["name"] = []string{"web"}
 	case "HAFailoverImpossible":

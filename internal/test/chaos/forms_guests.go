@@ -76,7 +76,10 @@ func guestForms() []form {
 		says(`HA guest {G} ends again and again`, alert("GuestRestartLoop")),
 		// Only a guest without HA keeps a lock in the model.
 		says(`{G} has the lock "snapshot", although no task runs, so it cannot be backed up or migrated`, underHA(false)),
-		says(`the kernel of {N} killed it for lack of memory`, guestsWereKilled),
+		says(`the kernel of {N} killed (it|{G}) for lack of memory`, guestsWereKilled),
+		says(`The guest has lost its unsaved data|The kernel of a node has killed a guest for lack of memory`, guestsWereKilled),
+		advice(`This can happen again until the node or the container has more free memory`),
+		says(`It has ended at least twice in about a day, although no task has stopped it`, guestsCrashedTwice),
 		says(`its start on {N} failed(, class of the error: \w+|: start failed: .*)?`, startsHaveFailed),
 
 		says(`HA guest {G} (on {N} )?is in state error( on {N})?`, guestsHold(haStateIs("error")), guestsShouldRun),
@@ -225,5 +228,11 @@ func guestsLackStorage(s *sentence) {
 		if mayHaveMoved := s.in.to-s.in.from > noticeLag+s.slack(); !hangs(g.node) && !(mayHaveMoved && slices.ContainsFunc(s.world.nodes, hangs)) {
 			s.isFalse("guests lack a storage that works", "that of "+g.name+" does")
 		}
+	}
+}
+
+func guestsCrashedTwice(s *sentence) {
+	for _, g := range where(s.guests, func(g *guest) bool { return g.crashes < 2 }) {
+		s.isFalse("a guest has crashed twice that has not", "not "+g.name)
 	}
 }

@@ -18,6 +18,7 @@ import (
 const (
 	rebootAlert   = "NodeRebootedUnexpectedly"
 	nearMissAlert = "WatchdogNearlyExpired"
+	killAlert     = "GuestKilledForMemory"
 
 	// eventLasts is the time for which these alerts fire, and a little more.
 	eventLasts = 62 * time.Minute
@@ -88,7 +89,7 @@ func (s *sequence) lastGap() (last time.Duration) {
 	return last
 }
 
-// readEvents checks a message about boots and near misses. The relay leaves out some alerts of the webhook.
+// readEvents checks a message about boots, kills and near misses. The relay leaves out some alerts of the webhook.
 func (r *reader) readEvents(hook relay.Message, text string) {
 	title, _, _ := strings.Cut(text, "\n")
 	isEnd := strings.Contains(strings.ToLower(text), "solved") || strings.HasPrefix(title, "Ended")
@@ -102,6 +103,12 @@ func (r *reader) readEvents(hook relay.Message, text string) {
 	for _, a := range where(hook.Alerts, func(a relay.Alert) bool { return a.Status == "firing" }) {
 		j, summary := r.world.nodeNamed(a.Labels["node"]).journal, a.Annotations["summary"]
 		listed := strings.Contains(text, summary) || strings.Contains(text, "… and ")
+		if a.Labels["alertname"] == killAlert {
+			if !r.world.wasKilled(a.Labels["id"], a.Labels["node"], eventLasts+eventLimit) {
+				r.report(falseSentence, killAlert+" without its fault", "%q", summary)
+			}
+			continue
+		}
 		if a.Labels["alertname"] == nearMissAlert {
 			recent := where(j.nearMisses, func(i *incident) bool { return r.world.now-i.at < eventLasts+eventLimit })
 			if recent == nil {
@@ -144,6 +151,11 @@ func (r *reader) readEvents(hook relay.Message, text string) {
 	if first, is := earlier[nearMissAlert]; is && !news && strings.Contains(title, "nearly") {
 		r.reportRepeat(nearMissAlert, first, title)
 	}
+}
+
+// wasKilled returns whether the kernel of a node has killed a guest within a time before now.
+func (w *world) wasKilled(id, node string, within time.Duration) bool {
+	return slices.ContainsFunc(w.nodeNamed(node).journal.kills, func(k guestKill) bool { return k.id == id && w.now-k.at < within })
 }
 
 // readBootsInEnd takes the boots that the message about an end has, in place of their own message.
@@ -197,7 +209,7 @@ func (r *reader) checkGuestReason(a relay.Alert) {
 	}
 }
 
-// withoutEvents returns the rows of the dashboard's problems, without those about boots and near misses of the last hour.
+// withoutEvents returns the rows of the dashboard's problems, without those about boots, kills and near misses of the last hour.
 func (s *sequence) withoutEvents(rows promql.Vector) promql.Vector {
 	return where(rows, func(row promql.Sample) bool {
 		recent := func(i *incident) bool { return s.world.now-i.at < eventLasts }
@@ -206,6 +218,8 @@ func (s *sequence) withoutEvents(rows promql.Vector) promql.Vector {
 			return !slices.ContainsFunc(s.world.nodeNamed(row.Metric.Get("node")).journal.history, func(b *bootTruth) bool {
 				return b.unexpected() && recent(&b.incident)
 			})
+		case killAlert:
+			return !s.world.wasKilled(row.Metric.Get("id"), row.Metric.Get("node"), eventLasts)
 		case nearMissAlert:
 			return !slices.ContainsFunc(s.world.nodeNamed(row.Metric.Get("node")).journal.nearMisses, recent)
 		}

@@ -84,6 +84,16 @@ func (r rowGuest) crashes() singleFault {
 	return r.row("crashes", func(w *world, g *guest) { w.endProcess(g, false) })
 }
 
+func (r rowGuest) crashesTwice() singleFault {
+	const pause = 3 * time.Minute
+	f := r.row("crashes twice in a day", func(w *world, g *guest) {
+		w.endProcess(g, false)
+		w.after(pause, func() { w.endProcess(g, false) })
+	})
+	f.onset = pause
+	return f
+}
+
 func (r rowGuest) isKilled() singleFault {
 	return r.row("is killed for lack of memory", func(w *world, g *guest) { w.endProcess(g, true) })
 }

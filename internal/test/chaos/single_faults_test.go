@@ -163,6 +163,7 @@ func guestRows(containers bool) []singleFault {
 	ha, plain := rowGuest{cluster: c, ha: true}, rowGuest{cluster: c}
 	return []singleFault{
 		ha.crashes().gives(startsAgain, keepsRunning),
+		ha.crashesTwice().gives(startsAgain, keepsRunning, warns("GuestRestartLoop", 3, haGuestName)),
 		ha.isKilled().gives(startsAgain, keepsRunning, warns("GuestKilledForMemory", 3, haGuestName, "memory")),
 		ha.doesNotStart().gives(remainsOff, startsAgain, pages("HAServiceError", 3, haGuestName)),
 

@@ -185,6 +185,16 @@ func (v viewpoint) guestFiles(context.Context) (map[pve.GuestID]bool, error) {
 	return all, nil
 }
 
+func (v viewpoint) guestProcesses(context.Context) (map[pve.GuestID]bool, error) {
+	all := map[pve.GuestID]bool{}
+	for _, g := range v.guests {
+		if g.node == v.self && g.running {
+			all[pve.GuestID{Kind: g.kind, VMID: g.vmid}] = true
+		}
+	}
+	return all, nil
+}
+
 // hasStatus returns whether Proxmox VE on this node has values of a node that are not too old.
 func (v viewpoint) hasStatus(n *node) bool {
 	if n.statusExpired || (n == v.self && n.bootedWithout(unitPvestatd)) {

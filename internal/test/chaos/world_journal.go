@@ -33,8 +33,15 @@ type nodeJournal struct {
 	neverPanics bool // each crash looks like a power loss
 	history     []*bootTruth
 	nearMisses  []*incident
+	kills       []guestKill
 
 	updatesStopped bool // watchdog-mux has logged that it no longer updates the device
+}
+
+// A guestKill is the kill of a guest for lack of memory.
+type guestKill struct {
+	id string
+	at time.Duration
 }
 
 // An incident is something that needs one message.
@@ -129,6 +136,7 @@ func (w *world) stepJournals(seed uint64) {
 			w.note("the kernel has killed %s for lack of memory", g.id())
 			g.node.journal.Kill(w.clock(w.now), g.id())
 			g.node.journal.changes++
+			g.node.journal.kills = append(g.node.journal.kills, guestKill{id: g.id(), at: w.now})
 			g.killedAt = w.now
 			g.killedOn = g.node
 		}
