@@ -124,8 +124,8 @@ groups:
           )
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
-      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen. After a restart of Prometheus,
-      # quorate:guest_missing can stay for 5 minutes although the guest runs.
+      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent is dead.
+      # After a restart of Prometheus, quorate:guest_missing can stay for 5 minutes although the guest runs.
       - record: quorate:guest_down:seen
         expr: |-
           quorate:guest_missing unless quorate:guest_interrupted
@@ -135,6 +135,7 @@ groups:
             quorate:guest_boot_timestamp_seconds
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
             unless on (cluster, id) cluster_id_state:pve_ha_state:max{state="freeze"}
+            unless on (cluster, id) (quorate_guest_off_timestamp_seconds{cause="ha", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node) quorate_ha_condition_seconds{condition="agent", job=~"proxmox|ceph|quorate-ceph"} > 60)
           )
 
       # Guests without HA that ran when their node failed, and that do not run again yet.
@@ -177,7 +178,7 @@ groups:
           severity: critical
           subject: guests
         annotations:
-          description: '{{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, job=''pager'', state=''off''}" (or $labels.cluster "") | query -}} `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing. {{- else -}} It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }} {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed{{ if ne .Labels.cause "other" }}, class of the error: {{ .Labels.cause }}{{ end }}. `quorate status` shows the error.{{ end }}{{ end }} {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }} {{- end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''GuestDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
+          description: '{{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, job=''pager'', state=''off''}" (or $labels.cluster "") | query -}} `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing. {{- else -}} It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }} {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed{{ if ne .Labels.cause "other" }}, class of the error: {{ .Labels.cause }}{{ end }}. `quorate status` shows the error.{{ end }}{{ end }} {{- else }}{{ with printf "quorate:ha_condition:seconds{condition=''agent''} > 60 and on (cluster, node) quorate_guest_off_timestamp_seconds{cluster=%q, id=%q, cause=''ha'', job=~''proxmox|ceph|quorate-ceph''} > 0" (or $labels.cluster "") $labels.id | query }} The HA agent (pve-ha-lrm) of {{ . | first | label "node" }} does not report, so HA cannot start it. {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }}{{ end }} {{- end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''GuestDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} does not run{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -78,8 +78,8 @@ groups:
           )
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
-      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen. After a restart of Prometheus,
-      # quorate:guest_missing can stay for 5 minutes although the guest runs.
+      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent is dead.
+      # After a restart of Prometheus, quorate:guest_missing can stay for 5 minutes although the guest runs.
       - record: quorate:guest_down:seen
         expr: |
           quorate:guest_missing unless quorate:guest_interrupted
@@ -89,6 +89,7 @@ groups:
             quorate:guest_boot_timestamp_seconds
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
             unless on (cluster, id) cluster_id_state:pve_ha_state:max{state="freeze"}
+            unless on (cluster, id) (quorate_guest_off_timestamp_seconds{cause="ha"} and on (cluster, node) quorate_ha_condition_seconds{condition="agent"} > 60)
           )
 
       # Guests without HA that ran when their node failed, and that do not run again yet.
@@ -127,7 +128,9 @@ groups:
           {{- else -}}
           It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}
           {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.$with_guest_failure()
-          {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }}
+          {{- else }}{{ with printf "quorate:ha_condition:seconds{condition='agent'} > 60 and on (cluster, node) quorate_guest_off_timestamp_seconds{cluster=%q, id=%q, cause='ha'} > 0" (or $labels.cluster "") $labels.id | query }}
+          The HA agent (pve-ha-lrm) of {{ . | first | label "node" }} does not report, so HA cannot start it.
+          {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }}{{ end }}
           {{- end }}$other_alerts(GuestDown)
 
       - alert: GuestStillDown

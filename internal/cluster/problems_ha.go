@@ -51,7 +51,7 @@ func (s State) haProblems() []Problem {
 		case s.isStarting(v):
 			p.Code = GuestDown
 			if v.State == pve.HAServiceStarted {
-				p.Next = "HA tries to start it"
+				p.Next = s.nextStartOn(v.Node)
 			}
 		}
 		if from := s.failedFailoverFrom(v); from != "" {
@@ -60,6 +60,15 @@ func (s State) haProblems() []Problem {
 		all = append(all, p)
 	}
 	return all
+}
+
+// nextStartOn says whether HA starts a guest that should run on a node. Only the HA agent of that node can do that.
+func (s State) nextStartOn(node string) string {
+	lrm, known := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
+	if known && s.HA.Updated.Sub(lrm.Updated) > pve.HAMasterTimeout {
+		return "the HA agent (pve-ha-lrm) of " + node + " does not report, so HA cannot start it"
+	}
+	return "HA tries to start it"
 }
 
 // unlistedHAState returns the sentence for an HA resource whose state or requested state Quorate does not know.

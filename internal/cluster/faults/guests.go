@@ -286,8 +286,19 @@ func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
 	if service.State != pve.HAServiceFreeze {
 		return service.State == pve.HAServiceStopped
 	}
-	// HA freezes the guests of a node for its reboot. The reboot is over when the HA agent of that node is active again.
-	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && l.Mode == pve.LRMModeActive })
+	// HA freezes the guests of a node for its reboot.
+	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && r.isRebootOver(l) })
+}
+
+// isRebootOver reports whether the node of an HA agent is back from a reboot. Usually the agent is active again then. If it does not start,
+// its status stays that of the shutdown, and only the node itself can see that this status is older than its boot.
+func (r Reading) isRebootOver(agent pve.HALRM) bool {
+	if agent.Mode == pve.LRMModeActive {
+		return true
+	}
+
+	isOwn := r.Own != nil && agent.Node == r.State.Reader
+	return isOwn && !agent.Updated.IsZero() && agent.Updated.Before(r.Own.Boot)
 }
 
 // outageOf returns the outage of a guest after a reading. g is the guest's updated record, before its record from the last reading, and s

@@ -138,13 +138,14 @@ func TestAnHAGuestIsOffSinceTheLossOfItsNode(t *testing.T) {
 func TestAnHAGuestGetsTimeToStartAfterAReboot(t *testing.T) {
 	for name, after := range map[string]struct{ state, arming, mode string }{
 		"its start takes long": {"started", pve.HAArmed, "active"},
+		"the agent is dead":    {"freeze", pve.HAArmed, "restart"},
 		"the manager is dead":  {"freeze", pve.HAStandby, "active"},
 		"HA is disarmed":       {"freeze", pve.HADisarmed, "disarm"},
 	} {
 		n := newNode(t)
 		n.ha = &pve.HA{
 			Services: []pve.HAService{{SID: "vm:100", Node: "pve1", State: "freeze", Requested: "started"}},
-			LRMs:     []pve.HALRM{{Node: "pve1", Mode: "restart"}},
+			LRMs:     []pve.HALRM{{Node: "pve1", Mode: "restart", Updated: n.now}},
 		}
 		n.mail.Stopped = n.now
 		n.guests[0].Status = "stopped"
