@@ -22,14 +22,17 @@ var (
 		"Last time in this boot at which an HA daemon updated the watchdog less than 10 s before it expired.", "node")
 	guestKilled = NewGauge(metricname.GuestOOMKillTimestamp,
 		"Last time in this boot at which the kernel killed the guest for lack of memory. Present for a day.", "node", "id")
+	serviceFailed = NewGauge("quorate_service_failed",
+		"1 if corosync, chrony or a service of Proxmox VE has failed and has not started since, otherwise 0. A stop with systemd is no failure. "+
+			"Absent if the recent journal of this boot has nothing about the service.", "node", "daemon")
 )
 
 // BootSpec returns the collector of what the node's journal shows.
 func BootSpec() Spec {
 	return Spec{
 		Name: "boot", Scope: Node, On: true,
-		Help:     "From the journal of this node: the reason for its boot, near resets by the watchdog, and guests killed for lack of memory.",
-		Families: []*Family{bootTime, bootNumber, watchdogNearMiss, guestKilled},
+		Help:     "From the journal of this node: the reason for its boot, near resets by the watchdog, failed services, and guests killed for lack of memory.",
+		Families: []*Family{bootTime, bootNumber, watchdogNearMiss, guestKilled, serviceFailed},
 		Has:      func(s Sources) bool { return s.Boot != nil },
 		Lacks:    "no Proxmox VE or no journalctl on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
@@ -46,6 +49,12 @@ func BootSpec() Spec {
 			}
 
 			m.daemons = v.Daemons
+			for _, d := range v.Daemons {
+				if !d.OfCeph {
+					m.Add(serviceFailed, boolean(d.Dead), v.Node, d.Name)
+				}
+			}
+
 			for id, at := range v.Killed {
 				m.Add(guestKilled, float64(at.Unix()), v.Node, id)
 			}

@@ -114,6 +114,7 @@ func problemTexts() map[string]string {
 		"NodeNotBack":                  "The node is not back yet",
 		"NodeNotMonitored":             "The node is not monitored",
 		"NodeRebootedUnexpectedly":     "The node rebooted unexpectedly",
+		"NodeServiceDown":              "A service has failed",
 		"NodeServiceFlapping":          "A service fails repeatedly",
 		"NodeStatusUnknown":            "pvestatd does not report",
 		"QuorateCephScrapeFails":       "The scrape job for Ceph fails",

@@ -414,7 +414,7 @@ groups:
           severity: warning
           subject: ceph
         annotations:
-          description: Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check.
+          description: 'Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check. {{- if eq $labels.name "MDS_INSUFFICIENT_STANDBY" }} CephFS has too few standby metadata servers: check the services ceph-mds.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
           summary: 'Ceph reports a warning: {{ $labels.name }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 

@@ -118,7 +118,7 @@ groups:
           severity: warning
           subject: exporter
         annotations:
-          description: The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. The service may be down, or the exporter has no access.
+          description: The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. {{ if eq $labels.source "pve" }}pveproxy or pvedaemon may be down or hang{{ else }}The service may be down{{ end }}, or the exporter has no access.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
           summary: The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -329,6 +329,7 @@ groups:
         end: Ceph no longer reports {{ $labels.name }}
         description: >-
           Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check.
+          {{- if eq $labels.name "MDS_INSUFFICIENT_STANDBY" }} CephFS has too few standby metadata servers: check the services ceph-mds.{{ end }}
 
       - alert: CephKeysInsecure
         fault: quorate:ceph_check{name=~"$key_type_checks()"}

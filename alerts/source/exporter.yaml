@@ -79,7 +79,7 @@ groups:
         severity: warning
         title: 'The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}'
         end: the exporter on node {{ $labels.node }} no longer lacks data from {{ $labels.source }}
-        description: 'The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
+        description: 'The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. {{ if eq $labels.source "pve" }}pveproxy or pvedaemon may be down or hang{{ else }}The service may be down{{ end }}, or the exporter has no access.'
 
       # A call normally takes less than 3 s. If it has not returned after 30 s, the service hangs.
       - alert: QuorateSourceStuck

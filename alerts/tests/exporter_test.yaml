@@ -331,7 +331,7 @@ tests:
           - exp_labels: {node: monitor, source: pve, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter on node monitor gets no data from pve'
-              description: 'The metrics of pve are missing for monitor, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
+              description: 'The metrics of pve are missing for monitor, so alerts about them cannot fire. pveproxy or pvedaemon may be down or hang, or the exporter has no access.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md'
 
   - name: a collector fails though its source answers
@@ -437,7 +437,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, source: pve, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter on node pve3 gets no data from pve (a)'
-              description: 'The metrics of pve are missing for pve3, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
+              description: 'The metrics of pve are missing for pve3, so alerts about them cannot fire. pveproxy or pvedaemon may be down or hang, or the exporter has no access.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md'
 
   - name: the API token of one cluster expires soon, that of another does not

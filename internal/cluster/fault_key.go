@@ -86,7 +86,7 @@ func objectOf(code Code, label func(name string) string) string {
 
 	case "NodeRebootedUnexpectedly":
 		return label("boot")
-	case "NodeServiceFlapping":
+	case "NodeServiceDown", "NodeServiceFlapping":
 		return label("daemon")
 	case "QuorateCollectorFailing":
 		return label("collector")

@@ -19,7 +19,8 @@ type Daemon struct {
 
 var (
 	cephUnit    = lazyregexp.New(`^ceph-(osd|mon|mgr|mds)@([\w.-]{1,64})\.service$`)
-	clusterUnit = lazyregexp.New(`^(corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|pvedaemon|pveproxy|pvescheduler|pvestatd)\.service$`)
+	clusterUnit = lazyregexp.New(`^(chrony|corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|` +
+		`pvedaemon|pveproxy|pvescheduler|pvestatd|watchdog-mux)\.service$`)
 )
 
 type daemonName struct {
