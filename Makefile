@@ -217,7 +217,7 @@ soak-fuzz:
 	@$(TIED) bash .ci/fuzz 5m
 
 # With the race detector, these would take hours.
-SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|StoredPlans)
+SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|SingleFaults|StoredPlans)
 
 soak-tests:
 	@.ci/deps build lab soak
@@ -270,6 +270,7 @@ rules: ## generate alerts/rules from alerts/source and the inhibitions, and the 
 
 docs: rules ## generate the man pages, and the lists of commands, alerts, metrics, fields and checks in docs/reference
 	$(GO) test ./collector -run TestMetricsDocIsCurrent -update
+	$(GO) test ./internal/test/chaos -run TestSingleFaultsDocIsCurrent -update
 	$(GO) test ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
 	$(GO) test ./provision/preflight -run '^TestChecksDocIsCurrent$$' -update
 	$(GO) test ./cmd/quorate -run '^TestReferenceAndManPagesAreCurrent$$' -update

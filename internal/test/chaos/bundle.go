@@ -65,7 +65,7 @@ type shippedRule struct {
 
 func loadBundle() (b *bundle, err error) {
 	b = &bundle{notify: []relay.Address{{URL: "generic://" + phoneHost + "/?template=json"}}}
-	b.present = newGrammar(nodeForms(), guestForms(), cephForms(), otherForms(), outlookForms(), meanings())
+	b.present = newGrammar(nodeForms(), unitForms(), guestForms(), cephForms(), otherForms(), outlookForms(), meanings())
 	b.past = newGrammar(historyForms())
 	small, err := b.pagerFiles(0)
 	if err != nil {

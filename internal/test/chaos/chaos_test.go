@@ -30,7 +30,7 @@ var (
 	listFile  = flag.String("list", "", "write each violation into this file")
 	knownFile = flag.String("known", "", "leave out the violations that an earlier run has written into this file")
 	timing    = flag.Int("timing", 0, "evaluate the rule groups at other times: 0, 1, 2 and so on")
-	update    = flag.Bool("update", false, "write the counts of the fixed seeds, if none has risen")
+	update    = flag.Bool("update", false, "write the counts of the fixed seeds, if none has risen, and the page about single faults")
 	stored    = flag.Bool("stored", false, "play the sequence of testdata/plans.txt that has this seed")
 	until     = flag.Duration("until", 0, "end each sequence at this time")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")

@@ -45,6 +45,7 @@ var claims = map[string]claim{
 	"StandaloneNodeDown":          of("node", nodeLost, exporterDown),
 	"CorosyncQdeviceFlapping":     of("", qdeviceFlaps, qdeviceRepeats).within(seriesLasts),
 	"NodeServiceFlapping":         of("node", serviceFlaps, corosyncRepeats).within(seriesLasts),
+	"NodeServiceDown":             of("node", serviceDown),
 	"CephDaemonFlapping":          of("ceph_daemon", daemonRepeats).within(seriesLasts),
 	"NetworkPortFlapping":         of("node", portRepeats).within(seriesLasts),
 

@@ -52,7 +52,12 @@ func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
 
 	results := explorer{options: options{skipViews: true}}.playAll(t, plans)
 	checkKnown(t, results, true)
-	if missing, _ := coverageOf(results).missing(testBundle(t)); missing != nil {
+
+	// Only the table of single faults breaks pmxcfs.
+	b := testBundle(t)
+	fired := coverageOf(results)
+	fired.add(playRow(t, b, rowCluster{idle: true}.breaks(unitPmxcfs, unitDead), outsideWithRelay).coverage)
+	if missing, _ := fired.missing(b); missing != nil {
 		t.Errorf("these alerts did not fire and end: %v", missing)
 	}
 }

@@ -27,6 +27,7 @@ const (
 	guestRuns       kind = "a guest runs"
 	guestWanted     kind = "a guest should run"
 	managerWorks    kind = "the HA manager works"
+	agentReports    kind = "the HA agent reports"
 	isMaster        kind = "a node is the HA master"
 	threeHostsUp    kind = "three hosts have OSDs that are up"
 	cephRecovers    kind = "Ceph moves data"
@@ -94,6 +95,7 @@ func (t *truth) observeFacts() {
 		t.note(w.master == n, subject{kind: isMaster, node: n})
 		t.note(n.exporterRuns, subject{kind: exporterRuns, node: n})
 		t.note(w.writes(n) && n.sendsStatus(), subject{kind: sendsStatus, node: n})
+		t.note(n.lrmWrites, subject{kind: agentReports, node: n})
 		t.note(n.apiAnswers(), subject{kind: apiAnswers, node: n})
 		t.note(n.on && w.reachesCeph(n), subject{kind: onCephNetwork, node: n})
 		t.note(!w.disksWork(n) || w.lastPathIsBroken(), subject{kind: disksHang, node: n})

@@ -135,6 +135,10 @@ func (s standIn) sample() promql.Sample {
 		values = append(values, -1)
 	}
 
+	if s.alert == "ReplicationFailed" { // the job is late
+		values = append(values, 0.5)
+	}
+
 	all := s.labelValues()
 	chosen := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -181,6 +185,12 @@ func (s standIn) labelValues() map[string][]string {
 		all["name"] = []string{"web"}
 		all["text"] = []string{"the HA agent of pve2 does not report"}
 		all["reason"] = []string{"HAAgentDown"}
+	case "NodeServiceDown":
+		all["daemon"] = []string{"chrony", "pve-ha-crm", "pvescheduler", "watchdog-mux"}
+	case "ReplicationFailed":
+		all["id"] = []string{"101-0"}
+	case "CephHealthWarning":
+		all["name"] = []string{"MDS_INSUFFICIENT_STANDBY"}
 	case "CephHealthError":
 		all["name"] = []string{"MDS_DAMAGE"}
 	case "CephPoolFull":

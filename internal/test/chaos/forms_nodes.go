@@ -148,7 +148,7 @@ func nodeForms() []form {
 			`Network corosync0 works through another port`,
 			`In the last {P} of its journal, (a network driver hung|a disk had I/O errors|a CPU or a task hung|a shutdown had begun|`+
 				`corosync (got no CPU time|had no link to a node|lost its token)|a network port lost its link|a corosync link went down|`+
-				`the kernel killed a process for lack of memory|an HA daemon ended without closing its watchdog|there was the fault \w+)`,
+				`the kernel killed a process for lack of memory|there was the fault \w+)`,
 		),
 	)
 }

@@ -126,7 +126,7 @@ func haRows() []singleFault {
 	}
 	noCRM := warns("NodeServiceDown", 7, "pve2", "pve-ha-crm")
 	noLRM := warns("HALRMDead", 5, "pve2", "pve-ha-lrm")
-	guestDown := pages("GuestDown", 6, haGuestName)
+	guestDown := pages("GuestDown", 6, haGuestName, "pve-ha-lrm")
 	return []singleFault{
 		master.breaks(unitCRM, unitDead).gives(startsAgain, startsAgain, reset(1)),
 		master.breaks(unitCRM, unitHangs).gives(startsAgain, startsAgain, reset(2)),
@@ -153,7 +153,7 @@ func cephRows() []singleFault {
 		c.harmless(unitMon, warns("CephMonDown", 8, "mon.pve2"), pages("CephMonQuorumAtRisk", 18, "pve2")),
 		c.harmless(unitMgr, warns("CephMgrStandbyLost", 18, "manager on pve2")),
 		c.harmless(unitOSD, warns("CephOSDDown", 8, "osd.2")),
-		c.harmless(unitMDS, warns("CephHealthWarning", 17, "MDS")),
+		c.harmless(unitMDS, warns("CephHealthWarning", 17, "ceph-mds")),
 	)
 }
 

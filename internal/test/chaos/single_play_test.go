@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -30,6 +31,17 @@ func TestSingleFaults(t *testing.T) {
 	b := testBundle(t)
 	for _, row := range singleFaults() {
 		t.Run(row.name(), func(t *testing.T) { playRow(t, b, row, outsideWithRelay).check(t) })
+	}
+}
+
+func TestSingleFaultsWithPagersOnTheNodes(t *testing.T) {
+	if os.Getenv("QUORATE_SOAK") == "" {
+		t.Skip("three pagers take three times as long: set QUORATE_SOAK=1")
+	}
+
+	b := testBundle(t)
+	for _, row := range singleFaults() {
+		t.Run(row.name(), func(t *testing.T) { playRow(t, b, row, onNodes).check(t) })
 	}
 }
 

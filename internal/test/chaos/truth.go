@@ -77,6 +77,8 @@ func (k kind) limit() time.Duration {
 		return 37 * minute
 	case disarmed, serviceFlaps, qdeviceFlaps:
 		return 67 * minute
+	case replicationLate:
+		return 95 * minute
 	case forgotten:
 		return 8*time.Hour + 7*minute
 	}

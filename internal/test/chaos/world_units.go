@@ -186,11 +186,14 @@ func (w *world) stepUnits(n *node) {
 	}
 }
 
+func unitIsBroken(u unit) kind { return kind(u + " is broken") }
+
 func (t *truth) observeUnits(n *node) {
-	if !n.on {
+	if !n.on || n.brokenUnit == "" {
 		return
 	}
 
+	t.note(true, subject{kind: unitIsBroken(n.brokenUnit), node: n})
 	t.addIf(!n.serves(unitPvestatd), subject{kind: statusStale, node: n})
 	t.addIf(!n.serves(unitPveproxy, unitPvedaemon), subject{kind: apiDown, node: n})
 	t.addIf(!n.agentRuns(), subject{kind: agentDead, node: n})
@@ -200,5 +203,5 @@ func (t *truth) observeUnits(n *node) {
 	t.addIf(!n.serves(unitScheduler), subject{kind: replicationLate, node: n})
 	t.addIf(!n.serves(unitMDS), subject{kind: mdsDown, node: n})
 	t.addIf(n.clockIsWrong, subject{kind: clockSkew, node: n})
-	t.addIf(n.brokenUnit != "" && n.lacks(n.brokenUnit), subject{kind: serviceDown, node: n})
+	t.addIf(n.lacks(n.brokenUnit), subject{kind: serviceDown, node: n})
 }
