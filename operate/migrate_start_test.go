@@ -142,3 +142,22 @@ func TestMigrateWhileAReadOfTheForecastFails(t *testing.T) {
 		}
 	}
 }
+
+// The VM has no pinned version, and has started after an update of QEMU that pve2 lacks.
+func TestAVMDoesNotMoveToAQEMUThatIsOlderThanItsRunningMachine(t *testing.T) {
+	const why = "QEMU on pve2 is too old for its machine type pc-q35-10.1+pve0"
+	w := newGuestLab(t, pvesim.V92)
+	w.InjectNewerQEMU("pve1", 100, 200)
+
+	_, err := w.c.Migrate(t.Context(), Move{VMID: 200, Target: "pve2"})
+	wantRefusal(t, err, "vm:200 (mail) cannot run on pve2: "+why+"; update pve2, or choose another node")
+
+	_, err = w.c.EnableMaintenance(t.Context(), Maintenance{Node: "pve1"})
+	wantRefusal(t, err, "HA cannot move vm:100 (dns) to the node that it chooses: "+why)
+	wantRefusal(t, err, "vm:200 (mail) cannot move")
+
+	w.InjectNewerQEMU("pve3")
+	if _, err := w.c.Migrate(t.Context(), Move{VMID: 200, Target: "pve3"}); err != nil {
+		t.Error(err)
+	}
+}

@@ -51,7 +51,8 @@ type GuestForecast struct {
 	// device, because the exporters of other nodes cannot check that on this node.
 	Here Outcome `json:"-"`
 
-	choices []string // the nodes that HA can try first
+	choices     []string // the nodes that HA can try first
+	replicaNode string   // the node of Replica; unlike Target, it is also set if the cluster allows no failover
 }
 
 // A FailoverIssue is a reason why a guest does not start, or may not start, on another node.

@@ -37,7 +37,7 @@ func (r *failover) tryNUMA(a *attempt, n pve.Need) {
 		Fix:  "change hostnodes" + orLimitNodes})
 }
 
-// tryMachine checks that QEMU on the target supports the machine version to which the VM is pinned.
+// tryMachine checks that QEMU on the target supports the machine version that the VM needs.
 func (a *attempt) tryMachine(needs pve.GuestNeeds) {
 	switch t := a.on; {
 	case needs.Machine == "":

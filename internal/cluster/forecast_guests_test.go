@@ -63,7 +63,7 @@ func TestVMsOnTheNewestNodeOfAMixedCluster(t *testing.T) {
 		for node, more := range map[string]string{"pve1": " avx512f md_clear hle vmx", "pve2": "", "pve3": ""} {
 			offer(node, func(o *pve.NodeOffer) {
 				o.CPU.Flags = strings.Fields(broadwell + more)
-				o.Machine = []int{9, 2}
+				o.Machine = []int{9, 2, 1}
 				o.Has["/sys/devices/system/node/node1"] = node == "pve1"
 			})(s)
 		}

@@ -298,7 +298,7 @@ func (s State) failoverRisks(losses []Loss) (all []Problem) {
 		for _, g := range l.Guests {
 			if age := s.At.Sub(g.Replica); !g.Replica.IsZero() && age > maxReplicaAge {
 				all = append(all, Problem{Code: ReplicaOld, Severity: Warning, Subject: g.ID,
-					Text: fmt.Sprintf("the replica of %s on %s is %s old", g.Guest, g.Target, human.Duration(age)),
+					Text: fmt.Sprintf("the replica of %s on %s is %s old", g.Guest, g.replicaNode, human.Duration(age)),
 					Fix:  "enable its replication job, or shorten its schedule"})
 			}
 

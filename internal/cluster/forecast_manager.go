@@ -106,6 +106,7 @@ func (r *failover) recover(v *service) GuestForecast {
 	g.FailsOn = start.failsOn
 	g.Notes = start.notes
 	g.Replica = start.replica
+	g.replicaNode = start.on.Name
 	g.add(start.issues...)
 
 	if g.Outcome != StaysOff {

@@ -46,6 +46,9 @@ func (f *forecaster) startOn(g pve.Guest, node string) StartForecast {
 	needs := s.Failover.Guests[g.VMID]
 	if g.MovesLive() {
 		needs.Needs = slices.DeleteFunc(slices.Clone(needs.Needs), pve.Need.IsCloudInitSnippet)
+		if needs.RunningMachine != "" && t.offer.Machine != nil {
+			needs.Machine = needs.RunningMachine
+		}
 	}
 	a := r.try(&service{HAService: pve.HAService{SID: g.SID(), Node: g.Node}, guest: g}, needs, &t)
 	for _, i := range a.issues {

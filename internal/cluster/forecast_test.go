@@ -299,3 +299,44 @@ func TestALackOfMemoryDoesNotHideWhatIsUnknown(t *testing.T) {
 		t.Errorf("the reasons are %+v, and unknown is %q", l.Reasons, l.AlsoUnknown)
 	}
 }
+
+func TestAnOldReplicaHasItsNodeAlsoIfNoFailoverIsPossible(t *testing.T) {
+	s := withGuest("scsi0: zfs:a", nil)
+	replicas(s.At.Add(-7*24*time.Hour).Unix(), "pve2", "pve3")(&s)
+	s.HA.Arming = pve.HADisarmed
+
+	risks := s.failoverRisks([]Loss{s.Loss("pve1")})
+	if len(risks) != 1 || risks[0].Text != "the replica of vm:100 on pve2 is 7d 0h old" {
+		t.Errorf("got %+v", risks)
+	}
+}
+
+func TestOnlyALiveMigrationNeedsTheRunningMachineVersion(t *testing.T) {
+	for machine, obstacles := range map[string]int{
+		"":                     0,
+		"pc":                   0,
+		"pc-i440fx-9.2+pve1":   0,
+		"pc-q35-4.0.1+pve0":    0,
+		"pc-q35-10.0+pve0":     0,
+		"pc-q35-10.0+pve1":     1,
+		"pc-q35-10.0+pve1.pxe": 1,
+		"pc-i440fx-10.1":       1,
+		"virt-11.0+pve0":       1,
+	} {
+		s := withGuest("", nil)
+		offer("pve2", func(o *pve.NodeOffer) { o.Machine = []int{10, 0} })(&s)
+		needs := s.Failover.Guests[100]
+		needs.RunningMachine = machine
+		s.Failover.Guests[100] = needs
+
+		if got := s.StartOn(s.Guests[0], "pve2").Obstacles; len(got) != obstacles {
+			t.Errorf("%s: a migration has the obstacles %+v", machine, got)
+		}
+		if got := s.PlannedLoss("pve1").Reasons; len(got) != obstacles {
+			t.Errorf("%s: a maintenance has the reasons %+v", machine, got)
+		}
+		if got := s.Loss("pve1").Guests[0]; got.Outcome != Starts {
+			t.Errorf("%s: after a failover, the guest %s", machine, got.Result())
+		}
+	}
+}

@@ -45,6 +45,8 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	if err := c.readLoss(ctx, &s, node, accept); err != nil {
 		return nil, err
 	}
+	c.readRunningMachines(ctx, &s, s.HAGuests(node))
+
 	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.PlannedLoss(node)
 	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))

@@ -12,7 +12,22 @@ import (
 // ReadStarts reads what StartOn needs to judge these guests on these nodes. It stores that in s.Failover, and so overwrites the result of
 // ReadFailover.
 func (c *Cluster) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, nodes []string) error {
-	return c.StateReader().ReadStarts(ctx, s, guests, nodes, forecastLimit)
+	if err := c.StateReader().ReadStarts(ctx, s, guests, nodes, forecastLimit); err != nil {
+		return err
+	}
+	c.readRunningMachines(ctx, s, guests)
+	return ctx.Err()
+}
+
+// readRunningMachines adds to s.Failover the machine versions that these guests need for a live migration.
+func (c *Cluster) readRunningMachines(ctx context.Context, s *cluster.State, guests []pve.Guest) {
+	if s.Failover == nil || s.BeforeUpdates {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
+	defer cancel()
+	s.Failover = s.Failover.WithRunningMachines(ctx, c.Nodes.API(s.Reader), guests)
 }
 
 // StartOn returns the forecast of whether a guest can start on another node. It also returns an error if the forecast is unknown

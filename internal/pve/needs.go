@@ -88,6 +88,8 @@ type GuestNeeds struct {
 	FirstCPU int      // the lowest CPU in the affinity of a VM
 	Machine  string   // the machine type of a VM, if it has a version: pc-q35-9.0
 	Balloon  int64    // see Guest.Balloon
+	// RunningMachine is the machine type with which a VM runs, and which it keeps in a live migration. See Failover.WithRunningMachines.
+	RunningMachine string
 	// UnusedOn are the storages of the guest's unused disks. A start does not need these storages, but a migration does.
 	UnusedOn []string
 }

@@ -90,7 +90,11 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 			if i.Code == cluster.FailoverUnknown {
 				text = fmt.Sprintf("%s may not run on %s: %s", g, m.Target, i.Text)
 			}
-			reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptFailover, i.Code, "%s; choose another node", text)...)
+			fix := "choose another node"
+			if i.Code == cluster.QEMUTooOld {
+				fix = "update " + m.Target + ", or choose another node"
+			}
+			reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptFailover, i.Code, "%s; %s", text, fix)...)
 		}
 	}
 

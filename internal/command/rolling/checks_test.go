@@ -271,3 +271,17 @@ func TestRollingUpdateNamesAGuestThatAnEarlierRebootOfItsLastNodeHasLeftOff(t *t
 	}
 	operatelab.WantWords(t, r.Text(), "! vm:200")
 }
+
+// pve2 is the first node in turn. pve1 is the last, so the other nodes have their updates before its VM moves.
+func TestANewerMachineVersionBlocksOnlyTheFirstNode(t *testing.T) {
+	for node, blocks := range map[int]bool{1: false, 2: true} {
+		l := newRollingLab(t, pvesim.V92)
+		l.addGuest(pvesim.Guest{VMID: 300, Node: node})
+		l.InjectNewerQEMU(fmt.Sprint("pve", node), 300)
+
+		plan, err := Plan(t.Context(), l.Cluster, Update{})
+		if err != nil || plan.OK() == blocks || strings.Contains(plan.Text(), "too old for its machine type") != blocks {
+			t.Errorf("pve%d: %v, %+v", node, err, plan)
+		}
+	}
+}
