@@ -567,12 +567,17 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 		c.Needed[h.Label("hostname")] = needed == 1
 	}
 
+	classes := map[string]string{}
+	for o := range r.Each(metricname.CephOSDMetadata) {
+		classes[o.Label("ceph_daemon")] = o.Label("device_class")
+	}
+
 	var osds []pve.OSD
 	in := r.By(metricname.CephOSDIn, "ceph_daemon")
 	for o, up := range r.Each(metricname.CephOSDUp) {
 		daemon := o.Label("ceph_daemon")
 		id, _ := pve.ParseOSDID(daemon)
-		osds = append(osds, pve.OSD{ID: int(id), Node: hosts[daemon], Up: up == 1, In: in[daemon] == 1})
+		osds = append(osds, pve.OSD{ID: int(id), Node: hosts[daemon], Class: classes[daemon], Up: up == 1, In: in[daemon] == 1})
 	}
 	c.SetOSDs(osds)
 }

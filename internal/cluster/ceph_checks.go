@@ -30,12 +30,12 @@ func (k Check) explanation() string {
 // checkAlert returns the alert that reports a health check, and its severity.
 func checkAlert(k Check) (Code, Severity) {
 	switch row := k.definition(); {
-	case row.KeyType:
+	case row.Alert != "" && !row.Critical: // also for HEALTH_ERR, which Ceph gives to a scrub error or a failed module of the manager
 		return Code(row.Alert), Warning
 	case row.Critical || k.Error:
 		return cmp.Or(Code(row.Alert), CephHealthError), Critical
 	default:
-		return cmp.Or(Code(row.Alert), CephHealthWarning), Warning
+		return CephHealthWarning, Warning
 	}
 }
 

@@ -248,3 +248,17 @@ func TestTheRepairOfQuorumNamesOfflineNodesOnlyIfThereAreSome(t *testing.T) {
 		}
 	}
 }
+
+// The metrics have only the code of a health check, and not Ceph's message.
+func TestAHealthCheckWithoutAMessageGetsTheTextOfTheTable(t *testing.T) {
+	for code, want := range map[string]string{
+		"OSD_SCRUB_ERRORS": "Ceph reports OSD_SCRUB_ERRORS: copies of some data are damaged",
+		"A_NEW_CHECK":      "Ceph reports A_NEW_CHECK: see `ceph health detail`",
+	} {
+		s := named()
+		s.Ceph.Checks = []Check{{Code: code}}
+		if got := s.Problems()[0].Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -118,13 +118,21 @@ func (s State) osdProblem(node, disk string, osds []pve.OSD) Problem {
 
 	if !p.IsEffect() && !slices.ContainsFunc(osds, func(o pve.OSD) bool { return o.In }) {
 		p.Text += " and out"
-		p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
+		if s.Ceph.hasAllData() {
+			p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
+		}
 	}
 	if disk != "" && !p.IsEffect() {
 		p.object = disk
 		p.Cause = Cause{Code: DiskLost, Subject: node, Object: disk}
 	}
 	return p
+}
+
+// hasAllData reports whether the OSDs that are up are known to serve all data.
+func (c *Ceph) hasAllData() bool {
+	isKnown := !c.NoPGs && c.UnknownPGs+c.Stale == 0
+	return isKnown && c.BlockedPGs() == 0 && !c.hasCheck(cephhealth.ObjectUnfound)
 }
 
 // BlockedPGs returns the number of placement groups that guests cannot use. For a moment, placement groups peer after each change, are
@@ -141,7 +149,7 @@ func (c *Ceph) BlockedPGs() int {
 
 // hasTooFewOSDs estimates from the OSD map whether a pool has fewer copies left than its min_size. It is false while a manager reports the
 // placement groups, because no estimate is needed then. The estimate assumes one copy on each host, so it ignores pools with more copies
-// than hosts.
+// than hosts. The rule quorate:ceph_pool_copies_left makes the same estimate.
 func (c *Ceph) hasTooFewOSDs() bool {
 	if !c.Runs() || !c.NoPGs {
 		return false
@@ -149,7 +157,6 @@ func (c *Ceph) hasTooFewOSDs() bool {
 
 	hosts := map[string]bool{}
 	withData := map[string]bool{}
-	serving := map[string]bool{}
 	for _, o := range c.OSDs {
 		if o.Node == "" { // the OSD has never started
 			continue
@@ -158,21 +165,31 @@ func (c *Ceph) hasTooFewOSDs() bool {
 		if o.In {
 			withData[o.Node] = true
 		}
-		if o.In && o.Up {
-			serving[o.Node] = true
-		}
 	}
 
-	lost := len(withData) - len(serving)
+	lost := c.mostLostCopies()
 	return slices.ContainsFunc(c.Pools, func(p pve.Pool) bool {
 		if p.Name == ".mgr" { // no guest uses the pool of the manager
 			return false
 		}
 		hasOneCopyPerHost := p.Size > 0 && p.Size <= len(hosts)
-		// In the worst case, each lost host had one copy of the same placement group.
 		fewestCopiesLeft := min(p.Size, len(withData)) - lost
 		return hasOneCopyPerHost && fewestCopiesLeft < p.MinSize
 	})
+}
+
+// mostLostCopies estimates how many copies the worst placement group has lost: one for each host with an OSD that is down and in. It
+// assumes that OSDs of different device classes share no placement group.
+func (c *Ceph) mostLostCopies() (most int) {
+	hostsByClass := map[string][]string{}
+	for _, o := range c.OSDs {
+		isLost := o.In && !o.Up && o.Node != ""
+		if isLost && !slices.Contains(hostsByClass[o.Class], o.Node) {
+			hostsByClass[o.Class] = append(hostsByClass[o.Class], o.Node)
+			most = max(most, len(hostsByClass[o.Class]))
+		}
+	}
+	return most
 }
 
 // isIOBlocked reports whether inactive placement groups, lost OSDs or an OSD flag keep guests from reading and writing.
@@ -315,7 +332,7 @@ func (s State) checkProblems(found []Problem) (all []Problem) {
 		switch {
 		case len(flags) > 0 && messageLacksFlags:
 			p.Text += ": " + flagList(flags)
-		case k.Message != "" || k.definition().CephFS:
+		default:
 			p.Text += ": " + k.explanation()
 		}
 		if k.Code == FlagsCheck {

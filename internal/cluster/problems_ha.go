@@ -105,6 +105,7 @@ func (s State) managerProblems() []Problem {
 	switch {
 	case s.isDisarmed():
 		p.Code = HADisarmed
+		p.Severity = Warning
 		p.Cause = s.afterShutdown()
 		p.Text += ": no guest fails over"
 	case s.isOffline(s.HA.Master) && len(s.HA.Services) > 0 && !late:

@@ -85,12 +85,12 @@ critical GuestStorageLost: storage rbd is not available on pve3, and 1 running g
 - critical vm:104: storage rbd: not available on pve3
 `},
 		{"an OSD is full", func(s *State) { s.Ceph.Checks = []Check{{Code: "OSD_FULL"}} }, `
-critical CephOSDFull: Ceph reports OSD_FULL
+critical CephOSDFull: Ceph reports OSD_FULL: an OSD is full, and writes stop
 - critical storage rbd: writes are blocked
 - critical vm:104: storage rbd: writes are blocked
 `},
 		{"a pool is full", func(s *State) { s.Ceph.Checks = []Check{{Code: "POOL_FULL"}} }, `
-critical CephPoolFull: Ceph reports POOL_FULL
+critical CephPoolFull: Ceph reports POOL_FULL: a pool is full, and writes stop
 - warning storage rbd: a pool in Ceph is full
 - unknown vm:104: may hang
 `},
@@ -218,6 +218,47 @@ func TestNoRestartIsPromisedThatTheForecastRulesOut(t *testing.T) {
 		powerOff(&s, "pve1", 40*time.Second)
 		if got := lines(s); !strings.Contains(got, want) {
 			t.Errorf("%q: got%swant %s", config, got, want)
+		}
+	}
+}
+
+func TestOneOSDOnEachOfTwoHostsBlocksDataWithoutAManager(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		second  pve.OSD
+		blocked bool
+	}{
+		{"another host", pve.OSD{ID: 4, Node: "pve2", Class: "ssd", In: true}, true},
+		{"the same host", pve.OSD{ID: 4, Node: "pve1", Class: "ssd", In: true}, false},
+		{"another class", pve.OSD{ID: 4, Node: "pve2", Class: "hdd", In: true}, false},
+		{"it is out", pve.OSD{ID: 4, Node: "pve2", Class: "ssd"}, false},
+	} {
+		s := withDisks()
+		s.Reader = "pve3"
+		s.Ceph.NoPGs = true
+		s.Ceph.Pools = []pve.Pool{{Name: "rbd", Size: 3, MinSize: 2}}
+		s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: 3, Node: "pve1", Class: "ssd", In: true}, tt.second)
+
+		rows := badRows(s)
+		hasAffectedGuests := s.GuestsWithoutStorage() != nil
+		if strings.Contains(rows, "critical CephPGsInactive") != tt.blocked || hasAffectedGuests != tt.blocked {
+			t.Errorf("%s: want blocked data: %t; got:%s", tt.name, tt.blocked, rows)
+		}
+	}
+}
+
+func TestCephDoesNotDoWithoutOSDsThatItsDataMayNeed(t *testing.T) {
+	for name, change := range map[string]func(*Ceph){
+		"inactive placement groups": func(c *Ceph) { c.CountPGs("undersized+peered", 32) },
+		"unknown placement groups":  func(c *Ceph) { c.UnknownPGs = 32 },
+		"unfound objects":           func(c *Ceph) { c.Checks = []Check{{Code: "OBJECT_UNFOUND"}} },
+		"no manager":                func(c *Ceph) { c.NoPGs = true },
+	} {
+		s := named()
+		s.Ceph.OSDs[1] = pve.OSD{ID: 1, Node: "pve2"}
+		change(s.Ceph)
+		if got := lines(s); !strings.Contains(got, "osd.1 on pve2 is down and out\n") {
+			t.Errorf("%s:%s", name, got)
 		}
 	}
 }

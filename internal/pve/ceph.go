@@ -195,6 +195,7 @@ func ReadCephDaemons(ctx context.Context, api API, node, kind string) ([]CephDae
 type OSD struct {
 	ID     int
 	Node   string
+	Class  string // the device class, such as ssd; "" if it has none
 	Up, In bool
 }
 
@@ -213,7 +214,7 @@ type crushNode struct {
 // appendOSDs appends the OSDs at or below n to all.
 func (n crushNode) appendOSDs(all []OSD) []OSD {
 	if n.Type == "osd" {
-		return append(all, OSD{ID: int(n.ID.V), Node: n.Host, Up: n.Status == "up", In: n.In.V})
+		return append(all, OSD{ID: int(n.ID.V), Node: n.Host, Class: n.Class, Up: n.Status == "up", In: n.In.V})
 	}
 	for _, child := range n.Children {
 		all = child.appendOSDs(all)

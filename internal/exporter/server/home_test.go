@@ -140,7 +140,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		},
 		"Ceph warns": {
 			text:     with(healthy, `ceph_health_status 1`, `ceph_health_detail{name="OSD_DOWN",severity="HEALTH_WARN"} 1`, `ceph_health_detail{name="PG_DEGRADED",severity="HEALTH_WARN"} 0`),
-			problems: []string{"Ceph reports OSD_DOWN"},
+			problems: []string{"Ceph reports OSD_DOWN: an OSD is down"},
 		},
 		"placement groups are inactive": {
 			text:     with(healthy, `ceph_pg_active{pool_id="1"} 10`, `ceph_pg_clean{pool_id="1"} 10`, `ceph_pg_peering{pool_id="1"} 2`),
