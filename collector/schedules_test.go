@@ -13,8 +13,8 @@ import (
 
 func TestSchedulesOfGuests(t *testing.T) {
 	guests := []watch.GuestSchedule{
-		{ID: "lxc/101"},
-		{ID: "qemu/100", Jobs: 2, Created: time.Unix(100, 0), Due: []watch.DueBackup{
+		{ID: "lxc/101", OtherJobNodes: []string{"pve2"}},
+		{ID: "qemu/100", Jobs: 2, OtherJobNodes: []string{"pve2"}, Created: time.Unix(100, 0), Due: []watch.DueBackup{
 			{Storage: "nas", At: time.Unix(900, 0), Since: time.Unix(200, 0)}, {Storage: "pbs", Since: time.Unix(950, 0)},
 		}},
 	}
@@ -22,6 +22,7 @@ func TestSchedulesOfGuests(t *testing.T) {
 	const want = `
 quorate_guest_backup_due_timestamp_seconds{id="qemu/100",storage="nas"} 900
 quorate_guest_backup_due_timestamp_seconds{id="qemu/100",storage="pbs"} 0
+quorate_guest_backup_job_elsewhere_info{id="lxc/101",job_node="pve2"} 1
 quorate_guest_backup_jobs{id="lxc/101"} 0
 quorate_guest_backup_jobs{id="qemu/100"} 2
 quorate_guest_backup_scheduled_timestamp_seconds{id="qemu/100",storage="nas"} 200

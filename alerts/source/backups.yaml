@@ -1,5 +1,10 @@
 # Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
 macros:
+  # The dot gets the other nodes to which the backup jobs of the guest are limited. The caller adds {{ else }} or {{ end }}.
+  - name: with_other_job_nodes
+    text: >-
+      {{ with printf "group by (job_node) (quorate_guest_backup_job_elsewhere_info{cluster=%q, id=%q})" (or $labels.cluster "") $labels.id | query | sortByLabel "job_node" }}
+
   - name: without_numbers
     text: pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+"} and pve_disk_size_bytes{id=~"storage/.+"} > 0)
 
@@ -160,11 +165,12 @@ groups:
         severity: warning
         title: >-
           Guest $id($labels.id) is in no
-          {{ if gt $value 1.0 }}enabled {{ end }}backup job
+          $with_other_job_nodes()backup job for its node{{ else }}{{ if gt $value 1.0 }}enabled {{ end }}backup job{{ end }}
         end: guest $id($labels.id) no longer needs a backup job
         description: >-
-          $id($labels.id) runs, but has not been in
-          {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.
+          $with_other_job_nodes()The backup job of $id($labels.id) runs only on $list({{ .Labels.job_node }}), and the guest is on another node.
+          {{- else }}$id($labels.id) runs, but has not been in
+          {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day.{{ end }} If its data is lost, you cannot restore it.
 
       # Guests that a scheduled run has not saved. The value is the age of the last backup task, or 0 if there is none. A guest without
       # any counts only if it was in the job at that run.
@@ -268,7 +274,10 @@ groups:
         for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         threshold: {value: 2, min: 1, max: 100, meaning: 'failed runs in a row'}
         severity: warning
-        title: 'Replication job {{ $labels.id }} fails'
+        title: >-
+          Replication job {{ $labels.id }}
+          {{- with printf "pve_replication_info{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
+          of $id(.Labels.guest)$name_of(.Labels.guest) to {{ .Labels.target | reReplaceAll "^node/" "" }}{{ end }}{{ end }} fails
         end: replication job {{ $labels.id }} no longer fails
         description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if eq $value 1.0 }}failed in its last run{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
 

@@ -151,6 +151,7 @@ tests:
       - {series: 'pve_not_backed_up_total{job="proxmox",instance="pve1:9221",id="cluster/a"}', values: '0x310'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '0x99 stale _x9 0x189 1x10'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '0x310'}
+      - {series: 'quorate_guest_backup_job_elsewhere_info{job="proxmox",instance="pve1:9221",id="qemu/100",job_node="pve2"}', values: '_x293 1x5'}
     alert_rule_test:
       - {eval_time: 23h, alertname: GuestNotBackedUp, exp_alerts: []}
       - eval_time: 1450m
@@ -160,5 +161,13 @@ tests:
             exp_annotations:
               summary: 'Guest vm:100 is in no enabled backup job'
               description: 'vm:100 runs, but has not been in an enabled backup job for a day. If its data is lost, you cannot restore it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
+      - eval_time: 1480m # a job was enabled, but it is limited to another node
+        alertname: GuestNotBackedUp
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
+            exp_annotations:
+              summary: 'Guest vm:100 is in no backup job for its node'
+              description: 'The backup job of vm:100 runs only on pve2, and the guest is on another node. If its data is lost, you cannot restore it.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
       - {eval_time: 1510m, alertname: GuestNotBackedUp, exp_alerts: []}

@@ -83,6 +83,8 @@ tests:
     interval: 5m
     input_series:
       - {series: 'pve_replication_failed_syncs{cluster="east",job="proxmox",instance="pve1:9221",id="100-0"}', values: '0 1 1 2x20'}
+      - {series: 'pve_replication_info{cluster="east",job="proxmox",instance="pve1:9221",id="100-0",type="local",source="node/pve1",target="node/pve2",guest="qemu/100"}', values: '1x20'}
+      - {series: 'pve_guest_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1",name="mail"}', values: '1x20'}
       - {series: 'pve_replication_failed_syncs{cluster="east",job="proxmox",instance="pve1:9221",id="101-0"}', values: '0x20'}
     alert_rule_test:
       - {eval_time: 40m, alertname: ReplicationFailed, exp_alerts: []}
@@ -91,7 +93,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, cluster: east, id: '100-0'}
             exp_annotations:
-              summary: 'Replication job 100-0 fails (east)'
+              summary: 'Replication job 100-0 of vm:100 (mail) to pve2 fails (east)'
               description: 'The job failed 2 times in a row, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
 

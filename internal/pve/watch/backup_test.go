@@ -237,3 +237,11 @@ func TestABackupThatAPowerFailureEndedIsNotAsNewAsTheNextBoot(t *testing.T) {
 	addBackupTask(fsys, 100, 900, "unexpected status", "")
 	expectSaved(t, newTaskWatch(fsys, 1000), 100, false)
 }
+
+func TestAGuestHasTheNodesOfTheJobsThatItHasLeft(t *testing.T) {
+	c := newBackupCluster(t, map[string]string{"jobs.cfg": jobSection("schedule daily", "vmid 100", "node pve2")})
+	guests := c.expect(0, "lxc/101 0; qemu/100 0")
+	if got := fmt.Sprint(guests[0].OtherJobNodes, guests[1].OtherJobNodes); got != "[] [pve2]" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -35,6 +35,8 @@ type GuestSchedule struct {
 	Jobs    int       // the number of enabled jobs that select the guest and will run again
 	Created time.Time // zero if unknown; older backups belong to an earlier guest with the same VMID
 	Due     []DueBackup
+	// OtherJobNodes are the nodes of the jobs that would select the guest, but are limited to another node.
+	OtherJobNodes []string
 }
 
 // A DueBackup is the backup that a guest should have on a storage.
@@ -187,6 +189,9 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 	var selections []selection
 	for _, j := range jobs {
 		if !j.selects(vmid, g.node) {
+			if j.selects(vmid, j.node) && !slices.Contains(s.OtherJobNodes, j.node) {
+				s.OtherJobNodes = append(s.OtherJobNodes, j.node)
+			}
 			continue
 		}
 
