@@ -19,7 +19,7 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	r.Networks = f.ClusterNetworks()
 	r.Agents = s.haLRMs()
 
-	for _, g := range r.GuestsWithoutStorage() {
+	for _, g := range s.exporter.withLastDisks(r.State).GuestsWithoutStorage() {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
 	}
 	for _, g := range r.GuestsOnSilentCeph() {
@@ -28,6 +28,18 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	for _, g := range r.GuestsBeforeReset(r.Reader) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset")
 	}
+}
+
+// withLastDisks remembers on which storages the guests have disks, and adds that to a state without quorum, which lacks it. For the guests
+// that run on this node it stays true, because their configuration cannot change without quorum.
+func (e *Exporter) withLastDisks(state cluster.State) cluster.State {
+	switch {
+	case state.Failover != nil:
+		e.failover.Store(state.Failover)
+	case !state.HasQuorum():
+		state.Failover = e.failover.Load()
+	}
+	return state
 }
 
 // haLRMs returns the last status of each node's HA local resource manager. If this node has lost quorum, the statuses are from before that

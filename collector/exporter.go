@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -50,6 +51,7 @@ type Exporter struct {
 	droppedLog *source.ChangeLog
 	ceph       atomic.Pointer[seenCeph]           // from the last scrape that included Ceph
 	cephAnswer atomic.Pointer[seenCeph]           // from the last scrape in which Ceph answered
+	failover   atomic.Pointer[pve.Failover]       // from the last scrape that had it, which needs quorum
 	guests     atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
 	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
 	states     seenStates
