@@ -257,3 +257,13 @@ func TestTheStartTriesTheGuestsOfANodeThatHasMissedTheShutdown(t *testing.T) {
 func TestTheStartEndsAnHAErrorWhenTheStorageWorks(t *testing.T) {
 	explore(t, []uint64{941467}, newPlan, func(v violation) bool { return v.check != "idle" })
 }
+
+// A rolling update stops vm:100 for a reboot, and then the power fails. The start after the shutdown restores the HA state "stopped".
+func TestAnUpdateStartsTheGuestThatItStoppedBeforeAPowerCut(t *testing.T) {
+	w := playPlan(t, newPlan(7200177))
+	story := w.story(len(w.diary))
+	_, afterStart, _ := strings.Cut(story, "runs again")
+	if !strings.Contains(afterStart, "let HA start vm:100") || len(w.guestsOff()) > 0 {
+		t.Errorf("the update does not start the guest:\n%s", story)
+	}
+}
