@@ -120,7 +120,7 @@ groups:
           and on (cluster) up
         for: 0m # Ceph refuses writes from this moment on
         severity: critical
-        title: "An OSD is full and Ceph refuses writes"
+        title: "Guests hang because an OSD is full"
         end: no OSD is full
         description: >-
           {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
@@ -175,8 +175,7 @@ groups:
         for: 1m # Ceph checks quotas every few seconds, and deleted data is counted a moment later
         severity: critical
         title: >-
-          {{ with $labels.pool }}Ceph pool {{ . }}{{ else }}A Ceph pool{{ end }} is full and refuses
-          writes
+          Guests hang when they write to {{ with $labels.pool }}the full Ceph pool {{ . }}{{ else }}a full Ceph pool{{ end }}
         end: '{{ with $labels.pool }}Ceph pool {{ . }} is no longer{{ else }}no Ceph pool is{{ end }} full'
         description: >-
           {{ with $labels.pool }}Pool {{ . }} has reached its quota.{{ else }}Ceph raises the health check

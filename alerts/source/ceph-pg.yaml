@@ -62,12 +62,13 @@ groups:
           Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}.
           They become inactive if one more host or OSD with such a copy fails.$degraded_pgs()
 
-      # Silent while recovery makes progress, however long it takes. It does not begin during a maintenance (noout).
+      # It does not begin while the number falls, however long that takes, or during a maintenance (noout). A lower number does not end
+      # it, because Ceph may only have restored the copies of a second fault.
       - alert: CephPGsUndersized
         fault: |
           cluster:ceph_pg_undersized:sum == 0
-          or 0 * (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m)
-          or cluster:ceph_pg_undersized:sum unless cluster:ceph_maintenance:bool
+          or cluster:ceph_pg_undersized:sum
+          unless (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m or cluster:ceph_maintenance:bool)
         recorded_as: quorate:ceph_undersized
         hold: 1d
         while: on (cluster) up
@@ -77,8 +78,8 @@ groups:
         title: "Some data in Ceph has too few copies"
         end: Ceph no longer lacks a place for copies
         description: >-
-          Ceph has no place for the missing copies, so their number does not fall.{{ with $value }} Undersized placement
-          groups (PGs): {{ . }}.{{ end }}
+          {{ with $value }}Ceph has no place for the missing copies, so their number does not fall. Undersized placement
+          groups (PGs): {{ . }}.{{ else }}Ceph has not yet reported that all copies are back.{{ end }}
 
       # 0 while the number of missing copies reaches new lows.
       - record: quorate:ceph_copies_return

@@ -579,7 +579,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph, cluster: east}
             exp_annotations:
-              summary: 'An OSD is full and Ceph refuses writes (east)'
+              summary: 'Guests hang because an OSD is full (east)'
               description: 'The fullest OSD is at least 96% full. Guests with data on a full OSD hang at their next write.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md'
       - eval_time: 90m
@@ -605,7 +605,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'An OSD is full and Ceph refuses writes'
+              summary: 'Guests hang because an OSD is full'
               description: 'The fullest OSD is at least 95% full. Guests with data on a full OSD hang at their next write.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md'
   - name: 'an OSD is backfillfull'
@@ -775,7 +775,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph, pool_id: 7, pool: iso}
             exp_annotations:
-              summary: 'Ceph pool iso is full and refuses writes'
+              summary: 'Guests hang when they write to the full Ceph pool iso'
               description: 'Pool iso has reached its quota. Guests with disks in this pool cannot write.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md'
       - eval_time: 60m
@@ -795,7 +795,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'A Ceph pool is full and refuses writes'
+              summary: 'Guests hang when they write to a full Ceph pool'
               description: 'Ceph raises the health check POOL_FULL. Guests with disks in this pool cannot write.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md'
   - name: 'pools near their quota, and near the end of their OSDs'

@@ -140,3 +140,16 @@ tests:
       - expr: 'group by (alertname) (ALERTS{alertname=~"CephSlowOps", alertstate="firing"})'
         eval_time: 18m
         exp_samples: [{labels: '{alertname="CephSlowOps"}', value: 1}]
+
+  - name: one PG stays undersized, while Ceph restores the copies of an OSD that has failed too
+    interval: 1m
+    input_series:
+      - {series: 'up{job="proxmox", instance="pve1:9921"}', values: '1x80'}
+      - {series: 'ceph_pg_undersized{job="proxmox", instance="pve1:9921", pool_id="1"}', values: '1x34 10x9 1x24 0x10'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="CephPGsUndersized", alertstate="firing"}[34m30s])
+        eval_time: 69m
+        exp_samples:
+          - {labels: '{alertname="CephPGsUndersized", alertstate="firing", severity="warning", subject="ceph"}', value: 35}
+    alert_rule_test:
+      - {eval_time: 71m, alertname: CephPGsUndersized}

@@ -131,3 +131,18 @@ func TestFixedSeedsGetNoWorse(t *testing.T) {
 		t.Errorf("there are fewer violations. Store that with `%s`.\n%s", updateCommand, changes)
 	}
 }
+
+// These sequences had harm with one or two faults: messages omitted guests, or an alert ended too early.
+func TestFixedSeedsThatWereRepairedHaveNoHarm(t *testing.T) {
+	if os.Getenv("QUORATE_SOAK") == "" {
+		t.Skip("takes a minute: set QUORATE_SOAK=1")
+	}
+
+	var plans []plan
+	for _, seed := range []uint64{930033, 7100031, 7100046, 7100078, 7100098, 7100127} {
+		plans = append(plans, plansFrom(seed, 1)...)
+	}
+	for _, line := range tallyOf(explorer{}.playAll(t, plans)).harm {
+		t.Error(line)
+	}
+}
