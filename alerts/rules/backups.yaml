@@ -159,9 +159,9 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          description: '{{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs, but has not been in {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.'
+          description: '{{ with printf "group by (job_node) (quorate_guest_backup_job_elsewhere_info{cluster=%q, id=%q, job=~''proxmox|ceph|quorate-ceph''})" (or $labels.cluster "") $labels.id | query | sortByLabel "job_node" }}The backup job of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs only on {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.job_node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}, and the guest is on another node. {{- else }}{{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs, but has not been in {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day.{{ end }} If its data is lost, you cannot restore it.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
-          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is in no {{ if gt $value 1.0 }}enabled {{ end }}backup job{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is in no {{ with printf "group by (job_node) (quorate_guest_backup_job_elsewhere_info{cluster=%q, id=%q, job=~'proxmox|ceph|quorate-ceph'})" (or $labels.cluster "") $labels.id | query | sortByLabel "job_node" }}backup job for its node{{ else }}{{ if gt $value 1.0 }}enabled {{ end }}backup job{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # Guests that a scheduled run has not saved. The value is the age of the last backup task, or 0 if there is none. A guest without
       # any counts only if it was in the job at that run.
@@ -284,7 +284,7 @@ groups:
         annotations:
           description: The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if eq $value 1.0 }}failed in its last run{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
-          summary: Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Replication job {{ $labels.id }} {{- with printf "pve_replication_info{cluster=%q, id=%q, job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} of {{ .Labels.guest | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") .Labels.guest | query }} ({{ . | first | label "name" }}){{ end }} to {{ .Labels.target | reReplaceAll "^node/" "" }}{{ end }}{{ end }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
 
   - name: quorate-storages
     interval: 15s

@@ -151,7 +151,7 @@ groups:
         annotations:
           description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) (ceph_osd_full_ratio{cluster=%[1]q, job=~''.+''} unless (ceph_osd_full_ratio{job!~''proxmox|ceph|quorate-ceph''} unless on (cluster, job, instance) quorate_source_up{job!~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
-          summary: An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Guests hang because an OSD is full{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       - alert: CephOSDBackfillFull
         expr: max by (cluster) ((((last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[2h]) or last_over_time(quorate:ceph_check:last_1d{name=~"OSD_(BACKFILL)?FULL"}[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}))
@@ -204,7 +204,7 @@ groups:
         annotations:
           description: '{{ with $labels.pool }}Pool {{ . }} has reached its quota.{{ else }}Ceph raises the health check POOL_FULL.{{ end }} Guests with disks in this pool cannot write.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md
-          summary: '{{ with $labels.pool }}Ceph pool {{ . }}{{ else }}A Ceph pool{{ end }} is full and refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: Guests hang when they write to {{ with $labels.pool }}the full Ceph pool {{ . }}{{ else }}a full Ceph pool{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # The fault that CephPoolNearFull reports.
       - record: quorate:ceph_pool_near_full:seen

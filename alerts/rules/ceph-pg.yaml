@@ -83,8 +83,8 @@ groups:
       - record: quorate:ceph_undersized
         expr: |-
           cluster:ceph_pg_undersized:sum == 0
-          or 0 * (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m)
-          or cluster:ceph_pg_undersized:sum unless cluster:ceph_maintenance:bool
+          or cluster:ceph_pg_undersized:sum
+          unless (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m or cluster:ceph_maintenance:bool)
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephPGsUndersized reads the last value.
       - record: quorate:ceph_undersized:lasting
@@ -92,7 +92,8 @@ groups:
           min_over_time(quorate:ceph_undersized[30m]) == 0
           or quorate:ceph_undersized and quorate:ceph_undersized offset 30m > 0
 
-      # Silent while recovery makes progress, however long it takes. It does not begin during a maintenance (noout).
+      # It does not begin while the number falls, however long that takes, or during a maintenance (noout). A lower number does not end
+      # it, because Ceph may only have restored the copies of a second fault.
       - alert: CephPGsUndersized
         expr: |-
           (quorate:ceph_undersized > 0
@@ -102,7 +103,7 @@ groups:
           severity: warning
           subject: ceph
         annotations:
-          description: 'Ceph has no place for the missing copies, so their number does not fall.{{ with $value }} Undersized placement groups (PGs): {{ . }}.{{ end }}'
+          description: '{{ with $value }}Ceph has no place for the missing copies, so their number does not fall. Undersized placement groups (PGs): {{ . }}.{{ else }}Ceph has not yet reported that all copies are back.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md
           summary: Some data in Ceph has too few copies{{ with $labels.cluster }} ({{ . }}){{ end }}
 
