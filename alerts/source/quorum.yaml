@@ -126,7 +126,9 @@ groups:
           $nodes().
           {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}$counted(node still answers, nodes still answer) in Ceph:
           $nodes().
-          {{ end }}
+          {{ with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) and on (node) (%s))" $silent $alive | query | sortByLabel "id" }}$counted(guest, guests) there may still run:
+          $guests().
+          {{ end }}{{ end }}
           {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}$counted(guest, guests) may be off:
           $guests().
           {{ end }}{{ end }}You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.

@@ -29,7 +29,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'No quorum on pve1: cut off from pve2, pve3 (a)'
-              description: '2 nodes do not answer: pve2, pve3. 2 nodes still answer in Ceph: pve2, pve3. You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: '2 nodes do not answer: pve2, pve3. 2 nodes still answer in Ceph: pve2, pve3. 2 guests there may still run: vm:102 (web2), vm:103 (web3). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: on pve2, the guests of pve1 are not called off
