@@ -56,15 +56,22 @@ func (m Message) writeEndBody(b *bodyBuilder, firing, ended []Alert, now time.Ti
 }
 
 // periodText returns the line that says when the fault of a resolved alert began or was first seen, and when it ended if that is known.
+// A pager that was reset can verify a repair without knowing its time. It then gives the longest possible duration.
 func (a Alert) periodText(now time.Time) string {
 	withoutEnd := "It was seen at %s."
+	withLimit := "It was seen at %s, and ended within %s."
 	withEnd := "Seen from %s to %s (%s)."
 	if a.faultTime.Kind == collector.FaultStart {
 		withoutEnd = "It began at %s."
+		withLimit = "It began at %s, and ended within %s."
 		withEnd = "From %s to %s (%s)."
 	}
+
 	from := human.Clock(a.faultStart(), now)
-	if a.EndsAt.IsZero() {
+	switch {
+	case a.EndsAt.IsZero() && a.end == endSolved:
+		return fmt.Sprintf(withLimit, from, human.RoundedDuration(now.Sub(a.faultStart())))
+	case a.EndsAt.IsZero():
 		return fmt.Sprintf(withoutEnd, from)
 	}
 	return fmt.Sprintf(withEnd, from, human.Clock(a.faultEnd(), now), human.RoundedDuration(a.faultEnd().Sub(a.faultStart())))

@@ -211,7 +211,7 @@ func TestAnOutageIsReportedAfterTheReset(t *testing.T) {
 	l.pass(time.Minute)
 	want := []string{"phone: " + quorumLate + "|At 03:15, the cluster had no quorum, or pve3 was cut off from it. This message could not be sent then.\n" +
 		"The cluster has quorum now.\nNot back yet: 1 node: pve2\nThe alert at that time: Nodes that do not answer: pve1, pve2.",
-		"chat: Solved: the cluster has quorum again (home)|It was seen at 03:15.\nNot back yet: 1 node: pve2"}
+		"chat: Solved: the cluster has quorum again (home)|It was seen at 03:15, and ended within 8 min.\nNot back yet: 1 node: pve2"}
 	l.reset()
 	l.pass(10 * time.Minute)
 	if !slices.Equal(l.messages, want) {

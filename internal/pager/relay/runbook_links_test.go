@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/manual"
 )
@@ -56,6 +57,31 @@ func TestTheLinkOfAMessageLeadsToANodeThatRuns(t *testing.T) {
 				t.Errorf("%v\n%s", err, sent.Message)
 			}
 		})
+	}
+}
+
+// After a reset, no webhook has the end of an alert. The relay makes it from its log of sent messages.
+func TestAnEndAfterAResetHasALinkAndADuration(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		const target = `{"labels":{"instance":"pve1:9921"},"scrapeUrl":"https://192.0.2.1:9921/metrics","health":"up"}`
+		fmt.Fprintf(w, `{"status":"success","data":{"activeTargets":[%s]}}`, target)
+	}))
+	defer server.Close()
+
+	start := time.Date(2026, 3, 1, 3, 15, 0, 0, time.UTC)
+	sent := Alert{
+		Status:      "firing",
+		Labels:      map[string]string{"alertname": "ClusterQuorumLost"},
+		Annotations: map[string]string{runbookAnnotation: "https://192.0.2.1:9921/runbooks/ClusterQuorumLost"},
+		StartsAt:    start,
+	}
+	r := New(Config{Prometheus: server.URL, Client: server.Client(), Now: endNow})
+	end := newEvidence(r).missingEnd(t.Context(), newSentRecord(receiver{}, sent, start))
+	_, body := Message{Alerts: r.withLiveLinks(t.Context(), end)}.Text(start.Add(5 * time.Minute))
+
+	const want = "It was seen at 03:15, and ended within 5 min.\nHistory: https://192.0.2.1:9921/#history"
+	if body != want {
+		t.Errorf("got:\n%s\nwant:\n%s", body, want)
 	}
 }
 

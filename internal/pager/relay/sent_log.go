@@ -119,6 +119,10 @@ func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 		Annotations: map[string]string{"summary": a.Annotations["summary"]},
 		StartsAt:    a.StartsAt,
 	}
+	if link := a.Annotations[runbookAnnotation]; link != "" { // only an alert with this link gets the link to the history in its end
+		short.Annotations[runbookAnnotation] = link
+	}
+
 	return sentRecord{
 		To:         t.path,
 		Address:    t.checksum(),

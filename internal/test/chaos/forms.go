@@ -83,8 +83,8 @@ func otherForms() []form {
 	return []form{
 		says(`Since {T} \({P}\)|for {P} since {T}`, beganAgo),
 		says(`for {P} since {T}(, alert \w+ fires)+`, namedAlertIsTrue, beganAgo),
-		says(`From {T} to {T} \({P}\)|It began at {T}`, beganAt),
-		says(`Seen since {T} \({P}\)|Seen from {T} to {T} \({P}\)|It was seen at {T}`, seenAt),
+		says(`From {T} to {T} \({P}\)|It began at {T}(, and ended within {P})?`, beganAt),
+		says(`Seen since {T} \({P}\)|Seen from {T} to {T} \({P}\)|It was seen at {T}(, and ended within {P})?`, seenAt),
 		says(`seen for {P} since {T}`, seenAgo),
 		says(`seen for {P} since {T}(, alert \w+ fires)+`, namedAlertIsTrue, seenAgo),
 		says(`alert \w+ fires(, alert \w+ fires)*`, namedAlertIsTrue),
