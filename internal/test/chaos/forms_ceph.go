@@ -32,6 +32,7 @@ func cephForms() []form {
 		says(unknownLoss+`the Ceph manager does not report the placement groups`, lacks(managerAnswers)),
 		says(unknownLoss+`Ceph still counts the OSDs of an offline node as up`, anyNodeLacks(nodeInCluster)),
 		says(unknownLoss+`storage rbd does not work now, because Ceph does not`, thereIs(dataBlocked, monsLost, cephNetworkDown, cephSwitchDown, firewalled)),
+		says(unknownLoss+`pvestatd on {N} reports nothing, so the state of its guests and storages is unknown`, anyNodeLacks(sendsStatus)),
 		// The model does not record what the product has read.
 		says(unknownLoss + `(the configuration of (the HA guests|{G}) was not read|the state of storage (nas|rbd) on {N} is not known)`),
 		says(unknownLoss + `Ceph was not asked whether its OSDs can stop`),
