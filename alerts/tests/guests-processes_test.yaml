@@ -37,9 +37,9 @@ tests:
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x20'}
-      - {series: 'quorate_boot_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",reason="orderly",journal="read"}', values: '0x20'}
+      - {series: 'quorate_boot_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",reason="orderly",before="",journal="read"}', values: '0x20'}
       - {series: 'quorate_guest_process_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="VM 100"}', values: '0x20'}
-      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",cause="onboot"}', values: '1x20'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="",cause="onboot"}', values: '1x20'}
     alert_rule_test:
       - {eval_time: 15m, alertname: GuestDown}
       - eval_time: 20m
