@@ -189,6 +189,7 @@ func (s standIn) labelValues() map[string][]string {
 		all["daemon"] = []string{"chrony", "pve-ha-crm", "pvescheduler", "watchdog-mux"}
 	case "ReplicationFailed":
 		all["id"] = []string{"101-0"}
+		all["guest"] = []string{"lxc/101"}
 	case "CephHealthWarning":
 		all["name"] = []string{"MDS_INSUFFICIENT_STANDBY"}
 	case "CephHealthError":

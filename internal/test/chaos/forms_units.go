@@ -18,7 +18,7 @@ func unitForms() []form {
 
 		says(`the quorum device does not vote for {N}`, nodesHold(unitIsBroken(unitQDevice))),
 		says(`it votes for another node, so check {C} on {N}`, nodesHold(unitIsBroken(unitQDevice))),
-		says(`Replication job {X}-{X} fails`, alert("ReplicationFailed")),
+		says(`Replication job {X}-{X}( of {G} to {N})? fails`, alert("ReplicationFailed")),
 		says(`The clocks of the Ceph monitors differ`, alert("CephMonClockSkew")),
 		says(`Ceph reports a warning: MDS_INSUFFICIENT_STANDBY`, alert("CephHealthWarning")),
 		says(`CephFS has too few standby metadata servers: check the services ceph-mds`, thereIs(mdsDown)),
