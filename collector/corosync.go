@@ -5,14 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
 	clusterQuorum = NewGauge(metricname.PVEClusterQuorum,
-		"1 if this node's partition has quorum, or if the node is not in a cluster. 0 if there is no quorum, or if corosync does not answer. Always present.")
+		"1 if this node's partition has quorum, or if the node is not in a cluster. 0 if there is no quorum, or if corosync is stopped, "+
+			"refuses access or has not answered for 10 s. Absent during a shorter delay.")
 	corosyncMemberUp = NewGauge(metricname.CorosyncMemberUp,
 		"1 if the configured node is a member of this node's partition.", "node_id", "node")
 	corosyncMemberVotes = NewGauge("corosync_member_votes",
@@ -117,11 +120,29 @@ func CorosyncSpec() Spec {
 			switch {
 			case err == nil:
 				addCorosync(m, q)
+			case isLate(err): // the quorum is unknown; addHungCorosync reports a delay that lasts
 			case !errors.Is(err, corosync.ErrNotBuilt):
-				m.Add(clusterQuorum, 0) // if corosync does not answer, report no quorum, so that the alerts still fire
+				m.Add(clusterQuorum, 0) // if corosync does not run, report no quorum, so that the alerts still fire
 			}
 			return err
 		},
+	}
+}
+
+// corosyncHangsAfter is the age of an unanswered call from which corosync counts as hung. A busy node can delay one read by seconds
+// without a change of membership. The limit is below the scrape interval, so the second scrape reports a hang.
+const corosyncHangsAfter = 10 * time.Second
+
+// isLate reports whether a read has failed only because its answer did not arrive in time.
+func isLate(err error) bool {
+	reason := source.Reason(err)
+	return reason == "timeout" || reason == "stuck"
+}
+
+// addHungCorosync reports no quorum if corosync hangs. err is the result of the collector corosync, and status that of its source.
+func (m *Metrics) addHungCorosync(err error, status source.Status) {
+	if isLate(err) && status.Stuck >= corosyncHangsAfter {
+		m.Add(clusterQuorum, 0)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
@@ -286,9 +287,8 @@ func TestStandaloneNodeHasQuorumAndNothingElse(t *testing.T) {
 
 func TestCorosyncThatDoesNotAnswerIsNoQuorum(t *testing.T) {
 	for name, err := range map[string]error{
-		"stopped":  corosync.ErrStopped,
-		"refused":  corosync.ErrAccess,
-		"too slow": context.DeadlineExceeded,
+		"stopped": corosync.ErrStopped,
+		"refused": corosync.ErrAccess,
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := corosyncScrape(t, corosync.Snapshot{}, err).lines()
@@ -296,6 +296,28 @@ func TestCorosyncThatDoesNotAnswerIsNoQuorum(t *testing.T) {
 				t.Error(d)
 			}
 		})
+	}
+}
+
+func TestOnlyALastingDelayOfCorosyncIsNoQuorum(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		err      error
+		age      time.Duration
+		noQuorum bool
+	}{
+		{"one slow read", context.DeadlineExceeded, 2500 * time.Millisecond, false},
+		{"another scraper meets the same read", &source.StuckError{}, 4 * time.Second, false},
+		{"the next scrape meets it", &source.StuckError{}, 15 * time.Second, true},
+	} {
+		status := func() source.Status { return source.Status{Name: "corosync", Configured: true, Stuck: c.age} }
+		src := Sources{Corosync: func(context.Context) (corosync.Snapshot, error) { return corosync.Snapshot{}, c.err }}
+		e := newTestExporter(t, Options{Statuses: map[string][]func() source.Status{"corosync": {status}}}, src, CorosyncSpec())
+
+		_, facts := e.Scrape(t.Context(), Filter{}).State(time.Now())
+		if quorum, present := facts.One("pve_cluster_quorum"); quorum != 0 || present != c.noQuorum {
+			t.Errorf("%s: pve_cluster_quorum is %v, present: %t", c.name, quorum, present)
+		}
 	}
 }
 

@@ -166,8 +166,12 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 		}
 		s.metrics.Add(collectorSuccess, boolean(res.err == nil), r.Name)
 		s.metrics.Add(collectorDuration, res.took.Seconds(), r.Name)
-		for _, status := range e.opts.Statuses[r.Name] {
-			s.metrics.addStatus(status())
+		for _, readStatus := range e.opts.Statuses[r.Name] {
+			status := readStatus()
+			s.metrics.addStatus(status)
+			if r.Name == "corosync" {
+				s.metrics.addHungCorosync(res.err, status)
+			}
 		}
 	}
 	return s

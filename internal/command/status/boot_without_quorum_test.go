@@ -30,14 +30,16 @@ func TestStatusOnTheOnlyNodeThatHasBooted(t *testing.T) {
 		l.Fake.Advance(10 * time.Minute)
 		l.Fake.Inject(pvesim.Rule{Method: "GET", CloseBefore: true})
 		l.Fake.Inject(pvesim.Rule{Command: "pvesh", Status: 255})
+		want := []string{"no node that answers has quorum"}
 		if corosyncHangs {
+			want = []string{"? unknown: quorum: no API and no corosync answers", "Quorum     unknown"}
 			l.TimeOut("pvecm status")
 		}
 		r, text := statusOf(t, l)
 		if r.OK() || !r.Answers[0].SSH || r.Answers[1].SSH {
 			t.Errorf("%+v", r.Answers)
 		}
-		operatelab.WantWords(t, text, "no node that answers has quorum")
+		operatelab.WantWords(t, text, want...)
 	}
 }
 

@@ -178,8 +178,15 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 // without quorum, those values are from the time at which quorum was lost.
 func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 	r.state = cluster.State{At: r.At, Name: c.Name, Unread: map[cluster.Part]error{cluster.PartCeph: errors.New("no API answers")}}
-	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.Quorate != nil && *a.Quorate }) {
+	anyReports := func(quorate bool) bool {
+		return slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.Quorate != nil && *a.Quorate == quorate })
+	}
+	switch {
+	case anyReports(true): // over SSH, or in another cluster
+	case anyReports(false):
 		r.state.Quorate = new(false)
+	default:
+		r.state.Unread[cluster.PartQuorum] = errors.New("no API and no corosync answers; run `pvecm status` on a node")
 	}
 
 	for i := range r.Answers {

@@ -2,7 +2,7 @@ package metricname
 
 // Quorum and membership, as the exporter's node sees them.
 const (
-	PVEClusterQuorum    = "pve_cluster_quorum" // present also while corosync does not answer
+	PVEClusterQuorum    = "pve_cluster_quorum" // present also while corosync is stopped or hangs
 	CorosyncQuorate     = "corosync_quorate"   // absent while corosync does not answer
 	CorosyncMemberUp    = "corosync_member_up"
 	RingChangeTimestamp = "quorate_ring_change_timestamp_seconds"
