@@ -64,10 +64,18 @@ groups:
           unless on (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
           or (quorate:guest_went_off:held > 0) < on (cluster, node) group_left () max by (cluster, node) (quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
 
-      # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
+      # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment, so a
+      # guest counts after 30 s. Right after an outage or a boot it counts at once, because it was off before the time that is reported.
       - record: quorate:guest_off
         expr: |-
-          (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
+          (
+            bottomk by (cluster, id) (1,
+              quorate:guest_not_running < time() - 30
+              or quorate:guest_not_running and on (cluster) max_over_time(quorate:outage[1m])
+              or quorate:guest_not_running and on (cluster, node) quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > time() - 60
+            )
+            or on (cluster, id) quorate:guest_node_lost
+          )
           unless on (cluster, id) quorate:guest_runs_again
           or on (cluster, id)
           min by (cluster, id) (

@@ -113,3 +113,15 @@ tests:
       - {expr: 'group by (id) (quorate:guest_off)', eval_time: 1m, exp_samples: []}
       - {expr: 'group by (id) (quorate:guest_off)', eval_time: 2m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}]}
       - {expr: 'group by (id) (quorate:guest_off)', eval_time: 5m, exp_samples: [{labels: '{id="qemu/100"}', value: 1}]}
+  - name: a guest is off at once after an outage or a boot, and otherwise after 30 s
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",cluster="outage",instance="pve1"}', values: '1x8'}
+      - {series: 'pve_cluster_quorum{job="proxmox",cluster="outage",instance="pve1"}', values: '0x7 1'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="outage",instance="pve1",node="pve2",id="qemu/100",name="web",cause="ha"}', values: '_x8 115'}
+      - {series: 'quorate_boot_timestamp_seconds{job="proxmox",cluster="boot",instance="pve1",node="pve1",reason="unknown",before="",journal="read"}', values: '_x8 110'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="boot",instance="pve1",node="pve1",id="qemu/100",name="web",cause="ha"}', values: '_x8 115'}
+      - {series: 'quorate_boot_timestamp_seconds{job="proxmox",cluster="move",instance="pve1",node="pve1",reason="unknown",before="",journal="read"}', values: '1x8'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="move",instance="pve1",node="pve1",id="lxc/101",name="dns",cause="ha"}', values: '_x8 115'}
+    promql_expr_test:
+      - {expr: 'group by (cluster) (quorate:guest_off)', eval_time: 2m, exp_samples: [{labels: '{cluster="outage"}', value: 1}, {labels: '{cluster="boot"}', value: 1}]}
