@@ -149,6 +149,12 @@ var faults = []fault{
 		told: []string{"NodeCorosyncDown", "ClusterQuorumAtRisk", "CephOSDDown"},
 	},
 	{
+		name: "only pve-cluster died on a node",
+		fires: []string{`NodeClusterServiceDown{node="pve3"}`, `QuorateSourceDown{node="pve3",source="pve"}`, `QuorateSourceStuck{node="pve3",source="pmxcfs"}`,
+			`NodeStatusUnknown{node="pve3"}`, `HALRMDead{node="pve3"}`, `CephOSDDown{node="pve3",ceph_daemon="osd.4"}`},
+		told: []string{"NodeClusterServiceDown", "CephOSDDown"},
+	},
+	{
 		name:  "a node without corosync loses power",
 		fires: []string{`NodeCorosyncDown{node="pve3"}`, `NodeDown{node="pve3",guests="off"}`, `QuorateDown{node="pve3"}`},
 		told:  []string{"NodeDown"},

@@ -52,7 +52,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 		r.Down = append(r.Down, "corosync")
 	}
 	if r.isDown("pmxcfs") {
-		r.Down = append(r.Down, "pve-cluster")
+		r.Down = append(r.Down, cluster.ClusterService)
 	}
 
 	r.readQuorum()
@@ -99,18 +99,22 @@ func (r *stateReader) readQuorum() {
 // shows it as online, which means that its pmxcfs works. If only corosync or only the API lists the node, that source decides. Without
 // quorum the API is ignored, because it then keeps showing the last state of the nodes.
 func (r *stateReader) readNodes() {
-	online := map[string]bool{}
+	members := map[string]bool{}
 	for m, v := range r.Each(metricname.CorosyncMemberUp) {
-		online[m.Label("node")] = v == 1
+		members[m.Label("node")] = v == 1
 	}
+	r.Votes = r.votes(members)
+
+	online := maps.Clone(members)
 	for id, v := range r.up {
 		if name, is := strings.CutPrefix(id, "node/"); is && r.Quorate != nil && *r.Quorate {
-			isMember, knownToCorosync := online[name]
+			isMember, knownToCorosync := members[name]
 			leftCorosync := knownToCorosync && !isMember
 			online[name] = v == 1 && !leftCorosync
 		}
 	}
-	r.Votes = r.votes(online)
+	// If the local pmxcfs has not joined the others, the API shows no quorum or no online node. That says nothing about their pmxcfs.
+	apiHasJoined := r.up["cluster/"+r.Name] == 1 && slices.Contains(slices.Collect(maps.Values(online)), true)
 
 	cpus := map[string]int{}
 	for m, n := range r.Each(metricname.PVECPUUsageLimit) {
@@ -131,6 +135,8 @@ func (r *stateReader) readNodes() {
 			MemoryUsed: memoryUsed,
 			Silent:     online[name] && r.isPVEStatdSilent(name),
 			CPUs:       cpus[name],
+
+			OnlyInCorosync: apiHasJoined && members[name] && !online[name],
 		})
 	}
 

@@ -15,7 +15,10 @@ var (
 	ownNode = NewGauge(metricname.NodeInfo,
 		"1, with the node on which this exporter runs. Absent on a machine outside of the cluster.", "node")
 	nodeNotJoined = NewGauge("quorate_node_not_joined",
-		"1 if this node is known to have had no quorum since its boot, else 0. Its guests are off then.", "node")
+		"1 if this node is known to have had no quorum or no pmxcfs since its boot, else 0. Its guests are off then.", "node")
+	nodePmxcfsDown = NewGauge("quorate_node_pmxcfs_down",
+		"For this node: 1 if pmxcfs, the service pve-cluster, does not answer, else 0. For another node: 1 if it is a member of corosync "+
+			"but offline in Proxmox VE, else absent.", "node")
 	faultsBegan = NewGauge("quorate_faults_known_since_timestamp_seconds",
 		"Time since which this exporter remembers faults. It begins again if its files are lost or damaged.")
 	faultsUnsaved = NewGauge("quorate_faults_unsaved",
@@ -58,7 +61,7 @@ func FaultsSpec() Spec {
 		Help: "What this exporter has seen and remembers: nodes that have left the cluster, their guests, guests that are off, and repeated failures. " +
 			"It needs the collectors `corosync`, `ha`, `pve`, `pve-node` and `tasks` in the same scrape.",
 		Families: []*Family{
-			ownNode, nodeNotJoined, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt,
+			ownNode, nodeNotJoined, nodePmxcfsDown, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt,
 			nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
 			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning, guestProcessUp, guestAffected,
 			poolsComplete,
@@ -79,6 +82,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	}
 
 	r := faults.Reading{State: state, Probes: map[string]bool{}, Answered: map[string]time.Time{}, Own: s.ownGuests(f)}
+	r.BootWithoutStarts = s.bootWithoutStarts()
 	if ha := s.metrics.ha; ha != nil {
 		r.Agents = ha.LRMs
 		if ha.Quorate {
@@ -111,6 +115,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	if node := s.ownName(state); node != "" {
 		m.addFailures(s.faults.Failures, node)
 	}
+	m.addPmxcfsFaults(f, state.Nodes, s.ownName(state))
 	m.addNodeFaults(s.faults)
 	m.addGuestFaults(s.faults, state.Reader)
 	if count, known := state.CountRunning(state.Reader); known && state.Reader != "" {

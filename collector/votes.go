@@ -36,9 +36,9 @@ func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 	}
 }
 
-// votes rebuilds corosync's votes and quorum settings from the metrics. online says which nodes are online. The result is nil if corosync
-// was not read.
-func (f Facts) votes(online map[string]bool) *votequorum.Votes {
+// votes rebuilds corosync's votes and quorum settings from the metrics. members says which nodes are in the ring. The result is nil if
+// corosync was not read.
+func (f Facts) votes(members map[string]bool) *votequorum.Votes {
 	expected, known := f.One(metricname.CorosyncExpectedVotes)
 	if !known {
 		return nil
@@ -63,7 +63,7 @@ func (f Facts) votes(online map[string]bool) *votequorum.Votes {
 	var nodes []votequorum.Node
 	for m, votes := range f.Each(corosyncMemberVotes.Name) {
 		name := m.Label("node")
-		n := votequorum.Node{Name: name, Votes: int(votes), Online: online[name], Device: v.Device}
+		n := votequorum.Node{Name: name, Votes: int(votes), Online: members[name], Device: v.Device}
 		if device, known := fromDevice[name]; known { // earlier releases lack this metric, so the default is v.Device
 			n.Device = int(device)
 		}

@@ -109,6 +109,7 @@ func problemTexts() map[string]string {
 		"NetworkPortMissing":           "A network port is missing",
 		"NetworkPortSlow":              "A network port runs at a lower speed",
 		"NodeAway":                     "The node is away on purpose or boots",
+		"NodeClusterServiceDown":       "pve-cluster is stopped or hangs",
 		"NodeCorosyncDown":             "Corosync is stopped or hangs",
 		"NodeDown":                     "The cluster lost contact with the node",
 		"NodeNotBack":                  "The node is not back yet",

@@ -15,7 +15,7 @@ func quorum() Dashboard {
 				timeline("Quorum on each node", "Nodes that did not have quorum all the time. unknown: the node gave no data, for example because it was off.",
 					quorumOfNodes(), "{{node}}", append(quorumWords(), unknownWord())...),
 				timeline("Node states", "Nodes that were not online all the time, as reported by the nodes with quorum. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
-					changedNodes, "{{node}}", nodeWords()...).runbooks("NodeCorosyncDown", "NodeNotBack", "NodeServiceFlapping"),
+					changedNodes, "{{node}}", nodeWords()...).runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
 				membershipMatrix(),
 				graph("Lost tokens", "How often the token was lost in the last 15 minutes, on the node with the most losses. A lost token can mean a slow network or an overloaded node.", "none",
 					coloured(orange, `quorate:token_lost:increase15m{CLUSTER}`, "tokens lost {{cluster}}")).runbooks("CorosyncTokenLosses"),

@@ -120,6 +120,9 @@ groups:
               quorate:alert:since{alertname="NodeCorosyncDown"}
               and on (cluster, node) quorate:alert:since{alertname="NodeDown"}
               or
+              quorate:alert:since{alertname=~"QuorateSourceDown|QuorateSourceStuck|NodeStatusUnknown|HALRMDead"}
+              and on (cluster, node) quorate:alert:since{alertname="NodeClusterServiceDown"}
+              or
               quorate:alert:since{subject=~"links|exporter"}
               and on (cluster, node) quorate:alert:since{alertname="NodeCorosyncDown"}
               or

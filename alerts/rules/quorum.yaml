@@ -229,9 +229,13 @@ groups:
           )
           and on (cluster, node) (quorate:node_up == 0)
 
-      # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence. Else 1.
+      # 0 for a node that is a member, or was removed from the cluster. Else 1.
       - record: quorate:node_absent
         expr: 1 - quorate:node_up or 0 * (last_over_time(quorate:node_up[2h]) or last_over_time(quorate:node_up:last_1d[2h])) and on (cluster) quorate:node_up
+
+      # 0 for such a node, unless its pve-cluster does not work. That ends each alert about its absence.
+      - record: quorate:node_back
+        expr: quorate:node_absent == 0 unless on (cluster, node) quorate_node_pmxcfs_down{job=~"proxmox|ceph|quorate-ceph"} == 1
 
       # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
@@ -243,7 +247,7 @@ groups:
           max by (cluster, node) (
             (
               quorate_node_alive{job=~"proxmox|ceph|quorate-ceph"} unless timestamp(quorate_node_alive{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () timestamp(up{job=~"proxmox|ceph|quorate-ceph"})
-              or quorate:instance_node and on (cluster, instance) pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}
+              or quorate:instance_node and on (cluster, instance) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} or quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"})
               or corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, instance) corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0
             )
             unless on (cluster, instance) up{job="proxmox"} == 0
@@ -304,12 +308,18 @@ groups:
           unless on (cluster, node) (quorate:guest_of_absent_node unless on (cluster, node) quorate:node_left)
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
-      # same time. One that has booted and does not join is not included.
+      # same time. One that has booted and does not join is not included. Nor is any node after `pvecm expected`: a person lowers the
+      # votes because the missing nodes do not come back.
       - record: quorate:node_boots
         expr: |-
           quorate:node_absent == 1
           and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
+          unless on (cluster) (min by (cluster) (
+            corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} < sum without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"})
+            unless corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} >= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"}
+          )
+          unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1))
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused
@@ -329,7 +339,7 @@ groups:
       # fires instead.
       - record: quorate:node_lost_without_quorum
         expr: |-
-          quorate:node_absent == 0
+          quorate:node_back
           or group by (cluster, node) (
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up{job=~"proxmox|ceph|quorate-ceph"} offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
@@ -347,7 +357,7 @@ groups:
       # 30 s outside of the cluster. That is longer than a restart of corosync, and than the last scrape counts as a sign of life.
       - record: quorate:node_lost_with_guests
         expr: |-
-          quorate:node_absent == 0
+          quorate:node_back
           or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests{job=~"proxmox|ceph|quorate-ceph"} > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[31s]) == 0))
@@ -447,16 +457,14 @@ groups:
       # The fault that CorosyncExpectedVotesForced reports.
       - record: quorate:forced_votes
         expr: |-
-          min by (cluster) (
+          (min by (cluster) (
             corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} < sum without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"})
             unless corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} >= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"}
           )
-          unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1)
+          unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1))
           or quorate:votes_read
 
-      # The expected votes if they were lowered, else 0. They are compared with the votes of the nodes, without the quorum device: corosync
-      # leaves out the votes of the device when it starts or reloads its configuration while a node is off. After a restart, Prometheus can
-      # still have the votes of a removed node.
+      # The expected votes if they were lowered, else 0.
       # When a node joins or is removed, the configuration and the expected votes change within seconds. Two scrapes of
       # 15 s see both, two more confirm the alert.
       - alert: CorosyncExpectedVotesForced
@@ -549,7 +557,7 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them. Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
+          description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. {{ if printf "quorate:node_reset{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query -}} No guest has started on {{ $labels.node }} since its boot. {{- else }}Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them.{{ end }} Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
           summary: Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
@@ -577,7 +585,7 @@ groups:
         expr: |-
           quorate:node_missing and quorate:node_missing offset 2m > 0 and min_over_time(quorate:node_missing[2m]) > 0
           or 0 * (
-            ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
+            ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and quorate:node_back
           )
 
       # 1 for a node that is not a member, has no excuse, and no alert that says more.
@@ -592,9 +600,9 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it. {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network. {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" $of | query | sortByLabel "text" }} On {{ $labels.node }}, {{ .Labels.text }}.{{ end }} {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''NodeDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
+          description: '{{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if printf "quorate_node_pmxcfs_down{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query }}{{ $labels.node }} has joined corosync again, but pve-cluster does not work there. {{- else if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it. {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network. {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" $of | query | sortByLabel "text" }} On {{ $labels.node }}, {{ .Labels.text }}.{{ end }} {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''NodeDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
-          summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}does not answer{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}{{ if printf "quorate_node_pmxcfs_down{cluster=%q, node=%q, job=~'proxmox|ceph|quorate-ceph'} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query }}is offline in Proxmox VE{{ else }}does not answer{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # The same at once, if guests ran on the node and it shows no sign of life, or is about to reset itself.
       # Corosync has waited already, and an orderly shutdown is known when the node leaves. From the loss to the message: up
@@ -607,9 +615,9 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ define "guests" }}{{ with sortByLabel "id" . }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} {{- $runs := printf "quorate:node_alive{%s} == 1" $of | query -}} The cluster lost contact with {{ $labels.node }}{{ if not $runs }}, and it does not answer Prometheus{{ end }}. {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }} {{- if $runs }} if the watchdog resets {{ $labels.node }}{{ else }}, unless {{ $labels.node }} still runs{{ end }}{{ end }}: {{ template "guests" . }}{{ end }} {{- "" }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''NodeDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
+          description: '{{ define "guests" }}{{ with sortByLabel "id" . }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} {{- $runs := printf "quorate:node_alive{%s} == 1" $of | query -}} {{ if printf "quorate_node_pmxcfs_down{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query }}{{ $labels.node }} has joined corosync again, but pve-cluster does not work there. {{- else }}The cluster lost contact with {{ $labels.node }}{{ if not $runs }}, and it does not answer Prometheus{{ end }}.{{ end }} {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }} {{- if $runs }} if the watchdog resets {{ $labels.node }}{{ else }}, unless {{ $labels.node }} still runs{{ end }}{{ end }}: {{ template "guests" . }}{{ end }} {{- "" }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}{{ with printf "quorate:problem{cluster=%q, alertname=~''.+Down|Migration.+'', alertname!=''NodeDown''}" (or $labels.cluster "") | query | sortByLabel "what" }} {{ len . }} {{ if eq (len .) 1 }}other alert{{ else }}other alerts{{ end }}, firing or pending: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.alertname }} ({{ .Labels.what }}){{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
-          summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}does not answer{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}{{ if printf "quorate_node_pmxcfs_down{cluster=%q, node=%q, job=~'proxmox|ceph|quorate-ceph'} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query }}is offline in Proxmox VE{{ else }}does not answer{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
       - alert: NodeDown
@@ -621,9 +629,9 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}} {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. {{- with query $ran | sortByLabel "id" }} The state of {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }} is unknown: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- end }}'
+          description: '{{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}} {{ if printf "quorate_node_pmxcfs_down{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query }}{{ $labels.node }} has joined corosync again, but pve-cluster does not work there. {{- else }}{{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.{{ end }} {{- with query $ran | sortByLabel "id" }} The state of {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }} is unknown: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
-          summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}stopped answering during the loss of quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Node {{ $labels.node }} {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }} {{- else }}{{ if printf "quorate_node_pmxcfs_down{cluster=%q, node=%q, job=~'proxmox|ceph|quorate-ceph'} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query }}is offline in Proxmox VE{{ else }}stopped answering during the loss of quorum{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # If no target answers, ClusterUnreachable fires.
       # No other node can tell whether it was shut down. A big server needs up to 10 minutes for a reboot.
@@ -652,14 +660,14 @@ groups:
         expr: |-
           group without () (quorate:node_left:seen) and quorate:node_left:seen offset 7m30s and quorate:node_left:seen offset 15m
           or 0 * (
-            ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
+            ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_back
           ) unless quorate:node_left:seen
 
       # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
       - alert: NodeNotBack
         expr: |-
           (quorate:node_left:seen
-          or ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_absent == 0
+          or ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_back
         for: 15m
         labels:
           severity: warning

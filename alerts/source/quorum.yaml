@@ -11,6 +11,24 @@ macros:
   - name: watched
     text: (last_over_time(quorate:watched[1m]) == 1 or quorate:evaluated_slowly)
 
+  # For texts: whether the node of the alert is a member of corosync whose pve-cluster does not work, and the sentence for that case.
+  - name: is_only_in_corosync
+    text: printf "quorate_node_pmxcfs_down{cluster=%q, node=%q} == 1 and on (cluster, node) quorate:node_up == 1" (or $labels.cluster "") $labels.node | query
+
+  - name: not_back
+    text: '{{ $labels.node }} has joined corosync again, but pve-cluster does not work there.'
+
+  # The expected votes of each cluster in which a person has lowered them. They are compared with the votes of the nodes, without the quorum
+  # device: corosync leaves out the votes of the device when it starts or reloads its configuration while a node is off. After a restart,
+  # Prometheus can still have the votes of a removed node.
+  - name: lowered_votes
+    text: |
+      (min by (cluster) (
+        corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
+        unless corosync_expected_votes >= corosync_configured_votes
+      )
+      unless on (cluster) (corosync_last_man_standing == 1))
+
 groups:
   # The outage of a whole cluster. HA resets the nodes 60 s after the loss of quorum. If Prometheus runs on the nodes, the
   # message must leave before that, so this group is evaluated every 5 s. Its alerts fire until a node has quorum again: if
@@ -226,9 +244,13 @@ groups:
           )
           and on (cluster, node) (quorate:node_up == 0)
 
-      # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence. Else 1.
+      # 0 for a node that is a member, or was removed from the cluster. Else 1.
       - record: quorate:node_absent
         expr: 1 - quorate:node_up or 0 * $last_known(quorate:node_up, 1d) and on (cluster) quorate:node_up
+
+      # 0 for such a node, unless its pve-cluster does not work. That ends each alert about its absence.
+      - record: quorate:node_back
+        expr: quorate:node_absent == 0 unless on (cluster, node) quorate_node_pmxcfs_down == 1
 
       # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
@@ -240,7 +262,7 @@ groups:
           max by (cluster, node) (
             (
               quorate_node_alive unless timestamp(quorate_node_alive) < on (cluster, job, instance) group_left () timestamp(up)
-              or quorate:instance_node and on (cluster, instance) pve_cluster_quorum
+              or quorate:instance_node and on (cluster, instance) (pve_cluster_quorum or quorate_source_up{source="corosync"})
               or corosync_member_up == 1 and on (cluster, instance) corosync_quorate == 0
             )
             unless on (cluster, instance) up{job="proxmox"} == 0
@@ -301,12 +323,14 @@ groups:
           unless on (cluster, node) (quorate:guest_of_absent_node unless on (cluster, node) quorate:node_left)
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
-      # same time. One that has booted and does not join is not included.
+      # same time. One that has booted and does not join is not included. Nor is any node after `pvecm expected`: a person lowers the
+      # votes because the missing nodes do not come back.
       - record: quorate:node_boots
         expr: |
           quorate:node_absent == 1
           and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
+          unless on (cluster) $lowered_votes()
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused
@@ -326,7 +350,7 @@ groups:
       # fires instead.
       - record: quorate:node_lost_without_quorum
         expr: |
-          quorate:node_absent == 0
+          quorate:node_back
           or group by (cluster, node) (
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
@@ -344,7 +368,7 @@ groups:
       # 30 s outside of the cluster. That is longer than a restart of corosync, and than the last scrape counts as a sign of life.
       - record: quorate:node_lost_with_guests
         expr: |
-          quorate:node_absent == 0
+          quorate:node_back
           or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
@@ -425,16 +449,10 @@ groups:
         end: among the nodes that answer, only one part has quorum
         description: 'The cluster has split into {{ with $value }}{{ . | humanize }} {{ end }}parts, and each has quorum. Each part can start the same guests and destroy their disks.'
 
-      # The expected votes if they were lowered, else 0. They are compared with the votes of the nodes, without the quorum device: corosync
-      # leaves out the votes of the device when it starts or reloads its configuration while a node is off. After a restart, Prometheus can
-      # still have the votes of a removed node.
+      # The expected votes if they were lowered, else 0.
       - alert: CorosyncExpectedVotesForced
         fault: |
-          min by (cluster) (
-            corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
-            unless corosync_expected_votes >= corosync_configured_votes
-          )
-          unless on (cluster) (corosync_last_man_standing == 1)
+          $lowered_votes()
           or quorate:votes_read
         recorded_as: quorate:forced_votes
         steady: true
@@ -512,7 +530,12 @@ groups:
         severity: critical
         title: 'Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}'
         end: corosync runs again on node {{ $labels.node }}
-        description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them. Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
+        description: >-
+          The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there.
+          {{ if printf "quorate:node_reset{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query -}}
+          No guest has started on {{ $labels.node }} since its boot.
+          {{- else }}Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them.{{ end }}
+          Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.
 
       - alert: NodeServiceFlapping
         expr: max by (cluster, node, daemon) ($last_known(quorate_service_failure_periods{daemon!="corosync-qdevice"}, 1d) and on (cluster, instance) up) >= 4
@@ -531,7 +554,7 @@ groups:
           or 0 * quorate:node_absent
         recorded_as: quorate:node_missing
         zero_without_fault: true
-        healthy: $held() and quorate:node_absent == 0
+        healthy: $held() and quorate:node_back
         hold: 1d
         # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
         # can be back by then.
@@ -541,7 +564,8 @@ groups:
         end: node {{ $labels.node }} is back
         description: >-
           {{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
-          {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it.
+          {{- if $is_only_in_corosync() }}$not_back()
+          {{- else if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it.
           {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network.
           {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~'corosync.+'})" $of | query | sortByLabel "text" }}
           On {{ $labels.node }}, {{ .Labels.text }}.{{ end }}
@@ -566,7 +590,8 @@ groups:
           {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
           {{- $runs := printf "quorate:node_alive{%s} == 1" $of | query -}}
-          The cluster lost contact with {{ $labels.node }}{{ if not $runs }}, and it does not answer Prometheus{{ end }}.
+          {{ if $is_only_in_corosync() }}$not_back()
+          {{- else }}The cluster lost contact with {{ $labels.node }}{{ if not $runs }}, and it does not answer Prometheus{{ end }}.{{ end }}
           {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }}
           {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }}
           About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
@@ -591,7 +616,8 @@ groups:
         end: node {{ $labels.node }} is back
         description: >-
           {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}}
-          {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
+          {{ if $is_only_in_corosync() }}$not_back()
+          {{- else }}{{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.{{ end }}
           {{- with query $ran | sortByLabel "id" }}
           The state of $counted(guest, guests) is unknown:
           $guests().
@@ -615,9 +641,9 @@ groups:
       - alert: NodeNotBack
         fault: quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
         recorded_as: quorate:node_left:seen
-        healthy: $held() and quorate:node_absent == 0
+        healthy: $held() and quorate:node_back
         hold: 1d
-        expr: $firing() unless quorate:node_absent == 0
+        expr: $firing() unless quorate:node_back
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         severity: warning

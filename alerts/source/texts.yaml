@@ -84,4 +84,4 @@ macros:
       Node {{ $labels.node }}
       {{ with printf "quorate:node_alive{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}
       {{- if first . | value }}is cut off from the cluster{{ else }}is down{{ end }}
-      {{- else }}SILENT{{ end }}
+      {{- else }}{{ if $is_only_in_corosync() }}is offline in Proxmox VE{{ else }}SILENT{{ end }}{{ end }}

@@ -66,6 +66,17 @@ states:
       or max by (cluster, node) ($with_label_node(pve_up{id=~"node/.+"}) and on (cluster, instance) pve_up{id=~"cluster/.+"} == 1)
       unless on (cluster) corosync_member_up
 
+  # 1 if pve-cluster does not work on a node, 0 if its own exporter reads it. Only the last scrape of each target counts, because the
+  # other nodes export no 0.
+  - group: quorate-pmxcfs
+    record: quorate:node_pmxcfs_down
+    expr: |
+      max by (cluster, node) (
+        quorate_node_pmxcfs_down
+        unless timestamp(quorate_node_pmxcfs_down) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
+        unless on (cluster, job, instance) up == 0
+      )
+
   # The HA state of each node.
   - group: quorate-quorum
     record: cluster_node_state:pve_ha_state:max
@@ -121,6 +132,7 @@ states:
         unless on (cluster, job, instance) (up == 0 or pve_up{id=~"cluster/.+"} == 0)
         or on (cluster, id, node)
         $witnessed($with_info(pve_up{id=~"(qemu|lxc)/.+"}, pve_guest_info{template!="1"}))
+        unless on (cluster, instance, node) $with_label_node(pve_up{id=~"node/.+"} == 0)
       )
       unless on (cluster, node) quorate:node_up == 0
 

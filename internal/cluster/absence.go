@@ -35,7 +35,7 @@ type Life string
 const (
 	Alive Life = "alive"
 	Dead  Life = "dead"
-	// Reset means that the node has rebooted since its loss, and has not had quorum since. It answers, but its guests are off.
+	// Reset means that the node has rebooted since its loss, and has not been online since. It answers, but its guests are off.
 	Reset Life = "reset"
 )
 
@@ -146,7 +146,12 @@ func (s State) lifeOf(node string) Life {
 }
 
 // hasOnlyOldSignsOfLife reports whether a lost node still looks alive, but only from reports or probes that may be from before its loss.
+// For a node that is only in corosync, it reports that nothing shows whether the node has booted since its guests were last seen.
 func (s State) hasOnlyOldSignsOfLife(node string) bool {
+	if s.isOnlyInCorosync(node) {
+		return s.continuityOf(node) == ""
+	}
+
 	switch s.reportedLife(node) {
 	case Dead, Reset:
 		return false
@@ -171,6 +176,9 @@ func (s State) hasOnlyOldSignsOfLife(node string) bool {
 // reportedLife returns whether a lost node runs according to the latest reports of the pager, the node itself, the exporters and Ceph. It
 // does not check their age.
 func (s State) reportedLife(node string) Life {
+	if s.isOnlyInCorosync(node) {
+		return s.continuityOf(node).life()
+	}
 	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
 		return Reset
 	}

@@ -61,6 +61,11 @@ func (s State) Obstacles() (all []Problem) {
 func (n Node) Problem() Problem {
 	p := Problem{Severity: Warning, Subject: n.Name, Accept: AcceptNodes}
 	switch {
+	case n.OnlyInCorosync:
+		p.Code = NodeOffline
+		p.Severity = Critical
+		p.Text = n.Name + " is offline in Proxmox VE, but a member of corosync"
+		p.Fix = "start pve-cluster there first"
 	case !n.Online:
 		p.Code = NodeOffline
 		p.Severity = Critical

@@ -95,6 +95,10 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 		// available here. So the sentence states the condition.
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, if the next node has the same devices and paths"}
 	}
+	if f.isOnlyInCorosync(v.Node) {
+		// The timeout of its lock follows pmxcfs, so the changes of the ring do not give the time.
+		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced"}
+	}
 	if began.IsZero() {
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"}
 	}

@@ -115,6 +115,7 @@ func (s State) guestProblems() (all []Problem) {
 	for _, n := range s.Nodes {
 		if !n.Online && s.HA != nil && !s.lacksMajority() {
 			all = slices.Concat(all, s.lostGuestProblems(n.Name), s.shutDownGuestProblems(n.Name), s.unseenGuestProblems(n.Name))
+			all = append(all, s.unstartedGuestProblems(n)...)
 		}
 	}
 
@@ -385,6 +386,8 @@ func (s State) NodeCondition(n Node) Condition {
 		return Condition{Critical, "not reached"}
 	case !s.HasQuorum():
 		return Condition{Unknown, "no quorum"}
+	case s.lacksClusterService(n):
+		return Condition{Critical, "no pve-cluster"}
 	case !n.Online:
 		return Condition{Critical, "offline"}
 	case n.HA == pve.HANodeMaintenance:

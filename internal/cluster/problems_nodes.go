@@ -39,8 +39,9 @@ func (s State) causeOn(node string) Cause {
 func (s State) serviceProblems() (all []Problem) {
 	for _, unit := range s.Down {
 		p := Problem{Code: NodeCorosyncDown, Severity: Critical, Subject: s.reader()}
-		if unit != "corosync" {
-			p.Code = QuorateSourceDown
+		if unit == ClusterService {
+			p.Code = NodeClusterServiceDown
+			p.otherAlerts = []Code{NodeDown, NodeNotBack, QuorateSourceDown, QuorateSourceStuck}
 			p.object = "pmxcfs"
 		}
 		p.Text = fmt.Sprintf("%s does not answer on %s; check `systemctl status %s` there", unit, s.reader(), unit)
@@ -136,13 +137,18 @@ func (s State) nodeProblems() (all []Problem) {
 	}
 
 	for _, n := range s.Nodes {
+		if n.OnlyInCorosync {
+			all = append(all, onlyInCorosyncProblem(n))
+			continue
+		}
+
 		p := Problem{Code: NodeAway, Severity: Warning, Subject: n.Name, Text: n.Problem().Text}
 		if !n.Online {
 			p.Code = NodeDown
 			p.Severity = Critical
 			p.Since = s.startOfLoss(n.Name)
 			p.isOfflineNode = !s.lacksMajority()
-			p.otherAlerts = []Code{NodeCorosyncDown, NodeNotBack}
+			p.otherAlerts = []Code{NodeClusterServiceDown, NodeCorosyncDown, NodeNotBack}
 		}
 		if !n.Online && s.wasShutDown(n.Name) {
 			p.Text = n.Name + " was shut down or rebooted"
@@ -271,7 +277,7 @@ func (s State) answerProblems() (all []Problem) {
 			p.Text = fmt.Sprintf("the API of %s does not answer, but SSH does", a.Node)
 			p.Next = "after a boot, pveproxy waits for quorum"
 		case a.SSH:
-			p.Text = fmt.Sprintf("the API of %s does not answer, but SSH does; check `systemctl status pveproxy pvedaemon` on this node", a.Node)
+			p.Text = fmt.Sprintf("the API of %s does not answer, but SSH does; check `systemctl status pveproxy pvedaemon pve-cluster` on this node", a.Node)
 		case s.Nodes != nil && !known:
 			p.Text = a.Node + " is not a member of the cluster, and does not answer; remove it from the cluster file"
 		default:

@@ -106,7 +106,7 @@ func (s State) nodeSection() Section {
 func (s State) nodeLine(n Node) Line {
 	l := Line{Severity: OK, Name: n.Name}
 	switch {
-	case !n.Online:
+	case !n.Online, s.lacksClusterService(n):
 		l.Severity = Critical
 	case !n.Usable(), n.Silent:
 		l.Severity = Warning
@@ -115,6 +115,9 @@ func (s State) nodeLine(n Node) Line {
 	words := []string{"OFFLINE"}
 	if n.Online {
 		words = []string{"online"}
+	}
+	if s.lacksClusterService(n) {
+		words = append(words, "no pve-cluster")
 	}
 	if n.HA == pve.HANodeMaintenance {
 		words = append(words, "in maintenance mode")

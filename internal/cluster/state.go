@@ -50,6 +50,9 @@ type State struct {
 	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
 	Missing     []GuestEnd // guests with "Start at boot" that are off, although no task has stopped them
 
+	// Continuity has what happened to each node since it was last online. Only an exporter sets it.
+	Continuity map[string]Continuity
+
 	Boots         []Boot // in the exporter, Boots and GuestFailures cover only the node Reader
 	GuestFailures []GuestFailure
 	// LostWith has the lost node of each HA guest that has not run since that loss, by SID. Only an exporter sets it.
@@ -109,6 +112,8 @@ type Node struct {
 	Running    int    `json:"runningGuests"` // guests with a process, also paused ones; see State.GuestsOnNode
 	// Silent is true if the node is online, but Proxmox VE has had no values of it for five minutes: pvestatd hangs there.
 	Silent bool `json:"silent,omitempty"`
+	// OnlyInCorosync is true if the node is not online, but a member of corosync: it runs and votes, and its pve-cluster does not work.
+	OnlyInCorosync bool `json:"onlyInCorosync,omitempty"`
 }
 
 // An Answer is what a node reports about itself.

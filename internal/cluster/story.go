@@ -57,8 +57,8 @@ func (s State) Story(about Alert) Story {
 	worst := min(len(affected), 1)
 	story := newStory(slices.Concat(affected[:worst], ownFirst(listed, own), affected[worst:]))
 
-	// Without quorum, the API may not answer. Only the description of the alert has the guests then.
-	lacksGuests := about.Code == ClusterQuorumLost && s.Guests == nil
+	// Without quorum or pve-cluster, the API may not answer. Only the description of the alert has the guests then.
+	lacksGuests := about.Code == NodeClusterServiceDown || (about.Code == ClusterQuorumLost && s.Guests == nil)
 	story.Explains = own != nil && !lacksGuests
 
 	titleHasHang := slices.Contains([]Code{CephPGsInactive, CephNodeCutOff, GuestStorageLost}, about.Code)

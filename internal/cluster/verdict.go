@@ -169,7 +169,7 @@ func firstCause(all []Problem, c Cause) Cause {
 
 func addRunbooks(all []Problem) {
 	for i, p := range all {
-		all[i].Runbook = p.Code.Runbook()
+		all[i].Runbook = cmp.Or(p.Runbook, p.Code.Runbook())
 	}
 }
 

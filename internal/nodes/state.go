@@ -35,7 +35,7 @@ func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 		if err != nil {
 			return err
 		}
-		s.Votes = &v
+		s.SetVotes(&v)
 		return nil
 	}
 

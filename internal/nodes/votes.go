@@ -46,10 +46,7 @@ func readVotes(ctx context.Context, set Set, m pve.Members) (pve.Votes, error) {
 	}
 
 	ring, err := pve.ReadRing(ctx, api)
-	v := status.Votes(settings, ring, func(node string) bool {
-		_, online := m.Has(node)
-		return online
-	})
+	v := status.Votes(settings, ring)
 	v.Server.Host = settings.DeviceHost()
 	return v, err
 }

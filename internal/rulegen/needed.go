@@ -30,6 +30,7 @@ func readByProgram() []string {
 		"quorate:node_corosync_down",
 		"quorate:node_lost:start",
 		"quorate:node_reset",
+		"quorate:node_without_pmxcfs_since_boot",
 		"quorate:problem:named",
 		"quorate:problem:since",
 		"quorate:quorum_lost:since",

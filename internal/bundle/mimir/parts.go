@@ -55,7 +55,7 @@ func parts() map[string][]part {
 			}},
 			{name: "lasting", rules: []string{
 				"quorate:node_shut_down", "quorate:node_missing*", "quorate:node_corosync_down:*", "quorate:node_left:*",
-				"NodeServiceFlapping", "cluster_node_state:pve_ha_state:max", "quorate:ha_master",
+				"NodeServiceFlapping", "cluster_node_state:pve_ha_state:max", "quorate:ha_master", "quorate:guests_without_quorum",
 			}},
 		},
 	}

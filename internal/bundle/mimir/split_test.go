@@ -109,7 +109,7 @@ func TestOnlyKnownValuesAreOld(t *testing.T) {
 		},
 		// The same.
 		"quorate-quorum-lasting": {
-			"node_up", "node_corosync_down", "node_absent", "node_failed", "node_alive", "node_left", "node_maintenance", "node_excused",
+			"node_up", "node_corosync_down", "node_absent", "node_back", "node_failed", "node_alive", "node_left", "node_maintenance", "node_excused",
 			"node_lost_without_quorum", "node_reset", "node_lost_with_guests",
 		},
 		// These are exceptions for alerts that wait for minutes. Only a description reads network_up.
@@ -117,8 +117,8 @@ func TestOnlyKnownValuesAreOld(t *testing.T) {
 		"quorate-network-other": {"ceph_network_works", "port_errors:state"},
 		"quorate-quorum-votes":  {"node_up", "node_maintenance"},
 		// The node of a target does not change, and node_shut_down counts only while the current value is absent. Maintenance
-		// mode and the HA master are known long before a node leaves.
-		"quorate-quorum": {"cluster_node_state:pve_ha_state:max", "ha_master", "instance_node", "node_shut_down"},
+		// mode and the HA master are known long before a node leaves. The guests without quorum are read over 3 minutes.
+		"quorate-quorum": {"cluster_node_state:pve_ha_state:max", "ha_master", "instance_node", "node_shut_down", "guests_without_quorum"},
 	}
 	got := map[string][]string{}
 	for _, whole := range load(t, alerts.Rules()) {

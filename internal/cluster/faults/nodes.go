@@ -41,12 +41,14 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	paused := now.Sub(t.ringAt) > maxPause
 	if !t.isRingCurrent(now) || restarted {
 		before = corosync.Snapshot{}
+		clear(t.continuity)
 	}
 	t.noteToken(now, before.Totem, s.Totem)
 	t.ring = s
 	t.ringAt = now
 
 	absent := t.departuresFromRing(now, before, paused)
+	t.noteLeftRing(absent)
 	quorumLost := t.memory.QuorumLost
 	switch {
 	case s.Quorate || s.Standalone:

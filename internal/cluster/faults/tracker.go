@@ -3,6 +3,7 @@ package faults
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -23,11 +24,12 @@ type Tracker struct {
 	ringAt      time.Time
 	ownReadAt   time.Time // time of the last reading that had the guests of this node
 	newRingAt   time.Time
-	tokenLostAt time.Time                 // when a sign of a lost token was last seen
-	stalledAt   time.Time                 // when the last token before that loss arrived
-	onlineSince map[string]time.Time      // since when each node has been online; empty while this node has no quorum
-	offlineAt   map[string]time.Time      // when each offline node was first read as offline
-	backupAt    map[pve.GuestID]time.Time // when each guest last had the lock of a backup; only recent ones
+	tokenLostAt time.Time                     // when a sign of a lost token was last seen
+	stalledAt   time.Time                     // when the last token before that loss arrived
+	onlineSince map[string]time.Time          // since when each node has been online; empty while this node has no quorum
+	offlineAt   map[string]time.Time          // when each offline node was first read as offline
+	backupAt    map[pve.GuestID]time.Time     // when each guest last had the lock of a backup; only recent ones
+	continuity  map[string]cluster.Continuity // of each node since it was last online; no entry if that is unknown
 	parts       partWatch
 }
 
@@ -53,6 +55,7 @@ type memory struct {
 // a usable Tracker that remembers nothing.
 func New(saved []byte, now time.Time) (*Tracker, error) {
 	t := &Tracker{changes: 1, backupAt: map[pve.GuestID]time.Time{}}
+	t.continuity = map[string]cluster.Continuity{}
 	t.parts = newPartWatch()
 	t.memory = memory{Version: memoryVersion, Began: now, Absent: map[string]departure{}, Guests: map[pve.GuestID]guest{}}
 	if len(saved) == 0 {
@@ -99,6 +102,8 @@ type Reading struct {
 	Probes   map[string]bool      // whether a node answers on a network of Ceph
 	Answered map[string]time.Time // when a node last answered; Probes changes only after several lost probes
 	Own      *OwnGuests
+
+	BootWithoutStarts time.Time // when this node has booted; zero if a guest has started since, or if that is unknown
 }
 
 // Facts are the results of a Tracker after a reading. The exporter publishes them as metrics.
@@ -106,10 +111,11 @@ type Facts struct {
 	Began       time.Time // when the tracker began to remember; earlier faults are unknown
 	Unsaved     bool
 	QuorumLost  time.Time // when this node lost quorum; zero if it has quorum, or did not see the loss
-	NotJoined   bool      // this node has had no quorum since its boot, so no guest has started
+	NotJoined   bool      // this node has had no quorum or no pmxcfs since its boot, so no guest has started
 	RingChanged time.Time // see cluster.State
 	Absences    []cluster.Absence
-	Guests      []cluster.LastSeen // ordered by VMID
+	Continuity  map[string]cluster.Continuity // see cluster.State
+	Guests      []cluster.LastSeen            // ordered by VMID
 	Lost        []LostGuest
 	RanOn       map[string]int // by failed node: how many guests ran there, even if HA has moved them since
 	Off         []OffGuest
@@ -132,7 +138,9 @@ func (t *Tracker) Observe(r Reading) Facts {
 
 	f := Facts{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
 	f.RingChanged = t.memory.RingChanged
-	f.NotJoined = t.hasNotJoined(r)
+	t.noteContinuity(r.State, f.Absences)
+	f.Continuity = maps.Clone(t.continuity)
+	f.NotJoined = t.hasNotJoined(r) || t.lacksPmxcfsSinceBoot(r)
 	f.Failures = slices.Clone(t.memory.Failures)
 	t.addGuests(&f, r)
 	return f
@@ -141,6 +149,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 // AddTo adds the facts that the verdict needs to a state.
 func (f Facts) AddTo(s *cluster.State) {
 	s.Absences = f.Absences
+	s.Continuity = f.Continuity
 	s.RingChanged = f.RingChanged
 	s.LastSeen = f.Guests
 	for _, g := range f.Off {

@@ -52,6 +52,14 @@ func (l *stateLab) cut(node int) {
 	}
 }
 
+// stopPmxcfs takes a node offline in Proxmox VE. Corosync keeps its members.
+func (l *stateLab) stopPmxcfs(node int) {
+	_, members, _ := l.fake.RunCommand(1, "pvecm status", "")
+	l.fake.Inject(pvesim.Rule{Command: "pvecm status", Body: members})
+	l.cut(node)
+	l.must(l.fake.SetServicesDown(node, true))
+}
+
 func newStateLab(t *testing.T) *stateLab {
 	l := &stateLab{t: t}
 	var err error

@@ -76,11 +76,11 @@ var clusterStates = []clusterState{
 		loss:     noNode + "pve1 or pve2",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
 		alerts:   []string{"NodeCorosyncDown"}},
-	{name: "pmxcfs dead on a node", noFiles: 3, after: 16 * time.Minute, silent: map[int][]string{3: {"pmxcfs", "ha", "pve"}}, fault: func(l *stateLab) { l.cut(3); l.must(l.fake.SetServicesDown(3, true)) },
-		problems: []string{"pve3 is offline", ">the cluster does not survive the loss of pve1 or pve2"},
-		loss:     noNode + "pve1 or pve2",
-		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
-		alerts:   []string{"QuorateSourceDown"}},
+	{name: "pmxcfs dead on a node", noFiles: 3, after: 16 * time.Minute, silent: map[int][]string{3: {"pmxcfs", "ha", "pve"}}, fault: func(l *stateLab) { l.stopPmxcfs(3) },
+		problems: []string{"pve3 is offline in Proxmox VE, but a member of corosync; no guest can start there; check `systemctl status pve-cluster` on this node"},
+		loss:     anyNode,
+		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "yes", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
+		alerts:   []string{"NodeClusterServiceDown", "QuorateSourceDown"}},
 	{name: "two of three monitors off", ceph: cephState{silent: true}, fault: func(l *stateLab) {
 		l.fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
 	},

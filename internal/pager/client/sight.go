@@ -18,7 +18,7 @@ const sightQuery = `
 	or label_replace(max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0, "part", "missed ceph", "", "")
 	or label_replace(min_over_time(quorate:cluster_quorate[1m]) == 0, "part", "missed quorum", "", "")
 	or label_replace(group by (cluster) (up{job="proxmox"}) unless on (cluster) present_over_time(up{job="proxmox"}[1m] offset 90s), "part", "starting", "", "")
-	or label_replace(quorate:node_reset, "part", "reset", "", "")
+	or label_replace(quorate:node_reset or quorate:node_without_pmxcfs_since_boot, "part", "reset", "", "")
 	or label_replace(time() - timestamp(ALERTS_FOR_STATE{subject!=""}) > 90, "part", "stale", "", "")`
 
 // addSight fills p.Sight from the results of sightQuery, and sets Topic and Stale in each alert. p.Alerts must be complete.

@@ -111,7 +111,7 @@ func (s quorumSetup) parse(r lossRecord) (votequorum.Votes, error) {
 		ring[lab.NodeName(i+1)] = ConfNode{ID: uint32(i + 1), Votes: uint32(votes)}
 	}
 	status, err := votequorum.ParseStatus(r.Status)
-	return status.Votes(votequorum.ParseSettings(r.Settings), ring, func(string) bool { return true }), err
+	return status.Votes(votequorum.ParseSettings(r.Settings), ring), err
 }
 
 func (s quorumSetup) wantForecast(t *testing.T, v votequorum.Votes, lost []int, want string) {

@@ -67,7 +67,7 @@ func corosyncRows() []singleFault {
 		armed.breaks(unitCorosync, unitHangs).gives(startsAgain, startsAgain, reset),
 		idle.breaks(unitCorosync, unitDead).gives(keepsRunning, keepsRunning, down),
 		idle.breaks(unitCorosync, unitHangs).gives(keepsRunning, keepsRunning, down),
-		armed.breaks(unitCorosync, failsAtBoot).gives(remainsOff, remainsOff, pages("NodeCorosyncDown", 3, "corosync", haGuestName, plainGuestName)),
+		armed.breaks(unitCorosync, failsAtBoot).gives(remainsOff, remainsOff, pages("NodeCorosyncDown", 3, "corosync", "No guest has started", haGuestName, plainGuestName)),
 	}
 }
 
@@ -75,14 +75,14 @@ func corosyncRows() []singleFault {
 func pmxcfsRows() []singleFault {
 	armed, idle := rowCluster{}, rowCluster{idle: true}
 	reset := pages("NodeDown", 2, "pve2", haGuestName, plainGuestName)
-	down := pages("NodeClusterServiceDown", 2, "pve2", "pve-cluster")
+	down := pages("NodeClusterServiceDown", 1, "pve2", "pve-cluster", plainGuestName)
 	return []singleFault{
-		armed.breaks(unitPmxcfs, unitDead).gives(startsAgain, startsAgain, reset),
-		armed.breaks(unitPmxcfs, unitHangs).gives(startsAgain, startsAgain, reset),
+		armed.breaks(unitPmxcfs, unitDead).gives(startsAgain, startsAgain, down, reset),
+		armed.breaks(unitPmxcfs, unitHangs).gives(startsAgain, startsAgain, down, reset),
 		idle.breaks(unitPmxcfs, unitDead).gives(keepsRunning, keepsRunning, down),
 		idle.breaks(unitPmxcfs, unitHangs).gives(keepsRunning, keepsRunning, down),
 		armed.breaks(unitPmxcfs, failsAtBoot).gives(remainsOff, remainsOff, pages("NodeClusterServiceDown", 3, "pve-cluster", haGuestName, plainGuestName)),
-		armed.breaksAfterPowerLoss(unitPmxcfs).gives(startsAgain, remainsOff, reset),
+		armed.breaksAfterPowerLoss(unitPmxcfs).gives(startsAgain, remainsOff, reset, pages("NodeClusterServiceDown", 5, "pve-cluster", plainGuestName)),
 	}
 }
 

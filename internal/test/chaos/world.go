@@ -38,7 +38,7 @@ type world struct {
 	clusterState
 
 	masterWroteAt time.Duration
-	ringChangedAt time.Duration
+	filesSyncedAt time.Duration // when a pmxcfs has last joined or left the others
 
 	conditions []subject
 	outside    pagerState // on a machine that is no node
@@ -351,9 +351,11 @@ func (w *world) stepCorosync() {
 			n.inRing = true
 			n.joinedAt = w.now
 			w.changeRing(nil)
+			w.syncFiles(n)
 		case !n.reachable() && n.inRing && (n.leaving || w.now-n.reachableAt > tokenTime):
 			n.inRing = false
 			w.changeRing(n)
+			w.syncFiles(n)
 		}
 		if n.reachable() {
 			n.reachableAt = w.now
@@ -363,9 +365,15 @@ func (w *world) stepCorosync() {
 	w.quorate = 2*present > expected
 }
 
+// syncFiles lets the nodes compare their files after n has joined or left. A node without pmxcfs is not in their process group.
+func (w *world) syncFiles(n *node) {
+	if !n.lacks(unitPmxcfs) {
+		w.filesSyncedAt = w.now
+	}
+}
+
 func (w *world) changeRing(lost *node) {
 	w.ringSequence += 4
-	w.ringChangedAt = w.now
 	for _, n := range w.nodes {
 		if !n.inRing && n != lost {
 			continue

@@ -66,7 +66,7 @@ func (w *world) canBeMaster(n *node) bool { return w.writes(n) && n.serves(unitC
 
 // lockHasExpired returns whether a lock of pmxcfs is free. Its time begins again when the nodes of a new ring compare their data.
 func (w *world) lockHasExpired(renewedAt time.Duration) bool {
-	return renewedAt == longAgo || w.now-max(renewedAt, w.ringChangedAt) >= lockLasts
+	return renewedAt == longAgo || w.now-max(renewedAt, w.filesSyncedAt) >= lockLasts
 }
 
 func (w *world) electMaster() bool {

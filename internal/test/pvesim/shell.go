@@ -53,7 +53,7 @@ func (n *node) runCommand(line, stdin string) (out output) {
 		switch {
 		case rule != nil && (rule.CloseBefore || rule.Hang):
 			out.cut = true
-		case rule != nil && rule.Status != 0:
+		case rule != nil && (rule.Status != 0 || rule.Body != ""):
 			out = output{stdout: rule.Body, stderr: rule.Reason + "\n", exit: rule.Status}
 		default:
 			out = n.executeGuarded(line, stdin, guarded, rule != nil && rule.Unmounted)

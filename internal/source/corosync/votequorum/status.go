@@ -84,9 +84,9 @@ func ParseStatus(text string) (Status, error) {
 	return s, nil
 }
 
-// Votes returns the input of a forecast. ring has the nodes of corosync.conf by name. The function online says whether Proxmox VE sees a
-// node. A node counts as online only if that is so, and it is also a member for corosync.
-func (s Status) Votes(settings Settings, ring map[string]nodelist.Node, online func(node string) bool) Votes {
+// Votes returns the input of a forecast. ring has the nodes of corosync.conf by name. Each member of corosync votes, also if it is
+// offline in Proxmox VE.
+func (s Status) Votes(settings Settings, ring map[string]nodelist.Node) Votes {
 	v := Votes{
 		Expected:   s.expected,
 		Majority:   s.needed,
@@ -102,7 +102,7 @@ func (s Status) Votes(settings Settings, ring map[string]nodelist.Node, online f
 	for name, configured := range ring {
 		n := Node{Name: name, Votes: int(configured.Votes)}
 		if m, isMember := s.members[configured.ID]; isMember {
-			n.Online = online(name)
+			n.Online = true
 			n.Votes = m.votes
 			if m.getsDevice {
 				n.Device = s.deviceVotes
