@@ -38,7 +38,6 @@ func TestEachCriticalProblemHasACriticalAlert(t *testing.T) {
 	exempt := map[string]string{
 		"NodeOffline":       "it is an obstacle of an operation; the verdict has NodeDown",
 		"NodeDoesNotAnswer": "only the machine that runs the command may be unable to reach the API",
-		"QuorateSourceDown": "pmxcfs is down on this node, and the other nodes report the node",
 	}
 	severities := alertSeverities(t)
 
