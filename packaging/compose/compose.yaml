@@ -32,7 +32,7 @@ services:
       - .:/etc/prometheus/quorate:ro
       - alertmanager:/alertmanager
   grafana:
-    image: grafana/grafana:12.0.0
+    image: grafana/grafana:13.2.3
     network_mode: host
     restart: unless-stopped
     volumes:
