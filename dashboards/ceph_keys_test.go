@@ -12,8 +12,8 @@ func TestErrorsAboutKeyTypesShowCephAsAWarning(t *testing.T) {
 		{`ceph_health_detail{cluster="more",name="MDS_DAMAGE",severity="HEALTH_ERR"}`, "1x100"},
 	}
 	promtool(t, inputs, []exprTest{
-		{of(cephNow, "keys"), "1m", []sample{{"{}", 1}}},
-		{of(cephNow, "more"), "1m", []sample{{"{}", 2}}},
+		{of(cephState(blockedByProblem), "keys"), "1m", []sample{{"{}", 1}}},
+		{of(cephState(blockedByProblem), "more"), "1m", []sample{{"{}", 2}}},
 	})
 }
 
@@ -25,7 +25,7 @@ func TestARefusedKeyIsNotShownAsLostQuorum(t *testing.T) {
 		{`quorate_source_login_failed{cluster="down",source="ceph"}`, "0x100"},
 	}
 	promtool(t, inputs, []exprTest{
-		{of(cephNow, "key"), "1m", []sample{{"{}", 3}}},
-		{of(cephNow, "down"), "1m", []sample{{"{}", 4}}},
+		{of(cephState(blockedByProblem), "key"), "1m", []sample{{"{}", 3}}},
+		{of(cephState(blockedByProblem), "down"), "1m", []sample{{"{}", 4}}},
 	})
 }

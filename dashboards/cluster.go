@@ -16,9 +16,9 @@ func cluster() Dashboard {
 			)},
 			{Title: "Selected time range", Panels: []Panel{
 				timeline("Nodes", "Nodes that were not online all the time. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
-					changedNodes, "{{node}}", nodeWords()...).size(6, 5).detail(uidQuorum),
+					nodeHistory(changedNodes), "{{node}}", nodeWords()...).size(6, 5).detail(uidQuorum),
 				timeline("HA guests", "The worst state of all HA guests. A gap means that the cluster had no quorum.",
-					haWorst, "worst", haWords()...).size(6, 5).detail(uidHA),
+					haHistory, "worst", haWords()...).unknownWhile(quorumIsUnconfirmed).size(6, 5).detail(uidHA),
 				pgGraph("PGs with problems").size(6, 5).detail(uidCeph),
 				recoveryGraph().size(6, 5).detail(uidCeph),
 			}},
@@ -27,15 +27,10 @@ func cluster() Dashboard {
 	}
 }
 
-// changedNodes has the state of each node that was offline or without quorum at some point in the time range, or is in maintenance mode. If
-// a cluster has no such node, it gets one series named "all nodes".
-const changedNodes = `(` + nodeStates + `) and on (cluster, node) (
-  min_over_time(quorate:node_up{CLUSTER}[$__range] @ end()) != 1 or on (cluster, node) quorate:node_maintenance{CLUSTER}
+// changedNodes has each node that was offline or without quorum at some point in the time range.
+const changedNodes = `min_over_time(quorate:node_up{CLUSTER}[$__range] @ end()) != 1
   or on (cluster, node) max_over_time(quorate:node_off{CLUSTER}[$__range] @ end())
-  or on (cluster, node) quorate:instance_node{CLUSTER} and on (cluster) min_over_time(quorate:cluster_quorate[$__range] @ end()) == 0
-)
-or on (cluster)
-label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", "", "")`
+  or on (cluster, node) quorate:instance_node{CLUSTER} and on (cluster) min_over_time(quorate:cluster_quorate[$__range] @ end()) == 0`
 
 // problemTable lists the current problems, the critical ones first. It includes problems whose alert is about to fire.
 func problemTable() Panel {
@@ -130,19 +125,19 @@ func problemKeys() []Key {
 }
 
 func clusterTiles() []Panel {
-	return sized(4, 3,
+	return []Panel{
 		tile("Quorum", "LOST means that no node of the cluster has quorum.", quorumNow).
-			words(quorumWords()...).detail(uidQuorum),
-		canLoseNode().detail(uidQuorum),
+			words(quorumWords()...).detail(uidQuorum).size(3, 3),
+		canLoseNode().detail(uidQuorum).size(4, 3),
 		tile("Nodes down", "Nodes that failed or lost contact with the cluster, not those that were shut down normally. Without quorum: nodes that do not answer.", nodesDown).
-			steps(fromOne(red, "NodeDown")).unknownWhile(quorumIsLost).detail(uidQuorum),
+			steps(fromOne(red, "NodeDown")).unknownWhile(quorumIsLost).detail(uidQuorum).size(3, 3),
 		tile("Guests off/lost", "Guests that are off or do not answer, although no task has stopped them, and those of lost nodes. Without quorum there can be more.", guestsDown).
-			steps(fromOne(red, "GuestDown")).unknownWhile(quorumIsLost).detail(uidGuests),
+			steps(fromOne(red, "GuestDown")).unknownWhile(quorumIsLost).detail(uidGuests).size(4, 3),
 		tile("HA guests", "The worst state of all HA guests.", haNow).
-			words(haWords()...).none("no HA data").unknownWhile(quorumIsLost).detail(uidHA),
-		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in.", cephNow).
-			words(cephWords()...).none("no Ceph data").detail(uidCeph),
-	)
+			words(haWords()...).none("no HA data").unknownWhile(quorumIsLost).detail(uidHA).size(3, 3),
+		cephTile("Ceph", blockedByProblem).detail(uidCeph).size(4, 3),
+		rulesTile().size(3, 3),
+	}
 }
 
 func canLoseNode() Panel {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -74,12 +75,23 @@ func metrics() map[string]*collector.Family {
 // A query of a page with the place it stands in.
 type located struct{ where, expr string }
 
-func queries() []located {
+// queries returns the queries with their macros expanded. Recording rules are not replaced: package alerts checks their expressions.
+func queries(t *testing.T) []located {
+	t.Helper()
+	definitions, err := rulegen.ReadDefinitions()
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	var all []located
-	for _, d := range All() {
+	for _, d := range writtenPages() {
 		for _, p := range d.Panels() {
-			for _, q := range p.Queries {
-				all = append(all, located{d.UID + ": " + p.Title, q.Expr})
+			for _, q := range p.withoutFalseGreen(d.unusableData()).Queries {
+				expr, err := definitions.Expand(q.Expr)
+				if err != nil {
+					t.Fatal(err)
+				}
+				all = append(all, located{d.UID + ": " + p.Title, expr})
 			}
 		}
 		for _, v := range d.Variables {
@@ -116,7 +128,7 @@ func TestPanelsSayWhatTheyAre(t *testing.T) {
 // The same words mean the same everywhere.
 func TestTilesOfOneTitleShowTheSame(t *testing.T) {
 	seen := map[string]Panel{}
-	for _, d := range All() {
+	for _, d := range writtenPages() {
 		for _, p := range d.Panels() {
 			if p.Kind != Tile {
 				continue
@@ -133,7 +145,7 @@ func TestTilesOfOneTitleShowTheSame(t *testing.T) {
 func TestQueriesUseWhatExists(t *testing.T) {
 	known := metrics()
 	_, recorded := rules(t)
-	for _, q := range queries() {
+	for _, q := range queries(t) {
 		expr := q.expr
 		if inner, is := strings.CutPrefix(expr, "label_values("); is {
 			expr = inner[:strings.LastIndex(inner, ",")]
@@ -231,7 +243,7 @@ func TestRangesOfQueries(t *testing.T) {
 // Whoever chose one cluster must not see the state of another one. What is only matched against a
 // selector of the chosen clusters may stand without.
 func TestQueriesKeepToTheChosenClusters(t *testing.T) {
-	for _, q := range queries() {
+	for _, q := range queries(t) {
 		if !strings.Contains(q.expr, "{CLUSTER") {
 			t.Errorf("%s: no selector is of the chosen clusters: %s", q.where, q.expr)
 		}
@@ -249,7 +261,7 @@ func TestQueriesKeepToTheChosenClusters(t *testing.T) {
 // A counter tells nothing by its level, and rates need a range that fits the scrapes and the graph.
 func TestQueriesReadCountersAsRates(t *testing.T) {
 	known := metrics()
-	for _, q := range queries() {
+	for _, q := range queries(t) {
 		read := reading(t, q.expr)
 		over := map[string]bool{}
 		for _, r := range ranges(t, q.expr) {
@@ -273,7 +285,7 @@ func TestQueriesReadCountersAsRates(t *testing.T) {
 
 // Zero is what is known to be none: vector(0) would say so of what nobody can tell.
 func TestQueriesInventNoZero(t *testing.T) {
-	for _, q := range queries() {
+	for _, q := range queries(t) {
 		if strings.Contains(q.expr, "vector(") {
 			t.Errorf("%s: %s", q.where, q.expr)
 		}

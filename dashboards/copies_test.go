@@ -132,9 +132,11 @@ func invented() []recording {
 	)
 	return []recording{
 		{"quorate_boot_timestamp_seconds", boot, "1+0x100"},
+		{"quorate_guests_running", `node="pve1",` + target, "2+0x100"},
 		{"quorate_boot_id", boot, "7+0x100"},
 		{"quorate_watchdog_near_miss_timestamp_seconds", `node="pve1",` + target, "1+0x100"},
 		{"quorate_network_read", `node="pve1",` + target, "1+0x100"},
+		{"quorate_network_info", network, "1+0x100"},
 		{"quorate_network_up", network, "1+0x100"},
 		{"quorate_ceph_network_probes_sent_total", network, "0+6x100"},
 		{"quorate_ceph_network_probes_lost_total", network, "0+0x100"},
@@ -171,8 +173,9 @@ type sample struct {
 
 // of fills in a cluster, and for the page's variables all values.
 func of(expr, cluster string) string {
-	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", `=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
-	for _, name := range []string{"node", "guest", "pool", "vmid"} {
+	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", "$main_job", "proxmox",
+		`=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
+	for _, name := range []string{"node", "guest", "pool", "vmid", "job"} {
 		expr = strings.ReplaceAll(expr, "$"+name, ".*")
 	}
 	return expr

@@ -1,7 +1,11 @@
 // Package dashboards defines the Grafana dashboards as Go values, and generates their JSON. In this package, a page is a dashboard,
 // and a tile is a panel that shows one number or word.
 //
-//	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds; All lists them
+//	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds
+//	pages.go                 All, which lists the pages and completes their queries with the next three files
+//	without_rules.go         replaces recording rules by their expressions, on the pages that need only the exporter
+//	jobs.go                  lets these pages find the scrape jobs
+//	steps.go                 makes timelines show the worst value of each step
 //	model.go panel.go        the types of which a page is made, and their constructors
 //	queries.go words.go      expressions and value texts that several pages share
 //	problem_texts.go         a short text for each alert

@@ -74,6 +74,7 @@ func guestTiles() []Panel {
 			`count(max by (cluster, id) (pve_guest_info{CLUSTER, template="0"}) and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0)) or 0 * count(pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp"),
 		tile("Failed backups", "Backup tasks that failed in the selected time range.", `round(sum(increase(pve_task_failed_total{CLUSTER, type="vzdump"}[$__range]))) or 0 * count(pve_node_info{CLUSTER})`).
 			runbooks("BackupFailed"),
+		rulesTile(),
 	}
 }
 

@@ -165,8 +165,13 @@ func TestPagesPassTheLintersRules(t *testing.T) {
 						t.Errorf("template-datasource: the first variable is %+v", v)
 					}
 					continue
-				case i == 1 && v.Name != "cluster":
-					t.Errorf("the second variable is %s, not cluster", v.Name)
+				case v.Name == "job", v.Name == "main_job":
+					if i > 2 || v.Refresh != 2 || !v.IncludeAll || v.AllValue != "" {
+						t.Errorf("variable %s: %+v; it must come before those that use it, and All must not match other exporters", v.Name, v)
+					}
+					continue
+				case (i == 1 || p.Templating.List[i-1].Name == "main_job") && v.Name != "cluster":
+					t.Errorf("the variable after data source and jobs is %s, not cluster", v.Name)
 				}
 				if v.Name == clusterSuffix { // no choice, but a word for legends
 					continue

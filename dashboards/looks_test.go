@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/prometheus/prometheus/promql/parser"
 )
 
 // What Grafana makes of the JSON: each rule here was broken once, and seen only when the pages were drawn.
@@ -210,12 +212,14 @@ func TestLinesOfZerosHaveASensibleScale(t *testing.T) {
 	})
 }
 
-// What happened an hour ago is no state: its number does not go back when all is well again.
+// What happened an hour ago is no state: its number does not go back when all is well again. A failed failover is the exception,
+// because the next one can fail for the same reason.
 func TestWhatIsOverHasNoColour(t *testing.T) {
 	for _, d := range All() {
 		for _, p := range d.Panels() {
-			if p.Kind == Tile && strings.Contains(p.Queries[0].Expr, "$__range") && (len(p.Steps) > 0 || len(p.Words) > 0) {
-				t.Errorf("%s: %s counts the past and has a colour", d.UID, p.Title)
+			hasColour := len(p.Steps) > 0 || len(p.Words) > 0
+			if p.Kind == Tile && strings.Contains(p.Queries[0].Expr, "$__range") && hasColour != (p.Title == "Failed failovers") {
+				t.Errorf("%s: %s counts the past, and has a colour: %t", d.UID, p.Title, hasColour)
 			}
 		}
 	}
@@ -223,10 +227,18 @@ func TestWhatIsOverHasNoColour(t *testing.T) {
 
 // Two time stamps of one event may be of two events, one of which is not told yet.
 func TestNoTimeIsTheDifferenceOfTwoStamps(t *testing.T) {
-	for _, q := range queries() {
-		if strings.Count(q.expr, "_timestamp_seconds") > 1 {
-			t.Errorf("%s: %s", q.where, q.expr)
+	for _, q := range queries(t) {
+		tree, err := parser.NewParser(parser.Options{}).ParseExpr(plain.Replace(labelValues.ReplaceAllString(q.expr, "$1")))
+		if err != nil {
+			t.Fatal(err)
 		}
+		hasStamp := func(e parser.Expr) bool { return strings.Contains(e.String(), "_timestamp_seconds") }
+		parser.Inspect(tree, func(n parser.Node, _ []parser.Node) error {
+			if e, ok := n.(*parser.BinaryExpr); ok && !e.Op.IsSetOperator() && hasStamp(e.LHS) && hasStamp(e.RHS) {
+				t.Errorf("%s: %s", q.where, e)
+			}
+			return nil
+		})
 	}
 }
 
@@ -246,7 +258,7 @@ func TestWhatIsRarelyThereIsOutOfTheWay(t *testing.T) {
 
 // A guest cannot run on a dead node, whatever Proxmox VE says for five more minutes.
 func TestRunningGuestsAreCheckedAgainstTheirNode(t *testing.T) {
-	for _, q := range queries() {
+	for _, q := range queries(t) {
 		if strings.Contains(q.expr, `pve_up{CLUSTER, id=~"(qemu|lxc)`) && !strings.Contains(q.expr, "quorate:node_up == 0") {
 			t.Errorf("%s: %s", q.where, q.expr)
 		}
@@ -257,7 +269,7 @@ func TestRunningGuestsAreCheckedAgainstTheirNode(t *testing.T) {
 func TestTheLoadOfALostNodeIsLeftOut(t *testing.T) {
 	load := regexp.MustCompile(`pve_(cpu_usage_ratio|memory_usage_bytes|disk_usage_bytes|uptime_seconds)\{`)
 	found := 0
-	for _, q := range queries() {
+	for _, q := range queries(t) {
 		if load.MatchString(q.expr) && !strings.Contains(q.expr, "storage/") {
 			found++
 			if !strings.Contains(q.expr, "quorate:node_up == 0") {
@@ -283,7 +295,7 @@ func TestSeriesNameTheirClusterOnlyAmongSeveral(t *testing.T) {
 
 // Ceph's module goes on telling of a health check that is over, with the value 0, and 0 bytes is no quota.
 func TestZerosThatMeanNothingAreNotShownAsValues(t *testing.T) {
-	for _, d := range All() {
+	for _, d := range writtenPages() {
 		for _, p := range d.Panels() {
 			if p.Kind == Timeline && strings.Contains(p.Queries[0].Expr, "ceph_health_detail") && !strings.HasSuffix(p.Queries[0].Expr, "> 0") {
 				t.Errorf("%s: %s shows health checks that are over", d.UID, p.Title)

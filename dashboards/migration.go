@@ -4,8 +4,9 @@ package dashboards
 func migration() Dashboard {
 	return Dashboard{
 		UID: uidMigration, Title: "Live migration",
-		Question: "Do running migrations make progress, and how long were guests paused?",
-		First:    "Running now",
+		Question:     "Do running migrations make progress, and how long were guests paused?",
+		First:        "Running now",
+		withoutRules: true,
 		Variables: []Variable{
 			{Name: "vmid", Label: "VM", Query: `label_values(qemu_migration_active{CLUSTER}, vmid)`},
 		},

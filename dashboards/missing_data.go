@@ -9,6 +9,13 @@ const (
 	clusterIsSilent = `max by (cluster) (up{CLUSTER, job="proxmox"}) == 0`
 	quorumIsLost    = clusterIsSilent + ` or quorate:cluster_quorate{CLUSTER} == 0`
 	cephIsSilent    = clusterIsSilent + ` or avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5`
+	managerIsSilent = clusterIsSilent + ` or max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}) == 0`
+
+	// quorumIsUnconfirmed is quorumIsLost for timelines: no node has answered with quorum during the whole step.
+	quorumIsUnconfirmed = `up{CLUSTER, job="proxmox"} unless on (cluster) ` + clusterQuorum + ` == 1`
+
+	// clustersAreMixed detects clusters whose targets have the same label cluster, or none. The health of one would hide faults of the other.
+	clustersAreMixed = `count by (cluster) (group by (cluster, id) (pve_up{CLUSTER, id=~"cluster/.+"})) > 1`
 
 	// clusterIsGone detects a dead cluster in a remote store. The Prometheus servers that write to such a store run on the cluster's nodes.
 	// So a dead cluster has no series there at all, not even "up", and is recognized by having had one in the last hour. After that hour,
@@ -22,54 +29,76 @@ const (
 // unknownWord shows "unknown" for -1, which the queries return in place of a missing value.
 func unknownWord() Word { return Word{-1, "unknown", purple, ""} }
 
-// unknownWhile sets the expression that shows missing data for a tile. While it has a series, the tile is not green. The default is
-// clusterIsSilent.
+// unknownWhile sets the expression that shows missing data for a tile or a timeline. While it has a series, the panel is not green. The
+// default of a tile is clusterIsSilent.
 func (p Panel) unknownWhile(missing string) Panel { p.missing = missing; return p }
 
-// withoutFalseGreen changes the query of a tile, so that it drops a green value while data is missing. Other values stay, because a fault
-// that is known is still true if other data is missing.
-func (p Panel) withoutFalseGreen() Panel {
-	operator, limit := p.notGreen()
-	if p.Kind != Tile || operator == "" {
+// unusableData has a series while no tile of the page may be green. With the rules, an alert reports mixed clusters.
+func (d Dashboard) unusableData() string {
+	if d.withoutRules {
+		return clusterIsGone + " or " + clustersAreMixed
+	}
+	return clusterIsGone
+}
+
+// withoutFalseGreen changes the query of a tile or a timeline, so that it drops a green value while data is missing. Other values stay,
+// because a fault that is known is still true if other data is missing. For a tile, the expression unusable also shows missing data.
+func (p Panel) withoutFalseGreen(unusable string) Panel {
+	if p.missing == "" {
 		return p
 	}
+
 	// The comparison acts as a filter. "group(…)" is 1 if its argument has a series. So while data is missing, the value is compared with
-	// limit, which drops the green values. With complete data, it is compared with -1, which drops nothing.
-	expr := fmt.Sprintf("(%s)\n%s (%g * group(%s or %s) or -1 * group(up{CLUSTER}))", p.Queries[0].Expr, operator, limit, p.missing, clusterIsGone)
+	// limit, which drops the green values. With complete data, it is compared with -2, which drops nothing.
+	query := p.Queries[0]
+	operator, limits := p.notGreen()
+	for _, limit := range limits {
+		other := fmt.Sprintf("(%g * group(%s or %s) or -2 * group(up{CLUSTER}))", limit, p.missing, unusable)
+		if p.Kind == Timeline {
+			other = fmt.Sprintf("on (cluster) group_left () (%g * group by (cluster) (%s) or -2 * group by (cluster) (up{CLUSTER}))", limit, p.missing)
+		}
+		query.Expr = fmt.Sprintf("(%s)\n%s %s", query.Expr, operator, other)
+	}
+
 	// If only some exporters are down, the others still have data. So replace a dropped value with -1, "unknown", instead of showing the
 	// text for no data.
 	if p.missing == exporterIsDown {
-		expr += "\nor -1 * group(" + exporterIsDown + ")"
+		query.Expr += "\nor -1 * group(" + exporterIsDown + ")"
 		p.Words = append(p.Words, unknownWord())
 	}
-	p.Queries = []Query{{Expr: expr}}
+	p.Queries = []Query{query}
 	return p
 }
 
-// notGreen returns a PromQL comparison, such as ">= 1", that is false for the green values of the panel and true for all others. The
-// operator is empty if no value is green.
-func (p Panel) notGreen() (operator string, limit float64) {
+// notGreen returns PromQL comparisons, such as ">= 1". All of them are true for a value that the panel does not show in green.
+func (p Panel) notGreen() (operator string, limits []float64) {
 	if len(p.Steps) > 0 {
-		return ">=", p.Steps[0].From
+		return ">=", []float64{p.Steps[0].From}
 	}
 	for _, w := range p.Words {
 		if w.Colour == green {
-			return "!=", float64(w.Value)
+			limits = append(limits, float64(w.Value))
 		}
 	}
-	return "", 0
+	return "!=", limits
 }
 
-// orAllNodes completes the query of a timeline. The expression bars selects the nodes that had a fault, and states is the metric that each
-// node should have. Two kinds of bars are added. A node gets -1, "unknown", if it is offline or its exporter is down, and it lacks the
-// metric although other nodes have it. A cluster that has no bar even then gets one named "all nodes".
-func orAllNodes(bars, states string) string {
-	return bars + `
-or on (cluster, node) (
-  -1 * group by (cluster, node) (quorate:instance_node{CLUSTER, node=~"$node"} and on (cluster, instance) ` + exporterIsDown + ` or ` + offlineNodes + `)
-  and on (cluster) ` + states + `
-  unless on (cluster, node) ` + states + `
-)
+// rulesTile shows whether the page has the recording rules that it needs. It also reports exporters in a job that the rules do not read.
+func rulesTile() Panel {
+	const about = "This dashboard needs the full set of Quorate's rules, and the scrape jobs that they read: see `quorate bundle write`. " +
+		"While they are MISSING, use the dashboards for quorum, Ceph, HA and migrations, which need only the exporter."
+	const expr = `0 * group(up{CLUSTER, job="proxmox"} unless on (cluster) quorate:instance_node)
+or group(quorate:instance_node{CLUSTER})
+or 0 * absent(group(quorate:instance_node{CLUSTER}))`
+	return tile("Full rules", about, expr).words(Word{0, "MISSING", purple, ""}, Word{1, "loaded", transparent, ""})
+}
+
+// orAllNodes returns the query of a timeline for the chosen nodes. states is 1 for all that is healthy, which gets a bar only if the filter
+// changed keeps it. A node gets -1, "unknown", while its exporter is down. A cluster without any bar gets one named "all nodes".
+func orAllNodes(states, changed string) string {
+	return `(` + states + `) != 1
+or (` + states + `) ` + changed + `
+or on (cluster, node) -1 * group by (cluster, node) (` + onChosenNodes(exporterIsDown) + `) and on (cluster) quorate_network_read
 or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all nodes", "", "")`
 }
 

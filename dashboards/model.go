@@ -14,6 +14,8 @@ type Dashboard struct {
 	First     string // title of the panel to look at first
 	Variables []Variable
 	Rows      []Row
+
+	withoutRules bool // the page needs only the exporter, in a scrape job of any name
 }
 
 // A Variable is a menu at the top of a page. Each page also gets the menus for the data source and the cluster.
@@ -21,6 +23,9 @@ type Variable struct {
 	Name, Label string
 	Query       string // label_values(…) or query_result(…)
 	Regex       string // selects values, or a part of each; may be empty
+
+	onlyListed bool // "All" stands for the entries of the menu, and not for any value
+	hidden     bool
 }
 
 // A Row is a heading and the panels under it, from left to right and top to bottom.
@@ -68,7 +73,9 @@ type Panel struct {
 	Newest  bool     // of a table: the highest value comes first
 
 	secondSort string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
-	missing    string // of a tile: an expression that has a series while data is missing; the tile is not green then
+	missing    string // of a tile or a timeline: an expression that has a series while data is missing; the panel is not green then
+	costly     bool   // the query reads so many series that the panel gets fewer points
+	showsWorst bool   // each point shows the worst value since the previous one
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
@@ -196,19 +203,6 @@ const (
 	WithHardware     When = "on a real server"
 )
 
-// All returns the pages, in the order of docs/reference/dashboards.md.
-func All() []Dashboard {
-	all := []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), exporters()}
-	for _, d := range all {
-		for _, r := range d.Rows {
-			for i, p := range r.Panels {
-				r.Panels[i] = p.withoutFalseGreen()
-			}
-		}
-	}
-	return all
-}
-
 // Panels returns the panels of all rows.
 func (d Dashboard) Panels() []Panel {
 	var all []Panel
@@ -229,19 +223,21 @@ type Annotation struct {
 
 // Annotations returns the annotations, which are the same on every page. There are few, because many marks hide the data.
 func Annotations() []Annotation {
-	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1))`
+	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER}` + onlyWithHAQuorum + `)`
+	// The last line is for steps of more than 3 minutes.
 	const fences = `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m])) > 0
-unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $__interval)) > 0`
+unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $__interval)) > 0
+or max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[$__interval])) > 0`
 	problems := func(severity string) string {
 		// Mark only the start of a problem. A mark for its whole duration would also tint the graphs of all that is healthy.
 		problem := `quorate:problem{CLUSTER, severity="` + severity + `"}`
-		return `max by (cluster, alertname, what) (` + namingGuests(problem+` unless `+problem+` offset $__interval`) + `)`
+		return `max by (cluster, alertname, what) (` + namingGuests(worstOfStep(problem)+` unless `+problem+` offset $__interval`) + `)`
 	}
 
 	return []Annotation{
 		{Name: "Fenced nodes", Colour: yellow, Expr: fences, Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
 		{Name: "Critical problems", Colour: red, Expr: problems("critical"), Title: "{{alertname}}", Text: "{{what}}", Shows: WhilePaging, On: true},
-		{Name: "Failovers", Colour: blue, Expr: byGuest(failovers), Title: "failover of {{what}}", Shows: WhileFailingOver},
+		{Name: "Failovers", Colour: blue, Expr: byGuest(worstOfStep(failovers)), Title: "failover of {{what}}", Shows: WhileFailingOver},
 		{Name: "Warnings", Colour: orange, Expr: problems("warning"), Title: "{{alertname}}", Text: "{{what}}", Shows: WhileAlerting},
 	}
 }

@@ -1,5 +1,23 @@
 package dashboards
 
+const (
+	// cephNetworkStates is 0 for a node that has no working port in a network of Ceph, or reaches no other member there. It is 3 if the
+	// node reaches the others only with small packets, and else 1.
+	cephNetworkStates = `min by (cluster, node, network) (quorate_network_up{CLUSTER, node=~"$node", network=~"ceph-.+"}) == 0
+or max by (cluster, node, network) (
+  quorate_ceph_network_peer_state{CLUSTER, node=~"$node"}
+  and on (cluster, instance, peer) label_replace(corosync_member_up == 1, "peer", "$1", "node", "(.+)")
+) == 0
+or min by (cluster, node, network) (max_over_time(quorate_ceph_network_peer_state{CLUSTER, node=~"$node"}[$__rate_interval]) > 0) == 3
+or group by (cluster, node, network) (quorate_network_info{CLUSTER, node=~"$node", network=~"ceph-.+"}` + unlessDown + `)`
+
+	// changedCephNetworks keeps the networks of a node that had no port, or has missed each other node, in the time range.
+	changedCephNetworks = `and on (cluster, node, network) (
+  min_over_time(quorate_network_up[$__range] @ end()) == 0
+  or max by (cluster, node, network) (min_over_time(quorate_ceph_network_peer_state[$__range] @ end())) == 0
+)`
+)
+
 // networkRow shows the ports of the nodes, and the networks of Ceph.
 func networkRow() Row {
 	// onPorts adds the label node to a node_network_* series, and keeps only the ports of the chosen nodes.
@@ -8,12 +26,12 @@ group by (cluster, job, instance, device, node) (quorate_network_port_up{CLUSTER
 
 	return Row{Title: "Ports and the networks of Ceph", Panels: []Panel{
 		timeline("Networks of Ceph", "Nodes that had no working port in a network of Ceph, or reached no other node there.",
-			orAllNodes(`(0 * max by (cluster, node, network) (quorate:ceph_network_down{CLUSTER, node=~"$node"}) or min by (cluster, node, network) (quorate:ceph_network_member{CLUSTER, node=~"$node"}))
-and on (cluster, node, network) max_over_time(quorate:ceph_network_down[$__range] @ end())`, `quorate:ceph_network_member{CLUSTER}`), "{{node}} {{network}}",
-			append(upWords("up", "DOWN", red, "CephNetworkDown"), unknownWord())...).none("no Ceph data").runbooks("CephNetworkOutage", "CephNetworkPartial", "CorosyncLinkSharesFault"),
+			orAllNodes(cephNetworkStates, changedCephNetworks), "{{node}} {{network}}",
+			append(upWords("up", "DOWN", red, "CephNetworkDown"), Word{3, "only small packets", orange, "CephNetworkMTUWrong"}, unknownWord())...).
+			none("no Ceph data").runbooks("CephNetworkOutage", "CephNetworkPartial", "CorosyncLinkSharesFault"),
 		timeline("Ports that were down", "Physical ports below the addresses of corosync, Ceph and migrations that had no carrier, or that their bond could not use.",
-			orAllNodes(`min by (cluster, node, device) (quorate:port_up{CLUSTER, node=~"$node"})
-and on (cluster, node, device) (min_over_time(quorate:port_up[$__range] @ end()) == 0)`, `quorate:port_up{CLUSTER}`), "{{node}} {{device}}",
+			orAllNodes(`quorate:port_up{CLUSTER, node=~"$node"}`,
+				`and on (cluster, node, device) min_over_time(quorate_network_port_up[$__range] @ end()) == 0`), "{{node}} {{device}}",
 			append(upWords("up", "down", orange, "NetworkPortDown"), unknownWord())...).runbooks("NetworkPortMissing"),
 		graph("Loss on the networks of Ceph", "Share of the full-size test packets of a node that were lost in 10 minutes. An alert fires above the line.", "percentunit",
 			line(`max by (cluster, node, network) (quorate:ceph_network_loss:ratio{CLUSTER, node=~"$node"})`, "{{node}} {{network}}")).

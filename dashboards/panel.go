@@ -16,7 +16,7 @@ func tile(title, about, expr string) Panel {
 func timeline(title, about, expr, legend string, words ...Word) Panel {
 	return Panel{
 		Kind: Timeline, Title: title, About: about, Queries: []Query{{Expr: expr, Legend: legend}},
-		Unit: "none", None: "no data", Width: 12, Height: 7, Words: words,
+		Unit: "none", None: "no data", Width: 12, Height: 7, Words: words, showsWorst: true,
 	}
 }
 
@@ -36,14 +36,17 @@ func coloured(colour, expr, legend string) Query {
 	return Query{Expr: expr, Legend: legend, Colour: colour}
 }
 
-// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state.
+// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state. The worst state is drawn last, so that no other line
+// covers it.
 func pgGraph(title string) Panel {
-	return graph(title, "Placement groups (PGs) with a problem. Inactive: guests cannot use the data. Undersized: copies are missing. Degraded: copies are missing or old. Remapped: data is being moved.", "none",
-		coloured(red, `cluster:ceph_pg_inactive:sum{CLUSTER}`, "inactive {{cluster}}"),
-		coloured(orange, `cluster:ceph_pg_undersized:sum{CLUSTER}`, "undersized {{cluster}}"),
-		coloured(yellow, `cluster:ceph_pg_degraded:sum{CLUSTER}`, "degraded {{cluster}}"),
+	p := graph(title, "Placement groups (PGs) with a problem. Inactive: guests cannot use the data. Undersized: copies are missing. Degraded: copies are missing or old. Remapped: data is being moved.", "none",
 		coloured(blue, `cluster:ceph_pg_remapped:sum{CLUSTER}`, "remapped {{cluster}}"),
+		coloured(yellow, `cluster:ceph_pg_degraded:sum{CLUSTER}`, "degraded {{cluster}}"),
+		coloured(orange, `cluster:ceph_pg_undersized:sum{CLUSTER}`, "undersized {{cluster}}"),
+		coloured(red, `cluster:ceph_pg_inactive:sum{CLUSTER}`, "inactive {{cluster}}"),
 	).runbooks("CephPGsInactive", "CephPGsUndersized", "CephPGsStuck", "CephPGsDamaged", "CephPGRepairFailed")
+	p.showsWorst = true
+	return p
 }
 
 func recoveryGraph() Panel {
@@ -75,6 +78,7 @@ func (p Panel) detail(uid string) Panel         { p.Detail = uid; return p }
 func (p Panel) shows(w When) Panel              { p.Shows = w; return p }
 func (p Panel) bars() Panel                     { p.Bars = true; return p }
 func (p Panel) points() Panel                   { p.Points = true; return p }
+func (p Panel) withFewPoints() Panel            { p.costly = true; return p }
 func (p Panel) matrix() Panel                   { p.Matrix = true; return p }
 
 // ascending sorts a table by the column with this title, the lowest value first.

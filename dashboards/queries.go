@@ -10,8 +10,16 @@ import (
 //
 // If a series ends during a restart of Prometheus, it gets no staleness marker, and queries return its last value for 5 more minutes.
 // Several expressions filter out such values.
+//
+// A call such as $witnessed(…) is a macro of alerts/source/witness.yaml, which defines the exporters whose values count.
 
 const (
+	// unlessDown drops the series of targets that do not answer. It is for the metrics that an exporter has about its own node.
+	unlessDown = ` unless on (cluster, job, instance) up == 0`
+
+	// clusterQuorum is 1 if a node that answers has quorum, and 0 if none has. Exporters outside of the cluster have only pve_up.
+	clusterQuorum = `max by (cluster) ((pve_cluster_quorum{CLUSTER} or on (cluster) pve_up{CLUSTER, id=~"cluster/.+"})` + unlessDown + `)`
+
 	// quorumNow is 0 if no node of a cluster has quorum. It ignores exporters that are down: if one fails while Prometheus restarts,
 	// Prometheus still returns its last values for 5 minutes.
 	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) (up == 0)))`
@@ -56,27 +64,6 @@ or on (cluster, node) ` + silentNodes + ` * 0 + 3
 or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER}) and on (cluster) (quorate:cluster_quorate == 0)) * 0 + 4
 or on (cluster, node) 3 * group by (cluster, node) (
   quorate:instance_node{CLUSTER} and on (cluster, instance) ` + exporterIsDown + ` unless on (cluster) quorate:node_up
-)`
-
-	// cephNow is the state of Ceph in the worst cluster, as a number that cephWords translates. "* 0 + N" gives a series the value N, and
-	// the first branch that has the cluster wins. The first two branches apply if fewer than half of the exporters reach Ceph. Otherwise
-	// the result is Ceph's own health, with three exceptions. Inactive placement groups are "I/O BLOCKED", although Ceph reports only
-	// HEALTH_WARN. Errors about insecure key types are only a warning. And an OSD that is down stays a warning after it is out, although
-	// Ceph then reports HEALTH_OK.
-	cephNow = `max(
-  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3 and on (cluster) quorate:ceph_no_login{CLUSTER}
-  or on (cluster)
-  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 4
-  or on (cluster)
-  max by (cluster) (quorate:problem{CLUSTER, alertname=~"CephPGsInactive|CephIOPaused"}) * 0 + 5
-  or on (cluster)
-  (
-    max by (cluster) (cluster_name:ceph_health_detail:key_types{CLUSTER, severity="HEALTH_ERR"}) == 1
-    unless on (cluster)
-    (cluster_name:ceph_health_detail:unmuted{CLUSTER, severity="HEALTH_ERR"} == 1 unless cluster_name:ceph_health_detail:key_types{CLUSTER})
-  )
-  or on (cluster)
-  max by (cluster) (ceph_health_status{CLUSTER} or (ceph_daemon:ceph_osd_up:max{CLUSTER} == 0) + 1)
 )`
 
 	recoveryBytes = `sum(cluster:quorate_ceph_recovery_bytes_per_second:max{CLUSTER})`
@@ -126,10 +113,57 @@ or on (cluster, node) 3 * group by (cluster, node) (
 	haWorst = `max by (cluster) (` + haGuests + ` != 1 or on (cluster, id) ` + haStopped + `)`
 	haNow   = `max(` + haWorst + `)`
 
+	// haHistory is haWorst for a timeline. haGuests has only the guests that were off in the last minute, so this adds the rest of the step.
+	haHistory = `6 * group by (cluster) (cluster_id_state:pve_ha_state:max{CLUSTER, state="error"})
+or 5 * group by (cluster) (
+  max_over_time(quorate:guest_off{CLUSTER}[$__interval]) and on (cluster, id) pve_ha_requested_state{state="started"} == 1
+  unless on (cluster, id) quorate:guest_restart:seconds
+)
+or ` + haWorst
+
 	haStopped = `max by (cluster, id) (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"}) * 0`
 
 	runningMigrations = `sum(max by (cluster, vmid) (qemu_migration_active{CLUSTER})) or 0 * sum(qemu_migrations_total{CLUSTER})`
 )
+
+// cephState is the state of Ceph in the worst cluster, as a number that cephWords translates. "* 0 + N" gives a series the value N, and
+// the first branch that has the cluster wins. The first two branches apply if fewer than half of the exporters reach Ceph. Otherwise
+// the result is Ceph's own health, with three exceptions. Inactive placement groups are "I/O BLOCKED", although Ceph reports only
+// HEALTH_WARN. Errors about insecure key types are only a warning. And an OSD that is down stays a warning after it is out, although
+// Ceph then reports HEALTH_OK. The expression blocked has a series while I/O is blocked.
+func cephState(blocked string) string {
+	return `max(
+  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3 and on (cluster) quorate:ceph_no_login{CLUSTER}
+  or on (cluster)
+  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 4
+  or on (cluster)
+  max by (cluster) (` + blocked + `) * 0 + 5
+  or on (cluster)
+  (
+    max by (cluster) (cluster_name:ceph_health_detail:key_types{CLUSTER, severity="HEALTH_ERR"}) == 1
+    unless on (cluster)
+    (cluster_name:ceph_health_detail:unmuted{CLUSTER, severity="HEALTH_ERR"} == 1 unless cluster_name:ceph_health_detail:key_types{CLUSTER})
+  )
+  or on (cluster)
+  max by (cluster) (ceph_health_status{CLUSTER} or (ceph_daemon:ceph_osd_up:max{CLUSTER} == 0) + 1)
+)`
+}
+
+// blockedByProblem has a series while the rules report that Ceph blocks I/O.
+const blockedByProblem = `quorate:problem{CLUSTER, alertname=~"CephPGsInactive|CephIOPaused"}`
+
+// nodeHistory has the state of each node for a timeline, as a number that nodeWords translates. The first branch that has the node wins.
+// A node that is online gets a bar only if the expression changed has it. A cluster without any bar gets one named "all nodes".
+func nodeHistory(changed string) string {
+	return `2 * group by (cluster, node) (quorate:node_maintenance{CLUSTER} or quorate:node_left{CLUSTER} unless quorate:node_failed == 1)
+or ` + nodeUp + ` == 0
+or (
+  3 * group by (cluster, node) (quorate:instance_node{CLUSTER} and on (cluster, instance) ` + exporterIsDown + `)
+  or 4 * group by (cluster, node) (quorate:instance_node{CLUSTER})
+) unless on (cluster) ` + clusterQuorum + ` == 1
+or quorate:node_up{CLUSTER} and on (cluster, node) (` + changed + `)
+or on (cluster) label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", "", "")`
+}
 
 // nodeFact returns a metric of Proxmox VE for the nodes that match a regular expression. It replaces the label id="node/pve1" by
 // node="pve1". Lost nodes are left out, because Proxmox VE repeats their last values for 5 minutes.
@@ -188,16 +222,6 @@ func eventsInRange(counter string) string {
 
 // onlyWithHAQuorum drops the HA series that come from a node without quorum, whose copy of the HA status is outdated.
 const onlyWithHAQuorum = ` and on (cluster, job, instance) (pve_ha_quorate == 1)`
-
-// stateCodes turns a metric with one series for each state, which is 1 in the current state, into one number for each value of a label.
-// states are label matchers: the first gives 0, the second 1, and so on.
-func stateCodes(metric, label string, states ...string) string {
-	var all []string
-	for i, state := range states {
-		all = append(all, fmt.Sprintf("  ((%s{CLUSTER, %s} == 1)) * 0 + %d", metric, state, i))
-	}
-	return "max by (cluster, " + label + ") (\n" + strings.Join(all, "\n  or\n") + "\n)"
-}
 
 // guestNames has one series for each guest, with the label name. Proxmox VE forgets the names on a lost node after 5 minutes, so those come
 // from quorate_guest_lost_info.

@@ -4,31 +4,34 @@ package dashboards
 func quorum() Dashboard {
 	return Dashboard{
 		UID: uidQuorum, Title: "Quorum and links",
-		Question: "Can all nodes reach each other, and which node or corosync link has a problem?",
-		First:    "Quorum on each node",
+		Question:     "Can all nodes reach each other, and which node or corosync link has a problem?",
+		First:        "Quorum on each node",
+		withoutRules: true,
 		Variables: []Variable{
 			{Name: "node", Label: "Node", Query: `label_values(corosync_member_up{CLUSTER}, node)`},
 		},
 		Rows: []Row{
 			{Title: "Current state", Panels: voteTiles()},
+			{Title: "Offline nodes and guests", Panels: []Panel{offlineTable().size(13, 5), reportedOffTile().size(3, 5), reportedOffTable().size(8, 5)}},
 			{Title: "Membership", Panels: []Panel{
 				timeline("Quorum on each node", "Nodes that did not have quorum all the time. unknown: the node gave no data, for example because it was off.",
 					quorumOfNodes(), "{{node}}", append(quorumWords(), unknownWord())...),
 				timeline("Node states", "Nodes that were not online all the time, as reported by the nodes with quorum. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
-					changedNodes, "{{node}}", nodeWords()...).runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
+					nodeHistory(withNodeLabel(targetsWithoutQuorum)+" or "+missedMembers), "{{node}}", nodeWords()...).
+					runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
 				membershipMatrix(),
 				graph("Lost tokens", "How often the token was lost in the last 15 minutes, on the node with the most losses. A lost token can mean a slow network or an overloaded node.", "none",
 					coloured(orange, `quorate:token_lost:increase15m{CLUSTER}`, "tokens lost {{cluster}}")).runbooks("CorosyncTokenLosses"),
 			}},
-			{Title: "Offline nodes", Panels: []Panel{offlineTable()}},
 			bootRow(),
 			{Title: "Links", Panels: []Panel{
 				timeline("Links that were down", "Nodes that most of the other nodes did not reach on a link.",
 					changedLinks, "{{node}} {{link}}",
-					append(upWords("up", "down", orange, "CorosyncLinkDown"), Word{-1, "node offline", purple, ""})...).size(24, 6).runbooks("CorosyncLinkFlapping"),
+					append(upWords("up", "down", orange, "CorosyncLinkDown"), Word{-1, "node offline", purple, ""})...).
+					unknownWhile(quorumIsUnconfirmed).size(24, 6).runbooks("CorosyncLinkFlapping"),
 				graph("Round-trip time", "95% of the test packets to the node were faster than this, measured from the node with the worst connection. An alert fires above the line.", "s",
 					line(`max by (cluster, node, link) (quorate:link_rtt:p95{CLUSTER, node=~"$node"})`, "{{node}} link {{link}}")).
-					steps(from(0.005, orange, "CorosyncLinkSlow")),
+					steps(from(0.005, orange, "CorosyncLinkSlow")).withFewPoints(),
 				graph("Packet loss", "Share of lost test packets to the node, measured from the node with the worst connection. An alert fires above the line.", "percentunit",
 					line(`max by (cluster, node, link) (label_replace(
   rate(corosync_link_probe_lost_total{CLUSTER, peer=~"$node"}[$__rate_interval]) / (rate(corosync_link_probe_sent_total[$__rate_interval]) > 0),
@@ -44,15 +47,23 @@ func quorum() Dashboard {
 // quorumOfNodes has the quorum of each node that lacked quorum, or did not answer, at some point in the time range. The value is -1 while
 // the node gives no data. If a cluster has no such node, it gets one series named "all nodes".
 func quorumOfNodes() string {
-	states := `max by (cluster, node) (` + onChosenNodes(`pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) up == 0`) + `
-or -1 * quorate:instance_node{CLUSTER, node=~"$node"})`
-	// "[$__range] @ end()" looks at the whole time range from each point of the graph, so a node gets its bar for all of the range.
-	changed := onChosenNodes(`min_over_time(pve_cluster_quorum{CLUSTER}[$__range] @ end()) == 0 or min_over_time(up{CLUSTER, job="proxmox"}[$__range] @ end()) == 0`)
-	return states + ` and on (cluster, node) (` + changed + `)
+	// The first branch is for a step in which the node lost quorum and was then reset.
+	states := `min by (cluster, node) (` + onChosenNodes(`min_over_time(pve_cluster_quorum{CLUSTER}[$__interval]) == 0
+  or pve_cluster_quorum{CLUSTER}`+unlessDown+`
+  or 0 * up{CLUSTER, job="proxmox"} - 1`) + `)`
+	return states + ` and on (cluster, node) (` + withNodeLabel(targetsWithoutQuorum) + `)
 or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all nodes", "", "")`
 }
 
 const (
+	// targetsWithoutQuorum has the exporters that lacked quorum, or did not answer, at some point in the time range. "[$__range] @ end()"
+	// looks at the whole time range from each point of the graph, so a node gets its bar for all of the range.
+	targetsWithoutQuorum = `min_over_time(pve_cluster_quorum{CLUSTER}[$__range] @ end()) == 0
+  or min_over_time(up{CLUSTER, job="proxmox"}[$__range] @ end()) == 0`
+
+	// missedMembers has the nodes that at least half of the exporters have missed in the time range. It includes nodes without an exporter.
+	missedMembers = `avg by (cluster, node) (min_over_time(corosync_member_up{CLUSTER}[$__range] @ end())) <= 0.5`
+
 	// offlineLinks has 1 for each link of a node that is not a member. The recording rules omit these links, so that a lost node does not
 	// also cause alerts about its links.
 	offlineLinks = `(group by (cluster, node, link) (label_replace(corosync_link_enabled{CLUSTER} == 1, "node", "$1", "peer", "(.+)"))
@@ -61,13 +72,12 @@ const (
 	// linkStates is 1 for a link that is up, 0 if most other nodes do not reach the node on it, and -1 if the node is offline.
 	linkStates = `(-1 * ` + offlineLinks + ` or 1 - (max by (cluster, node, link) (quorate:link_down:share{CLUSTER}) > bool 0.5))`
 
-	// changedLinks has the state of each link that was down, or whose node was offline, at some point in the time range. If a cluster has
-	// no such link, it gets one series named "all nodes".
+	// changedLinks has the state of each link that is not up, or on which most other nodes have missed the node in the time range. The
+	// comparison drops the value 1 of all other links. If a cluster has no bar then, it gets one named "all nodes".
 	changedLinks = `label_replace(
-  ` + linkStates + ` and on (cluster, node, link) max_over_time(quorate:link_down:share{node=~"$node"}[$__range] @ end()) > 0.5
-  or ` + linkStates + ` and on (cluster, node) (
-    min_over_time(quorate:node_up{node=~"$node"}[$__range] @ end()) == 0 or max_over_time(quorate:node_off{node=~"$node"}[$__range] @ end())
-  ),
+  ` + linkStates + ` <= on (cluster, node, link) (avg by (cluster, node, link) (
+    label_replace(min_over_time(corosync_link_connected{peer=~"$node"}[$__range] @ end()), "node", "$1", "peer", "(.+)")
+  ) < bool 0.5),
   "link", "link $1", "link", "(.+)"
 )
 or on (cluster) label_replace(min by (cluster) (` + linkStates + `), "node", "all nodes", "", "")`
@@ -83,13 +93,13 @@ func offlineTable() Panel {
 		}
 	}
 	const about = "Nodes that have left the cluster. A node that still answers Prometheus, another node or Ceph can still run its guests. " +
-		"Guests that ran there: also those that HA has moved since the failure."
-	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
-		fact("How it left", `0 * quorate:node_left{CLUSTER} or quorate:node_failed{CLUSTER}`, "none", Word{0, "shut down", blue, "NodeAway"}, Word{1, "failed", red, "NodeDown"}),
+		"Guests: those that ran there, also if HA has moved them since the failure."
+	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests, Width: 90}},
+		fact("How it left", `quorate:node_failed{CLUSTER}`, "none", Word{0, "shut down", blue, "NodeAway"}, Word{1, "failed", red, "NodeDown"}),
 		fact("Last contact", `quorate_node_absent_timestamp_seconds{CLUSTER} * 1000`, "dateTimeFromNow"),
 		fact("Still answers", `quorate:node_alive{CLUSTER}`, "none", Word{0, "no", grey, ""}, Word{1, "yes", orange, ""}),
-		fact("Guests that ran there", `quorate_node_lost_guests{CLUSTER}`, "none"),
-	).size(24, 5).shows(WhileNodeOffline)
+		fact("Guests", `quorate_node_lost_guests{CLUSTER}`, "none"),
+	).shows(WhileNodeOffline)
 }
 
 func voteTiles() []Panel {

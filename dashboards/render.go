@@ -39,6 +39,7 @@ func (d Dashboard) JSON() ([]byte, error) {
 		Link(linkTo("Runbooks", runbookURL)).
 		Variables(d.variables())
 	for _, a := range Annotations() {
+		a.Expr = d.withJobs(a.Expr)
 		b.Annotation(a.render())
 	}
 
@@ -158,7 +159,7 @@ func (a Annotation) render() cog.Builder[dashboard.AnnotationQuery] {
 	return adjusted[dashboard.AnnotationQuery]{b, func(q *dashboard.AnnotationQuery) { q.Placement = nil }}
 }
 
-// variables returns the menus for the data source and the cluster, the page's own menus, and one hidden variable for legends.
+// variables returns the menus for the data source, the jobs and the cluster, the page's own menus, and one hidden variable for legends.
 func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 	// If the targets have no label cluster, this menu is empty. Its entry "All" still matches these targets.
 	cluster := Variable{Name: "cluster", Label: "Cluster", Query: `label_values(up{job="proxmox"}, cluster)`}
@@ -168,32 +169,45 @@ func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 			Text:  dashboard.StringOrArrayOfString{String: new("default")},
 			Value: dashboard.StringOrArrayOfString{String: new("default")},
 		}),
-		cluster.render(),
 	}
+	if d.withoutRules {
+		for _, v := range jobMenus() {
+			all = append(all, v.render())
+		}
+		cluster.Query = `label_values(up{job=~"$main_job"}, cluster)`
+	}
+
+	all = append(all, cluster.render())
 	for _, v := range d.Variables {
 		all = append(all, v.render())
 	}
-	return append(all, clusterNameVariable())
+	return append(all, d.clusterNameVariable())
 }
 
 func (v Variable) render() cog.Builder[dashboard.VariableModel] {
-	return queryVariable(v.Name, Resolve(v.Query)).
+	b := queryVariable(v.Name, Resolve(v.Query)).
 		Label(v.Label).
 		Regex(v.Regex).
 		Sort(dashboard.VariableSortNaturalAsc).
 		Multi(true).
 		IncludeAll(true).
-		AllValue(".*").
 		Current(dashboard.VariableOption{
 			Text:  dashboard.StringOrArrayOfString{String: new("All")},
 			Value: dashboard.StringOrArrayOfString{String: new("$__all")},
 		})
+	if !v.onlyListed {
+		b.AllValue(".*")
+	}
+	if v.hidden {
+		b.Hide(dashboard.VariableHideHideVariable)
+	}
+	return b
 }
 
 // clusterNameVariable returns the hidden variable that legends end with. Its value is the template {{cluster}} if several clusters are
 // shown, and an invisible character if only one is.
-func clusterNameVariable() cog.Builder[dashboard.VariableModel] {
-	clusters := Resolve(`count(count by (cluster) (up{CLUSTER, job="proxmox"}))`)
+func (d Dashboard) clusterNameVariable() cog.Builder[dashboard.VariableModel] {
+	clusters := Resolve(d.withJobs(`count(count by (cluster) (up{CLUSTER, job="proxmox"}))`))
 	ifSeveral := `label_replace(` + clusters + ` > 1, "in", "{{cluster}}", "", "")`
 	ifOne := `label_replace(` + clusters + ` == 1, "in", "` + zeroWidthSpace + `", "", "")`
 	return queryVariable(clusterSuffix, `query_result(`+ifSeveral+` or `+ifOne+`)`).

@@ -39,6 +39,7 @@ type panelBuilder[B any] interface {
 	Height(uint32) B
 	Unit(string) B
 	NoValue(string) B
+	MaxDataPoints(float64) B
 }
 
 // newPanel sets the options that all panel types have.
@@ -48,6 +49,13 @@ func newPanel[B panelBuilder[B]](b B, p Panel) B {
 		defaultWidth  = 12
 		defaultHeight = 9
 	)
+	switch {
+	case p.costly:
+		b.MaxDataPoints(100) // for the limit of samples that a pager allows for a query
+	case p.showsWorst:
+		b.MaxDataPoints(240) // so that a single step is wide enough to be seen
+	}
+
 	return b.Title(p.Title).
 		Description(p.About).
 		Datasource(dataSource()).

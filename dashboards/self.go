@@ -49,7 +49,7 @@ func exporterFact(metric string) string {
 }
 
 func exporterTiles() []Panel {
-	return []Panel{
+	return sized(6, 3,
 		tile("Exporters up", "Exporters that answer Prometheus.", `sum(up{CLUSTER, job="proxmox"})`),
 		tile("Exporters down", "Exporters that do not answer Prometheus. Data that only they have is missing.", `sum(up{CLUSTER, job="proxmox"} == bool 0)`).
 			steps(fromOne(orange, "QuorateDown")).detail(uidSelf),
@@ -60,5 +60,6 @@ func exporterTiles() []Panel {
 		tile("Hanging request", "How long the longest hanging request to a data source has waited. 0 means that none hangs.", `max(quorate_source_stuck_seconds{CLUSTER})`).
 			unit("s").steps(from(30, orange, "QuorateSourceStuck")).unknownWhile(exporterIsDown),
 		tile("Slowest scrape", "How long Prometheus waits for the slowest exporter.", `max(scrape_duration_seconds{CLUSTER, job="proxmox"})`).unit("s"),
-	}
+		rulesTile(),
+	)
 }

@@ -9,6 +9,8 @@ const (
 	purple = "purple" // unknown
 	grey   = "text"   // neither good nor bad, or not in use
 
+	transparent = "transparent" // of a tile that needs no attention
+
 	yellow = "yellow"     // the cluster is repairing a fault by itself
 	read   = "light-blue" // data that is read from a storage
 	write  = "dark-blue"  // data that is written to a storage

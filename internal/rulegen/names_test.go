@@ -146,6 +146,10 @@ func TestDashboardsReadOnlyOurJobs(t *testing.T) {
 
 			checked++
 			for n, renamed := range map[*Names]string{new(DefaultNames()): query, new(otherNames()): otherNames().Query(query)} {
+				if renamed == `label_values(quorate_source_up{job=~".+"}, job)` && n.IsDefault() { // the menu that finds our jobs
+					continue
+				}
+				renamed = strings.NewReplacer("$job", n.jobPattern(), "$main_job", n.jobPattern()).Replace(renamed)
 				if got := strangers(t, times.Replace(variable.ReplaceAllString(renamed, "$1$2")), *n); got != nil {
 					t.Errorf("%s reads %s of other jobs: %s", name, got, renamed)
 				}

@@ -65,11 +65,13 @@ func (s greenSpot) isAboutCluster() bool {
 
 func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
 	// The nodes with quorum know these facts of the whole cluster. Each other summary needs the dead node.
-	knownWithQuorum := []string{"Quorum", "Split brain", "Manager", "Fullest pool", "OSD flags", "Guests in error", "HA armed"}
+	knownWithQuorum := []string{"Quorum", "Split brain", "Manager", "Fullest pool", "OSD flags", "Guests in error", "HA armed", "PGs inactive", "Failed failovers"}
 	b := testBundle(t)
 	for _, si := range situations() {
 		t.Run(si.name, func(t *testing.T) {
 			si.play(t, b, func(t *testing.T, r panelReader) error {
+				r.checkTexts(t, usualInterval, wantedTexts()[si.name])
+
 				spots, err := r.greenSpots(t.Context())
 				dead := where(r.world.nodes, func(n *node) bool { return !n.on })
 				if len(dead) == 0 && len(spots) < 50 {
@@ -77,7 +79,7 @@ func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
 				}
 				for _, s := range spots {
 					known := r.world.quorate && slices.Contains(knownWithQuorum, s.panel.Title)
-					recovered := si.name == "failover" && s.panel.Title == "HA guests"
+					recovered := si.name == "failover" && (s.panel.Title == "HA guests" || s.panel.Title == "Worst guest")
 					switch {
 					case slices.ContainsFunc(dead, func(n *node) bool { return s.isAbout(r.world, n) }):
 						t.Errorf("%s %q is green for a dead node: %v", s.panel.Kind, s.panel.Title, s.labels)

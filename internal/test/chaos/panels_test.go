@@ -85,6 +85,7 @@ func (r panelReader) fill(expr string) string {
 	return strings.NewReplacer(
 		"$__rate_interval", "1m", "$__interval", usualInterval.String(), "$__range", r.span.String(),
 		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
+		"$job", "proxmox|ceph|quorate-ceph", "$main_job", "proxmox",
 	).Replace(dashboards.Resolve(expr))
 }
 

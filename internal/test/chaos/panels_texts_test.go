@@ -1,0 +1,139 @@
+package chaos
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/test/paneltext"
+)
+
+// checkTexts compares what the panels show at the last point of graphs with this step.
+func (r panelReader) checkTexts(t *testing.T, step time.Duration, want paneltext.Texts) {
+	t.Helper()
+	query := func(expr string) (vector model.Vector, err error) {
+		result, err := r.engine.instant(t.Context(), r.fill(strings.ReplaceAll(expr, "$__interval", step.String())), r.now)
+		for _, sample := range result {
+			metric := model.Metric{}
+			for name, value := range sample.Metric.Map() {
+				metric[model.LabelName(name)] = model.LabelValue(value)
+			}
+			vector = append(vector, &model.Sample{Metric: metric, Value: model.SampleValue(sample.F)})
+		}
+		return vector, err
+	}
+
+	have, err := paneltext.Read(query, "cluster", "quorum", "ceph", "ha", "migration", "self")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, difference := range have.Differences(want) {
+		t.Error(difference)
+	}
+}
+
+// wantedTexts has the panels that show each of the situations.
+func wantedTexts() map[string]paneltext.Texts {
+	return map[string]paneltext.Texts{
+		"healthy": {
+			"cluster: Full rules":             "loaded (transparent)",
+			"ceph: Can lose hosts":            "1 (green)",
+			"ha: Failed failovers":            "0 (green)",
+			"ha: Guests that are off or lost": "",
+		},
+		"lost-master": {
+			"ha: Worst guest":   "recovering (orange)",
+			"ha: Failovers now": "2",
+			"ha: Nodes":         "pve1 = unknown (purple); pve2 = online (green); pve3 = online (green)",
+		},
+		"failed-failover": {
+			"ha: Worst guest":                 "down (red)",
+			"ha: Failed failovers":            "2 (red)",
+			"ha: Guests that are off or lost": "State lxc/107 srv-ah pve3 = lost (red); State lxc/108 srv-ai pve3 = lost (red); State qemu/106 srv-ag pve3 = lost (red)",
+		},
+		"lost-quorum": {
+			"quorum: Guests off":                  "9 (red)",
+			"cluster: Guests off/lost":            "9 (red)",
+			"quorum: Quorum":                      "LOST (red)",
+			"quorum: Node states":                 "pve1 = no quorum (purple); pve2 = no answer (red); pve3 = no answer (red)",
+			"quorum: Guests that are off or lost": "…/100 …/103 …/107 …/108 …/101 …/102 …/104 …/105 …/106 …",
+		},
+		"degraded-pgs": {
+			"ceph: OSDs down":      "1 (orange)",
+			"ceph: PGs degraded":   "9 (orange)",
+			"ceph: PGs inactive":   "0 (green)",
+			"ceph: Can lose hosts": "0 (red)",
+		},
+		"migration": {
+			"migration: Migrations":       "1",
+			"migration: Without progress": "1 (orange)",
+		},
+	}
+}
+
+func TestPanelsIgnoreTheOldValuesOfANodeWithoutQuorum(t *testing.T) {
+	isolation := event{at: situationStart, action: "cut-off", pick: 2, lasts: never}
+	situation{"isolated", []event{isolation}, 6 * time.Minute}.play(t, testBundle(t), func(t *testing.T, r panelReader) error {
+		r.checkTexts(t, usualInterval, paneltext.Texts{
+			"quorum: Quorum":                  "yes (green)",
+			"quorum: Quorum on each node":     "pve3 = LOST (red)",
+			"quorum: Node states":             "pve3 = down (red)",
+			"quorum: Links down":              "2 (orange)",
+			"quorum: Votes":                   "2",
+			"ha: Worst guest":                 "OK (green)",
+			"ha: Failovers now":               "0",
+			"ha: Nodes":                       "pve1 = online (green); pve2 = online (green); pve3 = unknown (purple)",
+			"ha: Guests that are off or lost": "State lxc/107 srv-ah pve3 = lost (red)",
+		})
+		return nil
+	})
+}
+
+func TestTimelinesShowAFaultThatEndedWithinOneStep(t *testing.T) {
+	b := testBundle(t)
+	for _, c := range []struct {
+		action string
+		pick   int
+		want   paneltext.Texts
+	}{
+		{"power-loss", 2, paneltext.Texts{
+			"cluster: Nodes down": "0 (green)",
+			"cluster: Nodes":      "pve3 = down (red)",
+			"cluster: HA guests":  "worst = recovering (orange)",
+			"quorum: Node states": "pve3 = down (red)",
+			"ha: Nodes":           "…pve3 = fence (red)",
+			"ha: Guests":          "…vm:106 (srv-ag) = recovering (orange)",
+			"self: Exporters":     "…pve3 = down (orange)",
+		}},
+		{"blackout", 1, paneltext.Texts{
+			"quorum: Quorum":              "yes (green)",
+			"quorum: Quorum on each node": "pve1 = LOST (red); pve2 = unknown (purple); pve3 = unknown (purple)",
+			"cluster: HA guests":          "worst = down (red)",
+			"ha: Guests":                  "",
+			"ceph: OSD flags":             "",
+		}},
+		{"link-down", 1, paneltext.Texts{
+			"quorum: Links down":           "0 (green)",
+			"quorum: Links that were down": "link 1 pve2 = down (orange)",
+		}},
+		{"ceph-cables-pulled", 1, paneltext.Texts{
+			"ceph: Health":                 "OK (green)",
+			"ceph: Health checks":          "…health = warning (orange)",
+			"ceph: OSDs by host":           "pve1 = all up (green); pve2 = all down (orange); pve3 = all up (green)",
+			"ceph: Monitors":               "…mon.pve2 = not in quorum (orange)…",
+			"ceph: PGs with problems":      "degraded = 16; inactive = 0; remapped = 0; undersized = 16",
+			"quorum: Networks of Ceph":     "ceph-public pve2 = DOWN (red)",
+			"quorum: Ports that were down": "eno1 pve2 = down (orange); eno2 pve2 = down (orange)",
+		}},
+	} {
+		t.Run(c.action, func(t *testing.T) {
+			fault := event{at: 4 * time.Minute, action: c.action, pick: c.pick, lasts: 4 * time.Minute}
+			situation{c.action, []event{fault}, 6 * time.Minute}.play(t, b, func(t *testing.T, r panelReader) error {
+				r.checkTexts(t, 12*time.Minute, c.want)
+				return nil
+			})
+		})
+	}
+}
