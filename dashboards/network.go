@@ -1,12 +1,12 @@
 package dashboards
 
 const (
-	// cephNetworkStates is 0 for a node that has no working port in a network of Ceph, or reaches no other member there. It is 3 if the
-	// node reaches the others only with small packets, and else 1.
+	// cephNetworkStates is 0 for a node that has no working port in a network of Ceph, or reaches none of the nodes there that its
+	// corosync reaches. It is 3 if the node reaches the others only with small packets, and else 1.
 	cephNetworkStates = `min by (cluster, node, network) (quorate_network_up{CLUSTER, node=~"$node", network=~"ceph-.+"}) == 0
 or max by (cluster, node, network) (
   quorate_ceph_network_peer_state{CLUSTER, node=~"$node"}
-  and on (cluster, instance, peer) label_replace(corosync_member_up == 1, "peer", "$1", "node", "(.+)")
+  and on (cluster, instance, peer) corosync_link_connected == 1
 ) == 0
 or min by (cluster, node, network) (max_over_time(quorate_ceph_network_peer_state{CLUSTER, node=~"$node"}[$__rate_interval]) > 0) == 3
 or group by (cluster, node, network) (quorate_network_info{CLUSTER, node=~"$node", network=~"ceph-.+"}` + unlessDown + `)`

@@ -106,8 +106,8 @@ func voteTiles() []Panel {
 	return []Panel{
 		tile("Quorum", "LOST means that no node of the cluster has quorum.", quorumNow).words(quorumWords()...),
 		canLoseNode(),
-		tile("Votes", "Votes of the online nodes and of the quorum device, if there is one. If you selected several clusters: the lowest number.",
-			`min(max by (cluster) (corosync_total_votes{CLUSTER} and (corosync_quorate == 1)))`).runbooks("ClusterQuorumAtRisk"),
+		tile("Votes", "Votes of the largest group of connected nodes, and of the quorum device, if there is one. If you selected several clusters: the lowest number.",
+			`min(max by (cluster) (corosync_total_votes{CLUSTER}`+unlessDown+`))`).runbooks("ClusterQuorumAtRisk"),
 		// Each group of nodes has its own ring leader, so this counts the different leaders among the nodes with quorum.
 		tile("Split brain", "YES means that two or more groups of nodes have quorum at the same time and do not see each other.",
 			`max(count by (cluster) (count_values by (cluster) ("leader", corosync_ring_leader_node_id{CLUSTER} and (corosync_quorate == 1))))`).

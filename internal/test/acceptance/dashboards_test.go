@@ -322,7 +322,7 @@ var labelValues = regexp.MustCompile(`^label_values\((.+), (\w+)\)$`)
 
 // What follows from a lost quorum or from lost monitors is not known any more.
 var (
-	withoutQuorum = []string{"pve_ha_quorate", "corosync_quorate", "quorate_guest_failover_*"}
+	withoutQuorum = []string{"pve_ha_quorate", "corosync_quorate", "quorate_guest_failover_*", "pve_ha_failover_failed_total", "quorate_node_not_joined"}
 	withoutCeph   = []string{"ceph_*", "quorate_ceph_*"}
 )
 
