@@ -101,5 +101,8 @@ func (a replicationAPI) Replication(context.Context, string) ([]pve.ReplicationJ
 	}
 
 	last := v.clock(ranAt).Unix()
-	return []pve.ReplicationJob{{ID: "101-0", LastSync: known(last), LastTry: known(last), NextSync: known(last + 60), FailCount: known(0)}}, nil
+	return []pve.ReplicationJob{{
+		ID: "101-0", Guest: known(101), Source: v.self.name, Target: "pve3",
+		LastSync: known(last), LastTry: known(last), NextSync: known(last + 60), FailCount: known(0),
+	}}, nil
 }
