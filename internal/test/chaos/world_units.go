@@ -100,7 +100,7 @@ func (w *world) breakUnit(n *node, u unit, how failureMode) {
 	}
 }
 
-// repairUnit starts the broken unit of a node, if there is one.
+// repairUnit starts the broken unit of a node, if there is one, and the units that have failed with it.
 func (w *world) repairUnit(n *node) {
 	if n.brokenUnit == "" {
 		return
@@ -115,6 +115,7 @@ func (w *world) repairUnit(n *node) {
 	n.unitState = unitState{}
 }
 
+// logUnit writes a line about the broken unit into the journal, and about each unit that cannot start without it.
 func (w *world) logUnit(n *node, log func(at time.Time, unit string)) {
 	name := string(n.brokenUnit)
 	switch n.brokenUnit {
@@ -125,6 +126,11 @@ func (w *world) logUnit(n *node, log func(at time.Time, unit string)) {
 	}
 
 	log(w.clock(w.now), name+".service")
+	if n.bootedWithout(unitPmxcfs) {
+		for _, u := range []unit{unitPvestatd, unitCRM, unitLRM, unitScheduler} {
+			log(w.clock(w.now), string(u)+".service")
+		}
+	}
 	n.journal.changes++
 }
 
