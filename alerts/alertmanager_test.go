@@ -151,6 +151,7 @@ var faults = []fault{
 	{
 		name: "only pve-cluster died on a node",
 		fires: []string{`NodeClusterServiceDown{node="pve3"}`, `QuorateSourceDown{node="pve3",source="pve"}`, `QuorateSourceStuck{node="pve3",source="pmxcfs"}`,
+			`NodeServiceDown{node="pve3",daemon="pvescheduler"}`,
 			`NodeStatusUnknown{node="pve3"}`, `HALRMDead{node="pve3"}`, `CephOSDDown{node="pve3",ceph_daemon="osd.4"}`},
 		told: []string{"NodeClusterServiceDown", "CephOSDDown"},
 	},

@@ -118,7 +118,7 @@ groups:
               quorate:alert:since{alertname="NodeCorosyncDown"}
               and on (cluster, node) quorate:alert:since{alertname="NodeDown"}
               or
-              quorate:alert:since{alertname=~"QuorateSourceDown|QuorateSourceStuck|NodeStatusUnknown|HALRMDead"}
+              quorate:alert:since{alertname=~"QuorateSourceDown|QuorateSourceStuck|NodeStatusUnknown|NodeServiceDown|HALRMDead"}
               and on (cluster, node) quorate:alert:since{alertname="NodeClusterServiceDown"}
               or
               quorate:alert:since{subject=~"links|exporter"}

@@ -139,9 +139,9 @@ inhibit_rules:
   - source_matchers: [alertname = NodeDown]
     target_matchers: [alertname = NodeCorosyncDown]
     equal: [cluster, node]
-  # Without pve-cluster, the API, pvestatd and the HA agent of the node do not work either.
+  # Without pve-cluster, the other services of Proxmox VE on the node do not work either.
   - source_matchers: [alertname = NodeClusterServiceDown]
-    target_matchers: ['alertname =~ "QuorateSourceDown|QuorateSourceStuck|NodeStatusUnknown|HALRMDead"']
+    target_matchers: ['alertname =~ "QuorateSourceDown|QuorateSourceStuck|NodeStatusUnknown|NodeServiceDown|HALRMDead"']
     equal: [cluster, node]
   # Only corosync is down on a node: its OSDs and its monitor still run, so their alerts are sent.
   - source_matchers: [alertname = NodeCorosyncDown]
