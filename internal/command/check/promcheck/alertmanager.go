@@ -101,10 +101,11 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 	}
 
 	answers := good(alertmanagerItem, address+" answers")
-	inhibitions := config.checkInhibitions(d.example, d.alerts)
+	checkInhibitions := config.checkInhibitions
 	if d.isCore {
-		inhibitions = inhibitionsForCore(inhibitions)
+		checkInhibitions = config.checkInhibitionsForCore
 	}
+	inhibitions := checkInhibitions(d.example, d.alerts)
 	if d.samples == nil {
 		items := append([]check.Item{answers, inhibitions}, notChecked("routes", "receivers", "notifications")...)
 		if d.testAlert {

@@ -161,13 +161,3 @@ func (s snapshot) checkLoneTargets() []check.Item {
 	}
 	return []check.Item{failed("job name", "QuorateDown cannot fire for a node that is alone in its job: "+list(lone), "put all nodes of a cluster into one job")}
 }
-
-// inhibitionsForCore converts the result of checkInhibitions. The core alerts lack labels that the inhibition rules compare, so these
-// rules can suppress an alert about another node.
-func inhibitionsForCore(forFullSet check.Item) check.Item {
-	if forFullSet.State != check.OK {
-		return good(forFullSet.Name, "the core alerts need none")
-	}
-	return warning(forFullSet.Name, "those of the full set are loaded, and can suppress core alerts about another fault",
-		"remove them from alertmanager.yml; with a bundle, "+mergeRepair)
-}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -63,6 +64,17 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 	},
 		"failed rules: .* or edited: GuestDown =>",
 		"warning inhibitions: those of the full set")
+}
+
+func TestTheCoreWarnsOfTheInhibitionsOfAnyVersion(t *testing.T) {
+	example := must(shippedRouting())
+	all := alertLabels(must(shippedRules()))
+	older := routing{Inhibitions: example.Inhibitions[:len(example.Inhibitions)-5]}
+	own := must(parseRouting([]byte(`route: {receiver: me}
+inhibit_rules: [{source_matchers: [severity = critical], target_matchers: [severity = warning], equal: [cluster]}]`)))
+
+	expect(t, []check.Item{older.checkInhibitionsForCore(example, all)}, "warning inhibitions: those of the full set")
+	expect(t, []check.Item{own.checkInhibitionsForCore(example, all)})
 }
 
 func TestBothSetsOfRulesAreAFault(t *testing.T) {

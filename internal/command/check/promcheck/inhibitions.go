@@ -56,24 +56,43 @@ func (i inhibition) effects(alerts []amroute.Labels) (all []suppression) {
 	return all
 }
 
-// checkInhibitions checks that Alertmanager has all inhibition rules of the shipped example. It compares which alert suppresses which, not
-// the rules themselves, because `quorate bundle alertmanager` splits and rewrites them when it merges.
-func (c routing) checkInhibitions(example routing, alerts []amroute.Labels) check.Item {
-	const name = "inhibitions"
+// missingInhibitions counts the inhibition rules of the shipped example that Alertmanager lacks. It compares which alert suppresses which,
+// not the rules themselves, because `quorate bundle alertmanager` splits and rewrites them when it merges.
+func (c routing) missingInhibitions(example routing, alerts []amroute.Labels) int {
 	loaded := map[suppression]bool{}
 	for _, i := range c.Inhibitions {
 		for _, effect := range i.effects(alerts) {
 			loaded[effect] = true
 		}
 	}
+
 	missing := 0
 	for _, want := range example.Inhibitions {
 		if slices.ContainsFunc(want.effects(alerts), func(effect suppression) bool { return !loaded[effect] }) {
 			missing++
 		}
 	}
-	if missing > 0 {
+	return missing
+}
+
+// checkInhibitions checks that Alertmanager has all inhibition rules of the shipped example.
+func (c routing) checkInhibitions(example routing, alerts []amroute.Labels) check.Item {
+	const name = "inhibitions"
+	if missing := c.missingInhibitions(example, alerts); missing > 0 {
 		return failed(name, fmt.Sprintf("missing or old: %d of %d, so one fault can cause many messages", missing, len(example.Inhibitions)), mergeRepair)
 	}
 	return good(name, "all loaded")
+}
+
+// checkInhibitionsForCore warns of the inhibition rules of the full set. The core alerts lack labels that these rules compare, so they
+// can suppress an alert about another node.
+func (c routing) checkInhibitionsForCore(example routing, alerts []amroute.Labels) check.Item {
+	const name = "inhibitions"
+
+	// The rules of another version lack a few of the example, and a general rule of the user can have the effects of a few.
+	if c.missingInhibitions(example, alerts) > len(example.Inhibitions)/2 {
+		return good(name, "the core alerts need none")
+	}
+	return warning(name, "those of the full set are loaded, and can suppress core alerts about another fault",
+		"remove them from alertmanager.yml; with a bundle, "+mergeRepair)
 }
