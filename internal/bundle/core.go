@@ -19,7 +19,12 @@ const (
 	CoreRules RuleSet = "core"
 )
 
-const coreHeader = "# Written by `quorate bundle write`, for the jobs of this bundle. That command refuses to update a changed file.\n#\n"
+// coreHeader replaces the text before coreLimitsStart. That text has instructions for a copy, which are wrong for a bundle.
+const (
+	coreHeader = "# Written by `quorate bundle write`. That command refuses to update a changed file.\n" +
+		"# The core alerts of Quorate, for the jobs of this bundle.\n#\n"
+	coreLimitsStart = "# Load either this file"
+)
 
 func (s Settings) validateRules() error {
 	switch s.Rules {
@@ -47,6 +52,10 @@ func (c *Content) useCore(s Settings) error {
 
 	const alertKey = "- alert: "
 	sections := strings.Split(string(text), alertKey) // the first one is the head of the file
+	if start := strings.Index(sections[0], coreLimitsStart); start >= 0 {
+		sections[0] = sections[0][start:]
+	}
+
 	next := 1
 	for _, g := range groups {
 		for _, r := range g.Rules {
