@@ -18,9 +18,11 @@ import (
 //
 // Only the main process of quorate.service counts, because any user and any container can give a process the exporter's name. While the
 // service starts or stops, its port can belong to another program. Without a main process, systemd prints 0, which /proc does not have.
+//
+// If the service does not run, the output has the IDs of other processes with the exporter's name in the node's network namespace.
 func ExporterProcess() Command {
 	const script = `pid=$(systemctl show --property=MainPID --value quorate.service) || exit 2; ` +
-		`test -d "/proc/${pid:-0}" || exit 1; ` +
+		`test -d "/proc/${pid:-0}" || { pgrep --ns $$ --nslist net --full "^([^ ]*/)?quorate serve" 2>/dev/null; exit 1; }; ` +
 		`case $(systemctl is-active quorate.service) in activating|deactivating) exit 1;; esac; ` +
 		`tr "\0" " " <"/proc/$pid/cmdline"`
 	return Query("sh", "-c", script, "find-exporter")

@@ -27,6 +27,11 @@ const collectorOff = "returned error: 400"
 func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
 	process, err := shell.Run(ctx, nodes.ExporterProcess())
 	noSuchProcess := nodes.ExitedWith(err, 1) && strings.TrimSpace(nodes.Stderr(err)) == ""
+	if noSuchProcess && process.Stdout != "" { // that process is not trusted, but it can know of a fault
+		const why = "an exporter runs outside of quorate.service, and is not asked"
+		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: why})
+		return
+	}
 	if noSuchProcess {
 		n.readWhyNoExporter(ctx, shell, node)
 		return

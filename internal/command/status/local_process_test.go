@@ -42,14 +42,33 @@ func startNamedProcess(t *testing.T, h http.HandlerFunc) (pid int) {
 // readWithService runs ReadLocal with real commands, except for a systemctl that reports this state of quorate.service.
 func readWithService(t *testing.T, state string, pid int) (*Report, error) {
 	t.Helper()
+	fakeService(t, state, pid)
+	return ReadLocal(t.Context(), LocalNode{Members: pve.Members{Node: "pve1"}, Shell: runner.LocalShell{Node: "pve1"}, Now: time.Now})
+}
+
+// fakeService installs a systemctl that reports this state of quorate.service.
+func fakeService(t *testing.T, state string, pid int) {
+	t.Helper()
 	dir := t.TempDir()
 	script := fmt.Sprintf("#!/bin/sh\ncase $1 in show) echo %d;; is-active) echo %s;; esac\n", pid, state)
 	if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+}
 
-	return ReadLocal(t.Context(), LocalNode{Members: pve.Members{Node: "pve1"}, Shell: runner.LocalShell{Node: "pve1"}, Now: time.Now})
+func TestAnExporterOutsideOfTheServiceGivesNoAllClear(t *testing.T) {
+	if _, err := exec.LookPath("pgrep"); err != nil {
+		t.Skip(err)
+	}
+	startNamedProcess(t, func(http.ResponseWriter, *http.Request) { t.Error("a process was asked because of its name") })
+	fakeService(t, "inactive", 0)
+
+	var n nodeReport
+	n.readExporter(t.Context(), runner.LocalShell{Node: "pve1"}, "pve1")
+	if len(n.blind) != 1 || !strings.Contains(n.blind[0].Why, "outside of quorate.service") {
+		t.Errorf("the unknown values are %v", n.blind)
+	}
 }
 
 func TestOnlyTheProcessOfTheServiceIsTheExporter(t *testing.T) {
