@@ -413,6 +413,14 @@ func stopUnits(s *shell) {
 			o.stopped = true
 			continue // a unit that has failed stays so
 		}
+
+		switch name {
+		case "pve-ha-lrm":
+			s.freezeServices()
+		case "pve-ha-crm":
+			s.releaseManagerLock()
+		}
+
 		delete(s.units, name)
 		if slices.Contains(baseUnits, name) {
 			s.halt(name)

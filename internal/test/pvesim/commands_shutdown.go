@@ -20,12 +20,7 @@ func shutdownCommands() (all []command) {
 		{`systemctl start --no-block (quorate-shutdown\.service)`, func(s *shell) { s.needUnits() }}, // tests run its program
 		{`systemctl start --no-block (pve.+)`, startUnits},
 		{`systemctl stop --no-block (pve.+)`, stopUnits},
-		{`systemctl kill --signal=KILL (pve-ha-lrm)`, func(s *shell) {
-			if s.own().ha.lrm[s.name].hasLock() { // watchdog-mux notices that its client is gone
-				s.c.later(time.Minute, func() { s.goDown(true) })
-			}
-			s.halt(s.args[1])
-		}},
+		{`systemctl kill --signal=KILL pve-ha-lrm`, func(s *shell) { s.killLRM() }},
 		{`systemd-run --collect --quiet -- ((?:pvesh create|qm stop|pct stop) .+)`, runDetached},
 		{`bash -c types=ceph,.* (flush|unmount)`, func(*shell) {}}, // no storage is mounted
 		{`flock --nonblock /var/run/vzdump\.lock (?:qm|pct) unlock (\d+)`, unlockGuest},

@@ -27,6 +27,7 @@ type haState struct {
 	disarmMode  string          // what happens to services meanwhile: freeze or ignore
 	timestamp   int64
 	renewed     time.Time // of the manager's lock
+	released    bool      // the master was stopped, and has released that lock
 
 	lrm      map[string]*lrmStatus // by node
 	commands []crmCommand

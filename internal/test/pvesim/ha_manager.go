@@ -17,7 +17,7 @@ func (c *Cluster) tickCRM() {
 		return
 	}
 	h := &c.live.ha
-	h.timestamp, h.renewed = c.unix(), c.now
+	h.timestamp, h.renewed, h.released = c.unix(), c.now, false
 	c.updateNodeStatus(master)
 	c.runCommands()
 	c.syncServices()
@@ -43,14 +43,15 @@ func (c *Cluster) paced(d time.Duration) time.Duration {
 // electMaster returns the node whose CRM manages. A new one has to wait until the lock of a dead master has run out.
 func (c *Cluster) electMaster() *node {
 	h := &c.live.ha
-	if now := c.nodeByName(h.master); now != nil && now.running() && now.quorate {
+	if now := c.nodeByName(h.master); now != nil && now.canManage() && !h.released {
 		if c.since(h.renewed) >= c.paced(cfsLockLifetime) { // it has lost its lock in an outage, and begins as a new master
 			c.restartFenceDelays()
 		}
 		return now
 	}
-	n := first(c.nodes, func(n *node) bool { return n.inCluster() && n.running() && n.quorate })
-	if n == nil || h.master == "" && !c.wantsHA || h.master != "" && c.since(latest(h.renewed, n.viewSince)) < c.paced(cfsLockLifetime) {
+	n := first(c.nodes, func(n *node) bool { return n.inCluster() && n.canManage() })
+	locked := h.master != "" && !h.released
+	if n == nil || h.master == "" && !c.wantsHA || locked && c.since(latest(h.renewed, n.viewSince)) < c.paced(cfsLockLifetime) {
 		return nil
 	}
 	h.master = n.name
@@ -179,7 +180,7 @@ func (c *Cluster) manageService(s *service) bool {
 	if !slices.Contains([]string{"freeze", "error", "fence", "recovery"}, s.state) && c.condemnNode(s) {
 		return true
 	}
-	if n := c.nodeByName(s.node); n != nil && n.leaving == "restart" && slices.Contains([]string{"started", "stopped", "request_stop"}, s.state) {
+	if n := c.nodeByName(s.node); n != nil && n.leaving == "restart" && s.canFreeze() {
 		return c.change(s, "freeze")
 	}
 	r := c.resource(s.sid)
