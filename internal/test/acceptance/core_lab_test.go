@@ -32,6 +32,7 @@ func TestLabTheCoreAlone(t *testing.T) {
 	var times strings.Builder
 	defer func() { keepTSDB(t, w, times.String()) }()
 	reached := func(state string) {
+		checkPanelsWithoutRules(t, w, state)
 		fmt.Fprintln(&times, time.Now().Unix(), state)
 	}
 	incident := func(name, labels string, fault ...string) {
