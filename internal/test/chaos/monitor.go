@@ -22,6 +22,7 @@ type monitor struct {
 
 	installs     int
 	prometheus   *prometheus // nil before the first installation, and in a lab
+	coreWatch    *coreWatch  // nil without the option core
 	targets      []*target
 	ended        []sentAlert   // by Prometheus in the last minute
 	alertmanager *alertmanager // nil while it does not run
@@ -155,6 +156,9 @@ func (s *sequence) stepMonitors(ctx context.Context) error {
 func (m *monitor) startAndStop() error {
 	if installs := m.world.pagerOf(m.node).installs; installs != m.installs {
 		m.install(installs)
+		if err := m.watchCore(); err != nil {
+			return err
+		}
 	}
 	switch runs := m.alertmanagerRuns(); {
 	case runs && m.alertmanager == nil:
@@ -245,7 +249,10 @@ func (m *monitor) stepPrometheus(ctx context.Context) error {
 		}
 	}
 	m.checkEndedAlerts()
-	return m.prometheus.evaluateGroups(ctx, now)
+	if err := m.prometheus.evaluateGroups(ctx, now); err != nil {
+		return err
+	}
+	return m.stepCore(ctx)
 }
 
 // watches returns whether a message can come from a monitor that reads the exporter of a node.

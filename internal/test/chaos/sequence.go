@@ -14,6 +14,7 @@ import (
 type options struct {
 	plain     bool // scrape and evaluate everything at each time
 	skipViews bool
+	core      bool          // also evaluate the core alerts, and list them in coreAlerts
 	scrape    time.Duration // the interval; 0 is usualInterval
 	until     time.Duration // at which the sequence ends early; 0 is never
 	// stopAt is a violation at whose like the sequence ends.
@@ -48,6 +49,7 @@ type sequence struct {
 	forecasts  []forecast
 
 	messages   []entry
+	coreAlerts []coreAlert // of all monitors
 	violations []violation
 	coverage   coverage
 }

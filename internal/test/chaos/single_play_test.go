@@ -76,7 +76,7 @@ func playRow(t *testing.T, b *bundle, row singleFault, s setup) *rowResult {
 	r := &rowResult{row: row}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(epoch()))
-		r.sequence = newSequence(b, p, options{prepare: prepare, equip: row.cluster.equip, skipViews: true})
+		r.sequence = newSequence(b, p, options{prepare: prepare, equip: row.cluster.equip, skipViews: true, core: true})
 		if err := r.play(t.Context(), r.step); err != nil {
 			t.Fatal(err)
 		}
@@ -143,6 +143,7 @@ func (r *rowResult) check(t *testing.T) {
 	r.checkAlerts(t)
 	r.checkCriticalProblems(t)
 	r.checkEnds(t)
+	r.checkCore(t)
 
 	// The row lists its messages, so a second true one is no violation.
 	for _, v := range where(r.violations, func(v violation) bool { return v.effect != needlessMessage && v.effect != allowedRepeat }) {

@@ -70,6 +70,22 @@ func wantNoMessage(t *testing.T, k *week) {
 	}
 }
 
+// wantNoCriticalCoreAlert also logs the warnings of the core.
+func wantNoCriticalCoreAlert(t *testing.T, k *week) {
+	t.Helper()
+	if k.sequence.monitors[0].coreWatch == nil {
+		t.Error("the core was not evaluated")
+	}
+
+	for _, a := range k.sequence.coreAlerts {
+		if a.severity == "critical" || a.name == "QuorateNoTargets" { // without data, silence proves nothing
+			t.Errorf("the core fires %s", a)
+		} else {
+			t.Logf("the core fires %s", a)
+		}
+	}
+}
+
 // wantUpdates checks that the administrator has finished the work.
 func wantUpdates(t *testing.T, k *week, rounds int) {
 	t.Helper()
@@ -90,7 +106,11 @@ func TestAnOrdinaryWeekSendsNoMessage(t *testing.T) {
 	lab.Soak(t)
 	for _, site := range sites.All() {
 		t.Run(site.Name, func(t *testing.T) {
-			k := playWeek(t, site, monitoringOf(site), cmp.Or(*until, wholeWeek), (*week).planWork)
+			k := playWeek(t, site, monitoringOf(site), cmp.Or(*until, wholeWeek), func(k *week) error {
+				k.sequence.core = true
+				return k.planWork()
+			})
+			wantNoCriticalCoreAlert(t, k)
 			wantNoMessage(t, k)
 			wantUpdates(t, k, 2)
 			siteaudit.Check(t, k.current())
@@ -110,8 +130,10 @@ func TestAnUpdateOfAnOrdinaryClusterSendsNoMessage(t *testing.T) {
 				}
 				k.after(100*time.Minute, func() { k.eachNode(k.updateKernel) })
 				k.schedules = false
+				k.sequence.core = true
 				return k.planBackups()
 			})
+			wantNoCriticalCoreAlert(t, k)
 			wantNoMessage(t, k)
 			wantUpdates(t, k, 5)
 		})
