@@ -199,14 +199,14 @@ groups:
           description: It should run, and no task has stopped it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
-      # Running guests have a disk on a storage that does not work on their node. Each such node has one alert.
+      # Running guests have a disk on a storage that does not work on their node.
       - alert: GuestStorageLost
-        expr: count by (cluster, node) (quorate_guest_affected_info{effect="storage"})
+        expr: count by (cluster) (quorate_guest_affected_info{effect="storage"})
         for: 3m
         labels: {severity: critical, subject: backups}
         annotations:
-          summary: Guests on {{ $labels.node }} have lost a storage
-          description: 'Number of guests that can hang: {{ $value }}. `pvesm status` on the node shows the storage.'
+          summary: Running guests have lost a storage
+          description: 'Number of guests that can hang: {{ $value }}. The query `quorate_guest_affected_info` shows them and their nodes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.

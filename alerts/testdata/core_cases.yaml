@@ -150,14 +150,14 @@ cases:
   - name: guests hang
     series:
       - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="storage"} = 1
-      - 1 quorate_guest_affected_info{id="qemu/101", node="pve1", effect="storage"} = 1
+      - 2 quorate_guest_affected_info{id="qemu/102", node="pve2", effect="storage"} = 1
       - 1 qemu_vm_halted{vmid="100", status="io-error"} = 1
       - 1 qemu_vm_silent_seconds{vmid="101"} = 15+15x100
       - 2 qemu_paused_after_migration_seconds{vmid="102"} = 0+15x100
       - 2 qemu_migration_active{vmid="103"} = 1
       - 2 qemu_migration_converging{vmid="103"} = 0+0x10 1 0+0x100
     fires:
-      GuestStorageLost{node="pve1"}: 3m
+      GuestStorageLost: 3m
       VMStoppedByError{vmid="100", status="io-error"}: 30s
       VMStoppedByError{vmid="101"}: 10m30s
       VMPausedAfterMigration{vmid="102"}: 45s
