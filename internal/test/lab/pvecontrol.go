@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -133,7 +134,7 @@ func (s *pveServer) addGuest(q pveCall) error {
 	}
 	storage := "shared"
 	if s.l.o.Ceph {
-		storage = cephRBDPool
+		storage = cmp.Or(q.VM.Pool, cephRBDPool)
 	}
 	if q.VM.LocalDisk {
 		storage = "local"
