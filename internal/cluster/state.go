@@ -68,8 +68,8 @@ type State struct {
 	Unchecked   []string // the disks, local pools, growth and receivers that could not be read, so that their risks are unknown
 	Blind       []BlindExporter
 
-	// BeforeUpdates is set for the plan of moves that follow an update of other nodes. Their QEMU may be newer by then.
-	BeforeUpdates bool
+	// IgnoresRunningMachines is set if no VM moves, or if the other nodes get updates first. Their QEMU may be newer by then.
+	IgnoresRunningMachines bool
 
 	trustsOfflineOSDs bool
 	lastStarts        map[int]time.Time // when each guest in Crashed was last started, by VMID

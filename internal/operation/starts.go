@@ -21,7 +21,7 @@ func (c *Cluster) ReadStarts(ctx context.Context, s *cluster.State, guests []pve
 
 // readRunningMachines adds to s.Failover the machine versions that these guests need for a live migration.
 func (c *Cluster) readRunningMachines(ctx context.Context, s *cluster.State, guests []pve.Guest) {
-	if s.Failover == nil || s.BeforeUpdates {
+	if s.Failover == nil || s.IgnoresRunningMachines {
 		return
 	}
 

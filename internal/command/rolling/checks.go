@@ -146,7 +146,7 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 	if first {
 		v.noteCephWarnings(s)
 	}
-	s.BeforeUpdates = !first
+	s.IgnoresRunningMachines = !first
 	reasons, err := v.reasons(ctx, s)
 	if err != nil {
 		return err

@@ -285,3 +285,15 @@ func TestANewerMachineVersionBlocksOnlyTheFirstNode(t *testing.T) {
 		}
 	}
 }
+
+func TestANewerMachineVersionDoesNotBlockAnUpdateWithoutAReboot(t *testing.T) {
+	l := newRollingLab(t, pvesim.V92)
+	l.InjectNewerQEMU("pve2", 101)
+
+	for reboot, want := range map[string]bool{RebootAuto: false, RebootNever: true} {
+		plan, err := Plan(t.Context(), l.Cluster, Update{Reboot: reboot})
+		if err != nil || plan.OK() != want {
+			t.Errorf("--reboot %s: %v, %+v", reboot, err, plan)
+		}
+	}
+}

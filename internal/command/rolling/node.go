@@ -236,6 +236,10 @@ func (v *nodeRun) refresh(ctx context.Context) (err error) {
 
 // reasons returns why the node cannot be updated now.
 func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reasons, error) {
+	if !v.update.willReboot(v.Node, v.Host, v.Resumed) { // no VM moves
+		s.IgnoresRunningMachines = true
+	}
+
 	reasons, err := v.c.LossReasons(ctx, s, v.Node, v.acceptedRisks()...)
 	if err != nil {
 		return nil, err
