@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -43,9 +44,9 @@ type maintenanceGuests struct {
 	rebootSettings
 }
 
-// maintenanceFile returns the path of the GuestList of a node.
+// maintenanceFile returns the path of the GuestList of a node. The start after a shutdown also reads its keys "left" and "off".
 func maintenanceFile(node string) string {
-	return "/etc/pve/priv/quorate-maintenance-" + node + ".json"
+	return shutdown.MaintenanceFile(node)
 }
 
 // A GuestList has the guests of one node that have to run again after its maintenance. It is kept in a file in /etc/pve.

@@ -258,7 +258,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	if len(v.state.Flags) > 0 {
 		flags = []string{"the OSD flags " + strings.Join(v.state.Flags, ", ") + " are still set"}
 	}
-	v.fillReport(flags...)
+	v.fillReport(slices.Concat(v.describeMaintenanceGuests(ctx), flags)...)
 	v.warnOfFailedStarts(ctx)
 
 	if err := v.markLate(ctx); err != nil {

@@ -19,3 +19,17 @@ func TestAnInterruptedStartDoesNotSayThatTheClusterIsOn(t *testing.T) {
 		t.Errorf("--resume: error %v, report %q", err, r.Text())
 	}
 }
+
+func TestTheStartNamesOnlyTheGuestsThatAMaintenanceStillHasToStart(t *testing.T) {
+	for list, missing := range map[string]int{`{"off":[300]}`: 1, `{"left":[300]}`: 1, `{"noBoot":[300]}`: 0, `damaged`: 0} {
+		l := newShutdownLab(t, pvesim.V92)
+		l.Fake.RunCommand(1, "tee "+MaintenanceFile("pve2"), `{"left":[200]}`) // this guest runs
+		l.Fake.RunCommand(1, "tee "+MaintenanceFile("pve3"), list)
+		l.switchOff()
+
+		if r := l.boot(); len(r.Missing) != missing {
+			t.Errorf("%s: missing: %q", list, r.Missing)
+		}
+		l.WantRunning(300, false)
+	}
+}

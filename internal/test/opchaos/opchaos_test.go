@@ -266,4 +266,7 @@ func TestAnUpdateStartsTheGuestThatItStoppedBeforeAPowerCut(t *testing.T) {
 	if !strings.Contains(afterStart, "let HA start vm:100") || len(w.guestsOff()) > 0 {
 		t.Errorf("the update does not start the guest:\n%s", story)
 	}
+	if !strings.Contains(afterStart, "! vm:100 (guest100) does not run on pve2, and waits for the end") || len(w.violations) > 0 {
+		t.Errorf("the start does not name the guest, or the sequence has a violation:\n%s", story)
+	}
 }
