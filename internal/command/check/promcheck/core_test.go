@@ -43,7 +43,8 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 	})
 
 	run("two copies, and two clusters without labels", func(s *site) {
-		s.rules["core.yaml"] = core
+		// Before the first scrape, QuorateNoTargets is pending. Two copies of it would write the same series, and one could fail.
+		s.rules["core.yaml"], _, _ = bytes.Cut(core, []byte("- alert: QuorateNoTargets"))
 		s.jobs = append(s.jobs, jobWithoutLabels("lab", s.cluster("lab").Nodes...))
 	},
 		"failed labels: no label cluster",
@@ -80,4 +81,15 @@ inhibit_rules: [{source_matchers: [severity = critical], target_matchers: [sever
 func TestBothSetsOfRulesAreAFault(t *testing.T) {
 	s := snapshot{rules: []rule{{file: "pve.yaml", group: "quorate-core-ceph"}, {file: "ha.yaml", group: "quorate-ha"}}}
 	expect(t, s.checkRules(t.Context(), client.Pager{}, nil), `failed rules: both the core \(pve.yaml\) and the full set \(ha.yaml\)`)
+}
+
+func TestSharedNamesConcernACopyOnlyIfItReadsThem(t *testing.T) {
+	s := snapshot{core: &coreSetup{isCopy: true}, rules: rulesOf(must(alerts.Load(alerts.Core())))}
+	for metric, want := range map[string]string{
+		"node_network_carrier": "no core alert reads them",
+		"ceph_osd_up":          "such as CephOSDDown can read both",
+	} {
+		stored := families{ours: []family{{metric: metric, job: "pve"}}, others: []family{{metric: metric, job: "other"}}}
+		expect(t, s.checkSharedNames(stored), "warning doubled series: .*"+want)
+	}
 }

@@ -142,8 +142,7 @@ func (s snapshot) checkSharedNames(stored families) []check.Item {
 
 	found := fmt.Sprintf("both Quorate and your job %s have %s", list(jobs), list(metrics))
 	if s.hasCopiedCore() {
-		return []check.Item{warning(doubledItem, found+", and the core alerts read each job, so they can be false or come twice",
-			"select Quorate's job in the rules that read these metrics, or install the core with `quorate bundle write DIR --rules core`")}
+		return []check.Item{s.sharedNamesWithCopy(found, metrics)}
 	}
 	if isReadByRules {
 		return []check.Item{warning(doubledItem, found+", and the alerts of Quorate read both, so they can be false or come twice",
