@@ -69,8 +69,8 @@ func Faults() []Fault {
 		{
 			Name: "pve_cluster_quorum is absent without corosync",
 			File: "collector/corosync.go",
-			Old:  `m.Add(clusterQuorum, 0)`,
-			New:  ``,
+			Old:  `m.Add(clusterQuorum, 0) // if corosync does not run`,
+			New:  `// if corosync does not run`,
 		},
 		{
 			Name: "stopped guests count as lost",
