@@ -210,6 +210,22 @@ func TestANodeIsBackOnlyIfItIsInTheCluster(t *testing.T) {
 	}
 }
 
+func TestANodeWithoutPmxcfsIsNotBack(t *testing.T) {
+	for alert, want := range map[string]string{
+		"NodeDown":         "Ended: the alert has ended, but no repair was seen: NodeDown on pve1",
+		"NodeNotBack":      "Ended: the alert has ended, but no repair was seen: NodeNotBack on pve1",
+		"NodeCorosyncDown": "Solved: corosync runs again on node pve1",
+	} {
+		l := newEndLab(t)
+		l.results["quorate:node_up"] = samples(`"node":"pve1"`, 1)
+		l.results["quorate_node_pmxcfs_down"] = samples(`"node":"pve1"`, 1)
+		l.send("firing " + alert + " pve1")
+		if got := l.send("resolved " + alert + " pve1"); got != want {
+			t.Errorf("title %q, want %q", got, want)
+		}
+	}
+}
+
 // `quorate node add` removes the old installation of a node a minute before the new one joins.
 func TestANodeThatHasJoinedAgainIsNotCalledRemoved(t *testing.T) {
 	for up, want := range []string{"Ended: the alert about node pve1 has ended, but the state of the node is unknown", "Solved: node pve1 is back"} {

@@ -235,7 +235,7 @@ func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) endReas
 }
 
 // endFromNodeState looks up the node of an alert at a time. It returns endSolved if the node is online, endNodeRemoved if the cluster no
-// longer has it, and otherwise endNodeUnknown.
+// longer has it, endWithoutRepair if it is only in corosync, and otherwise endNodeUnknown.
 func (e *evidence) endFromNodeState(ctx context.Context, a Alert, at time.Time) endReason {
 	nodes, err := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q}", a.Labels["cluster"]), at)
 	i := slices.IndexFunc(nodes, func(s *model.Sample) bool { return string(s.Metric["node"]) == a.Labels["node"] })
@@ -246,6 +246,16 @@ func (e *evidence) endFromNodeState(ctx context.Context, a Alert, at time.Time) 
 		return endNodeRemoved
 	case nodes[i].Value == 0:
 		return endNodeUnknown
+	case a.Labels["alertname"] != "NodeCorosyncDown" && e.lacksPmxcfs(ctx, a, at):
+		return endWithoutRepair
 	}
 	return endSolved
+}
+
+// lacksPmxcfs returns whether pve-cluster has not worked for a minute on the node of an alert. Such a node is not back, but the alerts
+// about its absence end after a day.
+func (e *evidence) lacksPmxcfs(ctx context.Context, a Alert, at time.Time) bool {
+	const query = `quorate_node_pmxcfs_down{cluster=%q, node=%q} == 1 and quorate_node_pmxcfs_down offset 1m == 1`
+	down, err := e.query(ctx, fmt.Sprintf(query, a.Labels["cluster"], a.Labels["node"]), at)
+	return len(down) > 0 && err == nil
 }
