@@ -90,7 +90,7 @@ func (s State) nodeSection() Section {
 	c := Section{Title: "Nodes", Severity: OK}
 	online := 0
 	for _, n := range s.Nodes {
-		if n.Online {
+		if n.Online && !s.lacksClusterService(n) {
 			online++
 		}
 		l := s.nodeLine(n)
@@ -112,8 +112,11 @@ func (s State) nodeLine(n Node) Line {
 		l.Severity = Warning
 	}
 
-	words := []string{"OFFLINE"}
-	if n.Online {
+	var words []string
+	switch {
+	case !n.Online:
+		words = []string{"OFFLINE"}
+	case !s.lacksClusterService(n):
 		words = []string{"online"}
 	}
 	if s.lacksClusterService(n) {

@@ -25,7 +25,7 @@ const (
 func (r *Report) Highlights() []ui.Highlight { return []ui.Highlight{r.headline()} }
 
 func (r *Report) headline() ui.Highlight {
-	name := "Cluster " + plaintext.Line(r.Cluster)
+	name := strings.TrimSpace("Cluster " + plaintext.Line(r.Cluster)) // the name is unknown without pve-cluster
 	if len(r.Details) > 0 {
 		return ui.Highlight{Text: name + ": NOT HEALTHY", Color: ui.Red}
 	}

@@ -33,3 +33,10 @@ func TestGuestsWithoutHAAreNoWarning(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestTheHeadlineWithoutTheNameOfTheCluster(t *testing.T) {
+	r := &Report{Details: []cluster.Problem{{Code: cluster.NodeClusterServiceDown}}}
+	if got := r.headline().Text; got != "Cluster: NOT HEALTHY" {
+		t.Error(got)
+	}
+}

@@ -119,9 +119,13 @@ func (s statusSources) answer(accept []string) nodestatus.Answer {
 	if s.running.Unread != "" {
 		answer.NotRead = append(answer.NotRead, "operations: "+s.running.Unread)
 	}
-	if s.tasksErr != nil {
+	switch {
+	case s.tasksErr != nil && slices.Contains(s.state.Down, cluster.ClusterService):
+		// The CA is in /etc/pve, so the error would advise to renew certificates that are valid.
+		answer.NotRead = append(answer.NotRead, "tasks: the API does not work without pve-cluster")
+	case s.tasksErr != nil:
 		answer.NotRead = append(answer.NotRead, "tasks: "+s.tasksErr.Error())
-	} else if s.state.HasQuorum() {
+	case s.state.HasQuorum():
 		answer.Tasks = new(nodestatus.SelectTasks(s.tasks, s.state.At))
 	}
 	return answer

@@ -76,6 +76,16 @@ func TestTheStatusNamesWhatCanHideAProblem(t *testing.T) {
 	}
 }
 
+func TestTheStatusBlamesNoCertificateWithoutPmxcfs(t *testing.T) {
+	for up, want := range map[string]string{"0": "tasks: the API does not work without pve-cluster", "1": "tasks: unknown authority"} {
+		facts := told(t, with(healthy, `quorate_source_up{source="pmxcfs"} `+up))
+		sources := statusSources{state: facts.ClusterState(time.Now()), tasksErr: errors.New("unknown authority")}
+		if got := sources.answer(nil).NotRead; !slices.Equal(got, []string{want}) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestTheStatusAcceptsHealthChecks(t *testing.T) {
 	facts := told(t, with(healthy, `ceph_health_status 1`, `ceph_health_detail{name="RECENT_CRASH",severity="HEALTH_WARN"} 1`))
 	s := facts.ClusterState(time.Now())

@@ -1,0 +1,34 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestANodeWithoutPmxcfsDoesNotCountItselfAsOnline(t *testing.T) {
+	s := named()
+	s.Reader = "pve1"
+	s.Down = []string{ClusterService}
+
+	got := s.nodeSection()
+	if got.Text != "2 of 3 online" || !strings.HasPrefix(got.Lines[0].Text, "no pve-cluster") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// The node stays online for the others, so only the alert shows the fault.
+func TestAHungPmxcfsIsAProblemOnOtherNodes(t *testing.T) {
+	const summary = "pve-cluster does not work on node pve3"
+	for _, firing := range []bool{false, true} {
+		s := named()
+		s.Reader = "pve1"
+		alert := Alert{Code: NodeClusterServiceDown, Severity: Critical, Topic: "quorum", Node: "pve3", Summary: summary, Since: s.At, Firing: firing}
+		s.SetPager(&Pager{Alerts: []Alert{alert}})
+
+		got := s.Verdict().Problems
+		if !slices.ContainsFunc(got, func(p Problem) bool { return p.Text == summary && p.Severity == Critical }) {
+			t.Errorf("firing %t: the problems are %+v", firing, got)
+		}
+	}
+}
