@@ -57,6 +57,8 @@ const (
 	statusSettleTime = 45 * time.Second
 	// guestStartTimeout is how long HA or a boot may take to start a guest, including the time until Proxmox VE shows it as running.
 	guestStartTimeout = 75 * time.Second
+	// agentTimeout is the age of its last status at which Proxmox VE calls an HA agent dead.
+	agentTimeout = 30 * time.Second
 	// endedOutageRetention is how long an outage stays in the Facts after its end, so that each Prometheus scrapes that end.
 	endedOutageRetention = 10 * time.Minute
 )
@@ -287,18 +289,26 @@ func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
 		return service.State == pve.HAServiceStopped
 	}
 	// HA freezes the guests of a node for its reboot.
-	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && r.isRebootOver(l) })
+	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && r.isRebootOver(g, l) })
 }
 
-// isRebootOver reports whether the node of an HA agent is back from a reboot. Usually the agent is active again then. If it does not start,
-// its status stays that of the shutdown, and only the node itself can see that this status is older than its boot.
-func (r Reading) isRebootOver(agent pve.HALRM) bool {
-	if agent.Mode == pve.LRMModeActive {
+// isRebootOver reports whether the node of a frozen guest is back from a reboot. Usually its HA agent is active again then. Otherwise, only
+// the node itself can tell, from the time of its boot.
+func (r Reading) isRebootOver(g guest, agent pve.HALRM) bool {
+	switch {
+	case agent.Mode == pve.LRMModeActive:
+		return true
+	case r.Own == nil || agent.Node != r.State.Reader || agent.Updated.IsZero():
+		return false
+	case agent.Updated.Before(r.Own.Boot): // the agent has not started
 		return true
 	}
 
-	isOwn := r.Own != nil && agent.Node == r.State.Reader
-	return isOwn && !agent.Updated.IsZero() && agent.Updated.Before(r.Own.Boot)
+	// An agent that exits with an error, for example without watchdog-mux, leaves the same status as before a reboot. But before a reboot,
+	// the guest has run.
+	hasExited := r.State.At.Sub(agent.Updated) > agentTimeout
+	hasRunInThisBoot := g.Ran || latest(g.Own.Since, g.Own.EndedAt).After(r.Own.Boot)
+	return hasExited && !hasRunInThisBoot
 }
 
 // outageOf returns the outage of a guest after a reading. g is the guest's updated record, before its record from the last reading, and s

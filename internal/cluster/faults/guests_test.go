@@ -167,6 +167,30 @@ func TestAnHAGuestGetsTimeToStartAfterAReboot(t *testing.T) {
 	}
 }
 
+// Without watchdog-mux, the agent exits after the boot, and its last status has the same mode as before a reboot.
+func TestAFrozenGuestIsOffIfItsAgentExitsAfterTheBoot(t *testing.T) {
+	n := newNode(t)
+	n.ha = &pve.HA{
+		Services: []pve.HAService{{SID: "vm:100", Node: "pve1", State: "freeze", Requested: "started"}},
+		LRMs:     []pve.HALRM{{Node: "pve1", Mode: "restart", Updated: n.now}},
+	}
+	n.mail.Stopped = n.now
+	n.guests[0].Status = "stopped"
+	n.run(5 * time.Minute)
+	if n.facts.Off != nil {
+		t.Errorf("during a slow shutdown: %v", n.facts.Off)
+	}
+
+	n.boot()
+	n.mail = OwnGuest{}
+	n.run(20 * time.Second)
+	n.ha.LRMs[0].Updated = n.now
+	n.run(3 * time.Minute)
+	if len(n.facts.Off) != 1 || n.facts.Off[0].Cause != UnderHA {
+		t.Errorf("after the boot: got %v, want the HA guest", n.facts.Off)
+	}
+}
+
 func TestARequestToStartAGuestCountsWhileHAIsDisarmed(t *testing.T) {
 	n := newNode(t)
 	n.ha = &pve.HA{Arming: pve.HADisarmed, Services: []pve.HAService{{SID: "vm:100", Node: "pve1", State: "freeze", Requested: "stopped"}}}
