@@ -80,6 +80,13 @@ func (j *Journal) Fail(at time.Time, unit string) {
 		"MESSAGE_ID": "d9b373ed55a64feb8242e02dbe79a49c", "MESSAGE": unit + ": Failed with result 'signal'."})
 }
 
+// FailToStart adds the messages of systemd about a unit whose start has failed.
+func (j *Journal) FailToStart(at time.Time, unit string) {
+	j.Fail(at, unit)
+	j.add(at, entry{"SYSLOG_IDENTIFIER": "systemd", "_UID": "0", "_PID": "1", "UNIT": unit,
+		"MESSAGE_ID": "be02cf6855d2428ba40df7e9d022f03d", "MESSAGE": "Failed to start " + unit + "."})
+}
+
 // Started adds the message of systemd about a unit that has started.
 func (j *Journal) Started(at time.Time, unit string) {
 	j.add(at, entry{"SYSLOG_IDENTIFIER": "systemd", "_UID": "0", "_PID": "1", "UNIT": unit,

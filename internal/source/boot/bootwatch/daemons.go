@@ -64,6 +64,8 @@ func (d daemonEvents) withEntry(e journal.Entry) daemonEvents {
 		d.stopped = max(d.stopped, e.Uptime)
 	case strings.Contains(e.Message, "Failed with result") && !isStopping:
 		d.failed = max(d.failed, e.Uptime)
+	case strings.HasPrefix(e.Message, "Failed to start ") && isStopping: // the second half of a restart, as in an update
+		d.failed = max(d.failed, e.Uptime)
 	}
 	return d
 }

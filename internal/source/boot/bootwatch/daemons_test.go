@@ -34,3 +34,26 @@ func TestARequestedStopOfADaemonIsNoCrash(t *testing.T) {
 		w.cursor = "" // as after an error of journalctl
 	}
 }
+
+func TestADaemonIsDeadFromAFailedRestartUntilItStarts(t *testing.T) {
+	n := newNode(t)
+	w := New(n.config)
+	for i, step := range []struct {
+		name string
+		log  func(at time.Time, unit string)
+		dead bool
+	}{
+		{"the boot starts it", n.Started, false},
+		{"an update stops it", n.Stop, false},
+		{"systemd has to kill it", n.Fail, false},
+		{"the new version does not start", n.FailToStart, true},
+		{"it is repaired", n.Started, false},
+		{"the node shuts down", n.Stop, false},
+	} {
+		step.log(n.now.Add(time.Duration(i)*time.Second), "chrony.service")
+		v, err := update(t, w)
+		if err != nil || len(v.Daemons) != 1 || v.Daemons[0].Dead != step.dead {
+			t.Errorf("%s: got %+v and error %v, want Dead = %t", step.name, v.Daemons, err, step.dead)
+		}
+	}
+}

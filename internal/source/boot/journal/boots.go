@@ -32,6 +32,7 @@ func Incidents(id, cursor string, entries int) []string {
 		boot, "_UID=0", "SYSLOG_IDENTIFIER=watchdog-mux", "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitOutOfMemory, "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitFailureResult, "+",
+		boot, "_PID=1", "MESSAGE_ID="+unitStartFailed, "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitStarted, "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitStopping)
 }
@@ -40,6 +41,7 @@ func Incidents(id, cursor string, entries int) []string {
 const (
 	unitOutOfMemory   = "fe6faa94e7774663a0da52717891d8ef"
 	unitFailureResult = "d9b373ed55a64feb8242e02dbe79a49c"
+	unitStartFailed   = "be02cf6855d2428ba40df7e9d022f03d"
 	unitStarted       = "39f53479d3a045ac8e11786248231fbf"
 	unitStopping      = "de5b426a63be47a7b6ac3eaac82e2f6f"
 )
