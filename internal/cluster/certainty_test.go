@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // expectLines checks that a verdict has one text, and lacks another.
@@ -58,6 +60,20 @@ func TestAnHAGuestIsNamedWhileItMovesAfterAFailedStart(t *testing.T) {
 	s.HA.Services[0].State = "relocate"
 	s.HA.Services[0].FailedNodes = 1
 	expectLines(t, s, "HA guest vm:100 (web) should be started, but does not run on pve1", "HA tries to start it")
+}
+
+func TestAGuestWithoutItsHAAgentIsListedOnce(t *testing.T) {
+	for _, state := range []pve.HAState{pve.HAServiceStarted, pve.HAServiceFreeze} {
+		s := named()
+		s.Guests[0].Status = "stopped"
+		s.HA.Services[0].State = state
+		s.HA.Updated = s.At
+		s.HA.LRMs = []pve.HALRM{{Node: "pve1", Updated: s.At.Add(-5 * time.Minute)}}
+		s.SetPager(&Pager{Alerts: []Alert{{Code: GuestDown, Severity: Critical, Guest: Guest{ID: "vm:100"}, Summary: "It is off", Firing: true}}})
+
+		expectLines(t, s, "critical GuestDown: HA guest vm:100 (web) should be started", "It is off")
+		expectLines(t, s, "the HA agent (pve-ha-lrm) of pve1 does not report", "HA tries")
+	}
 }
 
 func TestAnAlertWithoutCurrentDataIsOnlyTheLastKnownState(t *testing.T) {

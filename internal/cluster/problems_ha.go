@@ -48,10 +48,13 @@ func (s State) haProblems() []Problem {
 			p.Next = "HA has given up, and ignores it until you disable it and start it again"
 		case s.isDisarmed():
 			p.Cause = Cause{Code: HADisarmed, Subject: "HA"}
+		case s.waitsForAgent(v):
+			p.Code = GuestDown
+			p.Next = "the HA agent (pve-ha-lrm) of " + v.Node + " does not report, so HA cannot start it"
 		case s.isStarting(v):
 			p.Code = GuestDown
 			if v.State == pve.HAServiceStarted {
-				p.Next = s.nextStartOn(v.Node)
+				p.Next = "HA tries to start it"
 			}
 		}
 		if from := s.failedFailoverFrom(v); from != "" {
@@ -62,13 +65,18 @@ func (s State) haProblems() []Problem {
 	return all
 }
 
-// nextStartOn says whether HA starts a guest that should run on a node. Only the HA agent of that node can do that.
-func (s State) nextStartOn(node string) string {
-	lrm, known := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
-	if known && s.HA.Updated.Sub(lrm.Updated) > pve.HAMasterTimeout {
-		return "the HA agent (pve-ha-lrm) of " + node + " does not report, so HA cannot start it"
+// waitsForAgent reports whether a guest should be started, but the HA agent of its node does not report. Only that agent can start it.
+func (s State) waitsForAgent(v pve.HAService) bool {
+	lrm, known := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == v.Node })
+	if !known || s.HA.Updated.Sub(lrm.Updated) <= pve.HAMasterTimeout {
+		return false
 	}
-	return "HA tries to start it"
+
+	if v.State == pve.HAServiceFreeze {
+		g, _ := s.guestByID(v.SID)
+		return v.Requested == pve.HARequestStarted && g.IsOff()
+	}
+	return v.State == pve.HAServiceStarted && s.isStarting(v)
 }
 
 // unlistedHAState returns the sentence for an HA resource whose state or requested state Quorate does not know.

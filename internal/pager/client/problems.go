@@ -330,9 +330,14 @@ func isNoProblem(a cluster.Alert) bool {
 	return a.Severity != cluster.Critical && a.Severity != cluster.Warning
 }
 
-// newAlert builds a cluster.Alert from the labels of an alert. Its summary is the first sentence of the alert's runbook.
+// newAlert builds a cluster.Alert from the labels of an alert. Its summary is usually the first sentence of the alert's runbook.
 func newAlert(labels model.Metric) cluster.Alert {
 	a := cluster.AlertOf(labels)
+	if a.Code == "NodeServiceDown" { // neither the runbook nor the label "what" names the service
+		a.Summary = "Service " + a.Object + " has failed on node " + a.Node
+		return a
+	}
+
 	a.Summary = meaningOf(a.Code)
 	if what := labels["what"]; a.Guest.ID == "" && what != "" && what != "cluster" {
 		a.Summary = string(what) + ": " + a.Summary

@@ -32,3 +32,16 @@ func TestAProblemOfAGuestIsListedOnceWhateverItsName(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedServiceIsNamedBeforeItsAlertFires(t *testing.T) {
+	const answer = `{"status":"success","data":{"resultType":"vector","result":[{"value":[1,"1000"],
+		"metric":{"part":"problem","alertname":"NodeServiceDown","severity":"warning","node":"pve1","daemon":"chrony","what":"pve1"}}]}}`
+	p, err := pagerWith(answer, "[]").Problems(t.Context(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if want := "Service chrony has failed on node pve1"; len(p.Alerts) != 1 || p.Alerts[0].Summary != want {
+		t.Errorf("got %+v, want %q", p.Alerts, want)
+	}
+}
