@@ -228,6 +228,9 @@ func (t *truth) originOf(s subject) time.Duration {
 	if in := t.states[subject{kind: nodeInCluster, node: s.node}]; s.kind == nodeLost && in != nil {
 		return in[len(in)-1].to
 	}
+	if d := t.world.unstartedDaemonOf(s); d != nil {
+		return d.ranAt
+	}
 	for _, before := range t.open {
 		ofGuest := s.kind.in(guestLost, guestOff, failoverFailed) && before.kind.in(guestLost, guestOff) && before.guest == s.guest
 		ofCluster := s.kind.in(quorumLost, allOff) && before.kind.in(quorumLost, allOff)

@@ -148,10 +148,23 @@ func (w *world) brokenDaemon(n *node) *daemon {
 	return picked(event{}, all, func(d *daemon) bool { return d.node == n })
 }
 
+// unstartedDaemonOf returns the Ceph daemon of a trouble if it did not start at boot, and otherwise nil. It is down since the shutdown.
+func (w *world) unstartedDaemonOf(s subject) *daemon {
+	for _, n := range where(w.nodes, func(n *node) bool { return n.brokenHow == failsAtBoot }) {
+		isOfCluster := s.kind == monsAtRisk && n.lacks(unitMon) || s.kind == copyMissing && n.lacks(unitOSD)
+		if d := w.brokenDaemon(n); d == s.daemon || isOfCluster {
+			return d
+		}
+	}
+	return nil
+}
+
 func (w *world) bootWithoutUnit(n *node) {
 	if n.lacks(unitWatchdog) {
-		n.lrmMode = "active" // the LRM writes its status once before it exits
-		n.lrmWroteAt = w.now
+		w.afterOn(n, 2*tick, func() {
+			n.lrmMode = "restart" // the LRM writes this mode when it exits, so its guests stay frozen
+			n.lrmWroteAt = w.now
+		})
 	}
 
 	// The reboot no longer excuses a guest after the time at which it should have started.
