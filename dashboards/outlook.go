@@ -20,6 +20,8 @@ func outlooks() []outlook {
 		osd = "CephOSDDown|CephOSDHostDown|CephPGsDegraded|CephPGsUndersized|CephNextHostLossInactive"
 		// hosts is the number of hosts with an OSD that is up.
 		hosts = `count by (cluster) (count by (cluster, node) (ceph_daemon:ceph_osd_up:max == 1))`
+		// withoutAgent has the HA guests that are off, and whose HA agent does not report.
+		withoutAgent = `quorate_guest_off_timestamp_seconds{cause="ha"} > 0 and on (cluster, node) quorate:ha_condition:seconds{condition="agent"} > 60`
 	)
 
 	return append(lastKnownOutlooks(), []outlook{
@@ -39,6 +41,7 @@ func outlooks() []outlook {
 		{"MigrationNotConverging", "", "no progress: a long pause may follow", orange},
 		{"HAServiceError", "", "HA has given up; start it yourself", orange},
 		{"HAFailoverFailed", `and on (cluster, id) cluster_id_state:pve_ha_state:max{state="error"}`, "HA has given up; start it yourself", orange},
+		{"GuestDown", `and on (cluster, id) (` + withoutAgent + `)`, "no change until pve-ha-lrm works", orange},
 		{"GuestDown", `and on (cluster, id) (cluster_id_state:pve_ha_state:max{state="started"} == 1)`, "HA tries to start it", blue},
 		{"GuestDown", `and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)`, "see the runbook", grey},
 		{"GuestDown|GuestStillDown|VMStoppedByError|VMPausedAfterMigration", "", "no change until you start it", orange},

@@ -14,6 +14,7 @@ func unitForms() []form {
 		says(`HA cannot start guests on {N}`, nodesHave(agentDead)),
 		says(`The clock of {N} can drift`, nodesHold(unitIsBroken(unitTime))),
 		says(`The HA agent \(pve-ha-lrm\) of {N} does not report, so HA cannot start it`, nodesLack(agentReports), underHA(true)),
+		says(`no change until pve-ha-lrm works`, thereIs(agentDead), underHA(true)),
 		says(`In the last {P} of its journal, an HA daemon ended without closing its watchdog`, haDaemonHasFailed),
 
 		says(`the quorum device does not vote for {N}`, nodesHold(unitIsBroken(unitQDevice))),
