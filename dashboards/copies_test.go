@@ -173,9 +173,8 @@ type sample struct {
 
 // of fills in a cluster, and for the page's variables all values.
 func of(expr, cluster string) string {
-	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", "$main_job", "proxmox",
-		`=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
-	for _, name := range []string{"node", "guest", "pool", "vmid", "job"} {
+	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", `=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
+	for _, name := range []string{"node", "guest", "pool", "vmid"} {
 		expr = strings.ReplaceAll(expr, "$"+name, ".*")
 	}
 	return expr

@@ -16,7 +16,7 @@ func ha() Dashboard {
 			{Title: "Offline guests", Panels: []Panel{reportedOffTile().size(4, 5), reportedOffTable().size(20, 5)}},
 			{Title: "History", Panels: []Panel{
 				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.",
-					byGuest(reportedHAGuests+` and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`), "{{what}}", haWords()...).
+					namedHAGuests(), "{{what}}", haWords()...).
 					size(24, 8).withFewPoints().runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
 				timeline("Nodes", "HA state of each node. The HA manager starts to fence a lost node after 60 s.",
 					haNodes, "{{node}}", haNodeWords()...).size(24, 5).runbooks("HAMaintenanceLeftOn"),
@@ -74,6 +74,13 @@ or 2 + (quorate:node_up{CLUSTER} == 0) and on (cluster, node) cluster_node_state
 	// zeroWithHAGuests is 0 if the state of an HA guest is known. Without data about HA, it has no value.
 	zeroWithHAGuests = `0 * count($witnessed_by_ha(pve_ha_state{CLUSTER, id!~"node/.+"} == 1))`
 )
+
+// namedHAGuests has the state of each chosen guest, by the label "what". It does not use byGuest, which repeats its argument: the query
+// would be too long for VictoriaMetrics.
+func namedHAGuests() string {
+	chosen := withGuestName(`group by (cluster, id) (pve_ha_service_node_info{CLUSTER, id=~"$guest"})`)
+	return `max by (cluster, what) (` + namingGuests(reportedHAGuests+` * on (cluster, id) group_left (name) (`+chosen+`)`) + `)`
+}
 
 func haTiles() []Panel {
 	return []Panel{

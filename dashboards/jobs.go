@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/rulegen"
@@ -16,9 +17,14 @@ func jobMenus() []Variable {
 	}
 }
 
-// ofChosenJobs limits each metric in a query to the jobs of jobMenus, and to the chosen clusters.
-func ofChosenJobs(query string) string {
-	jobs := strings.NewReplacer(`job="proxmox"`, `job=~"$main_job"`, `job=~".+"`, `job=~"$job"`)
+// scoped limits each metric in a query to the chosen clusters and to the default jobs, if the page needs no rules. The expressions of
+// recording rules read all clusters, and some read all jobs.
+func (d Dashboard) scoped(query string) string {
+	if !d.withoutRules {
+		return query
+	}
+
+	defaultJobs := `job=~"` + strings.Join(rulegen.DefaultNames().Jobs(), "|") + `"`
 	return rulegen.ReplaceSelectors(query, func(s rulegen.Selector) string {
 		if s.IsRecord() {
 			return s.String()
@@ -27,18 +33,25 @@ func ofChosenJobs(query string) string {
 		if !strings.HasPrefix(s.Matchers, "CLUSTER") {
 			s.Matchers = strings.TrimSuffix("CLUSTER, "+s.Matchers, ", ")
 		}
-		s.Matchers = jobs.Replace(s.Matchers)
-		if !strings.Contains(s.Matchers, "job=") {
-			s.Matchers += `, job=~"$job"`
-		}
+		s.Matchers = strings.ReplaceAll(s.Matchers, `job=~".+"`, defaultJobs)
 		return s.String()
 	})
 }
 
-// withJobs selects the jobs in a query of the page. If the page needs the rules, Resolve selects the jobs that the rules read.
+// withJobs makes a query read the jobs of jobMenus, if the page has these menus. It is only for the JSON: other programs run the queries
+// of All, or copy them to pages that lack the menus.
 func (d Dashboard) withJobs(query string) string {
-	if d.withoutRules {
-		return ofChosenJobs(query)
+	if !d.withoutRules {
+		return query
 	}
-	return query
+	return rulegen.WithJobVariables(Resolve(query))
+}
+
+// panelWithJobs returns a copy of the panel, with withJobs applied to each query.
+func (d Dashboard) panelWithJobs(p Panel) Panel {
+	p.Queries = slices.Clone(p.Queries)
+	for i, q := range p.Queries {
+		p.Queries[i].Expr = d.withJobs(q.Expr)
+	}
+	return p
 }

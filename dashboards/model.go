@@ -243,7 +243,7 @@ or max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[$__interval])) >
 }
 
 // Resolve returns an expression as it stands in the JSON: CLUSTER becomes a matcher with Grafana's variable, and the selectors are limited
-// to the scrape jobs of Quorate.
+// to the scrape jobs of Quorate. The JSON of a page with the menu "Job" has variables in place of these jobs.
 func Resolve(expr string) string {
 	return rulegen.DefaultNames().Query(strings.ReplaceAll(expr, "CLUSTER", `cluster=~"$cluster"`))
 }

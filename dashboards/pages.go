@@ -29,7 +29,7 @@ func completePages() ([]Dashboard, error) {
 	all := writtenPages()
 	for _, d := range all {
 		for i, v := range d.Variables {
-			d.Variables[i].Query = d.withJobs(v.Query)
+			d.Variables[i].Query = d.scoped(v.Query)
 		}
 		for _, r := range d.Rows {
 			for i, p := range r.Panels {
@@ -54,7 +54,7 @@ func (d Dashboard) completePanel(p Panel, definitions rulegen.Definitions) (Pane
 			return p, err
 		}
 
-		expr = d.withJobs(expr)
+		expr = d.scoped(expr)
 		if p.showsWorst {
 			expr = worstOfStep(expr)
 		}

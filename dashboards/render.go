@@ -39,7 +39,7 @@ func (d Dashboard) JSON() ([]byte, error) {
 		Link(linkTo("Runbooks", runbookURL)).
 		Variables(d.variables())
 	for _, a := range Annotations() {
-		a.Expr = d.withJobs(a.Expr)
+		a.Expr = d.withJobs(d.scoped(a.Expr))
 		b.Annotation(a.render())
 	}
 
@@ -47,14 +47,14 @@ func (d Dashboard) JSON() ([]byte, error) {
 		row := dashboard.NewRowBuilder(r.Title).Collapsed(r.Collapsed)
 		if r.Collapsed { // only a collapsed row contains its panels
 			for _, p := range r.Panels {
-				row.WithPanel(p.render())
+				row.WithPanel(d.panelWithJobs(p).render())
 			}
 			b.WithRow(row)
 			continue
 		}
 		b.WithRow(row)
 		for _, p := range r.Panels {
-			b.WithPanel(p.render())
+			b.WithPanel(d.panelWithJobs(p).render())
 		}
 	}
 
@@ -179,6 +179,7 @@ func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 
 	all = append(all, cluster.render())
 	for _, v := range d.Variables {
+		v.Query = d.withJobs(v.Query)
 		all = append(all, v.render())
 	}
 	return append(all, d.clusterNameVariable())

@@ -46,6 +46,36 @@ func TestFourPagesNeedOnlyTheExporterAndTheOthersSayWhatTheyNeed(t *testing.T) {
 	}
 }
 
+func TestPanelsThatAreCopiedToAnOwnPageNeedNoMenuJob(t *testing.T) {
+	for _, d := range All() {
+		if _, err := d.JSON(); err != nil { // must not change d
+			t.Fatal(err)
+		}
+
+		text, err := Dashboard{UID: "own", Title: "Own", Variables: d.Variables, Rows: d.Rows}.JSON()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(string(text), "$job") || strings.Contains(string(text), "$main_job") {
+			t.Errorf("a copy of %s reads a menu that it does not have", d.UID)
+		}
+	}
+}
+
+func TestQueriesAreShortEnoughForVictoriaMetrics(t *testing.T) {
+	const limit = 16384 // the default of -search.maxQueryLen
+	menus := strings.NewReplacer("$job", "(ceph|proxmox|quorate-ceph)", "$cluster", "(production|staging)")
+	for _, page := range pages(t) {
+		for _, p := range page.all() {
+			for _, q := range p.Targets {
+				if size := len(menus.Replace(q.Expr)); size > limit {
+					t.Errorf("%s: a query of %s has %d bytes, want at most %d", page.UID, p.Title, size, limit)
+				}
+			}
+		}
+	}
+}
+
 func TestARecordThatCannotBeReplacedIsRefused(t *testing.T) {
 	definitions, err := rulegen.ReadDefinitions()
 	if err != nil {
@@ -84,7 +114,7 @@ func TestPagesWorkWithAnyJobAndWithoutTheLabelCluster(t *testing.T) {
 	}
 	show := func(title, jobs, nodes string) string {
 		menus := strings.NewReplacer("$job", jobs, "$main_job", jobs, "$node", nodes)
-		return of(menus.Replace(panelQuery(t, uidQuorum, title)), "")
+		return of(menus.Replace(quorum().withJobs(panelQuery(t, uidQuorum, title))), "")
 	}
 
 	promtool(t, inputs, []exprTest{

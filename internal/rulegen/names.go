@@ -88,6 +88,13 @@ var (
 // names any other job keeps it.
 func (n Names) Query(query string) string { return n.query(query, `"`) }
 
+// WithJobVariables replaces the jobs of the DefaultNames in a query by the dashboards' variables: $main_job for the NodeJob, and $job
+// for all jobs.
+func WithJobVariables(query string) string {
+	n := DefaultNames()
+	return strings.NewReplacer(`job="`+n.NodeJob+`"`, `job=~"$main_job"`, `job=~"`+n.jobPattern()+`"`, `job=~"$job"`).Replace(query)
+}
+
 // WithoutOtherExporters restricts the CompatibleMetrics in a query to the jobs of the DefaultNames, so that the query reads no series of
 // other exporters. Unlike Query, it leaves all other metrics unrestricted, because a pager also scrapes some of them under another job.
 func WithoutOtherExporters(query string) string {

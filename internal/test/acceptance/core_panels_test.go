@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/paneltext"
 )
 
@@ -19,7 +20,9 @@ func checkPanelsWithoutRules(t *testing.T, w *workstation, state string) {
 	// With rates over an hour, the last point of a graph has all events of the test.
 	variables := strings.NewReplacer("$__rate_interval", "1h", "$__interval", "15s", "$__range", "1h", "$job", "pve", "$main_job", "pve",
 		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
-	query := func(expr string) (model.Vector, error) { return w.samples(variables.Replace(dashboards.Resolve(expr))) }
+	query := func(expr string) (model.Vector, error) {
+		return w.samples(variables.Replace(rulegen.WithJobVariables(dashboards.Resolve(expr))))
+	}
 
 	polling.Eventually(t, func() error {
 		have, err := paneltext.Read(query, "quorum", "ceph", "ha", "migration")

@@ -100,7 +100,7 @@ func readsOf(expr string, recorded map[string]string) []string {
 type view map[string]string
 
 // everything is what a page shows that was just opened.
-var everything = view{"cluster": ".*", "node": ".*", "guest": ".*", "pool": ".*", "vmid": ".*", "job": "proxmox|ceph", "main_job": "proxmox"}
+var everything = view{"cluster": ".*", "node": ".*", "guest": ".*", "pool": ".*", "vmid": ".*"}
 
 // fill puts in values for Grafana's variables: those of a Prometheus that scrapes as shipped, and a
 // graph of three hours. The pace makes them shorter, like those of the rules.

@@ -97,8 +97,7 @@ func (p installedPager) startRelay(t *testing.T, notify []relay.Address) {
 // counts something the same number.
 func compareDashboards(t *testing.T, cluster, ofPager, ofStore string) {
 	t.Helper()
-	variables := strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "3h", "$cluster", cluster, "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
-		"$job", "proxmox|ceph", "$main_job", "proxmox")
+	variables := strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "3h", "$cluster", cluster, "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
 	queries, withData := 0, 0
 	for _, s := range allShown(t) {
 		rows := func(url string) []string {

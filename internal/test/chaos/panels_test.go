@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // A situation is a moment at which somebody opens the dashboards.
@@ -85,7 +86,6 @@ func (r panelReader) fill(expr string) string {
 	return strings.NewReplacer(
 		"$__rate_interval", "1m", "$__interval", usualInterval.String(), "$__range", r.span.String(),
 		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
-		"$job", "proxmox|ceph|quorate-ceph", "$main_job", "proxmox",
 	).Replace(dashboards.Resolve(expr))
 }
 
@@ -102,9 +102,11 @@ func (r panelReader) readAll(ctx context.Context) (data panelData, err error) {
 				results, span = data.Instant, 0
 			}
 			for _, q := range p.Queries {
-				if results[dashboards.Resolve(q.Expr)], err = r.read(ctx, q.Expr, span, usualInterval); err != nil {
+				expr := dashboards.Resolve(q.Expr)
+				if results[expr], err = r.read(ctx, q.Expr, span, usualInterval); err != nil {
 					return data, err
 				}
+				results[rulegen.WithJobVariables(expr)] = results[expr] // for the pages with the menu Job
 			}
 		}
 	}
