@@ -145,7 +145,12 @@ func TestTilesOfOneTitleShowTheSame(t *testing.T) {
 func TestQueriesUseWhatExists(t *testing.T) {
 	known := metrics()
 	_, recorded := rules(t)
-	for _, q := range queries(t) {
+	all := queries(t)
+	for record, expr := range substitutes() {
+		all = append(all, located{"the substitute for " + record, expr})
+	}
+
+	for _, q := range all {
 		expr := q.expr
 		if inner, is := strings.CutPrefix(expr, "label_values("); is {
 			expr = inner[:strings.LastIndex(inner, ",")]

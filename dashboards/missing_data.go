@@ -96,7 +96,7 @@ or 0 * absent(group(quorate:instance_node{CLUSTER}))`
 // orAllNodes returns the query of a timeline for the chosen nodes. states is 1 for all that is healthy, which gets a bar only if the filter
 // changed keeps it. A node gets -1, "unknown", while its exporter is down. A cluster without any bar gets one named "all nodes".
 func orAllNodes(states, changed string) string {
-	return `(` + states + `) != 1
+	return `min without () ((` + states + `) != 1)
 or (` + states + `) ` + changed + `
 or on (cluster, node) -1 * group by (cluster, node) (` + onChosenNodes(exporterIsDown) + `) and on (cluster) quorate_network_read
 or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all nodes", "", "")`

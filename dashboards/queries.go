@@ -11,6 +11,9 @@ import (
 // If a series ends during a restart of Prometheus, it gets no staleness marker, and queries return its last value for 5 more minutes.
 // Several expressions filter out such values.
 //
+// In "a == 0 or on (cluster) b", VictoriaMetrics 1.79 gives the value of b to the series that the comparison has dropped. An aggregation
+// around the comparison prevents that.
+//
 // A call such as $witnessed(…) is a macro of alerts/source/witness.yaml, which defines the exporters whose values count.
 
 const (
@@ -156,7 +159,7 @@ const blockedByProblem = `quorate:problem{CLUSTER, alertname=~"CephPGsInactive|C
 // A node that is online gets a bar only if the expression changed has it. A cluster without any bar gets one named "all nodes".
 func nodeHistory(changed string) string {
 	return `2 * group by (cluster, node) (quorate:node_maintenance{CLUSTER} or quorate:node_left{CLUSTER} unless quorate:node_failed == 1)
-or ` + nodeUp + ` == 0
+or min by (cluster, node) (` + nodeUp + ` == 0)
 or (
   3 * group by (cluster, node) (quorate:instance_node{CLUSTER} and on (cluster, instance) ` + exporterIsDown + `)
   or 4 * group by (cluster, node) (quorate:instance_node{CLUSTER})

@@ -74,12 +74,12 @@ const (
 
 	// changedLinks has the state of each link that is not up, or on which most other nodes have missed the node in the time range. The
 	// comparison drops the value 1 of all other links. If a cluster has no bar then, it gets one named "all nodes".
-	changedLinks = `label_replace(
+	changedLinks = `min by (cluster, node, link) (label_replace(
   ` + linkStates + ` <= on (cluster, node, link) (avg by (cluster, node, link) (
     label_replace(min_over_time(corosync_link_connected{peer=~"$node"}[$__range] @ end()), "node", "$1", "peer", "(.+)")
   ) < bool 0.5),
   "link", "link $1", "link", "(.+)"
-)
+))
 or on (cluster) label_replace(min by (cluster) (` + linkStates + `), "node", "all nodes", "", "")`
 )
 

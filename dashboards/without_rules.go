@@ -85,6 +85,11 @@ func filtered(expr, matcher string) (string, error) {
 		return "", fmt.Errorf(`cannot apply {%s} to an expression: use one matcher of the form label="word" or label=~"pattern"`, matcher)
 	}
 
-	marked := fmt.Sprintf(`label_replace(%s, "matches", "yes", %q, %s)`, expr, parts[1], parts[2]+parts[3])
-	return `label_replace(` + marked + ` unless on (matches) vector(1), "matches", "", "", "")`, nil
+	mark := func(series, value string) string {
+		return fmt.Sprintf(`label_replace(%s, "matches", %q, "", "")`, series, value)
+	}
+
+	// All series get "no" first. If a pattern does not match, VictoriaMetrics 1.79 gives a new label an arbitrary value.
+	marked := fmt.Sprintf(`label_replace(%s, "matches", "yes", %q, %s)`, mark(expr, "no"), parts[1], parts[2]+parts[3])
+	return mark(marked+` and on (matches) `+mark("vector(1)", "yes"), ""), nil
 }
