@@ -21,6 +21,14 @@ const (
   and on (cluster, node) (quorate_node_not_joined == 1` + unlessDown + `)
 )`
 
+	// offAfterHAError has the guests that HA had given up before the cluster lost quorum. Without quorum, reportedOff lacks them.
+	offAfterHAError = `(
+  $listed(pve_ha_service_node_info{CLUSTER}) and on (cluster, job, instance, id) pve_ha_state{state="error"} == 1
+  and on (cluster, job, instance, id) ` + haShouldRun + `
+  and on (cluster, job, instance) pve_up{id=~"cluster/.+"} == 0
+  unless on (cluster, job, instance, id) pve_up == 1
+)`
+
 	// haltedVMs has the VMs that QEMU has stopped after an error. It has no label node.
 	haltedVMs = `label_replace(
   qemu_vm_halted{CLUSTER, status!~"paused|suspended"} == 1` + unlessDown + `, "id", "qemu/$1", "vmid", "(.+)"
@@ -34,6 +42,7 @@ func reportedOffStates() string {
   group by (cluster, id, node) ` + offAfterReset + `
   or on (cluster, id) 0 * group by (cluster, id, node) ` + reportedLost + `
   or on (cluster, id) group by (cluster, id, node) (` + reportedOff + `)
+  or on (cluster, id) group by (cluster, id, node) ` + offAfterHAError + `
   or on (cluster, id) 2 * group by (cluster, id, node) (` + withNodeLabel(haltedVMs) + `)
 )`
 }

@@ -181,6 +181,7 @@ func failedFailoverPanels() paneltext.Texts {
 		"ha: If its node fails":           "",
 		"ha: Fenced nodes and failovers":  "failed = 1; failovers = 0; fenced nodes = 1",
 
+		"migration: Finished":               "2", // HA has relocated the guest after its failed start
 		"migration: Paused after migration": "unknown (purple)",
 	}
 }
@@ -193,7 +194,7 @@ func lostQuorumPanels() paneltext.Texts {
 		"quorum: Links down":                  "4 (orange)",
 		"quorum: Offline nodes":               "…Last contact pve2 = +; Last contact pve3 = +; …",
 		"quorum: Guests off":                  "+ (red)",
-		"quorum: Guests that are off or lost": "State qemu/103 db1 …; State qemu/111 busy pve2 = lost (red)…",
+		"quorum: Guests that are off or lost": "State qemu/103 db1 pve# = off (red); State qemu/111 busy pve2 = lost (red)…",
 		"quorum: Quorum on each node":         "pve1 = LOST (red); pve2 = unknown (purple); pve3 = unknown (purple)",
 		"quorum: Node states":                 "pve1 = no quorum (purple); pve2 = no answer (red); pve3 = no answer (red)",
 		"quorum: Nodes that see each other":   "member pve2 pve1 = NO (red); member pve3 pve1 = NO (red)",
@@ -214,7 +215,7 @@ func lostQuorumPanels() paneltext.Texts {
 		"ha: Failovers now":               "",
 		"ha: Maintenance":                 "",
 		"ha: Guests off":                  "+ (red)",
-		"ha: Guests that are off or lost": "State qemu/103 db1 …; State qemu/111 busy pve2 = lost (red)…",
+		"ha: Guests that are off or lost": "State qemu/103 db1 pve# = off (red); State qemu/111 busy pve2 = lost (red)…",
 		"ha: Guests":                      "",
 		"ha: Nodes":                       "",
 		"ha: HA guests":                   "",
