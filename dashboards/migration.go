@@ -18,7 +18,7 @@ func migration() Dashboard {
 				graph("Results", "Finished migrations by result.", "none",
 					coloured(green, migrationsWithResult("completed"), "completed {{cluster}}"),
 					coloured(orange, migrationsWithResult("failed"), "failed {{cluster}}"),
-					coloured(grey, migrationsWithResult("cancelled"), "cancelled {{cluster}}")).bars(),
+					coloured(grey, migrationsWithResult("cancelled"), "cancelled {{cluster}}")).bars().size(24, 6),
 			}},
 			{Title: "Effect on guests", Collapsed: true, Panels: []Panel{
 				graph("Guest pause", "How long guests were paused during a migration (mean). The guest pause includes the time until Proxmox VE resumes the guest on the new node. The two downtimes do not.", "s",
@@ -30,7 +30,7 @@ func migration() Dashboard {
 					vmLines(migrationValue("qemu_migration_ram_remaining_bytes"))).shows(WhileMigrating),
 				graph("Memory changed minus memory sent", "Above zero, the guest changes its memory faster than the network can copy it. The migration then makes no progress.", "Bps",
 					vmLines(migrationValue("qemu_migration_dirty_bytes_per_second")+` - `+migrationValue("qemu_migration_throughput_bytes_per_second"))).
-					runbooks("MigrationNotConverging").shows(WhileMigrating),
+					withNegativeValues().size(24, 8).runbooks("MigrationNotConverging").shows(WhileMigrating),
 			}},
 		},
 	}
@@ -72,7 +72,7 @@ func migrationTiles() []Panel {
 // migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current
 // fault.
 func migrationRangeTiles() []Panel {
-	return sized(4, 3,
+	return sized(6, 3,
 		tile("Finished", "Migrations that finished in the selected time range, including failed ones.", eventsInRange("pve_vm_migrate_total")),
 		tile("Failed", "Migrations that failed in the selected time range.", eventsInRange("pve_vm_migrate_failed_total")).
 			runbooks("HAMigrationFailed", "MigrationFailing"),
@@ -94,7 +94,7 @@ func migrationTable() Panel {
 		},
 		Column{Title: "Sent", Expr: `1 - ` + migrationValue("qemu_migration_ram_remaining_bytes") + ` / ` + migrationValue("qemu_migration_ram_total_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Left", Expr: migrationValue("qemu_migration_ram_remaining_bytes"), Unit: "bytes"},
-		Column{Title: "Changed", Expr: migrationValue("qemu_migration_dirty_bytes_per_second"), Unit: "Bps"},
+		Column{Title: "Modified", Expr: migrationValue("qemu_migration_dirty_bytes_per_second"), Unit: "Bps"},
 		Column{Title: "Transfer", Expr: migrationValue("qemu_migration_throughput_bytes_per_second"), Unit: "Bps"},
 		Column{Title: "Pause if now", Expr: migrationValue("qemu_migration_expected_downtime_seconds"), Unit: "s"},
 		Column{Title: "Pass", Expr: migrationValue("qemu_migration_iterations")},

@@ -75,6 +75,7 @@ type Panel struct {
 	secondSort string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
 	missing    string // of a tile or a timeline: an expression that has a series while data is missing; the panel is not green then
 	costly     bool   // the query reads so many series that the panel gets fewer points
+	signed     bool   // of a graph: values can be below zero
 	showsWorst bool   // each point shows the worst value since the previous one
 }
 

@@ -79,6 +79,7 @@ func (p Panel) shows(w When) Panel              { p.Shows = w; return p }
 func (p Panel) bars() Panel                     { p.Bars = true; return p }
 func (p Panel) points() Panel                   { p.Points = true; return p }
 func (p Panel) withFewPoints() Panel            { p.costly = true; return p }
+func (p Panel) withNegativeValues() Panel       { p.signed = true; return p }
 func (p Panel) matrix() Panel                   { p.Matrix = true; return p }
 
 // ascending sorts a table by the column with this title, the lowest value first.

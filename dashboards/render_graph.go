@@ -16,7 +16,6 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 		Links(p.links()).
 		Thresholds(p.thresholds()).
 		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdPaletteClassic)).
-		Min(0).
 		AxisSoftMax(softMax(p.Unit)).
 		LineWidth(2).
 		FillOpacity(0). // no fill, because overlapping areas would mix their colours
@@ -24,6 +23,11 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 		Legend(p.legend()).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeMulti).Sort(common.SortOrderDescending))
 
+	if p.signed {
+		b.AxisSoftMin(0)
+	} else {
+		b.Min(0)
+	}
 	if len(p.Steps) > 0 {
 		b.ThresholdsStyle(common.NewGraphThresholdsStyleConfigBuilder().Mode(common.GraphThresholdsStyleModeDashed))
 	}
