@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"path"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/manual"
@@ -14,7 +15,7 @@ func (r *Report) linkRunbooks(views []pve.Members) {
 	for _, problems := range [][]cluster.Problem{r.Details, r.Risks} {
 		for i, p := range problems {
 			if p.Runbook != "" {
-				problems[i].Runbook = manual.Link(base, string(p.Code))
+				problems[i].Runbook = manual.Link(base, path.Base(p.Runbook))
 			}
 		}
 	}
@@ -42,7 +43,7 @@ func (r *Report) runbookBase(views []pve.Members) string {
 // runbookText returns the address of a runbook or, without an exporter, the command that prints it.
 func runbookText(p cluster.Problem) string {
 	if manual.IsPath(p.Runbook) {
-		return "see `quorate runbook " + string(p.Code) + "`"
+		return "see `quorate runbook " + path.Base(p.Runbook) + "`"
 	}
 	return p.Runbook
 }

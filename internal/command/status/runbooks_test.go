@@ -31,3 +31,11 @@ func TestTheRunbookIsOnANodeWithQuorumIfPossible(t *testing.T) {
 		}
 	}
 }
+
+func TestAProblemKeepsARunbookWithAnotherName(t *testing.T) {
+	r := Report{Details: []cluster.Problem{{Code: cluster.NodeDown, Runbook: cluster.NodeClusterServiceDown.Runbook()}}}
+	r.linkRunbooks(nil)
+	if got := runbookText(r.Details[0]); got != "see `quorate runbook NodeClusterServiceDown`" {
+		t.Error(got)
+	}
+}
