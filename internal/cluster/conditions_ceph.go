@@ -38,9 +38,11 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 	return Condition{OK, "active"}
 }
 
-// HasUnreachedOSD reports whether Ceph counts an OSD of an offline node as up, as in the first seconds after the loss.
+// HasUnreachedOSD reports whether Ceph counts an OSD of an offline node as up, as in the first seconds after the loss. A node that
+// is a member of corosync still runs, and so can its OSDs.
 func (s State) HasUnreachedOSD() bool {
-	return s.Ceph.Runs() && slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Up && s.isOffline(o.Node) })
+	isUnreached := func(o pve.OSD) bool { return o.Up && s.isOffline(o.Node) && !s.isOnlyInCorosync(o.Node) }
+	return s.Ceph.Runs() && slices.ContainsFunc(s.Ceph.OSDs, isUnreached)
 }
 
 // CephNetworkCondition returns the state of a node's connection to a Ceph network, as Reader sees it. own is what Reader reports about that

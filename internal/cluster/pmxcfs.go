@@ -75,7 +75,7 @@ func onlyInCorosyncProblem(n Node) Problem {
 		Severity:    Critical,
 		Subject:     n.Name,
 		Text:        n.Problem().Text,
-		Next:        "no guest can start there; check `systemctl status pve-cluster` on this node",
+		Next:        "no guest can start there; check `systemctl status pve-cluster` there",
 		Runbook:     NodeClusterServiceDown.Runbook(),
 		otherAlerts: []Code{NodeClusterServiceDown, NodeCorosyncDown, NodeNotBack},
 	}

@@ -32,3 +32,15 @@ func TestAHungPmxcfsIsAProblemOnOtherNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStoryReplacesTheDescriptionOfADeadPmxcfs(t *testing.T) {
+	s := named()
+	s.Reader = "pve1"
+	s.Nodes[2].Online = false
+	s.Nodes[2].OnlyInCorosync = true
+
+	story := s.Story(Alert{Code: NodeClusterServiceDown, Severity: Critical, Node: "pve3", Firing: true})
+	if !story.Explains || !strings.Contains(story.Lines[0], "pve-cluster") {
+		t.Errorf("got %+v", story)
+	}
+}

@@ -47,7 +47,8 @@ func (s State) Story(about Alert) Story {
 			continue
 		}
 		listed = append(listed, p)
-		if isOwn && p.Code == about.Code {
+		describesSameFault := p.Code == about.Code || p.Runbook == about.Code.Runbook()
+		if isOwn && describesSameFault {
 			own = append(own, p)
 		}
 	}

@@ -77,7 +77,7 @@ var clusterStates = []clusterState{
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
 		alerts:   []string{"NodeCorosyncDown"}},
 	{name: "pmxcfs dead on a node", noFiles: 3, after: 16 * time.Minute, silent: map[int][]string{3: {"pmxcfs", "ha", "pve"}}, fault: func(l *stateLab) { l.stopPmxcfs(3) },
-		problems: []string{"pve3 is offline in Proxmox VE, but a member of corosync; no guest can start there; check `systemctl status pve-cluster` on this node"},
+		problems: []string{"pve3 is offline in Proxmox VE, but a member of corosync; no guest can start there; check `systemctl status pve-cluster` there"},
 		loss:     anyNode,
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "yes", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
 		alerts:   []string{"NodeClusterServiceDown", "QuorateSourceDown"}},

@@ -41,9 +41,9 @@ func (r *Relay) readAftermath(ctx context.Context, m Message) []string {
 	return lines
 }
 
-// isCriticalLoss returns whether an alert is critical, and is about an outage or a lost node.
+// isCriticalLoss returns whether an alert is critical, and is about an outage, a lost node, or a node without pve-cluster.
 func (a Alert) isCriticalLoss() bool {
-	isLoss := a.isAboutOutage() || a.isAboutLostNode()
+	isLoss := a.isAboutOutage() || a.isAboutLostNode() || a.Labels["alertname"] == "NodeClusterServiceDown"
 	return isLoss && a.Labels["severity"] == "critical"
 }
 

@@ -25,6 +25,7 @@ func TestAnEndNamesWhatIsNotBack(t *testing.T) {
 	}{
 		{"an outage", "ClusterQuorumLost", off, ownBoot, "Not back yet: 1 node: pve3|" + guests + "|Rebooted without a shutdown: 2 nodes: pve1, pve2"},
 		{"a lost node", "NodeDown", off, nil, guests + "|Rebooted without a shutdown: 1 node: pve1"},
+		{"a node without pve-cluster", "NodeClusterServiceDown", off, nil, guests + "|Rebooted without a shutdown: 1 node: pve1"},
 		{"all is back, and the boot has its own line", "NodeDown", "[]", ownBoot, ""},
 		{"the guests are unknown", "NodeDown", "", ownBoot, "The pager could not read whether all guests run again."},
 		{"the guests of another fault", "StorageFull", off, nil, ""},
