@@ -1,7 +1,7 @@
 # The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file, add it to rule_files, and change what you like.
 #
-# Scrape the exporter of each node every 15 s, in a job of any name that has no other targets. If you have several clusters,
-# give their targets the label "cluster". Do not give them a label "node".
+# Scrape the exporter of each node every 15 s, all in one job of any name that has no other targets. If you have several clusters,
+# give their targets the label "cluster". A standalone node counts as a cluster. Do not give the targets a label "node".
 #
 # Load either this file or the full set of rules, not both. These rules are simpler than the full set:
 # - One fault can fire two or more true alerts, such as NodeDown and CephOSDDown.
@@ -15,9 +15,9 @@ groups:
   - name: quorate-core-cluster
     interval: 15s
     rules:
-      # None of the nodes that answer has quorum. There is no wait, because HA resets nodes after 60 s without quorum.
+      # None of the nodes that answer had quorum at its last reading. There is no wait, because HA resets such nodes after 60 s.
       - alert: ClusterQuorumLost
-        expr: max by (cluster) (pve_cluster_quorum) == 0
+        expr: max by (cluster) (last_over_time(pve_cluster_quorum[2m]) and on (cluster, job, instance) up == 1) == 0
         for: 0s
         labels: {severity: critical, subject: quorum}
         annotations:
@@ -102,9 +102,9 @@ groups:
           description: Its copies of the data are not available. `ceph osd tree down` shows its node.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
 
-      # Some placement groups (PGs) are not active, so they serve no reads or writes. A few seconds of that are normal.
+      # Some placement groups (PGs) are not active, or are stale: no OSD reports on them. A few seconds of that are normal.
       - alert: CephPGsInactive
-        expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_total - ceph_pg_active)) > 0
+        expr: sum by (cluster) (max by (cluster, pool_id) ((ceph_pg_total - ceph_pg_active) > ceph_pg_stale or ceph_pg_stale)) > 0
         for: 1m
         labels: {severity: critical, subject: ceph}
         annotations:

@@ -23,6 +23,7 @@ healthy:
   - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1
   - 123 ceph_pg_total{pool_id="1"} = 128
   - 123 ceph_pg_active{pool_id="1"} = 128
+  - 123 ceph_pg_stale{pool_id="1"} = 0
   - 123 ceph_pg_degraded{pool_id="1"} = 0
   - 123 ceph_pg_undersized{pool_id="1"} = 0
   - 123 quorate_ha_condition_seconds{condition="manager"} = 0
@@ -35,6 +36,20 @@ cases:
       - 12 corosync_member_up{node="pve3"} = 1+0x3 0+0x100
     fires:
       ClusterQuorumLost: 1m
+
+  - name: the nodes with quorum have one slow read, while another node has no quorum
+    series:
+      - 12 pve_cluster_quorum = 1+0x3 stale 1+0x100
+      - 3 pve_cluster_quorum = 0
+
+  - name: two nodes fail, and their last quorum does not count
+    gone: [1, 2]
+    series:
+      - 3 pve_cluster_quorum = 1 0+0x100
+    fires:
+      ClusterQuorumLost: 15s
+      QuorateDown{instance="pve1:9921"}: 15m15s
+      QuorateDown{instance="pve2:9921"}: 15m15s
 
   - name: a node without quorum has old values, and has lost all others
     series:
@@ -111,6 +126,13 @@ cases:
       CephOSDNearFull: 5m
       CephHealthWarning{name="SLOW_OPS"}: 15m
       CephPGsDegraded: 20m
+
+  - name: all OSDs of some PGs fail at once, so that these are stale and still count as active
+    series:
+      - 123 ceph_pg_stale{pool_id="1"} = 4
+      - 123 ceph_health_detail{name="PG_AVAILABILITY", severity="HEALTH_WARN"} = 1
+    fires:
+      CephPGsInactive: 1m
 
   - name: the monitors do not answer
     series:
