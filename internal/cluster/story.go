@@ -58,13 +58,23 @@ func (s State) Story(about Alert) Story {
 	worst := min(len(affected), 1)
 	story := newStory(slices.Concat(affected[:worst], ownFirst(listed, own), affected[worst:]))
 
-	// Without quorum or pve-cluster, the API may not answer. Only the description of the alert has the guests then.
-	lacksGuests := about.Code == NodeClusterServiceDown || (about.Code == ClusterQuorumLost && s.Guests == nil)
-	story.Explains = own != nil && !lacksGuests
+	story.Explains = own != nil && !s.lacksGuestsOf(about)
 
 	titleHasHang := slices.Contains([]Code{CephPGsInactive, CephNodeCutOff, GuestStorageLost}, about.Code)
 	story.GuestsHang = affected != nil && slices.ContainsFunc(listed, Problem.blocksDisks) && !titleHasHang
 	return story
+}
+
+// lacksGuestsOf reports whether only the description of an alert names its guests. Without quorum or pve-cluster, the API may not answer.
+// And a node whose pve-cluster hangs stays online, so its guests show no problem.
+func (s State) lacksGuestsOf(a Alert) bool {
+	switch a.Code {
+	case ClusterQuorumLost:
+		return s.Guests == nil
+	case NodeClusterServiceDown:
+		return s.Guests == nil || !s.isOnlyInCorosync(a.Node)
+	}
+	return false
 }
 
 // blocksDisks reports whether the state itself shows that guests with disks in Ceph hang.
