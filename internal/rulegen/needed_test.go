@@ -60,6 +60,12 @@ func TestRecordsThatTheProgramReadsStayWithoutAlerts(t *testing.T) {
 			return err
 		case path == "internal/test", path == "internal/bundle/mimir": // the latter names rules only to move them
 			return fs.SkipDir
+		case strings.HasPrefix(path, "dashboards/json/"):
+			json, err := fs.ReadFile(repository, path)
+			check(path, strings.ReplaceAll(string(json), `\n`, " "))
+			return err
+		case strings.HasPrefix(path, "dashboards/"): // this code also names records that the JSON replaces by their definitions
+			return nil
 		case !strings.HasSuffix(path, ".go"), strings.HasSuffix(path, "_test.go"):
 			return nil
 		}
