@@ -50,7 +50,7 @@ func NewDemo(ctx context.Context, nodes int, at time.Time) (*Demo, error) {
 		return nil, err
 	}
 	const seed = 1 // with an odd one, the pagers leave out the copies of series
-	k := newWeek(b, sites.Demo(nodes), onNodes, seed)
+	k := newWeek(b, sites.Demo(nodes), onNodes, seed, options{})
 	d := &Demo{week: k, clock: &steppedClock{}, pages: map[*node]demoPages{}}
 	d.facts = collector.NewPVEFacts(d.apiOf(k.nodes[0]), nil)
 	k.origin = at.Add(-warmUp).Truncate(time.Minute)

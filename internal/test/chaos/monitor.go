@@ -43,6 +43,7 @@ func (s *sequence) addMonitor(n *node) *monitor {
 	switch {
 	case s.plan.shape.setup == outsidePlain:
 		m.settings = &s.bundle.plain
+	case s.core: // the job for a large cluster drops the metrics that only the core reads
 	case s.plan.seed%2 == 1: // each second cluster is scraped like a large one
 		m.settings = &s.bundle.large
 	}

@@ -41,7 +41,7 @@ type week struct {
 	etcVersion int // of the sequence
 }
 
-func newWeek(b *bundle, site sites.Site, monitoring setup, seed uint64) *week {
+func newWeek(b *bundle, site sites.Site, monitoring setup, seed uint64, o options) *week {
 	k := &week{
 		site:      site,
 		described: map[*guest]sites.Guest{},
@@ -60,7 +60,9 @@ func newWeek(b *bundle, site sites.Site, monitoring setup, seed uint64) *week {
 		setup:       monitoring,
 		probesLinks: true,
 	}}
-	k.sequence = newSequence(b, p, options{prepare: k.populate, equip: k.equip})
+	o.prepare = k.populate
+	o.equip = k.equip
+	k.sequence = newSequence(b, p, o)
 	return k
 }
 

@@ -13,12 +13,17 @@ import (
 )
 
 // playWeek plays a site until a time. plan adds the work or the faults.
-func playWeek(t *testing.T, site sites.Site, monitoring setup, end time.Duration, plan func(*week) error) (k *week) {
+func playWeek(t *testing.T, site sites.Site, monitoring setup, end time.Duration, plan func(*week) error) *week {
+	t.Helper()
+	return playWeekWith(t, options{}, site, monitoring, end, plan)
+}
+
+func playWeekWith(t *testing.T, o options, site sites.Site, monitoring setup, end time.Duration, plan func(*week) error) (k *week) {
 	t.Helper()
 	b := testBundle(t)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(epoch()))
-		k = newWeek(b, site, monitoring, *firstSeed)
+		k = newWeek(b, site, monitoring, *firstSeed, o)
 		defer k.sequence.stopExporters()
 		if err := plan(k); err != nil {
 			t.Fatal(err)
@@ -106,10 +111,7 @@ func TestAnOrdinaryWeekSendsNoMessage(t *testing.T) {
 	lab.Soak(t)
 	for _, site := range sites.All() {
 		t.Run(site.Name, func(t *testing.T) {
-			k := playWeek(t, site, monitoringOf(site), cmp.Or(*until, wholeWeek), func(k *week) error {
-				k.sequence.core = true
-				return k.planWork()
-			})
+			k := playWeekWith(t, options{core: true}, site, monitoringOf(site), cmp.Or(*until, wholeWeek), (*week).planWork)
 			wantNoCriticalCoreAlert(t, k)
 			wantNoMessage(t, k)
 			wantUpdates(t, k, 2)
@@ -124,13 +126,12 @@ func TestAnUpdateOfAnOrdinaryClusterSendsNoMessage(t *testing.T) {
 	}
 	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
 		t.Run(site.Name, func(t *testing.T) {
-			k := playWeek(t, site, monitoringOf(site), 170*time.Minute, func(k *week) error {
+			k := playWeekWith(t, options{core: true}, site, monitoringOf(site), 170*time.Minute, func(k *week) error {
 				for _, minute := range []time.Duration{10, 30, 50, 70} {
 					k.after(minute*time.Minute, func() { k.eachNode(k.updatePackages) })
 				}
 				k.after(100*time.Minute, func() { k.eachNode(k.updateKernel) })
 				k.schedules = false
-				k.sequence.core = true
 				return k.planBackups()
 			})
 			wantNoCriticalCoreAlert(t, k)
