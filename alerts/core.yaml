@@ -187,10 +187,11 @@ groups:
       # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
       # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and those that may wait
       # for their turn to start: their node has booted less than 15 minutes ago, and still runs a task, such as "Start all".
+      # If pvestatd is dead, other nodes have an old status of a guest. So a guest whose process runs is left out too.
       - alert: GuestDown
         expr: |
           group by (cluster, id, name) (quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"} > 0
-            unless on (cluster, id) pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
+            unless on (cluster, id) (pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"} or quorate_guest_process_up == 1)
             unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0))
         for: 3m
         labels: {severity: critical, subject: guests}

@@ -9,10 +9,10 @@ const (
 )`
 
 	// reportedOff has the guests that should run and are off. The first branch has the causes that only the guest's own node reports, also
-	// without quorum. A container that moves is off for a moment, so 30 s are allowed.
+	// without quorum. A container that moves is off for a moment, so 30 s are allowed. Without pvestatd, other nodes do not see a start.
 	reportedOff = `(
   (quorate_guest_off_timestamp_seconds{CLUSTER, cause!~"ha|node_lost|ended"}` + unlessDown + `)
-  or $listed(quorate_guest_off_timestamp_seconds{cause=~"ha|node_lost"})
+  or $listed(quorate_guest_off_timestamp_seconds{cause=~"ha|node_lost"}) unless on (cluster, id) quorate_guest_process_up{CLUSTER} == 1
 ) > 0 < time() - 30`
 
 	// offAfterReset has the HA guests of a node that has had no quorum since its boot. Without quorum, HA still shows them as started.

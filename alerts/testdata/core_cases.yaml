@@ -169,6 +169,11 @@ cases:
       GuestDown{id="qemu/102", name="ci"}: 3m
       GuestDown{id="qemu/103", name="web"}: 18m
 
+  - name: a guest has started on a node without pvestatd
+    series:
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1
+      - 3 quorate_guest_process_up{id="qemu/100", name="db", node="pve3"} = 1
+
   - name: guests hang
     series:
       - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="storage"} = 1
