@@ -69,12 +69,13 @@ groups:
       - record: quorate:guest_interrupted
         expr: quorate:guest_missing and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
 
-      # The time of the boot of the node of a missing guest, in the first 15 minutes after it. Without pvestatd, the node has no uptime.
+      # The time of the boot of the node of a missing guest, in the first 15 minutes after it. The node's exporter counts first,
+      # because the uptime stands still without pvestatd.
       - record: quorate:guest_boot_timestamp_seconds
         expr: |
           max by (cluster, id) (
             quorate:guest_missing * on (cluster, node) group_left ()
-            ((time() - quorate:node_uptime:seconds or max by (cluster, node) (quorate_boot_timestamp_seconds)) >= time() - 900)
+            ((max by (cluster, node) (quorate_boot_timestamp_seconds) or time() - quorate:node_uptime:seconds) >= time() - 900)
           )
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was

@@ -50,3 +50,18 @@ tests:
               summary: 'Guest vm:100 does not run (a)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+  - name: pvestatd stops soon after a boot, and a guest that has started crashes
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x12'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x12'}
+      - {series: 'pve_uptime_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '0+60x5 300x4 stale'}
+      - {series: 'quorate_boot_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",reason="orderly",before="",journal="read"}', values: '0x12'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '20x12'}
+      - {series: 'quorate_guest_process_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web"}', values: '_x6 0x6'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",cause="onboot"}', values: '_x6 360x6'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="GuestDown", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{value: 1}]
