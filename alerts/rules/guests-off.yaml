@@ -57,12 +57,12 @@ groups:
           unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
 
       # The guests that went off, and that nobody has seen running since. A node that runs guests and has not booted since then has
-      # kept its guests, or reports them itself.
+      # kept its guests, or reports them itself. After a reset, a node reports the time of its boot for its guests.
       - record: quorate:guest_not_back
         expr: |-
           quorate:guest_went_off:held > 0
           unless on (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
-          or (quorate:guest_went_off:held > 0) < on (cluster, node) group_left () max by (cluster, node) (quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+          or (quorate:guest_went_off:held > 0) <= on (cluster, node) group_left () max by (cluster, node) (quorate_boot_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
 
       # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment, so a
       # guest counts after 30 s. Right after an outage or a boot it counts at once, because it was off before the time that is reported.
