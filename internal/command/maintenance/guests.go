@@ -22,6 +22,7 @@ const guestStartLimit = 30 * time.Minute
 
 // maintenanceGuests is the content of the file of a GuestList: the VMIDs of the guests that ran on a node before its maintenance, and
 // what the maintenance has changed about them. It is saved before the first change.
+// The start after a shutdown also reads the keys "left" and "off".
 type maintenanceGuests struct {
 	// Moving are the guests that move away or back. A guest stays in this list until it is known to run again.
 	Moving []int `json:"moving,omitempty"`
@@ -44,11 +45,6 @@ type maintenanceGuests struct {
 	rebootSettings
 }
 
-// maintenanceFile returns the path of the GuestList of a node. The start after a shutdown also reads its keys "left" and "off".
-func maintenanceFile(node string) string {
-	return shutdown.MaintenanceFile(node)
-}
-
 // A GuestList has the guests of one node that have to run again after its maintenance. It is kept in a file in /etc/pve.
 type GuestList struct {
 	maintenanceGuests
@@ -62,7 +58,7 @@ type GuestList struct {
 
 // ReadGuestList reads the list of a node. It is empty if there is no file.
 func ReadGuestList(ctx context.Context, c *operation.Cluster, node string) (*GuestList, error) {
-	saved, err := operation.ReadSaved[maintenanceGuests](ctx, c, maintenanceFile(node))
+	saved, err := operation.ReadSaved[maintenanceGuests](ctx, c, shutdown.MaintenanceFile(node))
 	return &GuestList{maintenanceGuests: saved, c: c, node: node, saved: saved}, err
 }
 
@@ -81,9 +77,9 @@ func (l *GuestList) save(ctx context.Context) (err error) {
 	switch {
 	case reflect.DeepEqual(l.maintenanceGuests, l.saved): // the file is up to date
 	case reflect.ValueOf(l.maintenanceGuests).IsZero():
-		err = operation.RemoveSaved(ctx, l.c, maintenanceFile(l.node))
+		err = operation.RemoveSaved(ctx, l.c, shutdown.MaintenanceFile(l.node))
 	default:
-		err = operation.WriteSaved(ctx, l.c, maintenanceFile(l.node), l.maintenanceGuests)
+		err = operation.WriteSaved(ctx, l.c, shutdown.MaintenanceFile(l.node), l.maintenanceGuests)
 	}
 	if err == nil {
 		l.saved = l.maintenanceGuests

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -46,7 +47,7 @@ func TestMaintenanceThatWasEndedOfflineStartsNoGuestThatHasRunSince(t *testing.T
 func TestOldListOfAMaintenanceStartsNoGuest(t *testing.T) {
 	l := newLab(t, pvesim.V92)
 	l.Fake.KillGuest(200)
-	l.Fake.RunCommand(1, "tee "+maintenanceFile("pve2"), `{"off":[200],"endedOffline":true}`)
+	l.Fake.RunCommand(1, "tee "+shutdown.MaintenanceFile("pve2"), `{"off":[200],"endedOffline":true}`)
 	r, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"})
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -17,7 +18,7 @@ func TestTheEndOfAMaintenanceSurvivesARestartOfPmxcfs(t *testing.T) {
 		l.Fake.Advance(5 * time.Minute)
 		l.WantRunning(200, false)
 		l.Restart()
-		l.Fake.Inject(pvesim.Rule{Command: command + maintenanceFile("pve2"), Nth: 1, Unmounted: true})
+		l.Fake.Inject(pvesim.Rule{Command: command + shutdown.MaintenanceFile("pve2"), Nth: 1, Unmounted: true})
 		if r, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"}); err != nil || !r.OK() {
 			t.Errorf("restart during %s: %v, %+v", command, err, r)
 		}

@@ -83,7 +83,7 @@ func isClusterPath(f file, e ast.Expr, names map[string]bool) bool {
 func TestOnlyNodesReadsAndWritesClusterFiles(t *testing.T) {
 	all := files(t)
 	names := clusterPathNames(all)
-	for _, name := range []string{"secure.PasswordFile", "maintenance.maintenanceFile"} {
+	for _, name := range []string{"secure.PasswordFile", "shutdown.MaintenanceFile"} {
 		if !names[name] {
 			t.Errorf("%s is not recognised as a path in /etc/pve", name)
 		}

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/yamlfile"
@@ -72,7 +73,7 @@ func (e exemption) labelIn(rule alerts.Rule) (label string, values []string) {
 	case strings.Contains(texts, "$labels.vmid"):
 		return "vmid", []string{e.name}
 	case strings.Contains(texts, "$labels.id"):
-		return "id", []string{"qemu/" + e.name, "lxc/" + e.name}
+		return "id", []string{pve.GuestIDOfKind(pve.KindVM, e.name).Label(), pve.GuestIDOfKind(pve.KindContainer, e.name).Label()}
 	}
 	return "", nil
 }
