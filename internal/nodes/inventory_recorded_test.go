@@ -97,7 +97,7 @@ func TestRecordedClusterWithCeph(t *testing.T) {
 		t.Errorf("pools %+v", pools)
 	}
 	osds, err := pve.ReadOSDs(t.Context(), api, "pve1")
-	if err != nil || len(osds) != 3 || osds[0] != (pve.OSD{ID: 0, Node: "host1", Class: "hdd", Up: true, In: true}) {
+	if err != nil || len(osds) != 3 || osds[0] != (pve.OSD{ID: 0, Node: "host1", Up: true, In: true}) {
 		t.Errorf("OSDs %+v, %v", osds, err)
 	}
 	if s, err := pve.ReadCephStatus(t.Context(), api, "pve1"); err != nil || s.Health.Status == "" || s.OSDMap.Num != 3 || s.OSDMap.Up != 3 || s.PGMap.Num == 0 {

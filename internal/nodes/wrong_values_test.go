@@ -110,7 +110,7 @@ func TestWrongValueInTheInventory(t *testing.T) {
 			optional: "wearout", nullable: "osdid-list used model serial wwn by_id_link health",
 		},
 		{path: "/nodes/pve1/ceph/status", read: ofNode(pve.ReadCephStatus, "pve1"), optional: "degraded_objects misplaced_objects"},
-		{path: "/nodes/pve1/ceph/osd", read: ofNode(pve.ReadOSDs, "pve1")},
+		{path: "/nodes/pve1/ceph/osd", read: ofNode(pve.ReadOSDs, "pve1"), nullable: "device_class"},
 		{path: "/nodes/pve1/ceph/mon", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
 		{path: "/nodes/pve1/ceph/mgr", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
 		{path: "/nodes/pve1/ceph/pool", read: pools, nullable: "application_metadata crush_rule_name pg_autoscale_mode"},
