@@ -234,8 +234,9 @@ groups:
         expr: 1 - quorate:node_up or 0 * (last_over_time(quorate:node_up[2h]) or last_over_time(quorate:node_up:last_1d[2h])) and on (cluster) quorate:node_up
 
       # 0 for such a node, unless its pve-cluster does not work. That ends each alert about its absence.
+      # An absent node has 1, because Prometheus would keep an old 0 for 5 minutes after its restart.
       - record: quorate:node_back
-        expr: quorate:node_absent == 0 unless on (cluster, node) quorate_node_pmxcfs_down{job=~"proxmox|ceph|quorate-ceph"} == 1
+        expr: quorate:node_absent == 1 or quorate:node_absent unless on (cluster, node) quorate_node_pmxcfs_down{job=~"proxmox|ceph|quorate-ceph"} == 1
 
       # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
@@ -339,7 +340,7 @@ groups:
       # fires instead.
       - record: quorate:node_lost_without_quorum
         expr: |-
-          quorate:node_back
+          quorate:node_back == 0
           or group by (cluster, node) (
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up{job=~"proxmox|ceph|quorate-ceph"} offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
@@ -357,7 +358,7 @@ groups:
       # 30 s outside of the cluster. That is longer than a restart of corosync, and than the last scrape counts as a sign of life.
       - record: quorate:node_lost_with_guests
         expr: |-
-          quorate:node_back
+          quorate:node_back == 0
           or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests{job=~"proxmox|ceph|quorate-ceph"} > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[31s]) == 0))
@@ -585,7 +586,7 @@ groups:
         expr: |-
           quorate:node_missing and quorate:node_missing offset 2m > 0 and min_over_time(quorate:node_missing[2m]) > 0
           or 0 * (
-            ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and quorate:node_back
+            ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and quorate:node_back == 0
           )
 
       # 1 for a node that is not a member, has no excuse, and no alert that says more.
@@ -660,14 +661,14 @@ groups:
         expr: |-
           group without () (quorate:node_left:seen) and quorate:node_left:seen offset 7m30s and quorate:node_left:seen offset 15m
           or 0 * (
-            ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_back
+            ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_back == 0
           ) unless quorate:node_left:seen
 
       # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
       - alert: NodeNotBack
         expr: |-
           (quorate:node_left:seen
-          or ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_back
+          or ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_back == 0
         for: 15m
         labels:
           severity: warning

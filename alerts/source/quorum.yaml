@@ -249,8 +249,9 @@ groups:
         expr: 1 - quorate:node_up or 0 * $last_known(quorate:node_up, 1d) and on (cluster) quorate:node_up
 
       # 0 for such a node, unless its pve-cluster does not work. That ends each alert about its absence.
+      # An absent node has 1, because Prometheus would keep an old 0 for 5 minutes after its restart.
       - record: quorate:node_back
-        expr: quorate:node_absent == 0 unless on (cluster, node) quorate_node_pmxcfs_down == 1
+        expr: quorate:node_absent == 1 or quorate:node_absent unless on (cluster, node) quorate_node_pmxcfs_down == 1
 
       # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
@@ -350,7 +351,7 @@ groups:
       # fires instead.
       - record: quorate:node_lost_without_quorum
         expr: |
-          quorate:node_back
+          quorate:node_back == 0
           or group by (cluster, node) (
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
@@ -368,7 +369,7 @@ groups:
       # 30 s outside of the cluster. That is longer than a restart of corosync, and than the last scrape counts as a sign of life.
       - record: quorate:node_lost_with_guests
         expr: |
-          quorate:node_back
+          quorate:node_back == 0
           or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
@@ -554,7 +555,7 @@ groups:
           or 0 * quorate:node_absent
         recorded_as: quorate:node_missing
         zero_without_fault: true
-        healthy: $held() and quorate:node_back
+        healthy: $held() and quorate:node_back == 0
         hold: 1d
         # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
         # can be back by then.
@@ -641,9 +642,9 @@ groups:
       - alert: NodeNotBack
         fault: quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
         recorded_as: quorate:node_left:seen
-        healthy: $held() and quorate:node_back
+        healthy: $held() and quorate:node_back == 0
         hold: 1d
-        expr: $firing() unless quorate:node_back
+        expr: $firing() unless quorate:node_back == 0
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         severity: warning
