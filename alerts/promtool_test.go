@@ -23,9 +23,9 @@ func TestRulesPassTheirTests(t *testing.T) {
 	graph := ruleGraph(t)
 	// These files take four fifths of the time.
 	slow := []string{
-		"backups", "backups-faults", "ceph-away", "ceph-mon", "ceph-osd", "ceph-pg", "exporter", "guests", "guests-memory",
-		"ha", "ha-hours", "hardware", "hardware-days", "hardware-lost", "links", "network", "network-second", "quorum-corosync",
-		"quorum-guests", "quorum-later", "quorum-maintenance", "quorum-normal", "quorum-outage",
+		"backups", "backups-lost-nodes", "ceph-away", "ceph-mon", "ceph-osd", "ceph-pg", "exporter", "guests", "guests-down-held",
+		"ha", "ha-disarmed-and-maintenance", "hardware", "hardware-wear-and-temperature", "hardware-lost", "links", "network", "network-lost-nodes-and-meshes", "quorum-corosync",
+		"quorum-guests", "quorum-faults-without-quorum", "quorum-maintenance", "quorum-no-false-alarms", "quorum-outage",
 	}
 
 	for _, name := range filesNamed(t, "tests/*_test.yaml") {
