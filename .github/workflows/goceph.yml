@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 45
     container:
       image: golang:1.26-bookworm
-      options: --privileged # the tests start real daemons in network namespaces
+      options: --privileged --init # the tests start real daemons in network namespaces, and leave orphans
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$PWD"

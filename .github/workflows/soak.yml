@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: 350
     container:
       image: golang:1.26-bookworm
-      options: --privileged # the tests start real daemons in network namespaces
+      options: --privileged --init # the tests start real daemons in network namespaces, and leave orphans
     steps:
       - uses: actions/checkout@v5
         with:

@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 90
     container:
       image: golang:1.26-bookworm
-      options: --privileged # the tests start real daemons in network namespaces
+      options: --privileged --init # the tests start real daemons in network namespaces, and leave orphans
     steps:
       - uses: actions/checkout@v5
         with:
