@@ -1,21 +1,65 @@
 package packaging
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// commandsOf returns the commands that make would run for a target.
-func commandsOf(t *testing.T, target string) string {
+// commandsOf returns the commands that make would run for these arguments, each in one line.
+func commandsOf(t *testing.T, args ...string) string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "make", "-C", "..", "--no-print-directory", "--dry-run", target).CombinedOutput()
+	flags := []string{"-C", "..", "--no-print-directory", "--dry-run"}
+	out, err := exec.CommandContext(t.Context(), "make", append(flags, args...)...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("make --dry-run %s: %v\n%s", target, err, out)
+		t.Fatalf("make --dry-run %s: %v\n%s", args, err, out)
 	}
-	return string(out)
+	return strings.ReplaceAll(string(out), "\\\n", "")
+}
+
+// findInFiles returns the first group of each match in the files of the repository that the globs select.
+func findInFiles(t *testing.T, pattern string, globs ...string) (all []string) {
+	t.Helper()
+	wanted := regexp.MustCompile(pattern)
+	for _, glob := range globs {
+		names, err := filepath.Glob(filepath.Join("..", glob))
+		if err != nil || len(names) == 0 {
+			t.Fatalf("no file matches %s: %v", glob, err)
+		}
+
+		for _, name := range names {
+			text, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, match := range wanted.FindAllSubmatch(text, -1) {
+				all = append(all, string(match[1]))
+			}
+		}
+	}
+	return all
+}
+
+func allTargets(t *testing.T) []string {
+	return findInFiles(t, `(?m)^([a-z-]+):`, "Makefile", ".ci/*.mk")
+}
+
+func TestEachDocumentedTargetExists(t *testing.T) {
+	targets := allTargets(t)
+	documented := findInFiles(t, "(?m)(?:`|run: )make ([a-z-]*[a-z])(?:[` ]|$)", "*.md", "docs/*.md", "docs/*/*.md", ".github/workflows/*")
+	if len(documented) == 0 {
+		t.Fatal("the docs name no target")
+	}
+
+	for _, name := range documented {
+		if !slices.Contains(targets, name) {
+			t.Errorf("the docs name `make %s`, which does not exist", name)
+		}
+	}
 }
 
 func TestMakeTestNamesEachOfItsPackages(t *testing.T) {
@@ -37,22 +81,56 @@ func TestMakeTestNamesEachOfItsPackages(t *testing.T) {
 	}
 }
 
-// go test passes if -run matches nothing. So a renamed test would leave make test without notice.
-func TestMakeTestNamesTestsThatExist(t *testing.T) {
-	commands := commandsOf(t, "core-rules")
-	for _, target := range []string{"lab-tour", "lab-main-job"} {
-		commands += commandsOf(t, target)
+// A target fails if it runs no test at all. This test also finds one renamed test among several.
+func TestTargetsSelectTestsThatExist(t *testing.T) {
+	selections := regexp.MustCompile(`.* -run '(\^Test[^']*)'.*`).FindAllStringSubmatch(commandsOf(t, allTargets(t)...), -1)
+	if len(selections) == 0 {
+		t.Fatal("no target selects tests")
 	}
 
-	names := regexp.MustCompile(`\^(Test\w+)\$`).FindAllStringSubmatch(commands, -1)
-	if len(names) != 5 {
-		t.Fatalf("make test names %d tests, want 3 of the rules and 2 labs:\n%s", len(names), commands)
-	}
-
-	for _, name := range names {
-		search := exec.CommandContext(t.Context(), "grep", "-rqF", "--include=*_test.go", "func "+name[1]+"(", "..")
-		if err := search.Run(); err != nil {
-			t.Errorf("make test names %s, which does not exist: %v", name[1], err)
+	for _, selection := range selections {
+		command, patterns := selection[0], alternatives(selection[1])
+		if !strings.Contains(command, ".ci/tests-ran ") {
+			t.Errorf("this command passes without running a test; begin it with $(SELECT):\n%s", command)
 		}
+
+		var tests []string
+		for _, dir := range regexp.MustCompile(` (?:\./|-C )(\S+)`).FindAllStringSubmatch(command, -1) {
+			own := findInFiles(t, `(?m)^func (Test\w+)\(`, dir[1]+"/*_test.go")
+			if !slices.ContainsFunc(own, regexp.MustCompile(strings.Join(patterns, "|")).MatchString) {
+				t.Errorf("this command selects no test of %s:\n%s", dir[1], command)
+			}
+			tests = append(tests, own...)
+		}
+
+		for _, pattern := range patterns {
+			if !slices.ContainsFunc(tests, regexp.MustCompile(pattern).MatchString) {
+				t.Errorf("%s matches no test of this command:\n%s", pattern, command)
+			}
+		}
+	}
+}
+
+// alternatives splits a pattern of -run, and drops its subtests: "^Test(A|B)/x" gives "^TestA" and "^TestB".
+func alternatives(pattern string) (all []string) {
+	if group := regexp.MustCompile(`^(.*)\(([^()]*)\)(.*)$`).FindStringSubmatch(pattern); group != nil {
+		for choice := range strings.SplitSeq(group[2], "|") {
+			all = append(all, alternatives(group[1]+choice+group[3])...)
+		}
+		slices.Sort(all)
+		return slices.Compact(all)
+	}
+
+	for choice := range strings.SplitSeq(pattern, "|") {
+		test, _, _ := strings.Cut(choice, "/")
+		all = append(all, test)
+	}
+	return all
+}
+
+func TestChaosGivesItsListToTheTest(t *testing.T) {
+	command := commandsOf(t, "chaos-alerts", "LIST=/found.txt")
+	if _, ofTest, _ := strings.Cut(command, " -args "); !strings.Contains(ofTest, "-list '/found.txt'") {
+		t.Errorf("go test takes -list for itself, unless it follows -args:\n%s", command)
 	}
 }

@@ -1,0 +1,104 @@
+# The rare targets: single generators, further tests and measurements, and pictures.
+
+GO_TOOLS := rules dashboards reference api-snapshot chaos-alerts chaos-operations mutants fuzz goceph bench-more \
+            pictures page-pictures dashboards-table
+
+.PHONY: $(GO_TOOLS) help-all demo-empty chaos test-on recordings
+$(GO_TOOLS): export GOFLAGS = $(TESTFLAGS)
+
+help-all:
+	@$(LIST_TARGETS) $(MAKEFILE_LIST)
+
+demo-empty: ## start empty machines on this machine, to try quorate provision
+	@[ '$(SIMULATED)' = 0 ] || .ci/real-daemons || { echo '"make demo" works without them.'; exit 1; }
+	@$(PREPARE_DEMO) && $(REAL_DEMO) --empty
+
+# ---- Generated files. The test that compares a file also writes it, with -update.
+
+GENERATE := $(SELECT) -vet=off
+
+rules: ## generate alerts/rules from alerts/source and the inhibitions, and the lists of alerts in the docs
+	@.ci/deps build
+	$(GENERATE) ./alerts -run '^TestProblemsAreCurrent$$' -update
+	$(GENERATE) ./internal/rulegen -run '^TestRulesAreCurrent$$' -update
+	$(GENERATE) ./alerts -run '^Test(AlertsDoc|RunbookIndex)IsCurrent$$' -update
+
+dashboards: ## generate dashboards/json and the list in docs/reference/dashboards.md
+	$(GENERATE) ./dashboards -run '^Test(DashboardsAreGenerated|DocumentationListsTheDashboards)$$' -update
+
+reference: rules
+	$(GENERATE) ./collector -run '^TestMetricsDocIsCurrent$$' -update
+	$(GENERATE) ./internal/test/chaos -run '^TestSingleFaultsDocIsCurrent$$' -update
+	$(GENERATE) ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
+	$(GENERATE) ./provision/preflight -run '^TestChecksDocIsCurrent$$' -update
+	$(GENERATE) ./cmd/quorate -run '^TestReferenceAndManPagesAreCurrent$$' -update
+
+api-snapshot: ## add the current exported Go names to those that `make api` checks
+	@.ci/deps build
+	$(APITEST) -update
+
+recordings: ## pack recordings of real daemons for the tests: make recordings FROM=DIR
+	@.ci/recordings "$(FROM)"
+
+# ---- Further tests and measurements
+
+# The flags after -args go to the test. Before it, go test would take -list for itself, and run nothing.
+CHAOS = @$(TIED) $(SELECT) -vet=off -count=1 -timeout 0 -v $(1) -run '^TestChaos$$' -args \
+        -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' -only '$(value ONLY)' -shrink '$(or $(SHRINK),3)' -show '$(value SHOW)'
+
+chaos: $(addprefix chaos-,$(or $(PART),alerts operations)) ## test with random faults: make chaos SEED=1 RUNS=100 [PART=alerts|operations] (docs/dev/chaos.md)
+
+chaos-alerts:
+	$(call CHAOS,./internal/test/chaos) -scrape '$(or $(SCRAPE),15s)' -dump '$(abspath $(DUMP))' -until '$(or $(UNTIL),0)' \
+	  -timing '$(or $(TIMING),0)' -list '$(abspath $(LIST))' -known '$(abspath $(KNOWN))' \
+	  $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(MIMIR)),-mimir) $(if $(filter yes,$(STORED)),-stored)
+
+chaos-operations:
+	$(call CHAOS,./internal/test/opchaos)
+
+# Without a package among its arguments, go test prints each line at once.
+mutants: ## plant faults one at a time, and list which of them the random-fault test finds: make mutants [ONLY=regexp] SEED=1 RUNS=100 JOBS=1
+	@$(TIED) $(SELECT) -C internal/test/mutants -vet=off -timeout 0 -run '^TestMutants$$' -args -plant -only '$(value ONLY)' \
+	  -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' -jobs '$(or $(JOBS),1)'
+
+fuzz: ## run each fuzz target for FUZZTIME (default 5s)
+	@$(TIED) bash .ci/fuzz $(or $(FUZZTIME),5s)
+
+goceph: ## test the build with go-ceph in place of the own binding of librados
+	@.ci/deps build lab
+	$(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
+	QUORATE_SOAK=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
+
+TESTSUM := gotest.tools/gotestsum@v1.13.0
+
+test-on: ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
+	@[ -n "$(RELEASE)" ] || { echo "usage: make test-on RELEASE=bookworm|trixie|forky [PACKAGES=./internal/test/lab]"; exit 2; }
+	@.ci/deps build root
+	@$(GO) list -deps -test ./... >/dev/null # downloads the modules
+	@GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install $(TESTSUM)
+	@QUORATE_LAB=required $(TIED) .ci/root $(RELEASE) bin/gotestsum --format pkgname -- $(LABFLAGS) -count=1 $(or $(PACKAGES),./...)
+
+MEASURE := QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(SELECT) -count=1 -v
+
+bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations, and make 10,000 connections to QEMU
+	@.ci/deps build lab
+	$(GO) test -run '^$$' -bench . -benchmem ./...
+	$(MEASURE) -run '^TestLab(Contention|AbortedQueries)' ./internal/source/qemu
+	$(MEASURE) -timeout 90m -run '^TestLabMigrations' ./internal/test/acceptance
+
+# ---- Pictures
+
+pictures: ## draw the pictures of the status page in docs/pictures
+	@.ci/deps build lab pictures
+	@mkdir -p docs/pictures
+	QUORATE_LAB=required QUORATE_PICTURES=$(CURDIR)/docs/pictures \
+	  $(SELECT) -count=1 -timeout 20m -run '^TestLabPictures$$' ./internal/test/acceptance
+
+page-pictures: ## check the layout of the status page in Chromium, and draw it without a lab: make page-pictures TO=DIR
+	@.ci/deps build pictures
+	QUORATE_SOAK=1 QUORATE_PICTURES="$(abspath $(or $(TO),bin/pictures))" \
+	  $(SELECT) -count=1 -run '^TestBrowserLayout' ./internal/exporter/server
+
+dashboards-table: ## run the queries of each panel in a healthy and in a broken lab, and print the results
+	@.ci/deps build lab
+	QUORATE_LAB=required QUORATE_SOAK=1 $(SELECT) -count=1 -v -run '^TestLabDashboards$$' ./internal/test/acceptance
