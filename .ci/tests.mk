@@ -29,7 +29,7 @@ SOURCES   := ./internal/source ./internal/source/corosync ./internal/source/ceph
              ./internal/source/boot/bootreason ./internal/source/boot/bootwatch ./internal/pve/watch ./internal/pve/migration
 COLLECTOR := ./collector
 VERDICT   := ./internal/cluster ./internal/cluster/faults
-PAGE      := ./internal/exporter/server
+PAGE      := $(addprefix ./internal/exporter/,server statuspage pvepage webpage)
 RELAY     := ./internal/pager/relay
 
 core-tests:

@@ -97,7 +97,7 @@ pictures: ## draw the pictures of the status page in docs/pictures
 page-pictures: ## check the layout of the status page in Chromium, and draw it without a lab: make page-pictures TO=DIR
 	@.ci/deps build pictures
 	QUORATE_SOAK=1 QUORATE_PICTURES="$(abspath $(or $(TO),bin/pictures))" \
-	  $(SELECT) -count=1 -run '^TestBrowserLayout' ./internal/exporter/server
+	  $(SELECT) -count=1 -run '^TestBrowserLayout' ./internal/exporter/statuspage
 
 dashboards-table: ## run the queries of each panel in a healthy and in a broken lab, and print the results
 	@.ci/deps build lab

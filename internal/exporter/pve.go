@@ -12,7 +12,8 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
-	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/exporter/pvepage"
+	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
@@ -206,12 +207,12 @@ func (f *PVEConfig) NodeName() (string, error) {
 }
 
 // Page returns the page /pve, or nil without a configuration.
-func (f *PVEConfig) Page(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) (server.Page, error) {
+func (f *PVEConfig) Page(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) (webpage.Page, error) {
 	if _, ok := os.LookupEnv("PVE_USER"); f.DropinConfig == "" && !ok {
 		return nil, nil
 	}
 
-	targets, err := server.ParseTargets(f.DropinTargets)
+	targets, err := pvepage.ParseTargets(f.DropinTargets)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +226,7 @@ func (f *PVEConfig) Page(ctx context.Context, s *Sources, root *privsep.Client, 
 		return nil, err
 	}
 
-	h, err := server.NewPVEPage(server.PVEConfig{
+	h, err := pvepage.New(pvepage.Config{
 		Modules: modules, Targets: targets, Log: log,
 		ReadFile: func(ctx context.Context, name string) ([]byte, error) {
 			config, err := call[dropin](ctx, root, readDropin) // read again, because certificates are renewed

@@ -18,7 +18,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
-	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/exporter/pvepage"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/secure"
@@ -336,8 +336,8 @@ func (f *PVEConfig) dropin() (dropin, error) {
 	return d, nil
 }
 
-func (f *PVEConfig) modules(d dropin) (server.Modules, error) {
-	return server.Load(f.DropinConfig, d.Text, os.LookupEnv)
+func (f *PVEConfig) modules(d dropin) (pvepage.Modules, error) {
+	return pvepage.Load(f.DropinConfig, d.Text, os.LookupEnv)
 }
 
 // addNodeHandlers adds the handlers that read the files of a Proxmox VE node.

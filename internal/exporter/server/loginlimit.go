@@ -4,11 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/exporter/webpage"
 )
 
 // A loginLimiter limits how often exporter-toolkit checks passwords. A check takes 50 ms of CPU time, and only one
@@ -129,12 +130,12 @@ func (l *loginLimiter) wait(r *http.Request) (release func(pause time.Duration),
 	// Become the first in the queue of the address, then wait until no other password is being checked.
 	ctx, cancel := context.WithTimeout(r.Context(), maxWait)
 	defer cancel()
-	releaseFirst, err := acquire(ctx, q.first)
+	releaseFirst, err := webpage.Acquire(ctx, q.first)
 	if err != nil {
 		l.leaveQueue(address, q)
 		return nil, errManyLogins
 	}
-	releaseCheck, err := acquire(ctx, l.checking)
+	releaseCheck, err := webpage.Acquire(ctx, l.checking)
 	if err != nil {
 		releaseFirst()
 		l.leaveQueue(address, q)
@@ -191,22 +192,4 @@ func clientNetwork(r *http.Request) netip.Prefix {
 	}
 	p, _ := addr.Prefix(bits)
 	return p
-}
-
-// acquire puts an element into a semaphore, or returns an error when ctx ends first.
-func acquire(ctx context.Context, semaphore chan struct{}) (release func(), err error) {
-	// Try without ctx first, so that a free place is taken even if ctx has ended. A select with both cases would choose between them at
-	// random.
-	select {
-	case semaphore <- struct{}{}:
-		return func() { <-semaphore }, nil
-	default:
-	}
-
-	select {
-	case semaphore <- struct{}{}:
-		return func() { <-semaphore }, nil
-	case <-ctx.Done():
-		return func() {}, fmt.Errorf("timeout while other requests were answered: %w", ctx.Err())
-	}
 }

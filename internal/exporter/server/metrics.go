@@ -5,20 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"time"
 
-	"github.com/klauspost/compress/gzhttp"
-	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter/webpage"
 )
 
 // timeoutHeader is the header in which Prometheus sends its scrape timeout, in seconds.
@@ -49,9 +47,9 @@ func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) ht
 		if p.self != nil && len(filter.Collect) == 0 {
 			gather = append(gather, p.self)
 		}
-		return compressed(promhttp.HandlerFor(gather, promhttp.HandlerOpts{
+		return webpage.Compressed(promhttp.HandlerFor(gather, promhttp.HandlerOpts{
 			ErrorHandling:      promhttp.ContinueOnError,
-			ErrorLog:           errorLog{p.cfg.Log},
+			ErrorLog:           webpage.ErrorLog{Log: p.cfg.Log},
 			DisableCompression: true, // the wrapper around this handler compresses
 		}))
 	}, nil
@@ -77,11 +75,6 @@ func (s *Server) timeout(r *http.Request) (time.Duration, error) {
 	return max(asked-s.cfg.Offset, asked/2), nil
 }
 
-// errorLog adapts slog to the logger interface of promhttp.
-type errorLog struct{ log *slog.Logger }
-
-func (l errorLog) Println(v ...any) { l.log.Error("cannot write a response", "err", fmt.Sprint(v...)) }
-
 // mergedGatherer joins gatherers that have no metric name in common. It replaces prometheus.Gatherers, which would spend CPU time on
 // checking and sorting each metric again.
 type mergedGatherer []prometheus.Gatherer
@@ -105,14 +98,4 @@ func (m mergedGatherer) Gather() ([]*dto.MetricFamily, error) {
 		return true
 	})
 	return all, errors.Join(errs...)
-}
-
-// compressed compresses the responses of h with gzip for clients that accept it. It uses the fastest level, which needs a third of the
-// default level's time. A higher level would gain little, because metrics shrink to about a twentieth at every level.
-func compressed(h http.Handler) http.Handler {
-	wrap, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
-	if err != nil { // only for an invalid level, and the level is a constant
-		panic(err)
-	}
-	return wrap(h)
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/internal/exporter/webpage"
 )
 
 // PrometheusPath is the path at which the exporter passes queries to the Prometheus of its node. The exporter refuses these queries unless
@@ -91,7 +93,7 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()
-	release, err := acquire(ctx, p.running)
+	release, err := webpage.Acquire(ctx, p.running)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return

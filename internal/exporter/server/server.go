@@ -17,6 +17,8 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/exporter/statuspage"
+	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/manual/site"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
@@ -28,7 +30,7 @@ import (
 type Config struct {
 	Scraper *collector.Exporter
 	Self    prometheus.Gatherer // metrics about this process, in /metrics only
-	PVE     Page                // served at /pve; nil disables that path
+	PVE     webpage.Page        // served at /pve; nil disables that path
 	History *history.Recent     // events and charts for the status page
 	Alerts  *client.Finder      // reads the alerts of a pager; with nil, no page shows alerts
 	API     pve.API             // for tasks and migrations; with nil, only this node's migrations are shown
@@ -96,14 +98,23 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Alerts != nil {
 		mux.Handle("GET "+client.FinderPath, s.share(alertsPage{cfg.Alerts}))
 	}
-	mux.Handle("GET "+client.StoryPath, s.share(&storyPage{cfg: cfg}))
 
-	page, err := newHome(cfg)
+	pages, err := statuspage.New(statuspage.Config{
+		Scraper:       cfg.Scraper,
+		History:       cfg.History,
+		Alerts:        cfg.Alerts,
+		API:           cfg.API,
+		Operations:    cfg.Operations,
+		HasLocalPager: cfg.Prometheus != "",
+		Started:       cfg.Started,
+		Version:       cfg.Version,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("the page at /: %w", err)
 	}
-	mux.Handle("GET /{$}", s.share(page))
-	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(&statusPage{home: page})))
+	mux.Handle("GET /{$}", s.share(pages.Home))
+	mux.Handle("GET "+client.StoryPath, s.share(pages.Story))
+	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(pages.Status)))
 	site.Register(mux)
 
 	all := http.NewServeMux()
@@ -141,6 +152,23 @@ func ignoreBody(h http.Handler) http.Handler {
 		}
 		// SetReadDeadline fails only if the ResponseWriter supports no deadlines, and that of net/http supports them.
 		_ = http.NewResponseController(w).SetReadDeadline(until)
+		h.ServeHTTP(w, r)
+	})
+}
+
+// onlyLocal refuses requests from other machines. The status contains tasks with user names and error texts, which the other pages do not
+// show.
+func onlyLocal(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		peer, _, _ := net.SplitHostPort(r.RemoteAddr)
+		ip := net.ParseIP(peer)
+		own, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+		isOwn := own != nil && own.IP.Equal(ip)
+		if !ip.IsLoopback() && !isOwn {
+			http.Error(w, "this path is only for `quorate status` on the same node; use the status page at /", http.StatusForbidden)
+			return
+		}
+
 		h.ServeHTTP(w, r)
 	})
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
+func TestMain(m *testing.M) { testkit.Main(m) }
+
 // deadlineCollector sends the time that it has.
 func deadlineCollector(left chan<- time.Duration) collector.Spec {
 	sample := collector.NewGauge("test_sample", "A sample.")

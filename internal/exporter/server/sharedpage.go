@@ -12,27 +12,18 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/source"
 )
 
-// A Page makes responses that take time and memory.
-type Page interface {
-	// Prepare checks the parameters of a request. Requests with the same key may get the same response.
-	//
-	// The work has two stages. First, the returned function read collects the data, within the time limit of its context. It returns a
-	// handler, which renders the response in the second stage. Only the second stage counts against Config.MaxRequests, because it takes
-	// the memory and the CPU time. So a first stage that waits for a hung daemon does not block other requests.
-	Prepare(query url.Values) (key string, read func(context.Context) http.Handler, err error)
-}
-
-// A sharedPage renders a Page once for all concurrent requests with the same key and a similar time limit.
+// A sharedPage renders a page once for all concurrent requests with the same key and a similar time limit.
 type sharedPage struct {
 	server    *Server
-	page      Page
+	page      webpage.Page
 	responses singleflight.Group
 }
 
-func (s *Server) share(p Page) http.Handler { return &sharedPage{server: s, page: p} }
+func (s *Server) share(p webpage.Page) http.Handler { return &sharedPage{server: s, page: p} }
 
 func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query, err := url.ParseQuery(r.URL.RawQuery)
@@ -47,7 +38,7 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	key, read, err := p.page.Prepare(query)
 	if err != nil {
-		http.Error(w, err.Error(), errorStatus(err))
+		http.Error(w, err.Error(), webpage.ErrorStatus(err))
 		return
 	}
 
@@ -71,13 +62,6 @@ func (p *sharedPage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func errorStatus(err error) int {
-	if _, forbidden := errors.AsType[forbiddenError](err); forbidden {
-		return http.StatusForbidden
-	}
-	return http.StatusBadRequest
-}
-
 // get returns the response for key. If another request is already making it, get waits for that one. Otherwise it makes the response
 // itself, within the time limit, and own is true.
 func (p *sharedPage) get(
@@ -97,7 +81,7 @@ func (p *sharedPage) get(
 
 		return source.Protect(func() (any, error) {
 			page := read(ctx)
-			release, err := acquire(ctx, p.server.writing)
+			release, err := webpage.Acquire(ctx, p.server.writing)
 			if err != nil {
 				return nil, err
 			}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter/statuspage"
+	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/source"
 )
 
@@ -41,14 +43,18 @@ func slowScraper(t *testing.T, scrapes *atomic.Int64) *collector.Exporter {
 func TestRequestsWithDifferentParametersShareOneState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var scrapes atomic.Int64
-		cfg := Config{Scraper: slowScraper(t, &scrapes)}
+		pages, err := statuspage.New(statuspage.Config{Scraper: slowScraper(t, &scrapes)})
+		if err != nil {
+			t.Fatal(err)
+		}
+
 		for _, c := range []struct {
 			path string
-			page Page
+			page webpage.Page
 			want int
 		}{
-			{"/story?node=", &storyPage{cfg: cfg}, http.StatusOK},
-			{"/-/status?accept=", &statusPage{home: home{cfg: cfg}}, http.StatusServiceUnavailable}, // it needs more collectors
+			{"/story?node=", pages.Story, http.StatusOK},
+			{"/-/status?accept=", pages.Status, http.StatusServiceUnavailable}, // it needs more collectors
 		} {
 			h := (&Server{writing: make(chan struct{}, 8)}).share(c.page)
 			time.Sleep(time.Minute) // the last result of the collector expires

@@ -203,7 +203,7 @@ func evaluate(n ast.Node) (texts []string, values []ast.Node) {
 
 // textsOfPageHead returns the texts of the page's template that checkPage reads as sentences.
 func textsOfPageHead(t *testing.T) (all []codeText) {
-	c := codeText{file: "exporter/server/home.html"}
+	c := codeText{file: "exporter/statuspage/home.html"}
 	page, err := os.ReadFile("../../" + c.file)
 	if err != nil {
 		t.Fatal(err)

@@ -127,6 +127,18 @@ func TestMonitoringNeverReachesNodes(t *testing.T) {
 	}
 }
 
+func TestPagesImportNeitherTheServerNorEachOther(t *testing.T) {
+	const folder = "internal/exporter/"
+	for page, otherPage := range map[string]string{"statuspage": "pvepage", "pvepage": "statuspage"} {
+		chains := importChains(t, folder+page)
+		for _, banned := range []string{"server", otherPage} {
+			if chain := chains[folder+banned]; chain != "" {
+				t.Error(chain)
+			}
+		}
+	}
+}
+
 func TestTheProgramDoesNotCompileTheSDKOfGrafana(t *testing.T) {
 	for imported, chain := range importChains(t, "cmd/quorate") {
 		if strings.Contains(imported, "grafana-foundation-sdk") {

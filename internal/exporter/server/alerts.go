@@ -1,0 +1,19 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// alertsPage serves the alerts of this node's pager as JSON. The exporters of nodes without a pager read them.
+type alertsPage struct{ finder *client.Finder }
+
+func (p alertsPage) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
+	return "", func(ctx context.Context) http.Handler {
+		pager, err := p.finder.ReadLocal(ctx)
+		return client.Answer(pager, err)
+	}, nil
+}

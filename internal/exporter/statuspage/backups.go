@@ -1,0 +1,252 @@
+package statuspage
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// backups has the data of this node and its pager about backups and storage replication.
+type backups struct {
+	state       cluster.State
+	guests      []cluster.GuestCondition
+	jobsKnown   bool
+	allTasks    bool // the pager supplied the backup tasks of all nodes, not only those of this node
+	allReplicas bool // the pager supplied the replication jobs of all nodes
+	agesJudged  bool // the pager supplied the backups of all nodes, and which of them are overdue
+	taskFailed  bool // a backup task failed on this node
+	alerts      []cluster.Alert
+
+	withoutJob, failed, lastBackup     map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
+	overdue, recent, withoutEnabledJob map[string]float64            // by guest ID; see history.Latest
+	replicas                           map[int][]history.Replication // by VMID
+}
+
+func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondition, latest history.Latest) backups {
+	b := backups{
+		state:             s,
+		guests:            guests,
+		allTasks:          latest.Backup != nil && latest.BackupFailed != nil,
+		allReplicas:       latest.Replication != nil,
+		taskFailed:        f.Is(metricname.NodeBackupFailed, 1),
+		withoutJob:        f.By(metricname.PVENotBackedUpInfo, "id"),
+		failed:            f.By(metricname.GuestBackupFailed, "id"),
+		lastBackup:        ownBackups(f, s),
+		overdue:           latest.BackupOld,
+		recent:            latest.BackupRecent,
+		withoutEnabledJob: latest.NoBackupJob,
+		replicas:          replicasByGuest(f, latest),
+	}
+	b.agesJudged = b.allTasks && latest.BackupOld != nil && latest.BackupRecent != nil && latest.NoBackupJob != nil
+	_, b.jobsKnown = f.One(metricname.PVENotBackedUpTotal)
+	maps.Copy(b.failed, latest.BackupFailed)
+	for id, at := range latest.Backup {
+		b.lastBackup[id] = max(b.lastBackup[id], at)
+	}
+
+	if s.Pager != nil {
+		codes := []cluster.Code{cluster.BackupFailed, cluster.GuestBackupOld, cluster.GuestNotBackedUp, cluster.ReplicationFailed}
+		for _, a := range s.Pager.Alerts {
+			if slices.Contains(codes, a.Code) {
+				b.alerts = append(b.alerts, a)
+			}
+		}
+	}
+	return b
+}
+
+// ownBackups returns the Unix time of the last backup that this node made of each of its guests. It ignores a backup that is older than the
+// guest, because that backup belongs to an earlier guest with the same ID.
+func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
+	saved := f.By(metricname.GuestBackupTimestamp, "id")
+	replaced := f.By(metricname.GuestReplacedTimestamp, "id")
+	created := f.By(metricname.GuestCreatedTimestamp, "id")
+	own := map[string]float64{}
+	for _, g := range s.Guests {
+		if id := g.ID().Label(); g.Node == s.Reader && saved[id] > max(replaced[id], created[id]) {
+			own[id] = saved[id]
+		}
+	}
+	return own
+}
+
+// replicasByGuest returns the replication jobs by VMID. If both this node and the pager have a job, this node's values are used, because
+// those of the pager can be a minute old.
+func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history.Replication {
+	jobs := map[string]history.Replication{}
+	maps.Copy(jobs, latest.Replication)
+	synced := f.By(metricname.PVEReplicationLastSyncTimestamp, "id")
+	failures := f.By(metricname.PVEReplicationFailedSyncs, "id")
+	for job := range f.Each(metricname.PVEReplicationInfo) {
+		id := job.Label("id")
+		jobs[id] = history.Replication{
+			Target:   strings.TrimPrefix(job.Label("target"), "node/"),
+			Synced:   synced[id],
+			Failures: int(failures[id]),
+		}
+	}
+
+	byGuest := map[int][]history.Replication{}
+	for _, id := range slices.Sorted(maps.Keys(jobs)) {
+		guest, _, _ := strings.Cut(id, "-") // the ID of a job is VMID-NUMBER
+		if vmid, err := strconv.Atoi(guest); err == nil {
+			byGuest[vmid] = append(byGuest[vmid], jobs[id])
+		}
+	}
+	return byGuest
+}
+
+// replicationTile returns a tile with a line for each failed replication, unless the page header already shows an alert about it. A tile
+// without lines has no Value, so the page hides it.
+func (b backups) replicationTile() cluster.Tile {
+	t := cluster.Tile{Section: cluster.Section{Title: "Replication", Severity: cluster.Warning}}
+	for _, g := range b.guests {
+		if c := b.replication(g); isFault(c.Severity) && !b.hasReplicationAlert(g) {
+			t.Value = "failed"
+			t.Lines = append(t.Lines, cluster.Line{Severity: cluster.Warning, Name: g.Guest.String(), Text: c.Text})
+		}
+	}
+	return t
+}
+
+func (b backups) table() table {
+	t := table{
+		Title:   "Backups",
+		Columns: []string{"Guest", "Node", "Backup job", "Last backup task", "Replication"},
+		Filters: []string{"Node", "Backup job"},
+	}
+	if len(b.guests) == 0 {
+		return t
+	}
+
+	t.Note = "The times are from the task logs. Quorate does not check that a backup still exists."
+	switch {
+	case !b.allTasks && !b.allReplicas:
+		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
+	case !b.allTasks:
+		t.Note = "A query to Prometheus failed, so backup tasks of other nodes can be missing."
+	case !b.allReplicas:
+		t.Note += " A query to Prometheus failed, so the replication jobs of other nodes are missing."
+	}
+
+	for _, g := range b.guests {
+		t.Rows = append(t.Rows, []cell{guestCell(b.state, g, backupTab), plain(g.Node), b.job(g), b.lastTask(g), b.replication(g)})
+	}
+	return t
+}
+
+// alertSeverity returns the severity of an alert about a guest, or "".
+func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) cluster.Severity {
+	for _, a := range b.alerts {
+		if a.Code == code && a.Guest.ID == g.SID() {
+			return a.Severity
+		}
+	}
+	return ""
+}
+
+// hasJob reports whether a backup job covers a guest. Proxmox VE's list of guests without a job misses a guest whose job has no next run,
+// so the alert GuestNotBackedUp is checked as well.
+func (b backups) hasJob(g cluster.GuestCondition) bool {
+	id := g.ID().Label()
+	return b.withoutJob[id] == 0 && b.withoutEnabledJob[id] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
+}
+
+// isOld reports whether the alert GuestBackupOld is pending or firing for a guest.
+func (b backups) isOld(g cluster.GuestCondition) bool {
+	return b.overdue[g.ID().Label()] > 0 || b.alertSeverity(cluster.GuestBackupOld, g) != ""
+}
+
+// hasReplicationAlert reports whether the page header shows an alert about a replication job of a guest.
+func (b backups) hasReplicationAlert(g cluster.GuestCondition) bool {
+	return slices.ContainsFunc(b.alerts, func(a cluster.Alert) bool {
+		return a.Code == cluster.ReplicationFailed && !a.Inhibited && strings.HasPrefix(a.Detail, strconv.Itoa(g.VMID)+"-")
+	})
+}
+
+func (b backups) job(g cluster.GuestCondition) cell {
+	switch {
+	case !b.jobsKnown:
+		return notKnown()
+	case !b.hasJob(g):
+		return cell{Text: "none", Severity: b.alertSeverity(cluster.GuestNotBackedUp, g)}
+	}
+	return plain("yes")
+}
+
+// lastGood returns the age of the last backup task that saved a guest. It is a warning if the guest should have a newer backup.
+func (b backups) lastGood(g cluster.GuestCondition) cell {
+	c := notKnown()
+	if at, known := b.lastBackup[g.ID().Label()]; known {
+		c = ago(at, b.state.At)
+	}
+	if b.failed[g.ID().Label()] > 0 || b.isOld(g) {
+		c.Severity = cluster.Warning
+	}
+	return c
+}
+
+func (b backups) lastTask(g cluster.GuestCondition) cell {
+	c := b.lastGood(g)
+	switch {
+	case b.failed[g.ID().Label()] > 0:
+		c.Note = "last success: " + c.Text
+		c.Text = "failed"
+	case b.isOld(g):
+		c.Note = "too old"
+	}
+	return c
+}
+
+// replication returns the cell with the state of a guest's replication jobs. The cell is empty if the guest has no job.
+func (b backups) replication(g cluster.GuestCondition) (c cell) {
+	hasAlert := b.hasReplicationAlert(g)
+	if len(b.replicas) == 0 && !hasAlert {
+		return c
+	}
+
+	var texts []string
+	for _, job := range b.replicas[g.VMID] {
+		text := "to " + job.Target + ": "
+		if job.Failures > 0 {
+			c.Severity = cluster.Warning
+			text += human.Count(job.Failures, "failed run") + ", "
+		}
+		if job.Synced > 0 {
+			text += "synced " + ago(job.Synced, b.state.At).Text
+		} else {
+			text += "no known sync"
+		}
+		texts = append(texts, text)
+	}
+
+	if hasAlert && c.Severity == "" { // no failed run explains the alert: the job is late, or was not read
+		c.Severity = cluster.Warning
+		texts = append(texts, "alert "+string(cluster.ReplicationFailed))
+	}
+
+	node, _ := b.state.Node(g.Node)
+	readByPager := b.allReplicas && node.Online
+	if texts == nil && g.Node != b.state.Reader && !readByPager {
+		return notKnown()
+	}
+	c.Text = strings.Join(texts, "; ")
+	return c
+}
+
+// notKnown returns the cell for a missing value that does not count as a fault.
+func notKnown() cell { return cell{Text: "unknown", Severity: cluster.Info} }
+
+func ago(timestamp float64, now time.Time) cell {
+	c := durationCell(max(float64(now.Unix())-timestamp, 1))
+	c.Text += " ago"
+	return c
+}

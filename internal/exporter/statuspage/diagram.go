@@ -1,0 +1,145 @@
+package statuspage
+
+import (
+	"cmp"
+	"html/template"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+// A diagram is the picture of the cluster: a box for each node, and a line for each corosync link and each network of Ceph.
+type diagram struct {
+	Boxes         []*box
+	Dense         bool // the cluster is large, so guests and OSDs are drawn as squares without names
+	Lines         int  // number of network lines below the boxes
+	CephUnknown   bool
+	GuestsUnknown bool
+}
+
+// With more guests or nodes than this, a diagram is dense.
+const (
+	maxNamedGuests = 60
+	maxNamedNodes  = 6
+)
+
+// A box shows a node, or a host that runs Ceph daemons but is not a Proxmox VE node.
+type box struct {
+	Name        string
+	State       cluster.Condition
+	Severity    cluster.Severity // color of the frame: the worst of State and of the node's problems
+	Place       place
+	HasPage     bool
+	IsLost      bool // the node is offline
+	IsNode      bool
+	IsReader    bool // the node that serves this page
+	IsMaster    bool // the node is the HA master
+	Links       []link
+	CPU, Memory cell
+	Guests      marks
+	Ceph        marks
+	Lost        []lostGuest // of a lost node; shown in place of Guests
+	MoreLost    int         // guests that do not fit into Lost
+}
+
+// Urgency returns the sort rank of the worst fault of the node, its guests and its daemons. The worst fault has the lowest rank.
+func (b *box) Urgency() int {
+	worst := urgency(b.Severity)
+	for _, m := range slices.Concat(b.Guests, b.Ceph) {
+		worst = min(worst, urgency(m.Severity))
+	}
+	return worst
+}
+
+// A mark is a guest or a daemon in a box.
+type mark struct {
+	Name string
+	cluster.Condition
+	table, column string // the link's target: the table and the column that list Name; "" for no link
+}
+
+func guestMark(g cluster.GuestCondition) mark {
+	return mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"}
+}
+
+// HTML returns the mark as HTML.
+func (m mark) HTML() template.HTML { return marks{m}.HTML() }
+
+type marks []mark
+
+// HTML returns the marks as HTML. They are written by hand, because a template would be too slow for hundreds of guests.
+func (all marks) HTML() template.HTML {
+	var b strings.Builder
+	for _, m := range all {
+		b.WriteString("<a")
+		writeAttribute(&b, "class", string(m.Severity))
+		writeAttribute(&b, "title", m.Name+": "+m.Text)
+		writeAttribute(&b, "href", m.table)
+		writeAttribute(&b, "data-column", m.column)
+		b.WriteString(">" + template.HTMLEscapeString(m.Name) + "</a>")
+	}
+	return template.HTML(b.String())
+}
+
+func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, guests []cluster.GuestCondition, load loads) diagram {
+	boxes := map[string]*box{}
+	for _, n := range s.Nodes {
+		boxes[n.Name] = nodeBox(s, n, problems, load)
+	}
+	boxOf := func(name string) *box {
+		name = cmp.Or(name, "unknown host")
+		if boxes[name] == nil {
+			boxes[name] = &box{Name: name}
+		}
+		return boxes[name]
+	}
+
+	for _, g := range guests {
+		b := boxOf(g.Node)
+		b.Guests = append(b.Guests, guestMark(g))
+	}
+	for _, m := range s.MonitorConditions() {
+		b := boxOf(m.Node)
+		b.Ceph = append(b.Ceph, mark{Name: "mon." + m.Name, Condition: m.Condition})
+	}
+	for _, o := range osdsByID(s) {
+		b := boxOf(o.Node)
+		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: s.OSDCondition(o), table: "#osds", column: "OSD"})
+	}
+
+	d := diagram{
+		Dense:         len(guests) > maxNamedGuests || len(boxes) > maxNamedNodes,
+		CephUnknown:   cephIsUnknown(s),
+		GuestsUnknown: s.Guests == nil,
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(boxes), compareNames) {
+		d.Boxes = append(d.Boxes, boxes[name])
+	}
+	if d.Dense { // not all boxes fit on the screen, so those with a fault come first
+		slices.SortStableFunc(d.Boxes, func(a, b *box) int { return a.Urgency() - b.Urgency() })
+	}
+
+	d.addLinks(f, s)
+	d.addCephNetwork(s, problems, cluster.CephPublicNetwork, "Ceph network")
+	d.addCephNetwork(s, problems, cluster.CephClusterNetwork, "Ceph cluster network")
+	return d
+}
+
+func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load loads) *box {
+	b := &box{Name: n.Name, State: s.NodeCondition(n), IsNode: true, IsReader: n.Name == s.Reader}
+	b.IsMaster = n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
+	b.CPU, b.Memory = load.ofNode(n.Name, b.State)
+	b.Place = placeOfNode(s, n.Name, anyTab)
+	b.HasPage = !b.IsReader && mayHavePage(s, n)
+	b.IsLost = !n.Online
+	b.Severity = b.State.Severity
+	for _, p := range problems {
+		if p.Subject == n.Name && isFault(p.Severity) {
+			b.Severity = cluster.Worst(b.Severity, p.Severity)
+		}
+	}
+	return b
+}

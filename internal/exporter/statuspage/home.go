@@ -1,0 +1,85 @@
+package statuspage
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"html/template"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/exporter/webpage"
+	"github.com/quorate/quorate/internal/pager/history"
+)
+
+//go:embed home.html
+var homeText string
+
+//go:embed home.css
+var homeStyle string
+
+//go:embed home.js
+var homeScript string
+
+// home is the status page at /.
+type home struct {
+	cfg    Config
+	page   *template.Template
+	policy string // Content-Security-Policy: the browser may load and run only what is inside the page
+
+	migrations *migrationReader
+}
+
+func newHome(cfg Config) (home, error) {
+	page, err := template.New("home").Funcs(template.FuncMap{
+		"prose":  prose,
+		"style":  func() template.CSS { return template.CSS(homeStyle) },
+		"script": func() template.JS { return template.JS(homeScript) },
+	}).Parse(homeText + migrationsText)
+	if err != nil {
+		return home{}, err
+	}
+	sum := sha256.Sum256([]byte(homeScript))
+	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
+		base64.StdEncoding.EncodeToString(sum[:]) + "'"
+	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now)}, nil
+}
+
+func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
+	return "", func(ctx context.Context) http.Handler {
+		var day history.Day
+		var historyErr error
+		var running operations
+		var wg sync.WaitGroup
+		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
+		wg.Go(func() { running = h.readOperations(ctx) })
+		state, facts := h.cfg.readState(ctx)
+		migrations := h.migrations.read(ctx, state, facts)
+		state.Migrations = migrations.progress()
+		wg.Wait()
+
+		return webpage.Compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			v := newView(state, facts, day, historyErr)
+			v.Version = h.cfg.Version
+			v.Operations = running
+			v.Migrations = migrations
+			h.write(w, v)
+		}))
+	}, nil
+}
+
+func (h home) write(w http.ResponseWriter, v view) {
+	var b bytes.Buffer
+	if err := h.page.Execute(&b, v); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Security-Policy", h.policy)
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = w.Write(b.Bytes()) // w is a buffer, so the write cannot fail
+}

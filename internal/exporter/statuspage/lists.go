@@ -1,0 +1,243 @@
+package statuspage
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// shownTables drops empty tables and empty columns, and moves the rows with a fault to the top of each table.
+func shownTables(all ...table) []table {
+	all = slices.DeleteFunc(all, func(t table) bool { return len(t.Rows) == 0 && t.Note == "" })
+	for i := range all {
+		all[i].faultsFirst()
+		all[i].dropEmptyColumns()
+	}
+	return all
+}
+
+// loads has the resource usage of nodes and guests, by their ID, such as node/pve1 or qemu/100.
+type loads struct{ cpu, cpus, memory, memorySize, disk, diskSize, uptime map[string]float64 }
+
+func newLoads(f collector.Facts) loads {
+	return loads{
+		cpu:        f.By(metricname.PVECPUUsageRatio, "id"),
+		cpus:       f.By(metricname.PVECPUUsageLimit, "id"),
+		memory:     f.By(metricname.PVEMemoryUsageBytes, "id"),
+		memorySize: f.By(metricname.PVEMemorySizeBytes, "id"),
+		disk:       f.By(metricname.PVEDiskUsageBytes, "id"),
+		diskSize:   f.By(metricname.PVEDiskSizeBytes, "id"),
+		uptime:     f.By(metricname.PVEUptimeSeconds, "id"),
+	}
+}
+
+// areCurrent reports whether the usage of a node or guest is known and current. If its state is critical or unknown, the values may be
+// stale: Proxmox VE repeats the last ones for five minutes.
+func (l loads) areCurrent(id string, state cluster.Condition) bool {
+	_, known := l.cpu[id]
+	return known && state.Severity != cluster.Critical && state.Severity != cluster.Unknown
+}
+
+func (l loads) cpuCell(id string) cell {
+	note := ""
+	if n := l.cpus[id]; n == 1 {
+		note = "of 1 CPU"
+	} else if n > 0 {
+		note = "of " + strconv.FormatFloat(n, 'g', -1, 64) + " CPUs"
+	}
+	return percentCell(l.cpu[id], 1, note)
+}
+
+// ofNode returns the CPU and memory cells of a node. Both are empty if the values are not current.
+func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
+	id := "node/" + name
+	if !l.areCurrent(id, state) {
+		return cell{}, cell{}
+	}
+	return l.cpuCell(id), fullnessCell(l.memory[id], l.memorySize[id])
+}
+
+func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest history.Latest) table {
+	t := table{
+		Title:   "Nodes",
+		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
+		Filters: []string{"State"},
+	}
+
+	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
+	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
+		state := s.NodeCondition(n)
+		cpu, memory := load.ofNode(n.Name, state)
+		name := plain(n.Name).at(placeOfNode(s, n.Name, anyTab))
+		if mayHavePage(s, n) {
+			name.Node = n.Name
+		}
+
+		var root, running, uptime cell
+		if n.Online {
+			root = fullnessCell(float64(n.RootUsed), float64(n.RootSize))
+			root.Severity = verdict.RootSeverity(n.Name)
+			uptime = durationCell(float64(n.Uptime))
+		}
+		if b, known := s.LastBoot(n); known {
+			uptime.Note = "last boot: " + b.Why.Sentence()
+		}
+		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {
+			count, others := s.GuestsOnNode(n.Name)
+			running = number(strconv.Itoa(count), float64(count))
+			running.Note = others
+		}
+
+		t.Rows = append(t.Rows, []cell{
+			name,
+			condition(state),
+			cpu,
+			memory,
+			root,
+			running,
+			plain(n.HA),
+			formattedCell(latest.Temperature, n.Name, "%.0f °C"),
+			formattedCell(latest.Updates, n.Name, "%.0f"),
+			uptime,
+		})
+	}
+	return t
+}
+
+// mayHavePage reports whether a link to the status page of a node can work. If this node has no quorum, a node that looks offline from here
+// may still be running.
+func mayHavePage(s cluster.State, n cluster.Node) bool { return n.Online || !s.HasQuorum() }
+
+// guestTable lists the guests, grouped by node. ha has the HA state of each guest, by guest ID.
+func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]string, load loads) table {
+	t := table{
+		Title:   "Guests",
+		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
+		Filters: []string{"Type", "Node", "State", "HA"},
+	}
+
+	byNode := func(a, b cluster.GuestCondition) int { return compareNames(a.Node, b.Node) }
+	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
+		id := g.ID().Label()
+		kind := "VM"
+		if g.Kind == pve.KindContainer {
+			kind = "CT"
+		}
+
+		var cpu, memory, uptime cell
+		disk := sizeCell(load.diskSize[id])
+		if g.IsOn() && load.areCurrent(id, g.Condition) {
+			cpu = load.cpuCell(id)
+			memory = usedBytesCell(load.memory[id], load.memorySize[id])
+			uptime = durationCell(load.uptime[id])
+			if used := load.disk[id]; used > 0 { // always 0 for a VM, because Proxmox VE does not read its file systems
+				disk.Note = human.Size(used) + " used"
+			}
+		}
+
+		t.Rows = append(t.Rows, []cell{
+			guestCell(s, g, anyTab),
+			plain(kind),
+			plain(g.Node),
+			condition(g.Condition),
+			cpu,
+			memory,
+			disk,
+			uptime,
+			plain(ha[id]),
+			plain(strings.ReplaceAll(g.Tags, ";", " ")),
+		})
+	}
+	return t
+}
+
+// guestCell names a guest, and links to one of its tabs in Proxmox VE.
+func guestCell(s cluster.State, g cluster.GuestCondition, tab string) cell {
+	return number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
+}
+
+// compareNames orders names by their trailing number, so that pve2 comes before pve10.
+func compareNames(a, b string) int {
+	const digits = "0123456789"
+	byPrefix := cmp.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits))
+	byLength := len(a) - len(b) // with equal prefixes, the longer name has the larger number
+	return cmp.Or(byPrefix, byLength, cmp.Compare(a, b))
+}
+
+// storageTable lists the storages. It has no column for free space: /cluster/resources has only the size and the used bytes, and their
+// difference includes the blocks that a file system reserves.
+func storageTable(s cluster.State, latest history.Latest) table {
+	t := table{
+		Title:   "Storages",
+		Columns: []string{"Storage", "Type", "Node", "State", "Used", "Full in"},
+		Filters: []string{"Type", "Node", "State"},
+	}
+
+	for _, v := range s.StorageConditions() {
+		used := fullnessCell(float64(v.Used), float64(v.Size))
+		if isFault(v.Severity) {
+			used.Severity = v.Severity
+		}
+
+		node := cmp.Or(v.Node, s.Reader)
+		t.Rows = append(t.Rows, []cell{
+			plain(v.Name).at(placeOf(s, node, "storage/"+node+"/"+v.Name, anyTab)),
+			plain(v.Type),
+			plain(cmp.Or(v.Node, "all")),
+			condition(v.Condition),
+			used,
+			durationCell(latest.Full[v.Node+"/"+v.Name]),
+		})
+	}
+	return t
+}
+
+// osdsByID returns the OSDs sorted by ID, or nil if Ceph does not answer.
+func osdsByID(s cluster.State) []pve.OSD {
+	if !s.Ceph.Runs() {
+		return nil
+	}
+	return slices.SortedFunc(slices.Values(s.Ceph.OSDs), func(a, b pve.OSD) int { return a.ID - b.ID })
+}
+
+func osdName(o pve.OSD) string { return pve.OSDID(o.ID).String() }
+
+const cephNotRead = "Unknown: the state of Ceph cannot be read."
+
+// cephIsUnknown reports whether the cluster may have daemons of Ceph whose state was not read.
+func cephIsUnknown(s cluster.State) bool { return s.Ceph == nil || s.Ceph.Silent }
+
+func osdTable(f collector.Facts, s cluster.State) table {
+	t := table{Title: "OSDs", Columns: []string{"OSD", "Class", "Node", "State", "Used"}, Filters: []string{"Class", "Node", "State"}}
+	if cephIsUnknown(s) {
+		t.Note = cephNotRead
+		t.Unknown = true
+	}
+
+	used := f.By(metricname.CephOSDStatBytesUsed, "ceph_daemon")
+	total := f.By(metricname.CephOSDStatBytes, "ceph_daemon")
+	classes := map[string]string{}
+	for m := range f.Each(metricname.CephOSDMetadata) {
+		classes[m.Label("ceph_daemon")] = m.Label("device_class")
+	}
+
+	for _, o := range osdsByID(s) {
+		name := osdName(o)
+		t.Rows = append(t.Rows, []cell{
+			plain(name).at(placeOfNode(s, o.Node, osdsTab)),
+			plain(classes[name]),
+			plain(o.Node),
+			condition(s.OSDCondition(o)),
+			fullnessCell(used[name], total[name]),
+		})
+	}
+	return t
+}

@@ -1,0 +1,63 @@
+package statuspage
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// hardwareTable has the disks and temperature sensors of this node.
+func hardwareTable(f collector.Facts, s cluster.State) table {
+	t := table{Title: "Hardware", Columns: []string{"Device", "Kind", "State", "Used for", "Temperature", "Wear", "Model"}, Filters: []string{"Kind"}}
+	for _, d := range s.Disks {
+		var temperature, wear cell
+		if d.Celsius.Known {
+			temperature = celsius(d.Celsius.V)
+		}
+		if d.Wear.Known {
+			wear = percentCell(d.Wear.V, 1, "")
+		}
+		t.Rows = append(t.Rows, []cell{
+			plain(d.Device),
+			plain("disk"),
+			condition(diskCondition(d)),
+			plain(d.Use),
+			temperature,
+			wear,
+			plain(d.Model),
+		})
+	}
+
+	names := map[string]string{}
+	for m := range f.Each(metricname.NodeHwmonSensorLabel) {
+		names[m.Label("chip")+" "+m.Label("sensor")] = m.Label("label")
+	}
+	for m, v := range f.Each(metricname.NodeHwmonTempCelsius) {
+		id := m.Label("chip") + " " + m.Label("sensor")
+		t.Rows = append(t.Rows, []cell{plain(cmp.Or(names[id], id)), plain("sensor"), {}, {}, celsius(v), {}, {}})
+	}
+
+	if t.Rows != nil {
+		t.Note = "The disks and sensors of " + cmp.Or(s.Reader, "this node") + ". Each node shows its own."
+	}
+	return t
+}
+
+func celsius(v float64) cell { return number(fmt.Sprintf("%.0f °C", v), v) }
+
+func diskCondition(d cluster.Disk) cluster.Condition {
+	if d.Lost {
+		return cluster.Condition{Severity: cluster.Warning, Text: "missing or not readable"}
+	}
+	c := cluster.Condition{Severity: cluster.OK, Text: "no fault reported"}
+	for _, risk := range d.Risks() {
+		c = cluster.Condition{Severity: cluster.Worst(c.Severity, risk.Severity), Text: "at risk"}
+	}
+	if d.Failing {
+		c.Text = "reports a failure"
+	}
+	return c
+}

@@ -1,0 +1,104 @@
+package statuspage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+)
+
+// shownEvents is the number of history rows that are visible until the user asks for more.
+const shownEvents = 15
+
+// historyTable has one row for each event together with its effects, newest first. events and err come from history.Read, which returns the
+// oldest event first and puts the effects of an event directly after it.
+func historyTable(events []history.Event, err error, now time.Time) table {
+	t := table{
+		Title:   "History",
+		Note:    "The last 24 hours, newest first.",
+		Columns: []string{"Time", "Duration", "Kind", "Alert", "Event"},
+		Filters: []string{"Kind", "Alert"},
+		Shown:   shownEvents,
+	}
+	switch {
+	case errors.Is(err, history.ErrNoPrometheus):
+		t.Note = "Events and charts need a working Prometheus: " + prometheusAdvice
+	case err != nil:
+		t.Note = err.Error()
+		t.Unknown = true
+	case len(events) == 0:
+		t.Note = "Nothing has happened in the last 24 hours."
+	}
+
+	for _, group := range eventGroups(events) {
+		t.Rows = append(t.Rows, eventRow(group, now))
+	}
+
+	slices.Reverse(t.Rows)
+	t.dropEmptyColumns()
+	return t
+}
+
+// eventGroups splits events into groups. Each has an event, followed by its effects.
+func eventGroups(events []history.Event) (groups [][]history.Event) {
+	for len(events) > 0 {
+		end := 1
+		for end < len(events) && events[end].Effect {
+			end++
+		}
+		groups = append(groups, events[:end])
+		events = events[end:]
+	}
+	return groups
+}
+
+// worstAlertOf returns the highest severity of the alerts among events, or Info if there is no alert.
+func worstAlertOf(events []history.Event) cluster.Severity {
+	worst := cluster.Info
+	for _, e := range events {
+		if severity := cluster.Severity(e.Severity); urgency(severity) < urgency(worst) {
+			worst = severity
+		}
+	}
+	return worst
+}
+
+// eventRow returns the row for events[0]. The other events are its effects, which the row shows as collapsed lines.
+func eventRow(events []history.Event, now time.Time) []cell {
+	cause, effects := events[0], events[1:]
+	text := plain(cause.Text)
+	text.Lasts = slices.ContainsFunc(events, func(e history.Event) bool { return e.Lasts })
+
+	var alert cell
+	if severity := worstAlertOf(events); isFault(severity) {
+		alert = condition(cluster.Condition{Severity: severity, Text: string(severity)})
+	}
+
+	if len(effects) > 0 {
+		text.Note = fmt.Sprintf("effects: %d", len(effects))
+		text.Folded = &folded{ID: fmt.Sprintf("%d-%s", cause.Start.Unix(), strings.ReplaceAll(cause.Text, " ", "-"))}
+		for _, e := range effects {
+			when := e.When(now)
+			if duration := e.Lasted(now); duration != "" {
+				when += " (" + duration + ")"
+			}
+			text.Folded.Lines = append(text.Folded.Lines, when+" "+e.Text)
+		}
+	}
+
+	end := now
+	if cause.End != nil {
+		end = *cause.End
+	}
+	return []cell{
+		number(strings.TrimSpace(cause.When(now)), float64(cause.Start.Unix())),
+		number(cause.Lasted(now), end.Sub(cause.Start).Seconds()),
+		plain(cause.Kind),
+		alert,
+		text,
+	}
+}

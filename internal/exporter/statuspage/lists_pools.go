@@ -1,0 +1,74 @@
+package statuspage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// poolTable lists the Ceph pools. Sizes count the data once, not each replica, like STORED and MAX AVAIL in `ceph df`.
+func poolTable(f collector.Facts, s cluster.State) table {
+	t := table{Title: "Pools", Columns: []string{"Pool", "Type", "State", "Copies", "Placement groups", "Used", "Free", "Quota"}}
+	if cephIsUnknown(s) {
+		t.Note = cephNotRead
+		t.Unknown = true
+		return t
+	}
+
+	by := func(metric string) map[string]float64 { return f.By(metric, "pool_id") }
+	copies := by(metricname.CephPoolCopies)
+	needed := by(metricname.CephPoolMinCopies)
+	ratios := by(metricname.CephPoolPercentUsed)
+	stored := by(metricname.CephPoolStored)
+	available := by(metricname.CephPoolMaxAvail)
+	quotas := by(metricname.CephPoolQuotaBytes)
+
+	for pool := range f.Each(metricname.CephPoolMetadata) {
+		id := pool.Label("pool_id")
+		pgs := poolPGs(f, id)
+		var clean, used, free cell
+		if pgs.Total > 0 {
+			clean = number(fmt.Sprintf("%d of %d", pgs.Clean, pgs.Total), float64(pgs.Total))
+			clean.Note = "clean"
+		}
+		if ratio, known := ratios[id]; known {
+			used = percentCell(ratio, 1, sizeCell(stored[id]).Text)
+		}
+		if bytes, known := available[id]; known {
+			free = number(human.Size(bytes), bytes)
+		}
+
+		kept := formattedCell(copies, id, "%.0f")
+		kept.Note = formattedCell(needed, id, "configured, %.0f needed").Text
+		t.Rows = append(t.Rows, []cell{
+			plain(pool.Label("name")).at(placeOfNode(s, s.Reader, poolsTab)),
+			plain(pool.Label("type")),
+			condition(s.PoolCondition(pgs)),
+			kept,
+			clean,
+			used,
+			free,
+			sizeCell(quotas[id]),
+		})
+	}
+
+	slices.SortFunc(t.Rows, func(a, b []cell) int { return cmp.Compare(a[0].Text, b[0].Text) })
+	return t
+}
+
+func poolPGs(f collector.Facts, id string) cluster.PoolPGs {
+	count := func(metric string) int { return int(f.By(metric, "pool_id")[id]) }
+	return cluster.PoolPGs{
+		Total:    count(metricname.CephPGTotal),
+		Active:   count(metricname.CephPGActive),
+		Clean:    count(metricname.CephPGClean),
+		Degraded: max(count(metricname.CephPGDegraded), count(metricname.CephPGUndersized)),
+		Stale:    count(metricname.CephPGStale),
+		Unknown:  count(metricname.CephPGUnknown),
+	}
+}

@@ -1,0 +1,46 @@
+package statuspage
+
+import "github.com/quorate/quorate/internal/cluster"
+
+// maxCardLines is the highest number of lines that a card shows. For further lines, it shows only their number.
+const maxCardLines = 4
+
+// A card answers one question of an ordinary morning, such as which guests have no recent backup. It has no limits or forecasts of its own,
+// but uses those of the alert rules.
+type card struct {
+	Title    string
+	Tab      string // ID of the table with the details
+	Severity cluster.Severity
+	Answer   string
+	Note     string // what the answer does not cover, or why it is unknown
+
+	lines []cluster.Line // the most important first
+}
+
+// Lines returns the lines that the card shows.
+func (c card) Lines() []cluster.Line { return c.lines[:min(len(c.lines), maxCardLines)] }
+
+// More returns the number of lines that the card does not show.
+func (c card) More() int { return max(len(c.lines)-maxCardLines, 0) }
+
+func (c *card) add(severity cluster.Severity, name, text string) {
+	c.lines = append(c.lines, cluster.Line{Severity: severity, Name: name, Text: text})
+}
+
+// setUnknown sets the answer for a question whose data was not read.
+func (c *card) setUnknown() {
+	c.Severity = cluster.Unknown
+	c.Answer = "unknown"
+}
+
+// prometheusAdvice names the two ways in which the page gets a Prometheus.
+const prometheusAdvice = "your own (`quorate setup --prometheus URL`), or a pager on this node."
+
+// needsPrometheus returns the note for values that could not be read from a Prometheus. The argument what names these values in the
+// plural, such as "Forecasts".
+func needsPrometheus(s cluster.State, what string) string {
+	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {
+		return what + " need a working pager on this node. Open the page of " + s.Pager.Node + "."
+	}
+	return what + " need a working Prometheus: " + prometheusAdvice
+}

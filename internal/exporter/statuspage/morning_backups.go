@@ -1,0 +1,128 @@
+package statuspage
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// card lists the guests without a recent good backup, the oldest backup first.
+func (b backups) card() card {
+	c := card{Title: "Guests without a recent backup", Tab: "backups"}
+	if !b.state.HasQuorum() || b.state.Guests == nil {
+		c.setUnknown()
+		c.Note = "This needs quorum and the list of guests."
+		return c
+	}
+
+	var withoutBackup, stoppedWithoutBackup []string
+	var undecided []cluster.Line // guests with an older backup that the rules cannot check
+	var times []float64          // of the backups that are recent
+	for _, g := range b.oldestFirst() {
+		at, isKnown := b.lastBackup[g.ID().Label()]
+
+		switch fault := b.fault(g); {
+		case fault != "" && isKnown:
+			c.add(cluster.Warning, g.Guest.String(), fault+"; last good one "+ago(at, b.state.At).Text)
+		case fault != "":
+			c.add(cluster.Warning, g.Guest.String(), fault)
+		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
+		case g.IsOff():
+			stoppedWithoutBackup = append(stoppedWithoutBackup, g.Guest.String())
+		case !b.agesJudged: // the note gives the reason for all guests
+		case !isKnown:
+			withoutBackup = append(withoutBackup, g.Guest.String())
+		case b.recent[g.ID().Label()] > 0:
+			times = append(times, at)
+		default:
+			text := "last good one " + ago(at, b.state.At).Text + "; unknown if a newer one is due"
+			undecided = append(undecided, cluster.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: text})
+		}
+	}
+
+	guestsWithFault := len(c.lines)
+	unknownGuests := len(withoutBackup) + len(undecided)
+	failedOn := b.nodesWithFailedTask()
+	switch {
+	case guestsWithFault > 0:
+		c.Severity = cluster.Warning
+		c.Answer = human.Count(guestsWithFault, "guest")
+	case failedOn != nil: // the log of a task does not always show which guests it has left out
+		c.Severity = cluster.Warning
+		c.Answer = "unknown"
+		c.add(cluster.Warning, human.ShortList(failedOn), "a backup task failed")
+	case !b.agesJudged:
+		c.setUnknown()
+	case unknownGuests > 0:
+		c.Severity = cluster.Unknown
+		c.Answer = "unknown for " + human.Count(unknownGuests, "guest")
+	case stoppedWithoutBackup != nil:
+		c.Severity = cluster.Info
+		c.Answer = "none that runs"
+	default:
+		c.Severity = cluster.OK
+		c.Answer = "none"
+	}
+
+	c.lines = append(c.lines, undecided...)
+	c.Note = b.cardNote(times, withoutBackup, stoppedWithoutBackup)
+	return c
+}
+
+// cardNote describes the guests that have no line on the card. recent has the Unix times of the recent backups.
+func (b backups) cardNote(recent []float64, withoutBackup, stoppedWithoutBackup []string) string {
+	if !b.agesJudged {
+		return needsPrometheus(b.state, "Old backups, and those of other nodes,")
+	}
+
+	var sentences []string
+	if recent != nil {
+		oldest := ago(slices.Min(recent), b.state.At).Text
+		sentences = append(sentences, "Recent backups: "+human.Count(len(recent), "guest")+", the oldest "+oldest+".")
+	}
+	if withoutBackup != nil {
+		sentences = append(sentences, "No backup known: "+human.ShortList(withoutBackup)+".")
+	}
+	if stoppedWithoutBackup != nil {
+		sentences = append(sentences, "Stopped, and no backup known: "+human.ShortList(stoppedWithoutBackup)+".")
+	}
+	return strings.Join(sentences, " ")
+}
+
+// oldestFirst returns the guests in the order of their last backups. Those without a known backup are first.
+func (b backups) oldestFirst() []cluster.GuestCondition {
+	return slices.SortedStableFunc(slices.Values(b.guests), func(x, y cluster.GuestCondition) int {
+		return cmp.Compare(b.lastBackup[x.ID().Label()], b.lastBackup[y.ID().Label()])
+	})
+}
+
+// fault returns why a guest has no recent good backup, or "" if no fault is known.
+func (b backups) fault(g cluster.GuestCondition) string {
+	switch {
+	case b.failed[g.ID().Label()] > 0:
+		return "failed"
+	case g.IsOff():
+		return ""
+	case !b.hasJob(g):
+		return "no backup job"
+	case b.isOld(g):
+		return "too old"
+	}
+	return ""
+}
+
+// nodesWithFailedTask returns the nodes on which a backup task has failed, and has not been repeated with success.
+func (b backups) nodesWithFailedTask() (nodes []string) {
+	if b.taskFailed {
+		nodes = append(nodes, b.state.Reader)
+	}
+	for _, a := range b.alerts {
+		if a.Code == cluster.BackupFailed && !slices.Contains(nodes, a.Node) {
+			nodes = append(nodes, a.Node)
+		}
+	}
+	return nodes
+}

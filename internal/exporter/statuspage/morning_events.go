@@ -1,0 +1,125 @@
+package statuspage
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// eventsCard lists the events of the last 24 hours without their effects. The worst are first, and among equal ones the newest. Migrations
+// are counted but not listed, because a cluster can have hundreds of them in a night. err is the error from reading day.
+func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
+	c := card{Title: "Events of the last 24 hours", Tab: "history", Severity: cluster.Info}
+
+	var migrations int
+	for _, group := range slices.Backward(eventGroups(day.Events)) {
+		cause := group[0]
+		if cause.Kind == "migration" {
+			migrations += cause.Migrations
+			continue
+		}
+		c.add(worstAlertOf(group), eventStart(cause, s.At), eventText(cause, s.At))
+	}
+	slices.SortStableFunc(c.lines, func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
+
+	switch {
+	case errors.Is(err, history.ErrNoPrometheus):
+		c.setUnknown()
+		c.Note = needsPrometheus(s, "Most events")
+	case err != nil:
+		c.setUnknown()
+		c.Note = "Prometheus cannot be read, so events can be missing."
+	case c.lines == nil && day.Note != "":
+		c.setUnknown()
+	case c.lines != nil && migrations > 0:
+		c.Answer = human.Count(len(c.lines), "event") + " and " + human.Count(migrations, "migration")
+	case c.lines != nil:
+		c.Answer = human.Count(len(c.lines), "event")
+	case migrations > 0:
+		c.Answer = "only " + human.Count(migrations, "migration")
+	default:
+		c.Answer = "no events"
+	}
+
+	if err == nil && day.Note != "" {
+		c.Note = "Events can be missing: the tab History has the reason."
+	}
+	if err != nil && c.lines == nil {
+		c.lines = slices.Concat(recentBoots(s), countedEvents(f, s))
+	}
+	return c
+}
+
+func eventStart(e history.Event, now time.Time) string {
+	if e.Before {
+		return "earlier"
+	}
+	return dayAndTime(e.Start, now)
+}
+
+// eventText returns the text of an event, and whether it is over. The duration of an event that began before the 24 hours is unknown.
+func eventText(e history.Event, now time.Time) string {
+	switch duration := e.Lasted(now); {
+	case e.Lasts:
+		return e.Text + " (not over)"
+	case duration == "":
+		return e.Text
+	case e.Before:
+		return e.Text + " (until " + dayAndTime(*e.End, now) + ")"
+	default:
+		return e.Text + " (lasted " + duration + ")"
+	}
+}
+
+// dayAndTime returns a local time such as "yesterday 23:10".
+func dayAndTime(t, now time.Time) string {
+	t, now = t.Local(), now.Local()
+	switch t.Format(time.DateOnly) {
+	case now.Format(time.DateOnly):
+		return t.Format("today 15:04")
+	case now.AddDate(0, 0, -1).Format(time.DateOnly):
+		return t.Format("yesterday 15:04")
+	}
+	return t.Format("Mon 15:04")
+}
+
+// recentBoots returns a line for each node that has booted in the last 24 hours.
+func recentBoots(s cluster.State) (lines []cluster.Line) {
+	for _, n := range s.Nodes {
+		uptime := time.Duration(n.Uptime) * time.Second
+		if !n.Online || uptime == 0 || uptime > 24*time.Hour {
+			continue
+		}
+
+		text := n.Name + " booted"
+		if last, known := s.LastBoot(n); known {
+			text += ": " + last.Why.Sentence()
+		}
+		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: dayAndTime(s.At.Add(-uptime), s.At), Text: text})
+	}
+	return lines
+}
+
+// countedEvents returns the fences and the failed tasks that this exporter has counted. The lines have no times, because the counters do
+// not record when these events happened.
+func countedEvents(f collector.Facts, s cluster.State) (lines []cluster.Line) {
+	const since = " since the exporter started"
+	fences := f.By(metricname.PVEHAFenceTotal, "node")
+	for _, node := range s.NodeNames() {
+		if fences[node] > 0 {
+			lines = append(lines, cluster.Line{Severity: cluster.Info, Name: node, Text: human.Count(int(fences[node]), "fence") + since})
+		}
+	}
+
+	if n := f.Sum(metricname.PVETaskFailedTotal); n > 0 {
+		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: cmp.Or(s.Reader, "this node"), Text: human.Count(n, "failed task") + since})
+	}
+	return lines
+}

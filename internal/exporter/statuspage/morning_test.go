@@ -1,0 +1,274 @@
+package statuspage
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+)
+
+// The positions of the cards.
+const (
+	ofBackups = iota
+	ofSpace
+	ofUpdates
+	ofEvents
+)
+
+// textOfCard returns the answer, the lines and the note of a card. Severities other than Info are in brackets.
+func textOfCard(c card) string {
+	lines := []string{fmt.Sprintf("[%s] %s", c.Severity, c.Answer)}
+	for _, l := range c.Lines() {
+		lines = append(lines, fmt.Sprintf("[%s] %s: %s", l.Severity, l.Name, l.Text))
+	}
+	if c.More() > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", c.More()))
+	}
+	return strings.ReplaceAll(strings.TrimSpace(strings.Join(append(lines, c.Note), "\n")), "[info] ", "")
+}
+
+// A cardCase is a healthy cluster of 3 nodes and 12 guests at 07:00, with some changes.
+type cardCase struct {
+	metrics []string
+	change  func(*remembered)
+	want    string
+}
+
+func sevenOClock() time.Time { return time.Date(2026, 3, 4, 7, 0, 0, 0, time.Local) }
+
+func checkCard(t *testing.T, position int, cases map[string]cardCase) {
+	t.Helper()
+	for name, c := range cases {
+		metrics, known := sample{nodes: 3, guests: 12}.full(sevenOClock())
+		if c.change != nil {
+			c.change(&known)
+		}
+		v := viewOf(told(t, with(metrics, c.metrics...)), sevenOClock(), known)
+		if d := cmp.Diff(strings.TrimSpace(c.want), textOfCard(v.Cards[position])); d != "" {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}
+
+func withoutPager(known *remembered) { *known = remembered{historyErr: history.ErrNoPrometheus} }
+
+func withAlert(a cluster.Alert) func(*remembered) {
+	a.Severity = cluster.Warning
+	a.Firing = true
+	return func(known *remembered) { known.pager.Alerts = append(known.pager.Alerts, a) }
+}
+
+func TestTheCardOfBackupsNamesTheGuestsWithoutARecentOne(t *testing.T) {
+	checkCard(t, ofBackups, map[string]cardCase{
+		"all are recent, and a stopped guest needs none": {metrics: []string{`pve_not_backed_up_info{id="qemu/110"} 1`}, want: `
+[ok] none
+Recent backups: 11 guests, the oldest 9h 0m ago.`},
+		"each kind of fault": {
+			metrics: []string{`pve_not_backed_up_info{id="qemu/102"} 1`},
+			change: func(known *remembered) {
+				delete(known.latest.Backup, "qemu/102")
+				known.latest.Backup["qemu/105"] -= 3 * 86400
+				known.latest.BackupOld["qemu/105"] = 1
+				known.latest.BackupFailed["qemu/101"] = 1
+				known.latest.NoBackupJob["qemu/103"] = 1
+				known.latest.NoBackupJob["qemu/106"] = 1
+			},
+			want: `
+[warning] 5 guests
+[warning] vm:102 (db1): no backup job
+[warning] vm:105 (wiki1): too old; last good one 3d 8h ago
+[warning] vm:101 (web1): failed; last good one 8h 59m ago
+[warning] vm:103 (mail1): no backup job; last good one 8h 57m ago
+and 1 more
+Recent backups: 6 guests, the oldest 9h 0m ago.`},
+		"no backup of a guest is known": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/101") }, want: `
+[unknown] unknown for 1 guest
+Recent backups: 10 guests, the oldest 9h 0m ago. No backup known: vm:101 (web1).`},
+		"the rules cannot judge an old backup": {
+			change: func(known *remembered) {
+				known.latest.Backup["qemu/101"] -= 20 * 86400
+				delete(known.latest.BackupRecent, "qemu/101")
+			},
+			want: `
+[unknown] unknown for 1 guest
+[unknown] vm:101 (web1): last good one 20d 8h ago; unknown if a newer one is due
+Recent backups: 10 guests, the oldest 9h 0m ago.`},
+		"a stopped guest has no backup": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/110") }, want: `
+none that runs
+Recent backups: 11 guests, the oldest 9h 0m ago. Stopped, and no backup known: vm:110 (mail2).`},
+		"the guests of a lost node have recent backups": {metrics: []string{`corosync_member_up{node="pve2"} 0`}, want: `
+[ok] none
+Recent backups: 11 guests, the oldest 9h 0m ago.`},
+		"a guest of a lost node has an older backup": {
+			metrics: []string{`corosync_member_up{node="pve2"} 0`},
+			change: func(known *remembered) {
+				known.latest.Backup["qemu/101"] -= 3 * 86400
+				delete(known.latest.BackupRecent, "qemu/101")
+				known.latest.BackupFailed["qemu/103"] = 1
+			},
+			want: `
+[warning] 1 guest
+[warning] vm:103 (mail1): failed; last good one 8h 57m ago
+[unknown] vm:101 (web1): last good one 3d 8h ago; unknown if a newer one is due
+Recent backups: 9 guests, the oldest 9h 0m ago.`},
+		"a failed task names no guest": {change: withAlert(cluster.Alert{Code: cluster.BackupFailed, Node: "pve2"}), want: `
+[warning] unknown
+[warning] pve2: a backup task failed
+Recent backups: 11 guests, the oldest 9h 0m ago.`},
+		"no pager": {change: withoutPager, want: `
+[unknown] unknown
+Old backups, and those of other nodes, need a working Prometheus: ` + wantAdvice},
+		"the pager is on another node": {
+			change: func(known *remembered) {
+				*known = remembered{pager: &cluster.Pager{Node: "pve2"}}
+				withAlert(cluster.Alert{Code: cluster.GuestBackupOld, Guest: cluster.Guest{ID: "vm:101"}})(known)
+			},
+			want: `
+[warning] 1 guest
+[warning] vm:101 (web1): too old
+Old backups, and those of other nodes, need a working pager on this node. Open the page of pve2.`},
+		"no quorum": {metrics: []string{`pve_cluster_quorum 0`}, want: `
+[unknown] unknown
+This needs quorum and the list of guests.`},
+	})
+}
+
+func TestTheCardOfStoragesBeginsWithTheOneThatIsFullFirst(t *testing.T) {
+	const roots = `
+root disk of pve1: 20 % used
+root disk of pve2: 20 % used
+`
+	const steady = "no forecast; the fullest is rbd\nrbd: 38 % used" + roots
+	checkCard(t, ofSpace, map[string]cardCase{
+		"nothing grows": {want: steady + "From the growth of the last two days."},
+		"a new pager":   {change: func(known *remembered) { clear(known.latest.WithTrend) }, want: steady + "Forecasts need two days of data."},
+		"no pager":      {change: withoutPager, want: steady + "Forecasts need a working Prometheus: " + wantAdvice},
+		"no quorum":     {metrics: []string{`pve_cluster_quorum 0`}, want: "[unknown] unknown"},
+		"the query for pools fails": {
+			change: func(known *remembered) { known.latest.GrowingPools = nil },
+			want:   steady + "Forecasts need a working Prometheus: " + wantAdvice,
+		},
+		"no quorum, and a pool grows": {
+			metrics: []string{`pve_cluster_quorum 0`},
+			change:  func(known *remembered) { known.latest.GrowingPools["rbd"] = 0.7 },
+			want:    "[unknown] unknown",
+		},
+		"a lost node": {
+			metrics: []string{`corosync_member_up{node="pve3"} 0`},
+			want:    steady + "From the growth of the last two days. Unknown: storages of pve3.",
+		},
+		"several grow": {
+			change: func(known *remembered) {
+				known.latest.Full = map[string]float64{"pve2//": 3 * 86400, "pve3//": 40 * 86400}
+				known.latest.GrowingPools = map[string]float64{"rbd": 0.7}
+				withAlert(cluster.Alert{Code: cluster.StorageGrowth, Node: "pve2", Detail: "/"})(known)
+			},
+			want: `
+[warning] root disk of pve2: full in 3 days
+[warning] root disk of pve2: 20 % used, full in 3 days
+[warning] Ceph pool rbd: 70 % used, may be full in 5 days
+root disk of pve3: 20 % used, full in 40 days
+From the growth of the last two days.`},
+		"one is full, one has no values, and two do not count": {
+			metrics: []string{
+				`pve_disk_usage_bytes{id="node/pve3"} 0.99e11`,
+				`pve_storage_info{id="storage/pve1/nas",node="pve1",storage="nas",plugintype="nfs",content="backup"} 1`,
+				`pve_storage_info{id="storage/pve1/san",node="pve1",storage="san",plugintype="lvm",content="images"} 1`,
+				`pve_storage_info{id="storage/pve1/iso",node="pve1",storage="iso",plugintype="nfs",content="iso"} 1`,
+			},
+			want: `
+[critical] root disk of pve3: full now
+[critical] root disk of pve3: 99 % used, full now
+rbd: 38 % used
+root disk of pve1: 20 % used
+From the growth of the last two days. Unknown: nas on pve1.`},
+	})
+}
+
+func TestTheCardOfUpdatesNamesTheNodes(t *testing.T) {
+	const reboots = "Pending reboots are unknown. To list them, run `quorate rolling-update --plan`"
+	updates := func(byNode map[string]float64) func(*remembered) {
+		return func(known *remembered) { known.latest.Updates = byNode }
+	}
+	checkCard(t, ofUpdates, map[string]cardCase{
+		"none": {want: "[ok] none\n" + reboots},
+		"all nodes": {change: updates(map[string]float64{"pve1": 1, "pve2": 14, "pve3": 14}), want: `
+3 nodes
+pve2, pve3: 14 updates
+pve1: 1 update
+` + reboots},
+		"a node has not checked": {change: updates(map[string]float64{"pve1": 0, "pve2": 0}), want: `
+[unknown] unknown
+[unknown] pve3: unknown
+` + reboots},
+		"no pager": {metrics: []string{`quorate_updates_pending 3`}, change: withoutPager, want: `
+1 node
+[unknown] pve2, pve3: unknown
+pve1: 3 updates
+The updates of other nodes need a working Prometheus: ` + wantAdvice + " " + reboots},
+	})
+}
+
+func TestTheCardOfEventsHasTheWorstFirstAndCountsMigrations(t *testing.T) {
+	checkCard(t, ofEvents, map[string]cardCase{
+		"a quiet night":   {change: func(known *remembered) { known.events = nil }, want: "no events"},
+		"only migrations": {change: func(known *remembered) { known.events = known.events[3:] }, want: "only 20 migrations"},
+		"a batch of migrations": {
+			change: func(known *remembered) {
+				known.events = []history.Event{{Kind: "migration", Text: "vm:100, vm:103, vm:106 moved from pve1 to pve2", Migrations: 3}}
+			},
+			want: "only 3 migrations",
+		},
+		"a fault is not over, and one began before the 24 hours": {
+			change: func(known *remembered) {
+				known.events = []history.Event{
+					{Start: sevenOClock().Add(-24 * time.Hour), Before: true, End: new(sevenOClock().Add(-23 * time.Hour)), Text: "osd.1 was down"},
+					{Start: sevenOClock().Add(-time.Hour), Lasts: true, Text: "osd.2 is down"},
+				}
+			},
+			want: `
+2 events
+today 06:00: osd.2 is down (not over)
+earlier: osd.1 was down (until yesterday 08:00)`},
+		"a lost node and two tasks": {
+			change: func(known *remembered) {
+				known.events = append(known.events,
+					history.Event{Start: sevenOClock().Add(-5 * time.Hour), Kind: "task", Text: "a backup failed on pve1"},
+					history.Event{Start: sevenOClock().Add(-4 * time.Hour), Kind: "task", Text: "a backup failed on pve2"})
+			},
+			want: `
+3 events and 20 migrations
+[critical] yesterday 09:00: pve2 lost contact with the cluster (lasted 11m 0s)
+today 03:00: a backup failed on pve2
+today 02:00: a backup failed on pve1`},
+		"the pager hangs": {change: func(known *remembered) { *known = remembered{historyErr: errors.New("timeout")} }, want: `
+[unknown] unknown
+Prometheus cannot be read, so events can be missing.`},
+		"no pager": {
+			metrics: []string{`pve_uptime_seconds{id="node/pve2"} 14400`, `pve_ha_fence_total{node="pve2"} 1`, `pve_task_failed_total{type="vzdump"} 2`},
+			change:  withoutPager,
+			want: `
+[unknown] unknown
+today 03:00: pve2 booted
+pve2: 1 fence since the exporter started
+pve1: 2 failed tasks since the exporter started
+Most events need a working Prometheus: ` + wantAdvice},
+	})
+}
+
+func TestANightIsNotQuietIfAPagerWasNotRead(t *testing.T) {
+	day := history.Day{Note: "No pager could be read on pve2, so events can be missing."}
+	got := textOfCard(eventsCard(collector.Facts{}, cluster.State{}, day, nil))
+	if want := "[unknown] unknown\nEvents can be missing: the tab History has the reason."; got != want {
+		t.Errorf("the card is %q, want %q", got, want)
+	}
+}
+
+const wantAdvice = "your own (`quorate setup --prometheus URL`), or a pager on this node."

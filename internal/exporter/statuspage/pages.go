@@ -1,0 +1,61 @@
+package statuspage
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/webpage"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// Config has the data sources of the pages.
+type Config struct {
+	Scraper *collector.Exporter
+	History *history.Recent // events and charts
+	Alerts  *client.Finder  // reads the alerts of a pager; with nil, no page shows alerts
+	API     pve.API         // for tasks and migrations; with nil, only this node's migrations are shown
+
+	Operations func(context.Context) ([]progress.Record, error) // reads the running operations; may be nil
+
+	HasLocalPager bool      // whether the exporter is set up for a pager on its own node
+	Started       time.Time // start time of the exporter
+	Version       string
+}
+
+// Pages are the three forms in which an exporter serves its verdict.
+type Pages struct {
+	Home   webpage.Page // HTML for a browser
+	Status webpage.Page // JSON for `quorate status`; it has user names and error texts, so serve it only to this machine
+	Story  webpage.Page // JSON for the relay
+}
+
+// New returns the pages. They read nothing before the first request.
+func New(cfg Config) (Pages, error) {
+	h, err := newHome(cfg)
+	if err != nil {
+		return Pages{}, err
+	}
+	return Pages{Home: h, Status: &statusPage{home: h}, Story: &storyPage{cfg: cfg}}, nil
+}
+
+// readState scrapes all collectors, and adds what the pager reports.
+func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) {
+	var pager *cluster.Pager
+	var pagerErr error
+	var wg sync.WaitGroup
+	if c.Alerts != nil {
+		wg.Go(func() { pager, pagerErr = c.Alerts.Read(ctx) })
+	}
+	state, facts := c.Scraper.Scrape(ctx, collector.Filter{}).State(time.Now())
+	wg.Wait()
+
+	state.SetPager(pager)
+	state.Unread[cluster.PartPager] = pagerErr
+	return state, facts
+}

@@ -1,0 +1,212 @@
+package statuspage
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+const (
+	// startupPeriod is how long after its start the exporter may still lack the first values of some sources.
+	startupPeriod = time.Minute
+	// guestEndDelay is how long the pager can take to report that a guest of another node has crashed or was killed.
+	guestEndDelay = 3 * time.Minute
+	// tasksTimeout limits the read of the task list, so that an API that does not answer does not block the status.
+	tasksTimeout = 1500 * time.Millisecond
+)
+
+// statusPage serves the JSON that `quorate status` reads from the exporter of its own node.
+type statusPage struct {
+	home    home
+	sources sharedRead[statusSources]
+}
+
+// statusSources are the data from which a status is made.
+type statusSources struct {
+	setupErr error // why the exporter has no verdict; the other fields are then empty
+	state    cluster.State
+	gaps     []string
+	running  operations
+	tasks    []pve.Task
+	tasksErr error
+}
+
+func (p *statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
+	accept := slices.Compact(slices.Sorted(slices.Values(query[nodestatus.AcceptParameter])))
+	return fmt.Sprintf("%q", accept), func(ctx context.Context) http.Handler {
+		sources := p.sources.do(ctx, p.read)
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if sources.setupErr != nil {
+				http.Error(w, sources.setupErr.Error(), http.StatusServiceUnavailable)
+				return
+			}
+
+			w.Header().Set("Content-Type", "application/json")
+			w.Header().Set("Cache-Control", "no-store")
+			_ = json.NewEncoder(w).Encode(sources.answer(accept)) // w is a buffer; if encoding fails, `quorate status` refuses the empty answer
+		})
+	}, nil
+}
+
+// read reads the sources of the status page and the task list.
+func (p *statusPage) read(ctx context.Context) (s statusSources) {
+	cfg := p.home.cfg
+	var wg sync.WaitGroup
+	wg.Go(func() { s.tasks, s.tasksErr = p.readTasks(ctx) })
+	wg.Go(func() { s.running = p.home.readOperations(ctx) })
+	state, facts := cfg.readState(ctx)
+	wg.Wait()
+
+	// The answer must name the node of the pager. The state leaves that name empty if the pager runs on this node, so fill it in.
+	if state.Pager != nil && state.Pager.Node == "" && cfg.HasLocalPager {
+		own := *state.Pager // change a copy, because other requests share the original
+		own.Node = state.Reader
+		state.Pager = &own
+	}
+	if err := checkSetup(state, facts); err != nil {
+		return statusSources{setupErr: err}
+	}
+
+	if !state.HasQuorum() { // without quorum, the task list is frozen at the time of the loss
+		s.tasks = nil
+	}
+	fromLogs := p.readMigrations(ctx, s.tasks, state)
+	state.Migrations = migration.WithSamples(fromLogs, migration.Samples(state.Reader, facts), state)
+
+	s.state = state
+	s.gaps = statusGaps(state, facts, cfg.Started)
+	return s
+}
+
+// answer returns the status. accept has the Ceph health checks that do not count as problems.
+func (s statusSources) answer(accept []string) nodestatus.Answer {
+	answer := newStatus(s.state, accept)
+	answer.Gaps = s.gaps
+	answer.Migrations = s.state.Migrations
+	answer.Operations = s.running.All
+
+	if s.running.Unread != "" {
+		answer.NotRead = append(answer.NotRead, "operations: "+s.running.Unread)
+	}
+	switch {
+	case s.tasksErr != nil && slices.Contains(s.state.Down, cluster.ClusterService):
+		// The CA is in /etc/pve, so the error would advise to renew certificates that are valid.
+		answer.NotRead = append(answer.NotRead, "tasks: the API does not work without pve-cluster")
+	case s.tasksErr != nil:
+		answer.NotRead = append(answer.NotRead, "tasks: "+s.tasksErr.Error())
+	case s.state.HasQuorum():
+		answer.Tasks = new(nodestatus.SelectTasks(s.tasks, s.state.At))
+	}
+	return answer
+}
+
+func (p *statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
+	if p.home.cfg.API == nil {
+		return nil, errors.New("the exporter has no access to the API; run `quorate check`")
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
+	defer cancel()
+	return pve.Read[[]pve.Task](ctx, p.home.cfg.API, "/cluster/tasks")
+}
+
+// readMigrations returns the progress of current migrations. It omits failed ones, because the status lists them as failed tasks.
+func (p *statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
+	ctx, cancel := context.WithTimeout(ctx, migrationsTimeout)
+	defer cancel()
+
+	reader := newMigrationReader(p.home.cfg, time.Now)
+	notFailed := slices.DeleteFunc(migration.Current(tasks, s.At), pve.Task.Failed)
+	return reader.follow(ctx, notFailed, s)
+}
+
+// checkSetup returns an error if this exporter lacks a collector or a pager. Its verdict would then miss faults that `quorate status
+// --direct` finds by asking each node.
+func checkSetup(s cluster.State, f collector.Facts) error {
+	ran := f.By(metricname.ScrapeCollectorSuccess, "collector")
+	// These collectors must be on. If one is off, the verdict wrongly assumes that the cluster lacks its subject, for example that it has
+	// no Ceph.
+	for _, name := range []string{"corosync", "ceph", "ha", "pve", "tasks", "forecast", "migration", "faults"} {
+		if _, on := ran[name]; !on {
+			return fmt.Errorf("the collector %s does not run on this node; use `quorate status --direct`", name)
+		}
+	}
+
+	if s.Pager == nil && s.Unread[cluster.PartPager] == nil {
+		return errors.New("without a pager, the exporter does not see the guests and disks of other nodes fail; use `quorate status --direct`")
+	}
+	return nil
+}
+
+// newStatus returns the parts of the answer that need only the state.
+func newStatus(s cluster.State, accept []string) nodestatus.Answer {
+	verdict := s.Accept(accept).Verdict()
+	answer := nodestatus.Answer{
+		Format:   nodestatus.Format,
+		At:       s.At,
+		Node:     s.Reader,
+		Cluster:  s.Name,
+		Risks:    verdict.Risks,
+		Sections: s.Sections(),
+	}
+
+	for _, p := range verdict.Problems {
+		answer.Problems = append(answer.Problems, nodestatus.Problem{Problem: p, NoteText: p.Note(s.At)})
+	}
+	for _, g := range s.Guests {
+		guest := nodestatus.Guest{ID: g.ID(), Name: g.Name, Lock: g.Lock}
+		if isOffElsewhere(s, g) {
+			guest.OffOn = g.Node
+		}
+		answer.Guests = append(answer.Guests, guest)
+	}
+	return answer
+}
+
+// isOffElsewhere reports whether a guest of another node is off, and only that node can say whether it has crashed. A lock is no excuse,
+// because it can be left over.
+func isOffElsewhere(s cluster.State, g pve.Guest) bool {
+	g.Lock = ""
+	return g.Node != s.Reader && s.IsOff(g)
+}
+
+// statusGaps returns the reasons why the verdict may currently miss a problem. started is the start time of the exporter.
+func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []string) {
+	if s.At.Sub(started) < startupPeriod {
+		gaps = append(gaps, "the exporter has just started")
+	}
+	for _, l := range unreadTile(f).Lines {
+		gaps = append(gaps, l.Name+": "+l.Text)
+	}
+	for _, seen := range s.LastSeen {
+		if g, _ := s.Guest(seen.VMID); s.At.Sub(seen.Stopped) < guestEndDelay && isOffElsewhere(s, g) {
+			gaps = append(gaps, "why "+g.String()+" has just stopped on "+g.Node)
+		}
+	}
+	if s.Pager == nil { // the verdict itself reports a pager that cannot be read
+		return gaps
+	}
+
+	if s.Pager.Sight.Starting {
+		gaps = append(gaps, "the pager has just started")
+	}
+	for _, n := range s.Nodes {
+		if n.Online && n.Name != s.Reader && !slices.Contains(s.Pager.Sight.Answering, n.Name) {
+			gaps = append(gaps, "the disks, local pools, ports and halted VMs of "+n.Name+": its exporter does not answer Prometheus")
+		}
+	}
+	return gaps
+}

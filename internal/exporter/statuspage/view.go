@@ -1,0 +1,159 @@
+package statuspage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// A view is the cluster as the page at / shows it.
+type view struct {
+	Node, Cluster string
+	At            time.Time
+	Version       string
+	Operations    operations
+	Migrations    migrations
+	Problems      []cluster.Problem
+	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
+	Affected      []cluster.Line    // guests that do not work, by their state
+	Tiles         []cluster.Tile
+	Cards         []card
+	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
+	Diagram       diagram
+	Charts        []history.Chart
+	Lists         []table
+}
+
+// Worst returns the highest severity among the problems.
+func (v view) Worst() cluster.Severity {
+	worst := cluster.OK
+	for _, p := range v.Problems {
+		worst = cluster.Worst(worst, p.Severity)
+	}
+	return worst
+}
+
+// IsIncident reports whether a problem is critical. The diagram then comes before the cards.
+func (v view) IsIncident() bool { return v.Worst() == cluster.Critical }
+
+// newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage. day is
+// what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
+func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) view {
+	latest := day.Latest
+	verdict := s.Verdict()
+	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: verdict.Problems}
+	for _, p := range verdict.Risks {
+		if p.Severity != cluster.Info {
+			v.Risks = append(v.Risks, p)
+		}
+	}
+	if s.Guests != nil { // the API answered, so the web interface on the same port works too
+		v.Interface = s.Reader
+	}
+
+	guests := s.GuestConditions(v.Problems)
+	saved := newBackups(f, s, guests, latest)
+	load := newLoads(f)
+	v.Affected = affectedGuests(v.Problems, guests)
+	v.Tiles = append(s.Tiles(v.Problems, guests), saved.replicationTile(), unreadTile(f))
+	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
+	v.Cards = []card{saved.card(), spaceCard(s, latest), updatesCard(f, s, latest), eventsCard(f, s, day, dayErr)}
+	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
+	v.Diagram.listLostGuests(s, saved)
+
+	v.Lists = shownTables(
+		nodeTable(s, verdict, load, latest),
+		guestTable(s, guests, f.States(metricname.PVEHAState), load),
+		storageTable(s, latest),
+		poolTable(f, s),
+		osdTable(f, s),
+		saved.table(),
+		hardwareTable(f, s),
+		alertTable(s),
+	)
+	v.addHistory(day, dayErr)
+	return v
+}
+
+// maxAffectedNames is the number of guests that a line of affected guests names.
+const maxAffectedNames = 12
+
+// affectedGuests returns a line for each state of the guests that do not work, the worst first.
+func affectedGuests(problems []cluster.Problem, guests []cluster.GuestCondition) (lines []cluster.Line) {
+	named := cluster.GuestsNamedBy(problems)
+	byState := map[cluster.Condition][]string{}
+	for _, g := range guests {
+		isProblem := g.Severity == cluster.Warning && named[g.SID()] // other warnings are risks
+		if g.Severity == cluster.Critical || isProblem {
+			byState[g.Condition] = append(byState[g.Condition], g.Guest.String())
+		}
+	}
+
+	for state, names := range byState {
+		text := human.Count(len(names), "guest") + ": " + strings.Join(names[:min(len(names), maxAffectedNames)], ", ")
+		if more := len(names) - maxAffectedNames; more > 0 {
+			text += fmt.Sprintf(" and %d more", more)
+		}
+		lines = append(lines, cluster.Line{Severity: state.Severity, Name: state.Text, Text: text})
+	}
+
+	slices.SortFunc(lines, func(a, b cluster.Line) int {
+		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), cmp.Compare(a.Name, b.Name))
+	})
+	return lines
+}
+
+// Details returns the tiles that have detail lines, for the section that lists those lines. Tiles and lines are sorted worst first.
+func (v view) Details() (all []cluster.Tile) {
+	worstFirst := func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) }
+	for _, t := range v.Tiles {
+		if len(t.Lines) > 0 {
+			t.Lines = slices.SortedStableFunc(slices.Values(t.Lines), worstFirst)
+			all = append(all, t)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b cluster.Tile) int {
+		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), worstFirst(a.Lines[0], b.Lines[0]))
+	})
+	return all
+}
+
+// addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
+func (v *view) addHistory(day history.Day, err error) {
+	v.Charts = day.Charts
+	events := historyTable(day.Events, err, v.At)
+	if err == nil && day.Note != "" {
+		events.Note += " " + day.Note
+	}
+	v.Lists = append(v.Lists, events)
+}
+
+// unreadTile lists the sources and collectors that currently fail. If such a failure affects the cluster's health, the verdict reports it
+// too.
+func unreadTile(f collector.Facts) cluster.Tile {
+	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
+	for _, kind := range []struct{ metric, label, name string }{
+		{metricname.SourceUp, "source", "sources that cannot be read"},
+		{metricname.ScrapeCollectorSuccess, "collector", "collectors that fail"},
+	} {
+		var names []string
+		for s, up := range f.Each(kind.metric) {
+			if up != 1 {
+				names = append(names, s.Label(kind.label))
+			}
+		}
+		if names != nil {
+			t.Value = "incomplete"
+			t.Lines = append(t.Lines, cluster.Line{Severity: cluster.Unknown, Name: kind.name, Text: strings.Join(names, ", ")})
+		}
+	}
+	return t
+}
