@@ -30,7 +30,7 @@ deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debi
 release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9, programs for other machines, checksums
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
-docs: rules dashboards reference ## write all generated files: rules, dashboards, man pages and docs/reference
+docs: rules reference ## write all generated files: rules, dashboards, man pages and docs/reference
 
 check: ## run lint, and the tests that need no daemons
 	@.ci/deps build

@@ -17,11 +17,11 @@ demo-empty: ## start empty machines on this machine, to try quorate provision
 
 GENERATE := $(SELECT) -vet=off
 
-rules: ## generate alerts/rules from alerts/source and the inhibitions, and the lists of alerts in the docs
+rules: ## generate all that follows from alerts/source: alerts/rules, the lists of alerts in the docs, the dashboards
 	@.ci/deps build
-	$(GENERATE) ./alerts -run '^TestProblemsAreCurrent$$' -update
-	$(GENERATE) ./internal/rulegen -run '^TestRulesAreCurrent$$' -update
+	$(GENERATE) ./internal/rulegen -run '^Test(Rules|ObjectLabels)AreCurrent$$' -update
 	$(GENERATE) ./alerts -run '^Test(AlertsDoc|RunbookIndex)IsCurrent$$' -update
+	@$(MAKE) --no-print-directory dashboards
 
 dashboards: ## generate dashboards/json and the list in docs/reference/dashboards.md
 	$(GENERATE) ./dashboards -run '^Test(DashboardsAreGenerated|DocumentationListsTheDashboards)$$' -update

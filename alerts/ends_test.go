@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,41 +13,40 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/promql/parser"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// endsByItself are the alerts that may end without a healthy value, and why. All others stay until one is
-// seen, or until the cluster is taken out of Prometheus.
-var endsByItself = map[string]string{
-	"HAMigrationFailed":       "tells of the past minutes",
-	"MigrationFailing":        "tells of the past hour",
-	"HAFailoverLate":          "tells of the past minutes",
-	"CorosyncTokenLosses":     "tells of the past minutes",
-	"CorosyncStarved":         "tells of the past minutes",
-	"MigrationLongPause":      "tells of the past minutes",
-	"MigrationNotConverging":  "a migration without a source is over",
-	"VMPausedAfterMigration":  "stays while the exporter of its own node does not answer, as VMStoppedByError does",
-	"VMStoppedByError":        "stays while the exporter of its own node does not answer, see migration-ends_test.yaml",
-	"StandaloneNodeDown":      "up is there as long as the target is",
-	"CephHealthMuted":         "nobody is told",
-	"CorosyncLinkSharesFault": "sends no message",
-	"CephOSDDiskLost":         "sends no message",
-	"CephInOutage":            "sends no message",
-	"CephNotRead":             "sends no message",
-	"CephDaemonsAway":         "sends no message",
-	"NodeAway":                "nobody is told",
-	"QuorateNoTargets":        "is about the absence itself",
-	"GuestRestartLoop":        "counts the restarts of the last 30 minutes",
-	"QuorateLinksNotMeasured": "nobody is told",
-	"QuorateJobNotRead":       "is about the configuration of Prometheus",
-	"QuorateClustersMixed":    "is about the configuration of Prometheus",
+// endsByItself returns the names of the alerts that have the key ends_by_itself in their source.
+func endsByItself(t *testing.T) (names []string) {
+	t.Helper()
+	for _, name := range filesNamed(t, "source/*.yaml") {
+		var file struct {
+			Groups []struct {
+				Rules []struct {
+					Alert  string
+					Reason string `yaml:"ends_by_itself"`
+				}
+			}
+		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := yaml.Unmarshal(text, &file); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
 
-	"GuestKilledForMemory":     "is about the past hour",
-	"NodeRebootedUnexpectedly": "tells of the past hour",
-	"WatchdogNearlyExpired":    "tells of the past hour",
-
-	"QuorateScrapeIntervalTooLong": "is about the configuration of Prometheus, and also counts scrapes that fail",
+		for _, group := range file.Groups {
+			for _, rule := range group.Rules {
+				if rule.Reason != "" {
+					names = append(names, rule.Alert)
+				}
+			}
+		}
+	}
+	return names
 }
 
 // Each alert fires as in its shortest promtool test, then no exporter answers for 11 minutes. The alert has to go on,
@@ -55,14 +55,10 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
 	graph := ruleGraph(t)
-	for name := range endsByItself {
-		if !slices.ContainsFunc(graph, func(r *ruleNode) bool { return r.Alert == name }) {
-			t.Errorf("there is no alert %s", name)
-		}
-	}
+	exempt := endsByItself(t)
 	files := unitTests(t)
 	for _, alert := range graph {
-		if alert.Alert == "" || endsByItself[alert.Alert] != "" {
+		if alert.Alert == "" || slices.Contains(exempt, alert.Alert) {
 			continue
 		}
 		t.Run(alert.subject()+"/"+alert.Alert, func(t *testing.T) {

@@ -5,9 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -15,34 +13,6 @@ import (
 )
 
 const problemsFile = "rules/problems.yaml"
-
-var alertMatcher = regexp.MustCompile(`^(\w+)\s*(=~|!~|!=|=)\s*"?(.*?)"?$`)
-
-// promMatchers converts matchers of Alertmanager.
-func promMatchers(t *testing.T, all []string) string {
-	t.Helper()
-	var out []string
-	for _, m := range all {
-		part := alertMatcher.FindStringSubmatch(m)
-		if part == nil {
-			t.Fatalf("%s: matcher %q cannot be read", alertmanagerConfig, m)
-		}
-		out = append(out, fmt.Sprintf("%s%s%q", part[1], part[2], part[3]))
-	}
-	return strings.Join(out, ", ")
-}
-
-// The list of effects in the rule has the conditions of the inhibition rules of Alertmanager.
-func TestProblemsAreCurrent(t *testing.T) {
-	const indent = "              "
-	var effects []string
-	for _, r := range inhibitions(t) {
-		effects = append(effects, fmt.Sprintf("%squorate:alert:since{%s}\n%sand on (%s) quorate:alert:since{%s}\n",
-			indent, promMatchers(t, r.Target), indent, strings.Join(r.Equal, ", "), promMatchers(t, r.Source)))
-	}
-	begin := `# generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make rules"` + "\n"
-	generatedBetween(t, "source/problems.yaml", begin, indent+"# end of the generated part\n", strings.Join(effects, indent+"or\n"))
-}
 
 // The dashboard shows the causes of a fault and not their effects, like the messages. These are the faults and the expectations with
 // which the real Alertmanager is tested.

@@ -377,12 +377,8 @@ func TestEachAlertHasASentence(t *testing.T) {
 	alert, _ := rules(t)
 	texts := problemTexts()
 	for _, name := range slices.Sorted(maps.Keys(alert)) {
-		if text := texts[name]; text == "" || alert[name].Labels["subject"] == "" {
-			t.Errorf("%s has no subject, or no text in problemTexts", name)
+		if texts[name] == "" || alert[name].Labels["subject"] == "" {
+			t.Errorf("%s has no subject or no short text: add the key short in alerts/source, and run make rules", name)
 		}
-		delete(texts, name)
-	}
-	if len(texts) > 0 {
-		t.Errorf("problemTexts has alerts that do not exist: %v", texts)
 	}
 }

@@ -8,7 +8,6 @@
 //	steps.go                 makes timelines show the worst value of each step
 //	model.go panel.go        the types of which a page is made, and their constructors
 //	queries.go words.go      expressions and value texts that several pages share
-//	problem_texts.go         a short text for each alert
 //	missing_data.go          expressions that keep a summary from being green while data is missing
 //	render.go render_*.go    from these types to Grafana's JSON, with Grafana's Foundation SDK
 //	json/UID.json            the shipped files; `make dashboards` writes them, and a test checks that they are current

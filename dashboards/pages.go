@@ -2,6 +2,8 @@ package dashboards
 
 import (
 	"fmt"
+	"maps"
+	"sync"
 
 	"github.com/quorate/quorate/internal/rulegen"
 )
@@ -14,6 +16,22 @@ func All() []Dashboard {
 	}
 	return all
 }
+
+// problemTexts returns the short text of each alert, by name. The caller may change the map.
+func problemTexts() map[string]string { return maps.Clone(shortTexts()) }
+
+var shortTexts = sync.OnceValue(func() map[string]string {
+	all, err := rulegen.ReadProperties()
+	if err != nil {
+		panic(err) // the source of the alerts is a constant, and the tests call this function
+	}
+
+	texts := map[string]string{}
+	for name, alert := range all {
+		texts[name] = alert.Short
+	}
+	return texts
+})
 
 // writtenPages returns the pages with their queries as they stand in the Go code.
 func writtenPages() []Dashboard {

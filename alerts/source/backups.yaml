@@ -50,6 +50,7 @@ groups:
         expr: max by (cluster, node) (quorate:backup_failed > 0 or $firing())
         for: 0s # the task has ended with an error
         severity: warning
+        short: A backup failed
         title: >-
           A backup on node {{ $labels.node }} failed
           {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }}
@@ -163,6 +164,7 @@ groups:
         keeps_value: true
         for: 1d # time to add a new guest to a backup job
         severity: warning
+        short: The guest is in no backup job
         title: >-
           Guest $id($labels.id) is in no
           $with_other_job_nodes()backup job for its node{{ else }}{{ if gt $value 1.0 }}enabled {{ end }}backup job{{ end }}
@@ -227,6 +229,8 @@ groups:
         hold: 7d
         for: 1h # time for a node that has the log of the last backup to reboot
         severity: warning
+        object: [storage]
+        short: A backup of the guest is overdue
         title: >-
           The last backup of guest $id($labels.id)
           {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old
@@ -248,6 +252,7 @@ groups:
         for: 1h # after an outage the timer first makes the backup that it missed
         threshold: {value: 2, min: 1, max: 365, meaning: 'age, in days'}
         severity: warning
+        short: The configuration backup is old
         title: "The backup of the cluster's configuration is too old"
         end: the backup of the cluster's configuration is no longer overdue
         description: 'The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.'
@@ -274,6 +279,8 @@ groups:
         for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         threshold: {value: 2, min: 1, max: 100, meaning: 'failed runs in a row'}
         severity: warning
+        object: [id]
+        short: A replication fails or is late
         title: >-
           Replication job {{ $labels.id }}
           {{- with printf "pve_replication_info{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
@@ -337,6 +344,8 @@ groups:
         hold: 7d
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         severity: critical
+        object: [storage]
+        short: Running guests lost a storage
         title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}'
         end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: >-
@@ -365,6 +374,8 @@ groups:
         hold: 7d
         for: 15m # longer than a file server or a backup server takes to reboot
         severity: warning
+        object: [storage]
+        short: A storage is not available
         title: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}'
         end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
@@ -466,6 +477,8 @@ groups:
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: critical
+        object: [storage]
+        short: A storage is full
         title: '$storage() is full'
         end: $storage() is no longer full
         description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop when no space is left, and can lose data.{{ end }}'
@@ -478,6 +491,8 @@ groups:
         for: 6h # longer than the backups of a night, after which old ones are removed
         threshold: {value: 90, min: 10, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
+        object: [storage]
+        short: A storage is nearly full
         title: '$storage() is nearly full'
         end: $storage() is no longer nearly full
         description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}If the rest is used up, {{ if eq $labels.storage "/" }}services of the node fail{{ else }}guests with disks there stop, and backups to it fail{{ end }}.'
@@ -504,6 +519,8 @@ groups:
         for: 3h # longer than a backup takes, after which old ones are removed
         threshold: {value: 4, min: 1, max: 365, meaning: 'time until the storage is full, in days'}
         severity: warning
+        object: [storage]
+        short: A storage may be full in days
         title: '$storage() fills up'
         end: $storage() no longer fills up
         description: 'It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}'

@@ -35,6 +35,9 @@ groups:
           )
         for: 0s # the journal has the reason already
         severity: warning
+        object: [boot]
+        ends_by_itself: it is about the past hour
+        short: The node rebooted unexpectedly
         title: >-
           Node {{ $labels.node }}
           {{ if eq $labels.reason "ha_watchdog" }}was reset by the HA watchdog
@@ -64,6 +67,8 @@ groups:
         expr: max by (cluster, node) (last_over_time(quorate_watchdog_near_miss_timestamp_seconds[1h])) > time() - 3600
         for: 0s # watchdog-mux has waited for 50 s
         severity: warning
+        ends_by_itself: it is about the past hour
+        short: The HA watchdog nearly expired
         title: 'The HA watchdog nearly reset node {{ $labels.node }}'
         description: 'HA did not update the watchdog of {{ $labels.node }} for more than 50 s. After 60 s, the node and its guests are reset. The usual cause is a loss of quorum, or a node that hangs.'
 
@@ -99,5 +104,7 @@ groups:
           unless on (cluster, id) last_over_time(quorate:guest_listed{tags=~"(.*;)?no-alert(;.*)?"}[1h])
         for: 0s # the journal has the kill already
         severity: warning
+        ends_by_itself: it is about the past hour
+        short: The guest was killed for memory
         title: The kernel of {{ $labels.node }} killed $id($labels.id)$name_of($labels.id) for lack of memory
         description: The guest has lost its unsaved data. This can happen again until the node or the container has more free memory.

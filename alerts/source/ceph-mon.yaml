@@ -26,6 +26,7 @@ groups:
         expr: $firing() unless quorate:ceph_unreachable == 0
         for: 1m # the election after the loss of a leader takes up to 30 s; after an outage the monitors start first
         severity: critical
+        short: No access to the Ceph monitors
         title: >-
           {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
           The exporters cannot log in to Ceph
@@ -78,6 +79,7 @@ groups:
           unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
         severity: critical
+        short: The node has no access to Ceph
         title: >-
           Node {{ $labels.node }} cannot reach Ceph
           {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }}
@@ -107,6 +109,7 @@ groups:
         while: on (cluster) up
         for: 15m # longer than a server takes to reboot
         severity: critical
+        short: Ceph cannot lose another monitor
         title: "Ceph loses quorum if one more monitor fails"
         end: the Ceph monitors no longer need a missing one to survive a failure
         description: >-
@@ -124,6 +127,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
         for: 5m # a monitor that was away for long first copies the database of another one
         severity: warning
+        short: A Ceph monitor is not in quorum
         title: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
         end: Ceph monitor {{ $labels.ceph_daemon }} is in quorum again
         end_if: $shows(ceph_daemon:ceph_mon_quorum_status:max, ceph_daemon)
@@ -146,6 +150,7 @@ groups:
         while: on (cluster) up
         for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
         severity: warning
+        short: The clocks of Ceph monitors differ
         title: "The clocks of the Ceph monitors differ"
         end: Ceph no longer reports clocks that differ
         description: >-
@@ -161,6 +166,8 @@ groups:
           and on (cluster) up
         for: 15m # a compaction of the database needs extra space for some minutes
         severity: warning
+        object: [check|name]
+        short: A monitor needs more disk space
         title: "A Ceph monitor is running out of disk space"
         end: Ceph no longer reports a monitor with little disk space
         description: >-
@@ -175,6 +182,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 1m # no short event raises this check, and the monitor is about to stop
         severity: critical
+        short: A monitor's disk is nearly full
         title: A Ceph monitor is about to stop because its disk is almost full
         end: no Ceph monitor is about to stop for lack of disk space
         description: >-
@@ -189,6 +197,7 @@ groups:
         while: on (cluster) up
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
         severity: critical
+        short: No Ceph manager answers
         title: "No Ceph manager answers"
         end: a Ceph manager answers again
         description: >-
@@ -205,6 +214,7 @@ groups:
         while: on (cluster) up
         for: 15m # longer than a server takes to reboot
         severity: warning
+        short: A Ceph manager is missing
         title: "A Ceph manager is missing"
         end: no Ceph manager is known to be missing
         description: >-
@@ -215,6 +225,7 @@ groups:
         expr: max by (cluster, node, ceph_daemon) ($last_known(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
+        short: A Ceph daemon fails repeatedly
         title: Ceph daemon {{ $labels.ceph_daemon }} fails again and again
         end: Ceph daemon {{ $labels.ceph_daemon }} no longer fails again and again
         description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
@@ -230,6 +241,8 @@ groups:
         while: on (cluster) up
         for: 15m # modules can fail and recover while another manager takes over
         severity: warning
+        object: [check|name]
+        short: A Ceph manager module failed
         title: "A module of the Ceph manager has failed"
         end: Ceph no longer reports {{ $labels.name }}
         description: >-
@@ -272,6 +285,8 @@ groups:
           (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or $last_known(quorate:ceph_daemons_away, 1d, offset 1m) == 1) and on (cluster) up
         for: 0s # at once, because the alerts that it suppresses must not fire earlier
         severity: info
+        ends_by_itself: it sends no message
+        short: Ceph daemons are missing
         title: Ceph daemons of the kind {{ $labels.daemon }} are missing only on nodes that are off
         description: Alerts that follow from the loss of these daemons are not sent.
 
@@ -284,6 +299,8 @@ groups:
         expr: $last_known(quorate:ceph_read, 1d, offset 1m) and on (cluster) up unless present_over_time(quorate:ceph_read[90s] offset 15s)
         for: 0s # the range is already longer than an election of the monitors
         severity: info
+        ends_by_itself: it sends no message
+        short: Prometheus has no data of Ceph
         title: "Prometheus has no current data of Ceph"
         description: Alerts about the last known state of Ceph are not sent.
 
@@ -291,6 +308,8 @@ groups:
         expr: present_over_time(quorate:outage[2m]) and $last_known(quorate:ceph_read, 1d)
         for: 0s # at once, because the alerts that it suppresses must not fire earlier
         severity: info
+        ends_by_itself: it sends no message
+        short: A cluster outage can affect Ceph
         title: "An outage of the cluster can delay requests to Ceph"
         description: Alerts about slow requests and missing daemons are not sent until 2 minutes after the outage.
 
@@ -308,6 +327,8 @@ groups:
         while: on (cluster) up
         for: 5m # errors that end with an election or a change of the manager are over by then
         severity: critical
+        object: [check|name]
+        short: Ceph reports an error
         title: "Ceph reports an error: {{ $labels.name }}"
         end: Ceph no longer reports the error {{ $labels.name }}
         description: >-
@@ -325,6 +346,8 @@ groups:
         while: on (cluster) up
         for: 15m # longer than Ceph needs for what it repairs by itself
         severity: warning
+        object: [check|name]
+        short: Ceph reports a warning
         title: "Ceph reports a warning: {{ $labels.name }}"
         end: Ceph no longer reports {{ $labels.name }}
         description: >-
@@ -339,6 +362,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 15m # as for other warnings of Ceph
         severity: warning
+        short: Ceph allows insecure keys
         title: "Ceph uses or allows keys of an insecure type"
         end: Ceph no longer reports keys of an insecure type
         description: >-
@@ -349,6 +373,8 @@ groups:
         expr: max by (cluster, name) (quorate_ceph_health_muted)
         for: 5m # long enough to mute a check, and to see that this was the wrong one
         severity: info
+        ends_by_itself: it sends no message
+        short: A Ceph health check is muted
         title: "Ceph health check {{ $labels.name }} is muted"
         description: >-
           Health check {{ $labels.name }} reports a problem, but it is muted. So the health of Ceph looks better than it
@@ -362,6 +388,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 1m # no short event raises this check: a crash counts as recent for two weeks, or until its report is archived
         severity: warning
+        short: A Ceph daemon crashed
         title: "A Ceph daemon has crashed"
         end: Ceph has no new crash report
         description: A Ceph daemon crashed in the last two weeks, and its crash report is not archived yet.
@@ -376,6 +403,8 @@ groups:
         while: on (cluster) up
         for: 4h # longer than a planned maintenance
         severity: warning
+        object: [flag]
+        short: An OSD flag is still set
         title: >-
           {{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag
           {{ $labels.flag }}{{ end }} has been set for over 4 hours
@@ -392,6 +421,7 @@ groups:
         while: on (cluster) up
         for: 3m # a planned shutdown of the whole cluster with this flag is usually over by then
         severity: critical
+        short: All I/O in Ceph is paused
         title: Reads and writes in Ceph are paused
         end: Ceph reads and writes again
         description: The OSD flag "pause" is set. All guests with disks in Ceph hang.$storage_guests()

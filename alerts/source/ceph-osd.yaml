@@ -22,6 +22,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN"}
         for: 5m # a restart takes a minute; after 10 minutes Ceph marks the OSD out and moves its data
         severity: warning
+        short: An OSD is down
         title: "{{ $labels.ceph_daemon }} is down"
         end: '{{ $labels.ceph_daemon }} is up again'
         end_if: $shows(ceph_daemon:ceph_osd_up:max, ceph_daemon)
@@ -40,6 +41,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
         for: 5m # like CephOSDDown
         severity: warning
+        short: All OSDs of the host are down
         title: "All OSDs of {{ $labels.node }} are down"
         end: node {{ $labels.node }} has an OSD that is up again
         end_if: $shows(ceph_daemon:ceph_osd_up:max, node)
@@ -75,6 +77,7 @@ groups:
         for: 1m # the expression already counts over 30 minutes
         threshold: {value: 5, min: 2, max: 100, meaning: 'changes between up and down in 30 minutes'}
         severity: warning
+        short: An OSD fails repeatedly
         title: >-
           {{ $labels.ceph_daemon }} repeatedly goes down and comes back
         end: '{{ $labels.ceph_daemon }} no longer goes down again and again'
@@ -98,6 +101,7 @@ groups:
         for: 15m # a deep scrub of a PG takes minutes, and OSDs take turns
         threshold: {value: 20, min: 1, max: 10000, meaning: 'write latency above which an OSD can count as slow, in ms'}
         severity: warning
+        short: An OSD is slow
         title: >-
           {{ $labels.ceph_daemon }} is much slower than other OSDs
         end: '{{ $labels.ceph_daemon }} is no longer much slower than other OSDs'
@@ -120,6 +124,7 @@ groups:
           and on (cluster) up
         for: 0m # Ceph refuses writes from this moment on
         severity: critical
+        short: 'An OSD is full: Ceph refuses writes'
         title: "Guests hang because an OSD is full"
         end: no OSD is full
         description: >-
@@ -135,6 +140,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 5m # Ceph may still move other data away from the OSD
         severity: warning
+        short: An OSD is too full for backfill
         title: "An OSD is too full for recovery"
         end: no OSD is too full for recovery
         description: >-
@@ -150,6 +156,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 30m # recovery fills OSDs unevenly for a while
         severity: warning
+        short: An OSD is nearly full
         title: "An OSD is nearly full"
         end: no OSD is nearly full
         description: >-
@@ -174,6 +181,8 @@ groups:
         expr: $firing() or $last_known(quorate:ceph_quota_used, 1d) >= 1 and on (cluster) up
         for: 1m # Ceph checks quotas every few seconds, and deleted data is counted a moment later
         severity: critical
+        object: [pool]
+        short: A Ceph pool is full
         title: >-
           Guests hang when they write to {{ with $labels.pool }}the full Ceph pool {{ . }}{{ else }}a full Ceph pool{{ end }}
         end: '{{ with $labels.pool }}Ceph pool {{ . }} is no longer{{ else }}no Ceph pool is{{ end }} full'
@@ -195,6 +204,8 @@ groups:
         for: 30m # like CephOSDNearFull
         threshold: {value: 85, min: 51, max: 99, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
+        object: [pool]
+        short: A Ceph pool is nearly full
         title: "Ceph pool {{ $labels.pool }} is nearly full"
         end: Ceph pool {{ $labels.pool }} is no longer nearly full
         description: >-
@@ -225,6 +236,8 @@ groups:
         while: on (cluster) up
         for: 6h # longer than a large import takes
         severity: warning
+        object: [pool]
+        short: A Ceph pool may be full in days
         title: Ceph pool {{ $labels.pool }} may be full in five days
         end: Ceph pool {{ $labels.pool }} no longer grows that fast
         description: "Pool {{ $labels.pool }} keeps growing. At this rate it is full in five days."

@@ -36,6 +36,7 @@ groups:
         expr: $firing() unless quorate:ceph_data_blocked == 0
         for: 1m # peering takes seconds, and guests report hung tasks after 2 minutes
         severity: critical
+        short: Some data in Ceph is not available
         title: Guests cannot read or write some of the data in Ceph
         end: all data in Ceph is available again
         description: >-
@@ -56,6 +57,7 @@ groups:
         while: on (cluster) up
         for: 15m # Ceph marks OSDs out after 10 minutes, then recovery starts
         severity: critical
+        short: One more Ceph failure blocks guests
         title: "Guests hang if one more host or OSD fails"
         end: the data in Ceph no longer lacks a spare copy
         description: >-
@@ -75,6 +77,7 @@ groups:
         expr: $firing() unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
         for: 30m # Ceph marks OSDs out after 10 minutes, then the number has 20 minutes to fall
         severity: warning
+        short: Some data has too few copies
         title: "Some data in Ceph has too few copies"
         end: Ceph no longer lacks a place for copies
         description: >-
@@ -102,6 +105,7 @@ groups:
         expr: $firing() unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
         for: 20m # the reboot of a node may take 15 minutes, as in NodeNotBack; then its OSDs catch up
         severity: warning
+        short: Placement groups are degraded
         title: "Placement groups in Ceph are degraded"
         end: Ceph no longer reports degraded placement groups
         description: >-
@@ -124,6 +128,7 @@ groups:
         while: on (cluster) up
         for: 30m # PGs wait for their turn while others recover, but then data moves
         severity: warning
+        short: Ceph does not move misplaced data
         title: "Ceph does not finish moving data"
         end: placement groups in Ceph are no longer stuck
         description: >-
@@ -136,6 +141,7 @@ groups:
         while: on (cluster) up
         for: 5m # Ceph finds the objects again when a restarted OSD is back
         severity: critical
+        short: Ceph cannot find some objects
         title: "Ceph cannot find some of its data"
         end: Ceph no longer reports unfound objects
         description: >-
@@ -155,6 +161,7 @@ groups:
         while: on (cluster) up
         for: 5m # a scrub with automatic repair corrects what it finds
         severity: warning
+        short: A scrub found damaged data
         title: "Copies of data in Ceph differ"
         end: Ceph no longer reports copies that differ
         description: >-
@@ -168,6 +175,8 @@ groups:
         while: on (cluster) up
         for: 5m # the state remains until another repair
         severity: critical
+        no_problem: it is a kind of CephPGsDamaged
+        short: The repair of PGs failed
         title: "Ceph could not repair damaged data"
         end: Ceph no longer reports a failed repair
         description: >-
@@ -188,6 +197,7 @@ groups:
         while: on (cluster) up
         for: 10m # PGs that start to recover are slow for a minute or two
         severity: warning
+        short: Ceph recovery slows down guests
         title: "Ceph recovery slows down guests"
         end: Ceph recovery no longer slows down guests
         description: >-
@@ -206,6 +216,7 @@ groups:
         expr: $firing() unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
         for: 2m # the restart of an OSD causes some slow requests
         severity: warning
+        short: Requests to Ceph are slow
         title: "Some requests to Ceph are slow"
         end: Ceph no longer reports slow requests
         description: >-
@@ -225,6 +236,8 @@ groups:
         keeps_value: true
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
         severity: critical
+        no_problem: it is CephSlowOps that lasts for 10 minutes
+        short: Guests wait for their disks in Ceph
         title: "Guests wait for their disks in Ceph"
         end: guests no longer wait for their disks in Ceph
         description: >-

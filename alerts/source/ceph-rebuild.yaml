@@ -30,6 +30,8 @@ groups:
           unless on (cluster, device_class) label_replace(quorate:ceph_no_room_accepted, "device_class", "$1", "of", "(.+)")
         for: 1h # while Ceph moves data, some of it is on two OSDs
         severity: warning
+        object: [device_class]
+        short: Ceph has no room for a rebuild
         title: 'Ceph has no room to rebuild OSDs of class {{ $labels.device_class }}'
         end: Ceph no longer lacks room to rebuild OSDs of class {{ $labels.device_class }}
         description: 'If an OSD or a node fails, the other OSDs of class {{ $labels.device_class }} become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'

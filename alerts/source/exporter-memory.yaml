@@ -15,6 +15,7 @@ groups:
         hold: 1d
         for: 30m # time to upgrade the exporters of all nodes
         severity: warning
+        short: The exporter lacks a collector
         title: 'The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector'
         end: the exporter on node {{ $labels.node }} has all that the alert rules need
         description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
@@ -26,6 +27,7 @@ groups:
         hold: 1d
         for: 30m # the alert about a full disk comes first
         severity: warning
+        short: Quorate cannot save its state
         title: 'Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state'
         end: Quorate{{ with $labels.node }} on node {{ . }}{{ end }} can save its state again
         description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'

@@ -14,6 +14,8 @@ groups:
         # follow each other.
         for: 30m
         severity: warning
+        ends_by_itself: it is about the configuration of Prometheus, and also counts scrapes that fail
+        short: The scrape interval is too long
         title: 'Prometheus scrapes the exporters too seldom'
         end: Prometheus scrapes the exporters often enough
         description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need at least 10. Alerts can come late, be false, or not end.'
@@ -27,6 +29,9 @@ groups:
           )
         for: 10m # after a job was renamed, Prometheus keeps its old series for 5 minutes
         severity: warning
+        object: [job]
+        ends_by_itself: it is about the configuration of Prometheus
+        short: The rules do not read a job
         title: 'The alert rules do not read the job {{ $labels.job }}'
         end: 'the alert rules no longer miss the data of job {{ $labels.job }}'
         description: 'The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.'
@@ -48,6 +53,7 @@ groups:
         hold: 1d
         for: 5m # after a start of Prometheus, the range above has only a few scrapes
         severity: warning
+        short: The scrape job for Ceph fails
         title: 'Prometheus cannot scrape the metrics of Ceph'
         end: Prometheus scrapes the metrics of Ceph again
         description: 'The scrape job for Ceph fails also on nodes whose exporter answers the job proxmox. No alert about Ceph can begin.'

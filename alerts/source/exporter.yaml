@@ -10,6 +10,9 @@ groups:
         # After a start or a reload of Prometheus, targets exist with the first scrape. Service discovery can need some minutes.
         for: 10m
         severity: warning
+        object: [job]
+        ends_by_itself: it is about the absence itself
+        short: Prometheus monitors no cluster
         title: 'Prometheus monitors no cluster: job {{ $labels.job }} has no targets'
         end: job {{ $labels.job }} has targets again
         description: 'Prometheus has no targets in its scrape job {{ $labels.job }}. No alert about any cluster can fire.'
@@ -32,6 +35,7 @@ groups:
         # seconds. Both take less time.
         for: 5m
         severity: warning
+        short: The exporter does not answer
         title: 'The exporter of node {{ $labels.node }} does not answer'
         end: the exporter on node {{ $labels.node }} answers again
         description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
@@ -49,6 +53,7 @@ groups:
         hold: 7d
         for: 30m # time to install the exporter on a node that has just joined
         severity: warning
+        short: The node is not monitored
         title: 'Prometheus does not monitor node {{ $labels.node }}'
         end: node {{ $labels.node }} is monitored, or was removed
         description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
@@ -77,6 +82,8 @@ groups:
         # mark the OSDs as down.
         for: 7m
         severity: warning
+        object: [source]
+        short: A source of the exporter is down
         title: 'The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}'
         end: the exporter on node {{ $labels.node }} no longer lacks data from {{ $labels.source }}
         description: 'The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. {{ if eq $labels.source "pve" }}pveproxy or pvedaemon may be down or hang{{ else }}The service may be down{{ end }}, or the exporter has no access.'
@@ -99,6 +106,8 @@ groups:
         # fire first, because it suppresses this one.
         for: 7m
         severity: warning
+        object: [source]
+        short: A source of the exporter hangs
         title: '{{ $labels.source }} hangs on node {{ $labels.node }}'
         end: no request to {{ $labels.source }} hangs on node {{ $labels.node }}
         description: '{{ $labels.source }} on {{ $labels.node }} has not answered the exporter for {{ with $value }}{{ . | humanizeDuration }}{{ else }}a long time{{ end }}. Its metrics are missing, so alerts about them cannot fire.'
@@ -120,6 +129,8 @@ groups:
         # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
         for: 5m
         severity: warning
+        object: [collector]
+        short: A collector of the exporter fails
         title: 'Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} fails'
         end: collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} no longer fails
         description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
@@ -139,6 +150,8 @@ groups:
         # When a cluster is renamed, Prometheus sees both names for one scrape.
         for: 15m
         severity: warning
+        ends_by_itself: it is about the configuration of Prometheus
+        short: Several clusters have the same label
         title: 'Prometheus treats {{ $value | humanize }} clusters as one'
         end: Prometheus keeps the clusters apart
         description: 'Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.'
@@ -167,6 +180,7 @@ groups:
         # Proxmox VE has waited five minutes already. After a boot, pvestatd reports the node before it reads any storage.
         for: 2m
         severity: warning
+        short: pvestatd does not report
         title: 'pvestatd on node {{ $labels.node }} reports nothing'
         end: Proxmox VE knows the status of guests on node {{ $labels.node }} again
         description: 'pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.'
@@ -182,6 +196,8 @@ groups:
         # While exporters are installed on one node after the other, some do not answer yet.
         for: 1h
         severity: info
+        ends_by_itself: it sends no message
+        short: Some links are not measured
         title: 'The exporters cannot measure {{ $value | humanize }} corosync links'
         description: 'Delay and packet loss are unknown on {{ $value | humanize }} links that corosync uses. Probably a firewall between the nodes blocks UDP port 9921 and ICMP.'
 
@@ -197,6 +213,7 @@ groups:
         expr: $last_known(quorate:token_expiry_timestamp_seconds:min, 30d) - time() < 7 * 86400 and on (cluster) up
         for: 10m # while the token is renewed, some exporters still have the old one
         severity: warning
+        short: The API token expires soon
         title: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}'
         end: the API token of the exporters no longer expires soon
         description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
@@ -216,6 +233,7 @@ groups:
         # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
         for: 5m
         severity: warning
+        short: The exporter has old values
         title: 'Some values of Proxmox VE on node {{ $labels.node }} are out of date'
         end: the values of Proxmox VE on node {{ $labels.node }} are current again
         description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
@@ -227,6 +245,7 @@ groups:
         hold: 1d
         for: 12h # time to replace the CA, or to repair /etc/pve; months remain
         severity: warning
+        short: The certificate is not renewed
         title: 'The exporter on node {{ $labels.node }} cannot renew its certificate'
         end: the exporter on node {{ $labels.node }} can renew its certificate again
         description: 'Safari can refuse its status page. The pagers can read it until its certificate expires: `quorate check` on that node shows when. `journalctl -u quorate -g certificate` shows the reason.'

@@ -120,6 +120,7 @@ groups:
           unless on (cluster, id) quorate:guest_fine
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         severity: critical
+        short: The guest does not run
         title: Guest $guest($labels) does not run
         end: guest $guest($labels) runs again
         end_if: $shows(quorate:guest_up, id)
@@ -143,6 +144,7 @@ groups:
           unless on (cluster, id) quorate:guest_fine
         for: 2m # nothing starts this guest, so this is only the time in which the node's services and its exporter start
         severity: warning
+        short: The guest is still off
         title: Guest $guest($labels) is still off after the failure of {{ $labels.node }}
         end: guest $guest($labels) runs again
         end_if: $shows(quorate:guest_up, id)
@@ -162,6 +164,8 @@ groups:
         for: 0s # the value already covers 30 minutes
         threshold: {value: 3, min: 1, max: 100, meaning: 'restarts in 30 minutes; in a day, one less'}
         severity: warning
+        ends_by_itself: it counts the restarts of the last 30 minutes
+        short: HA restarts the guest repeatedly
         title: HA guest $id($labels.id)$name_of($labels.id) ends again and again
         end: HA guest $id($labels.id) no longer ends again and again
         description: >-

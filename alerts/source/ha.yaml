@@ -43,6 +43,7 @@ groups:
           ) > 0
         for: 0s # the manager has given up: the state changes only when you act
         severity: critical
+        short: The guest has the HA state error
         title: >-
           HA guest $id($labels.id)$name_of($labels.id)
           {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
@@ -61,6 +62,7 @@ groups:
         expr: max by (cluster, id, node) ($firing())
         for: 30s # a minute with the limit in the fault
         severity: critical
+        short: No online node may run the guest
         title: >-
           HA guest $id($labels.id) is off:
           no other node may run it
@@ -78,6 +80,7 @@ groups:
         expr: max by (cluster, node) ($firing())
         for: 1m # 3 minutes with the limit in the fault
         severity: critical
+        short: HA cannot confirm the fence
         title: Fencing of node {{ $labels.node }} is not confirmed
         end: HA no longer waits for the fencing of node {{ $labels.node }}
         description: >-
@@ -106,6 +109,7 @@ groups:
           and on (cluster) up{job="proxmox"}
         for: 0s # the limit is in quorate:ha_failover_disarmed
         severity: critical
+        short: 'No failover: HA is disarmed'
         title: HA guest $id($labels.id) is off because HA is disarmed
         end: HA guest $id($labels.id) no longer waits for HA to be armed
         description: >-
@@ -121,6 +125,7 @@ groups:
         expr: max by (cluster, id, node) ($firing())
         for: 1m # 3 minutes with the limit in the fault
         severity: critical
+        short: The guest is stuck on an offline node
         title: >-
           HA guest $id($labels.id) is stuck on the offline node
           {{ $labels.node }}
@@ -139,6 +144,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 15s # 3 minutes with the limit in the fault
         severity: critical
+        short: No HA master is active
         title: "The HA manager does not work"
         end: the HA manager works again
         description: >-
@@ -154,6 +160,7 @@ groups:
         expr: max by (cluster) ($firing())
         for: 1m # 2 minutes with the limit in the fault
         severity: critical
+        short: HA has never had a master
         title: "HA has no master"
         end: HA has a master again
         description: >-
@@ -171,6 +178,7 @@ groups:
         expr: max by (cluster, node) ($firing())
         for: 1m # 3 minutes with the limit in the fault
         severity: warning
+        short: The HA agent does not report
         title: The HA agent of node {{ $labels.node }} does not work
         end: the HA agent of node {{ $labels.node }} is no longer overdue
         description: >-
@@ -190,6 +198,7 @@ groups:
         hold: 1d
         for: 0s # the limit is in the fault
         severity: warning
+        short: The failover takes too long
         title: Failover of HA guest $id($labels.id) takes longer than 4 minutes
         end: HA guest $id($labels.id) no longer waits for its failover
         description: >-
@@ -212,6 +221,7 @@ groups:
         hold: 14d
         for: 30s # as HARecoveryStuck; 6 minutes with the limit in the fault
         severity: critical
+        short: The failover has failed
         title: Failover of $id($labels.id)$name_of($labels.id) from {{ $labels.node }} failed
         end: HA guest $id($labels.id) no longer waits for its failover from {{ $labels.node }}
         description: >-
@@ -232,6 +242,8 @@ groups:
           )
         for: 1m # the guests of a node start one after the other
         severity: warning
+        ends_by_itself: it is about the past minutes
+        short: HA did not restart guests in time
         title: HA failover of guests of node {{ $labels.node }} was late
         end: no further failover of guests of node {{ $labels.node }} has been late for 15 minutes
         description: >-
@@ -243,6 +255,7 @@ groups:
         hold: 1d
         for: 1h # HA is disarmed for work on the cluster network, which takes less than an hour
         severity: warning
+        short: HA is disarmed
         title: "HA has been disarmed for over an hour"
         end: HA is armed again
         description: >-
@@ -256,6 +269,7 @@ groups:
         expr: (quorate:ha_maintenance or on (cluster) $last_known(quorate:ha_maintenance, 1d)) == 1 and on (cluster) up{job="proxmox"}
         for: 8h # a working day
         severity: warning
+        short: Maintenance mode is still on
         title: Node {{ $labels.node }} has been in HA maintenance for over 8 hours
         end: node {{ $labels.node }} is no longer in HA maintenance
         description: >-

@@ -82,6 +82,8 @@ groups:
           )
         for: 2m # longer than a reading of the disks or a restart of an OSD, and shorter than CephOSDDown waits
         severity: warning
+        object: [serial|device]
+        short: A disk is lost
         title: >-
           $disk() is lost: {{ $labels.path }},
           {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}
@@ -115,6 +117,8 @@ groups:
           unless on (cluster, node) (last_over_time(ceph_daemon:ceph_osd_up:max[1h]) unless on (cluster, ceph_daemon) quorate:osd_lost_with_disk)
         for: 0s # DiskLost has waited
         severity: info
+        ends_by_itself: it sends no message
+        short: An OSD lost its disk
         title: '{{ or $labels.ceph_daemon "Each OSD" }} on {{ $labels.node }} has lost its disk'
         description: The alert DiskLost of {{ $labels.node }} names the disk.
 
@@ -126,6 +130,8 @@ groups:
           )
         for: 6h # longer than an installer on a USB stick is plugged in
         severity: warning
+        object: [serial|device]
+        short: A disk gives no health data
         title: >-
           $disk() has no health data: {{ $labels.path }},
           {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}
@@ -144,6 +150,8 @@ groups:
           )
         for: 10m # two readings of the disk
         severity: warning
+        object: [serial|device]
+        short: A disk is failing
         title: >-
           $disk() reports a failure: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
@@ -173,6 +181,8 @@ groups:
           )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         severity: warning
+        object: [serial|device, type]
+        short: A disk has new errors
         title: >-
           $disk() reports errors: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
@@ -191,6 +201,8 @@ groups:
           max without (instance, job, type) (quorate_disk_errors{type="media"} >= 50 or quorate_disk_pending_sectors > 0)
         for: 1h # a pending sector disappears when it is written again
         severity: warning
+        object: [serial|device]
+        short: A disk is damaged
         title: >-
           $disk() is damaged: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
@@ -209,6 +221,8 @@ groups:
           )
         for: 10m # two readings of the disk
         severity: warning
+        object: [serial|device]
+        short: A disk has too few spare blocks
         title: >-
           $disk() has too few spare blocks: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
@@ -239,6 +253,8 @@ groups:
           )
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
         severity: warning
+        object: [serial|device]
+        short: An SSD is wearing out
         title: >-
           $disk() is nearly worn out: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
@@ -262,6 +278,8 @@ groups:
           )
         for: 30m # a scrub or a backup can heat a disk for some minutes
         severity: warning
+        object: [serial|device]
+        short: A disk is too hot
         title: >-
           $disk() is too hot: {{ $labels.path }},
           {{ $labels.model }}, serial {{ $labels.serial }}
@@ -301,6 +319,8 @@ groups:
           group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed))
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         severity: warning
+        object: [pool]
+        short: A ZFS pool is degraded
         title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded
         end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is online again, or was removed
         description: >-
@@ -316,6 +336,8 @@ groups:
           group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
         for: 2m # two readings of the pool
         severity: critical
+        object: [pool]
+        short: A ZFS pool is not available
         title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
         end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is available again, or was removed
         description: >-
@@ -343,6 +365,8 @@ groups:
         for: 30m # the snapshot of a backup needs metadata for a while
         threshold: {value: 80, min: 10, max: 95, scale: 0.01, meaning: 'used metadata, in percent'}
         severity: warning
+        object: [pool]
+        short: Thin pool metadata is nearly full
         title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
         end: the metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is no longer nearly full
         description: >-
@@ -357,6 +381,8 @@ groups:
         expr: max by (cluster, node, pool) ($firing() unless quorate:thin_pool_removed)
         for: 2m # two readings of the pool
         severity: critical
+        object: [pool]
+        short: 'Thin pool: metadata full, or failed'
         title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged
         end: the metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is no longer full or damaged
         description: >-
@@ -392,6 +418,9 @@ groups:
         expr: max by (cluster, node, chip, sensor) ($firing())
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         severity: critical
+        no_problem: a CPU reaches this temperature for seconds under load, so one moment says nothing
+        object: [chip, sensor]
+        short: A temperature is critical
         title: "{{ $labels.node }} is too hot"
         end: '{{ $labels.node }} is no longer too hot'
         description: >-
@@ -424,6 +453,8 @@ groups:
         for: 30m # longer than a short load
         threshold: {value: 10, min: 1, max: 100, meaning: 'difference from the week before, in °C'}
         severity: warning
+        object: [chip, sensor]
+        short: A temperature is unusually high
         title: "{{ $labels.node }} is much hotter than usual"
         end: '{{ $labels.node }} is no longer unusually hot'
         description: >-
@@ -443,6 +474,7 @@ groups:
         expr: count by (cluster) ($last_known(quorate:disks_read:ratio, 7d) < 0.5 and on (cluster, job, instance) up)
         for: 1h # time to upgrade all nodes
         severity: warning
+        short: Exporters cannot read the disks
         title: "The exporters cannot read disks on some nodes"
         end: the exporters no longer fail to read disks
         description: "Number of nodes: {{ $value }}. No alert about the health of their disks can fire."

@@ -193,6 +193,8 @@ groups:
         # Two scrapes of 15 s are added.
         for: 1m
         severity: warning
+        object: [link]
+        short: A corosync link is down
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down'
         end: corosync link {{ $labels.link }} of node {{ $labels.node }} works again
         end_if: quorate:link_broken{cluster={{ printf "%q" $labels.cluster }}, node={{ printf "%q" $labels.node }}, link={{ printf "%q" $labels.link }}} == 0
@@ -231,6 +233,8 @@ groups:
         # The value already covers 10 minutes.
         for: 0s
         severity: warning
+        object: [link]
+        short: A corosync link fails repeatedly
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again'
         end: corosync link {{ $labels.link }} of node {{ $labels.node }} no longer goes down again and again
         description: >-
@@ -258,6 +262,8 @@ groups:
         # The value already covers 15 minutes. NodeDown suppresses this alert, and needs 2 minutes to fire.
         for: 3m
         severity: warning
+        ends_by_itself: it is about the past minutes
+        short: Corosync lost its token repeatedly
         title: 'Corosync loses its token again and again'
         end: corosync no longer loses its token again and again
         description: 'Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
@@ -275,6 +281,8 @@ groups:
         # At once: corosync reports a wait only if it took most of the token timeout.
         for: 0s
         severity: warning
+        ends_by_itself: it is about the past minutes
+        short: Corosync had to wait for a CPU
         title: 'Corosync on node {{ $labels.node }} had to wait for a CPU'
         end: corosync on node {{ $labels.node }} no longer reports waits for a CPU
         description: 'Corosync waited for {{ $value | humanizeDuration }} in the last 10 minutes. The guests on {{ $labels.node }} probably stood still too. If it waits longer, the cluster loses {{ $labels.node }}.'
@@ -358,6 +366,8 @@ groups:
         for: 10m
         threshold: {value: 5, min: 0.5, max: 250, scale: 0.001, meaning: 'round-trip time, in ms'}
         severity: warning
+        object: [link]
+        short: A corosync link is slow
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow'
         end: corosync link {{ $labels.link }} of node {{ $labels.node }} is no longer slow
         description: '5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}$threshold_text(CorosyncLinkSlow) ms. Guests are not affected yet, but the cluster can become unstable.'
@@ -380,6 +390,8 @@ groups:
         for: 10m
         threshold: {value: 1, min: 0.1, max: 90, scale: 0.01, meaning: 'lost packets, in percent'}
         severity: warning
+        object: [link]
+        short: A corosync link loses packets
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets'
         end: corosync link {{ $labels.link }} of node {{ $labels.node }} no longer loses packets
         description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'

@@ -32,6 +32,8 @@ groups:
           )
         for: 0s # the migration has ended
         severity: warning
+        ends_by_itself: it is about the past minutes
+        short: A migration failed
         title: 'A migration away from node {{ $labels.node }} failed'
         end: no further migration away from node {{ $labels.node }} has failed for 10 minutes
         description: >-
@@ -52,6 +54,8 @@ groups:
         for: 0s # the value already covers an hour; a single failure can be a problem of the guest, three are one of the node
         threshold: {value: 3, min: 1, max: 1000, meaning: 'failed migrations in an hour'}
         severity: warning
+        ends_by_itself: it is about the past hour
+        short: Migrations fail repeatedly
         title: 'Migrations away from node {{ $labels.node }} fail again and again'
         end: migrations away from node {{ $labels.node }} no longer fail again and again
         description: 'Failed migrations in the last hour: {{ $value | printf "%.0f" }}. The guests continue to run on {{ $labels.node }}, but you cannot empty this node for maintenance.'
@@ -129,6 +133,8 @@ groups:
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         severity: critical
+        ends_by_itself: it stays while the exporter of its own node does not answer, as VMStoppedByError does
+        short: The VM is paused since its migration
         # If the VM has already run on the node where it is paused, the node that it has left belongs to an earlier migration.
         title: >-
           $migrated_vm() has been paused since its migration$from_to(
@@ -160,6 +166,8 @@ groups:
           or on (cluster, vmid) label_replace(max by (cluster, vmid) ($last_known(quorate:vm_hangs, 1d)) > 0, "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         severity: critical
+        ends_by_itself: it stays while the exporter of its own node does not answer, see migration-ends_test.yaml
+        short: QEMU stopped the VM after an error
         title: >-
           vm:{{ $labels.vmid }}$name_of((print "qemu/" $labels.vmid)) {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}
         end: vm:{{ $labels.vmid }} no longer {{ if eq $labels.status "no-answer" }}hangs{{ else }}has the status {{ $labels.status }}{{ end }}
@@ -172,6 +180,8 @@ groups:
             and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
         for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
         severity: warning
+        ends_by_itself: a migration without a source is over
+        short: The migration makes no progress
         title: >-
           $migrated_vm() can freeze for a long time at the end of its migration$from_to(
           qemu_migration_active{vmid=%q}, qemu_migration_incoming{vmid=%q})
@@ -206,6 +216,8 @@ groups:
         for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
         threshold: {value: 2.5, min: 0.1, max: 300, meaning: 'pause, in seconds'}
         severity: warning
+        ends_by_itself: it is about the past minutes
+        short: A migration paused a VM too long
         title: >-
           $migrated_vm() was paused for more than $threshold_text(MigrationLongPause) s by its migration$from_to(
           topk by (cluster) (1, qemu_migration_source_stopped_timestamp_seconds{vmid=%q})

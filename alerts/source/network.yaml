@@ -161,6 +161,8 @@ groups:
         # Longer than the reports of the nodes differ (one scrape, and 10 s of probes), and shorter than for CephMonitorsUnreachable.
         for: 30s
         severity: critical
+        object: [network]
+        short: A Ceph network failed on all nodes
         title: >-
           The Ceph $network() is down on all nodes:
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
@@ -197,6 +199,8 @@ groups:
         # In this time all nodes are scraped, which shows an outage, and a port negotiates again. CephNodeCutOff, an effect, needs 90 s.
         for: 1m
         severity: critical
+        object: [network]
+        short: The node lost a Ceph network
         title: >-
           The Ceph $network() of {{ $labels.node }} is down
           {{- $in := printf "cluster=%q, node=%q, network=%q" (or $labels.cluster "") $labels.node $labels.network }}
@@ -230,6 +234,8 @@ groups:
         expr: max_over_time(quorate:link_shares_fault[1m])
         for: 0s # at once, because the alert that it suppresses must not fire earlier
         severity: info
+        ends_by_itself: it sends no message
+        short: Ports of corosync and Ceph are down
         title: Corosync link {{ $labels.link }} of {{ $labels.node }} is down together with a network of Ceph
         description: Both use the same ports, so only the message about Ceph is sent.
 
@@ -262,6 +268,8 @@ groups:
           and on (cluster) up{job="proxmox"}
         for: 90s # a routing protocol finds another way within 40 s, and the scrapes of both ends are added
         severity: critical
+        object: [network]
+        short: A Ceph network is partly down
         title: Some nodes do not reach each other on the Ceph $network()
         end: the nodes reach each other again on the network {{ $labels.network }}
         description: >-
@@ -308,6 +316,8 @@ groups:
         hold: 7d
         for: 2m # if Ceph fails because of it, CephNetworkDown fires before
         severity: warning
+        object: [network]
+        short: Wrong MTU on a Ceph network
         title: >-
           The MTU of {{ $labels.node }} on the Ceph $network() is wrong:
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
@@ -364,6 +374,8 @@ groups:
         expr: $firing() unless present_over_time(quorate:port_unstable:up[3m])
         for: 2m # after a boot or a change, a port needs up to a minute for its carrier and for LACP
         severity: warning
+        object: [device]
+        short: A network port is down
         title: >-
           {{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!=''}" (or $labels.cluster "") $labels.node $labels.device | query }}
           {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }}
@@ -382,6 +394,8 @@ groups:
         expr: max by (cluster, node, device, link) ($last_known(quorate_port_failure_periods, 1d) and on (cluster, instance) up) >= 4
         for: 15m # if a corosync link fails with the port, CorosyncLinkFlapping fires before
         severity: warning
+        object: [device]
+        short: A network port fails repeatedly
         title: Port {{ $labels.device }} of {{ $labels.node }} goes down again and again
         end: no new failure of port {{ $labels.device }} of node {{ $labels.node }} was seen for 90 minutes
         description: It failed at least {{ $value }} times. Check the cable and the port at its other end.
@@ -402,6 +416,8 @@ groups:
         hold: 7d
         for: 5m # time to correct a typing error in the file
         severity: warning
+        object: [device]
+        short: A network port is missing
         title: Port {{ $labels.device }} of {{ $labels.node }} is configured, but does not exist
         end: port {{ $labels.device }} of node {{ $labels.node }} exists, or is no longer configured
         description: >-
@@ -432,6 +448,8 @@ groups:
         keeps_value: true
         for: 5m # a switch that boots can offer a low speed at first
         severity: warning
+        object: [device]
+        short: A network port runs at a lower speed
         title: Port {{ $labels.device }} of {{ $labels.node }} is slower than before
         end: port {{ $labels.device }} of node {{ $labels.node }} has its highest speed of the last 7 days
         description: >-
@@ -464,6 +482,8 @@ groups:
         hold: 7d
         for: 0s # the value already covers 15 minutes
         severity: warning
+        object: [device]
+        short: A network port has checksum errors
         title: Port {{ $labels.device }} of {{ $labels.node }} receives damaged packets
         end: port {{ $labels.device }} of node {{ $labels.node }} has had no damaged packets for an hour
         description: >-
@@ -491,6 +511,8 @@ groups:
         hold: 7d
         for: 15m # the value covers 10 minutes, so a single event of less than 5 minutes is over by then
         severity: warning
+        object: [network]
+        short: A Ceph network loses packets
         title: The Ceph $network() loses packets
         end: the network {{ $labels.network }} no longer loses packets
         description: >-

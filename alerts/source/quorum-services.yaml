@@ -10,6 +10,8 @@ groups:
         hold: 1d
         for: 4m # a failure of watchdog-mux or of the HA master resets the node before that
         severity: warning
+        object: [daemon]
+        short: A service has failed
         title: Service {{ $labels.daemon }} has failed on node {{ $labels.node }}
         end: service {{ $labels.daemon }} runs again on node {{ $labels.node }}
         description: >-

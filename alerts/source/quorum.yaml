@@ -97,6 +97,8 @@ groups:
         # 8 scrapes. A router between Prometheus and the cluster can restart in this time.
         for: 2m
         severity: critical
+        no_problem: 'without a node there is no state: the page does not load, and status fails'
+        short: No node answers Prometheus
         title: 'No node of the cluster answers'
         end: the nodes answer again
         description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
@@ -126,6 +128,7 @@ groups:
         # At once, because the message must leave before HA resets the last node.
         for: 0s
         severity: critical
+        short: The cluster has no quorum
         title: >-
           {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
           {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job='proxmox'} == 1)" $in }}
@@ -417,6 +420,7 @@ groups:
         # a reserve. If a node fails, NodeDown fires earlier.
         for: 15m
         severity: warning
+        short: One more failure ends quorum
         title: 'The cluster loses quorum with the next failure'
         end: missing votes no longer put the quorum at risk
         description: 'Votes are missing. If one more node or the quorum device fails, all nodes lose quorum. Then you cannot start or change guests, and nodes with HA guests reset themselves.'
@@ -446,6 +450,7 @@ groups:
         # take a minute.
         for: 75s
         severity: critical
+        short: The cluster has a split brain
         title: 'Split brain: several parts of the cluster have quorum'
         end: among the nodes that answer, only one part has quorum
         description: 'The cluster has split into {{ with $value }}{{ . | humanize }} {{ end }}parts, and each has quorum. Each part can start the same guests and destroy their disks.'
@@ -462,6 +467,7 @@ groups:
         # 15 s see both, two more confirm the alert.
         for: 1m
         severity: warning
+        short: The expected votes were lowered
         title: 'The cluster needs fewer votes for quorum than configured'
         end: no node that answers has lowered expected votes
         description: 'The expected votes were lowered{{ with $value }} to {{ . | humanize }}{{ end }}, normally with pvecm expected. If the missing nodes still run, both sides can have quorum and start the same guests.'
@@ -482,6 +488,7 @@ groups:
         # The server of the device can reboot in about 4 minutes. corosync-qdevice then connects again within 8 s.
         for: 5m
         severity: warning
+        short: The QDevice vote is missing
         title: 'The quorum device does not vote'
         end: the quorum device votes again, or is no longer used
         description: >-
@@ -496,6 +503,7 @@ groups:
         expr: max by (cluster) ($last_known(quorate_service_failure_periods{daemon="corosync-qdevice"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
+        short: The QDevice vote is lost repeatedly
         title: The vote of the quorum device is lost again and again
         end: the vote of the quorum device is no longer lost again and again
         description: >-
@@ -514,6 +522,7 @@ groups:
         # differ for one or two minutes.
         for: 5m
         severity: warning
+        short: corosync.conf differs between nodes
         title: 'Nodes use different versions of corosync.conf'
         end: no node that answers and has quorum uses an older corosync.conf
         description: 'Some nodes use an older corosync.conf than others. The cluster still works, but these nodes may not find the others after their next restart.'
@@ -529,6 +538,7 @@ groups:
         # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
         for: 90s
         severity: critical
+        short: Corosync is stopped or hangs
         title: 'Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}'
         end: corosync runs again on node {{ $labels.node }}
         description: >-
@@ -542,6 +552,8 @@ groups:
         expr: max by (cluster, node, daemon) ($last_known(quorate_service_failure_periods{daemon!="corosync-qdevice"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
+        object: [daemon]
+        short: A service fails repeatedly
         title: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again
         end: service {{ $labels.daemon }} of node {{ $labels.node }} no longer fails again and again
         description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
@@ -561,6 +573,7 @@ groups:
         # can be back by then.
         for: 2m
         severity: critical
+        short: The cluster lost contact with the node
         title: $lost_node(does not answer)
         end: node {{ $labels.node }} is back
         description: >-
@@ -635,6 +648,9 @@ groups:
         # No other node can tell whether it was shut down. A big server needs up to 10 minutes for a reboot.
         for: 10m
         severity: critical
+        no_problem: 'without the node there is no state: the page does not load, and status fails'
+        ends_by_itself: up is there as long as the target is
+        short: The node does not answer
         title: 'Node {{ $labels.node }} does not answer'
         end: node {{ $labels.node }} answers again
         description: '{{ $labels.node }} belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
@@ -648,6 +664,7 @@ groups:
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         severity: warning
+        short: The node is not back yet
         title: 'Node {{ $labels.node }} was shut down and is not back'
         end: node {{ $labels.node }} is back
         description: '{{ $labels.node }} was shut down or rebooted more than 15 minutes ago. Its guests are off, unless they were moved to other nodes.'
@@ -667,5 +684,7 @@ groups:
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s
         severity: info
+        ends_by_itself: it sends no message
+        short: The node is away on purpose or boots
         title: 'Node {{ $labels.node }} is away on purpose or still boots'
         description: '{{ $labels.node }} is in maintenance mode, was shut down or rebooted, or is not back yet after an outage of the cluster. Alerts that follow from this are not sent.'

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/alertlabels"
 )
 
 // A FaultKey identifies a fault within a cluster. Alerts and series with equal keys are about the same fault, whatever their other labels
@@ -51,53 +52,21 @@ func AlertOf[Name, Value ~string](labels map[Name]Value) Alert {
 
 // objectOf returns Alert.Object. label returns the value of a label. The rule quorate:problem:cause must keep each label that is read here.
 //
-// The labels are listed for each alert, because a user's Prometheus can add an external label such as "source" to all its alerts.
+// The source of each alert lists its labels, because a user's Prometheus can add an external label such as "source" to all its alerts.
 func objectOf(code Code, label func(name string) string) string {
-	disk := Disk{Serial: label("serial"), Device: label("device")}
-
-	switch code {
-	case "DiskDamaged", "DiskFailing", "DiskHealthUnknown", "DiskHot", "DiskLost", "DiskSpareLow", "DiskWearOut":
-		return disk.object()
-	case "DiskErrors":
-		return joinNames(disk.object(), label("type"))
-	case "TemperatureCritical", "TemperatureUnusual":
-		return joinNames(label("chip"), label("sensor"))
-	case "ThinPoolMetadataFull", "ThinPoolMetadataNearFull", "ZFSPoolDegraded", "ZFSPoolUnavailable",
-		"CephPoolFull", "CephPoolGrowth", "CephPoolNearFull":
-		return label("pool")
-	case "GuestBackupOld", "GuestStorageLost", "StorageFull", "StorageGrowth", "StorageNearFull", "StorageUnavailable":
-		return label("storage")
-	case "ReplicationFailed":
-		return label("id")
-
-	case "NetworkPortDown", "NetworkPortErrors", "NetworkPortFlapping", "NetworkPortMissing", "NetworkPortSlow":
-		return label("device")
-	case "CephNetworkDown", "CephNetworkLossy", "CephNetworkMTUWrong", "CephNetworkOutage", "CephNetworkPartial":
-		return label("network")
-	case "CorosyncLinkDown", "CorosyncLinkFlapping", "CorosyncLinkLossy", "CorosyncLinkSlow":
-		return label("link")
-
-	case "CephHealthError", "CephHealthWarning", "CephMgrModuleFailed", "CephMonDiskLow":
-		return cmp.Or(label("check"), label("name")) // the recording rules rename the label to "check"
-	case "CephFlagsLeftSet":
-		return label("flag")
-	case "CephRebuildImpossible":
-		return label("device_class")
-
-	case "NodeRebootedUnexpectedly":
-		return label("boot")
-	case "NodeServiceDown", "NodeServiceFlapping":
-		return label("daemon")
-	case "QuorateCollectorFailing":
-		return label("collector")
-	case "QuorateSourceDown", "QuorateSourceStuck":
-		return label("source")
-	case "QuorateJobNotRead", "QuorateNoTargets":
-		return label("job")
-	case "AlertsNotDelivered":
+	if code == AlertsNotDelivered { // the pager's own alert is not in alerts/source
 		return label("to") + " (" + label("kind") + ")"
 	}
-	return ""
+
+	var names []string
+	for _, alternatives := range alertlabels.Object(string(code)) {
+		name := ""
+		for alternative := range strings.SplitSeq(alternatives, "|") {
+			name = cmp.Or(name, label(alternative))
+		}
+		names = append(names, name)
+	}
+	return joinNames(names...)
 }
 
 // object returns the name of the disk in Alert.Object. It prefers the serial number, because names such as sda can change at each boot.

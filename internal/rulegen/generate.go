@@ -90,6 +90,7 @@ func newGenerator(files []sourceFile, s Settings) generator {
 
 	g.functions["jobs"] = constant(DefaultNames().jobPattern())
 	g.functions["any_job"] = constant(`job=~"` + anyJob + `"`)
+	g.functions["inhibited"] = inhibited
 	g.functions["last_known"] = g.memory.lastKnown
 	g.functions["threshold"], g.functions["threshold_text"] = thresholdFunctions(thresholdsOf(files), s.Changes)
 	return g
