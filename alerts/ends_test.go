@@ -66,27 +66,13 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 			f := firings(t, files, alert.Rule)[0]
 			below := alert.below()
 			needed := slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool { return r != alert && !below[r] })
-			runPromtool(t, promtool, writeTest(t, groupsOf(needed, nil, f.order), model.Duration(f.step), f.thenNoData(t, alert.Alert)))
+			runPromtool(t, promtool, writeCase(t, groupsOf(needed, nil, f.order), model.Duration(f.step), f.thenNoData(t, alert.Alert)))
+			if t.Failed() {
+				t.Log("The alert must go on without data, and end without targets. Give it fault and hold in alerts/source. " +
+					"If it is about an event, give the reason in ends_by_itself.")
+			}
 		})
 	}
-}
-
-type promtoolCase struct {
-	Name     string          `yaml:"name"`
-	Interval model.Duration  `yaml:"interval"`
-	Input    []inputSeries   `yaml:"input_series"`
-	Checks   []promtoolCheck `yaml:"promql_expr_test"`
-}
-
-type promtoolCheck struct {
-	Expr string           `yaml:"expr"`
-	At   model.Duration   `yaml:"eval_time"`
-	Want []promtoolSample `yaml:"exp_samples"`
-}
-
-type promtoolSample struct {
-	Labels string `yaml:"labels"`
-	Value  int    `yaml:"value"`
 }
 
 // A firing is a promtool test up to a time at which an alert fires.
@@ -126,26 +112,22 @@ func firings(t *testing.T, files []unitTest, alert Rule) []firing {
 				if have["guests"] != alert.Labels["guests"] || have["quorum"] != alert.Labels["quorum"] {
 					continue // another rule with this name
 				}
-				at, err := model.ParseDuration(a.At)
-				if err != nil {
-					t.Fatal(err)
-				}
 				all = append(all, firing{
 					name:     u.file + ": " + test.Name,
 					cluster:  have["cluster"],
 					input:    test.Input,
 					rules:    u.Rules,
 					order:    u.Order,
-					interval: time.Duration(cmp.Or(test.Interval, u.Step)),
+					interval: time.Duration(test.Interval),
 					step:     min(time.Duration(u.Step), lookback),
-					at:       time.Duration(at),
+					at:       time.Duration(a.At),
 				})
 				break
 			}
 		}
 	}
 	if len(all) == 0 {
-		t.Fatal("the alert fires in no test")
+		t.Fatal("the alert fires in no test: add a case with exp_alerts to alerts/tests")
 	}
 	slices.SortStableFunc(all, func(a, b firing) int { return cmp.Compare(a.evaluations(), b.evaluations()) })
 	return all

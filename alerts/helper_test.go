@@ -11,9 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/common/model"
-	"go.yaml.in/yaml/v3"
-
 	"github.com/quorate/quorate/collector"
 )
 
@@ -102,48 +99,6 @@ func metricLabels(t *testing.T) map[string][]string {
 
 // targetLabels are those that a scrape adds, or an external label.
 var targetLabels = []string{"cluster", "instance", "job"}
-
-// A unitTest is a promtool test file, as far as it matters here.
-type unitTest struct {
-	file  string
-	Rules []string       `yaml:"rule_files"`
-	Step  model.Duration `yaml:"evaluation_interval"`
-	Order []string       `yaml:"group_eval_order"`
-	Tests []struct {
-		Name     string         `yaml:"name"`
-		Interval model.Duration `yaml:"interval"`
-		Input    []inputSeries  `yaml:"input_series"`
-		Alerts   []struct {
-			At       string `yaml:"eval_time"`
-			Name     string `yaml:"alertname"`
-			Expected []struct {
-				Labels map[string]string `yaml:"exp_labels"`
-			} `yaml:"exp_alerts"`
-		} `yaml:"alert_rule_test"`
-	} `yaml:"tests"`
-}
-
-type inputSeries struct {
-	Series string `yaml:"series"`
-	Values string `yaml:"values"`
-}
-
-func unitTests(t *testing.T) []unitTest {
-	t.Helper()
-	var all []unitTest
-	for _, name := range filesNamed(t, "tests/*_test.yaml") {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		u := unitTest{file: name}
-		if err := yaml.Unmarshal(text, &u); err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		all = append(all, u)
-	}
-	return all
-}
 
 func filesNamed(t *testing.T, pattern string) []string {
 	t.Helper()

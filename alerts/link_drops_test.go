@@ -80,7 +80,7 @@ func TestALinkThatDropsForHoursGetsOneLastingWarning(t *testing.T) {
 		}
 		return all
 	}
-	starts := func(alert, node string, times int) promtoolSample {
+	starts := func(alert, node string, times float64) promtoolSample {
 		return promtoolSample{fmt.Sprintf(`{alertname="CorosyncLink%s",node=%q}`, alert, node), times}
 	}
 	pve2 := []promtoolSample{starts("Flapping", "pve2", 1)}
@@ -108,7 +108,8 @@ func TestALinkThatDropsForHoursGetsOneLastingWarning(t *testing.T) {
 				{"changes(count(" + firing + " or vector(0))[70m:1m])", 175 * minute, []promtoolSample{{"{}", 0}}},
 				{firing, 200 * minute, nil},
 			}
-			runPromtool(t, promtool, writeTest(t, []Group{rules}, minute, promtoolCase{tt.name, minute, tt.story.input(200), checks}))
+			c := promtoolCase{Name: tt.name, Interval: minute, Input: tt.story.input(200), Checks: checks}
+			runPromtool(t, promtool, writeCase(t, []Group{rules}, minute, c))
 		})
 	}
 }

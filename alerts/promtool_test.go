@@ -12,8 +12,6 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
-
-	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
 // Each case gets only the rules on which its checks depend, which is several times quicker. With QUORATE_SOAK=1, each gets all rules
@@ -23,73 +21,85 @@ func TestRulesPassTheirTests(t *testing.T) {
 	graph := ruleGraph(t)
 	// These files take four fifths of the time.
 	slow := []string{
-		"backups", "backups-lost-nodes", "ceph-away", "ceph-mon", "ceph-osd", "ceph-pg", "exporter", "guests", "guests-down-held",
-		"ha", "ha-disarmed-and-maintenance", "hardware", "hardware-wear-and-temperature", "hardware-lost", "links", "network", "network-lost-nodes-and-meshes", "quorum-corosync",
-		"quorum-guests", "quorum-faults-without-quorum", "quorum-maintenance", "quorum-no-false-alarms", "quorum-outage",
+		"backups", "backups-lost-nodes", "ceph-away", "ceph-mon", "ceph-osd", "ceph-pg", "exporter", "guests",
+		"guests-down-held", "ha", "ha-disarmed-and-maintenance", "hardware", "hardware-wear-and-temperature",
+		"hardware-lost", "links", "network", "network-lost-nodes-and-meshes", "quorum-corosync", "quorum-guests",
+		"quorum-faults-without-quorum", "quorum-maintenance", "quorum-no-false-alarms", "quorum-outage",
 	}
 
-	for _, name := range filesNamed(t, "tests/*_test.yaml") {
-		t.Run(filepath.Base(name), func(t *testing.T) {
-			if testing.Short() && slices.Contains(slow, strings.TrimSuffix(filepath.Base(name), "_test.yaml")) {
+	for _, u := range unitTests(t) {
+		name := filepath.Base(u.file)
+		t.Run(name, func(t *testing.T) {
+			if testing.Short() && slices.Contains(slow, strings.TrimSuffix(name, "_test.yaml")) {
 				t.Skip("takes long: not with -short")
 			}
 			t.Parallel()
-			if filepath.Base(name) == "copied_test.yaml" { // has the rules of other projects
-				runPromtool(t, promtool, name)
+			if name == "copied_test.yaml" { // has the rules of other projects
+				runPromtool(t, promtool, u.file)
 				return
 			}
-			runPromtool(t, promtool, splitByRules(t, name, graph)...)
+			for _, difference := range playCases(t, promtool, u, graph) {
+				t.Error(difference)
+			}
 		})
 	}
 }
 
 func runPromtool(t *testing.T, promtool string, files ...string) {
 	t.Helper()
+	if out, err := promtoolOutput(t, promtool, files); err != nil {
+		t.Errorf("promtool test rules: %v\n%s", err, out)
+	}
+}
+
+var promtoolProgress = regexp.MustCompile(`(?m)^(Unit Testing:.*|  SUCCESS|  FAILED:|)\n`)
+
+// promtoolOutput runs test files, and returns what promtool prints about their failures.
+func promtoolOutput(t *testing.T, promtool string, files []string) (string, error) {
 	cmd := exec.CommandContext(t.Context(), promtool, append([]string{"test", "rules"}, files...)...)
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // the tests run in parallel themselves, and garbage collection takes a fifth of their time
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("promtool test rules: %v\n%s", err, regexp.MustCompile(`(?m)^(Unit Testing:.*|  SUCCESS|)\n`).ReplaceAll(out, nil))
-	}
+	// The tests run in parallel themselves, and garbage collection takes a fifth of their time.
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
+	out, err := cmd.CombinedOutput()
+	return promtoolProgress.ReplaceAllString(string(out), ""), err
 }
 
-// A testFile is a file for promtool. A case is of the type C.
-type testFile[C yaml.Node | promtoolCase] struct {
-	Rules []string       `yaml:"rule_files"`
-	Step  model.Duration `yaml:"evaluation_interval"`
-	Order []string       `yaml:"group_eval_order"`
-	Tests []C            `yaml:"tests"`
-}
-
-// splitByRules writes a file for each case of a test file, with its own rules.
-func splitByRules(t *testing.T, name string, graph []*ruleNode) (files []string) {
+// rulesOfCase returns those of the loaded rules on which the checks of a case depend.
+func rulesOfCase(t *testing.T, c promtoolCase, loaded []*ruleNode, order []string) []Group {
 	t.Helper()
-	text, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
+	var wanted, withTexts []*ruleNode
+	for _, check := range c.Alerts {
+		rules := slices.DeleteFunc(slices.Clone(loaded), func(r *ruleNode) bool { return r.Alert != check.Name })
+		if len(rules) == 0 {
+			t.Errorf("%s: rule_files have no alert %s: run make rules, or add its file", c.Name, check.Name)
+		}
+		wanted = append(wanted, rules...)
+		if slices.ContainsFunc(check.Expected, func(a testedAlert) bool { return len(a.Texts) > 0 }) {
+			withTexts = append(withTexts, rules...)
+		}
 	}
-	documents, invalid := yamlfile.Documents(text)
-	if invalid != nil {
-		t.Fatal(invalid)
-	}
-	root, invalid := yamlfile.Flatten(documents[0])
-	if invalid != nil {
-		t.Fatal(invalid)
-	}
-	var whole testFile[yaml.Node]
-	if err := root.Decode(&whole); err != nil {
-		t.Fatal(err)
+	for _, r := range withTexts {
+		wanted = append(wanted, r.inTexts...)
 	}
 
-	loaded := inFiles(t, graph, whole.Rules)
-	for _, test := range whole.Tests {
-		checked, read := checkedBy(t, test, loaded)
-		needed := neededFor(loaded, slices.Concat(checked, read))
-		if os.Getenv("QUORATE_SOAK") != "" {
-			needed = loaded
-		}
-		files = append(files, writeTest(t, groupsOf(needed, checked, whole.Order), whole.Step, test))
+	for _, check := range c.Checks {
+		var query ruleNode
+		query.read(parseQuery(t, check.Expr), loaded)
+		wanted = slices.Concat(wanted, query.records, query.alerts)
 	}
-	return files
+
+	if os.Getenv("QUORATE_SOAK") != "" {
+		wanted = loaded
+	}
+	return groupsOf(neededFor(loaded, wanted), withTexts, order)
+}
+
+func parseQuery(t *testing.T, query string) parser.Expr {
+	t.Helper()
+	tree, err := parser.NewParser(parser.Options{}).ParseExpr(query)
+	if err != nil {
+		t.Fatalf("%s: %v", query, err)
+	}
+	return tree
 }
 
 // inFiles returns the rules of the files that a test names.
@@ -102,40 +112,6 @@ func inFiles(t *testing.T, graph []*ruleNode, patterns []string) []*ruleNode {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool { return !slices.Contains(names, r.file) })
-}
-
-// checkedBy returns the alerts whose texts a case checks, and the rules that these texts and its expressions read.
-func checkedBy(t *testing.T, test yaml.Node, loaded []*ruleNode) (checked, read []*ruleNode) {
-	t.Helper()
-	var checks struct {
-		Alerts      []struct{ Alertname string } `yaml:"alert_rule_test"`
-		Expressions []struct{ Expr string }      `yaml:"promql_expr_test"`
-	}
-	if err := test.Decode(&checks); err != nil {
-		t.Fatal(err)
-	}
-
-	var names []string
-	for _, check := range checks.Alerts {
-		names = append(names, check.Alertname)
-	}
-	for _, r := range loaded {
-		if slices.Contains(names, r.Alert) {
-			checked = append(checked, r)
-			read = append(read, r.inTexts...)
-		}
-	}
-
-	for _, check := range checks.Expressions {
-		tree, err := parser.NewParser(parser.Options{}).ParseExpr(check.Expr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var query ruleNode
-		query.read(tree, loaded)
-		read = slices.Concat(read, query.records, query.alerts)
-	}
-	return checked, read
 }
 
 // neededFor returns those of the loaded rules that are wanted, or that a wanted one reads, also through others.
@@ -170,6 +146,15 @@ func groupsOf(rules, withTexts []*ruleNode, order []string) []Group {
 
 	slices.SortStableFunc(groups, func(a, b Group) int { return slices.Index(order, a.Name) - slices.Index(order, b.Name) })
 	return groups
+}
+
+// writeCase is writeTest for one case. It leaves out the recording rules that have no input in this case.
+func writeCase(t *testing.T, groups []Group, step model.Duration, c promtoolCase) string {
+	t.Helper()
+	if os.Getenv("QUORATE_SOAK") == "" {
+		groups = withoutIdleRecords(t, groups, c.Input)
+	}
+	return writeTest(t, groups, step, c)
 }
 
 // writeTest writes the rules and a test file for them, and returns the name of that.

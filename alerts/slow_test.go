@@ -42,10 +42,13 @@ func TestSlowEvaluationSilencesNoCriticalAlert(t *testing.T) {
 					continue // the test itself shows it
 				}
 				groups := groupsOf(neededFor(inFiles(t, graph, f.rules), []*ruleNode{alert}), nil, f.order)
-				tests = append(tests, writeTest(t, groups, model.Duration(slowInterval), f.slowly(t, alert.Alert)))
+				tests = append(tests, writeCase(t, groups, model.Duration(slowInterval), f.slowly(t, alert.Alert)))
 			}
 			if len(tests) > 0 {
 				runPromtool(t, promtool, tests...)
+			}
+			if t.Failed() {
+				t.Log("The alert does not fire with one sample in a minute. Widen its ranges in alerts/source.")
 			}
 		})
 	}

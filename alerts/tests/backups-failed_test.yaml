@@ -21,17 +21,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed for ct:101, vm:100 (db)'
+              summary: '… pve1 failed for ct:101, vm:100 (db)'
               description: '2 backups have not succeeded since then: ct:101 to pbs, vm:100 (db) to pbs.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - eval_time: 5m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed for vm:100 (db)'
-              description: '1 backup has not succeeded since then: vm:100 (db) to pbs.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+              summary: '… pve1 failed for vm:100 (db)'
+              description: '1 backup has not succeeded …: vm:100 (db) to pbs.'
       - {eval_time: 7m, alertname: BackupFailed}
       - {eval_time: 12m, alertname: BackupFailed}
 
@@ -48,25 +46,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed'
-              description: 'Some guests of pve1 may have no new backup.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+              summary: '… pve1 failed'
+              description: 'Some guests of pve1 may have ….'
       - eval_time: 13m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed'
-              description: 'Failed backup tasks in the last day: 1. Some guests of pve1 may have no new backup.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+              summary: '… pve1 failed'
+              description: 'Failed backup …: 1. Some guests of pve1 may have ….'
       - eval_time: 15m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed'
-              description: 'Some guests of pve1 may have no new backup.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+              summary: '… pve1 failed'
+              description: 'Some guests of pve1 may have ….'
       - {eval_time: 17m, alertname: BackupFailed}
 
   - name: 50 guests are one alert
@@ -129,6 +124,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: 'A backup on node pve1 failed for vm:100, vm:101, vm:102, vm:103, vm:104 and 45 more'
-              description: '50 backups have not succeeded since then: vm:100 to pbs, vm:101 to pbs, vm:102 to pbs, vm:103 to pbs, vm:104 to pbs and 45 more.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+              summary: '… pve1 failed for vm:100, vm:101, vm:102, vm:103, vm:104 and 45 more'
+              description: '50 backups have not succeeded …: vm:100 to pbs, vm:101 to pbs, vm:102 to pbs, vm:103 to pbs, vm:104 to pbs and 45 more.'

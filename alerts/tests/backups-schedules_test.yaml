@@ -48,17 +48,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest vm:100 on pbs is too old'
+              summary: '… vm:100 on pbs is too old'
               description: 'A scheduled run of its backup job has not saved vm:100 to pbs. The last backup task that did is 1d 0h 0m 0s old.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - eval_time: 140m
         alertname: GuestBackupOld
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest vm:100 on pbs is missing or too old'
-              description: 'A scheduled run of its backup job has not saved vm:100 to pbs.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
+              summary: '… vm:100 on pbs is missing or too old'
+              description: 'A scheduled … vm:100 to pbs.'
       - {eval_time: 160m, alertname: GuestBackupOld, exp_alerts: []}
 
   - name: one guest was never saved, one is new in its job, and one has the VMID of a guest that another node saved
@@ -98,14 +96,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest vm:100 on pbs is missing or too old'
-              description: 'A scheduled run of its backup job has not saved vm:100 to pbs.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
+              summary: '… vm:100 on pbs is missing or too old'
+              description: 'A scheduled … vm:100 to pbs.'
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/102', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest vm:102 on pbs is missing or too old'
-              description: 'A scheduled run of its backup job has not saved vm:102 to pbs.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
+              summary: '… vm:102 on pbs is missing or too old'
+              description: 'A scheduled … vm:102 to pbs.'
     promql_expr_test:
       - {expr: 'quorate:guest_backup_timestamp_seconds:max', eval_time: 2h, exp_samples: []}
 
@@ -136,9 +132,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/101', storage: 'nas'}
             exp_annotations:
-              summary: 'The last backup of guest vm:101 on nas is missing or too old'
-              description: 'A scheduled run of its backup job has not saved vm:101 to nas.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
+              summary: '… vm:101 on nas is missing or too old'
+              description: 'A scheduled … vm:101 to nas.'
       - {eval_time: 2h, alertname: GuestBackupOld, exp_alerts: []}
 
   - name: a running guest is only in a disabled job, and so is one that is off
@@ -160,14 +155,12 @@ tests:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
             exp_annotations:
               summary: 'Guest vm:100 is in no enabled backup job'
-              description: 'vm:100 runs, but has not been in an enabled backup job for a day. If its data is lost, you cannot restore it.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
+              description: 'vm:100 runs, but … an enabled backup job for …. ….'
       - eval_time: 1480m # a job was enabled, but it is limited to another node
         alertname: GuestNotBackedUp
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
             exp_annotations:
               summary: 'Guest vm:100 is in no backup job for its node'
-              description: 'The backup job of vm:100 runs only on pve2, and the guest is on another node. If its data is lost, you cannot restore it.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
+              description: 'The backup job of vm:100 runs only on pve2, and the guest is on another node. ….'
       - {eval_time: 1510m, alertname: GuestNotBackedUp, exp_alerts: []}

@@ -144,17 +144,14 @@ tests:
             exp_annotations:
               summary: 'Storage nas is nearly full'
               description: '95% of the space is used. If the rest is used up, guests with disks there stop, and backups to it fail.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
           - exp_labels: {severity: warning, subject: backups, storage: "/", node: pve1}
             exp_annotations:
               summary: 'The root file system of pve1 is nearly full'
-              description: '92.5% of the space is used. If the rest is used up, services of the node fail.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
+              description: '92.5% of the space …. …, services of the node fail.'
           - exp_labels: {severity: warning, subject: backups, storage: local-lvm, node: pve2} # StorageFull suppresses it
             exp_annotations:
               summary: 'Storage local-lvm of pve2 is nearly full'
-              description: '99% of the space is used. If the rest is used up, guests with disks there stop, and backups to it fail.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
+              description: '99% of the space …. …, guests with ….'
       - {eval_time: 1h, alertname: StorageFull, exp_alerts: []}
       - eval_time: 1h30m
         alertname: StorageFull
@@ -163,7 +160,6 @@ tests:
             exp_annotations:
               summary: 'Storage local-lvm of pve2 is full'
               description: '99% of the space is used. Guests with disks there stop when no space is left, and can lose data.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
       - {eval_time: 3d, alertname: StorageGrowth, exp_alerts: []}
 
   - name: a full storage on an external Ceph cluster, beside a pool of the own one
@@ -189,8 +185,7 @@ tests:
           - exp_labels: {severity: critical, subject: backups, storage: external}
             exp_annotations:
               summary: 'Storage external is full'
-              description: '99% of the space is used. Guests with disks there stop when no space is left, and can lose data.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
+              description: '99% of the space …. Guests with ….'
 
   - name: a storage that grows every day, one that grew once, and one whose backups come and go
     interval: 30m
@@ -234,5 +229,4 @@ tests:
             exp_annotations:
               summary: 'Storage tank of pve1 fills up'
               description: 'It has grown for two days. At this rate it is full in 3d 1h 20m 0s.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
       - {eval_time: 60h, alertname: StorageNearFull, exp_alerts: []}

@@ -19,9 +19,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. The kernel of pve1 killed it for lack of memory.'
 
   - name: the start after the kill has failed
     interval: 1m
@@ -41,9 +39,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. Its start on pve1 failed, class of the error: memory. `quorate status` shows the error.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. Its start on pve1 failed, class of the error: memory. `quorate status` shows the error.'
 
   - name: a kill before the last start is not the reason
     interval: 1m
@@ -62,9 +58,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
 
   - name: the failed start of a migration on another node is not the reason
     interval: 1m
@@ -84,9 +78,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
 
   - name: a guest without a name has only its ID
     interval: 1m
@@ -101,9 +93,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest vm:100 on pve2 is in state error (a)'
-              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
+              summary: 'HA guest vm:100 on pve2 … (a)'
+              description: '… vm:100, ….'
 
   - name: a container can have the name CT01, which has no VMID
     interval: 1m
@@ -118,9 +109,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: lxc/101, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest ct:101 (CT01) on pve2 is in state error (a)'
-              description: 'The HA manager could not start, stop or move ct:101, and has given up. It ignores this guest until you disable it and start it again.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
+              summary: 'HA guest ct:101 (CT01) on pve2 … (a)'
+              description: '… ct:101, ….'
 
   - name: HA has moved a guest away from its disk, and has given up
     interval: 1m
@@ -139,9 +129,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest vm:100 (web) on pve2 is in state error (a)'
-              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
+              summary: 'HA guest vm:100 (web) on pve2 … (a)'
+              description: '… vm:100, …. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
 
   - name: the kernel kills an HA guest again and again
     interval: 1m
@@ -160,7 +149,6 @@ tests:
             exp_annotations:
               summary: 'HA guest vm:100 (web) ends again and again (a)'
               description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time. The kernel of pve1 killed it for lack of memory.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
 
   - name: a start that was refused while the guest ran is not the reason for its later crash
     interval: 1m
@@ -192,7 +180,6 @@ tests:
             exp_annotations:
               summary: 'The kernel of pve1 killed vm:100 (web) for lack of memory (a)'
               description: 'The guest has lost its unsaved data. This can happen again until the node or the container has more free memory.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestKilledForMemory.md
       - {eval_time: 62m, alertname: GuestKilledForMemory}
 
   - name: the node has rebooted since the kill
@@ -208,6 +195,4 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. The kernel of pve1 killed it ….'

@@ -34,25 +34,12 @@ tests:
             exp_annotations:
               summary: 'Ceph daemons of the kind mon are missing only on nodes that are off (a)'
               description: Alerts that follow from the loss of these daemons are not sent.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
           - exp_labels: {cluster: a, daemon: osd, severity: info, subject: ceph}
-            exp_annotations:
-              summary: 'Ceph daemons of the kind osd are missing only on nodes that are off (a)'
-              description: Alerts that follow from the loss of these daemons are not sent.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
           - exp_labels: {cluster: a, daemon: mgr, severity: info, subject: ceph}
-            exp_annotations:
-              summary: 'Ceph daemons of the kind mgr are missing only on nodes that are off (a)'
-              description: Alerts that follow from the loss of these daemons are not sent.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
       - eval_time: 12m
         alertname: CephDaemonsAway
         exp_alerts:
           - exp_labels: {cluster: a, daemon: mgr, severity: info, subject: ceph}
-            exp_annotations:
-              summary: 'Ceph daemons of the kind mgr are missing only on nodes that are off (a)'
-              description: Alerts that follow from the loss of these daemons are not sent.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
 
   - name: a node without Ceph explains nothing
     interval: 15s

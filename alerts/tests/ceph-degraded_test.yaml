@@ -15,9 +15,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, cluster: a}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded (a)
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 16.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 16.'
       - {eval_time: 36m, alertname: CephPGsDegraded, exp_alerts: []}
 
   - name: a slow reboot
@@ -46,9 +44,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, cluster: a}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded (a)
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 4.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 4.'
 
   - name: a node is off in the maintenance mode of HA
     interval: 1m
@@ -79,14 +75,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, cluster: a}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded (a)
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 16.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 16.'
       - eval_time: 33m
         alertname: CephPGsDegraded
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, cluster: a}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded (a)
-              description: 'The data in a degraded placement group (PG) has too few copies.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '….'

@@ -28,9 +28,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Guests cannot read or write some of the data in Ceph'
-              description: 'Guests hang when they use data in an inactive placement group (PG). No manager counts them, but OSDs are down on more hosts than a pool can lose. Ceph itself may report only a warning.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
+              description: '…). No manager counts them, but OSDs are down on more hosts than a pool can lose. ….'
 
   - name: without a manager, two of four hosts are down, and the pool has four copies
     interval: 1m

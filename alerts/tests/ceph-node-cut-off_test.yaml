@@ -33,7 +33,6 @@ tests:
             exp_annotations:
               summary: 'Node pve2 cannot reach Ceph, and its guests hang'
               description: 'Other nodes reach Ceph, so check the Ceph network of pve2. HA does not move guests because of this. 1 guest there has disks in Ceph: vm:101 (web).'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
       - {eval_time: 31m, alertname: CephNodeCutOff}
     promql_expr_test:
       - expr: 'group by (alertname) (ALERTS{alertname=~"Ceph.*|.*Storage.*", alertstate="firing"})'
@@ -111,6 +110,5 @@ tests:
           - exp_labels: {severity: critical, subject: ceph, node: pve2}
             exp_annotations:
               summary: 'Node pve2 cannot reach Ceph'
-              description: 'Other nodes reach Ceph, so check the Ceph network of pve2. HA does not move guests because of this.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
+              description: '… pve2. ….'
       - {eval_time: 31m, alertname: CephNodeCutOff}

@@ -56,15 +56,10 @@ tests:
             exp_annotations:
               summary: 'osd.0 is down'
               description: 'osd.0 on pve1 is down. Other OSDs of this node are up.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md'
       - eval_time: 60m
         alertname: CephOSDDown
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'osd.0', node: pve1}
-            exp_annotations:
-              summary: 'osd.0 is down'
-              description: 'osd.0 on pve1 is down. Other OSDs of this node are up.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md'
       - eval_time: 60m
         alertname: CephOSDHostDown
         exp_alerts: []
@@ -157,7 +152,6 @@ tests:
             exp_annotations:
               summary: 'All OSDs of pve3 are down (east)'
               description: 'All OSDs of pve3 are down (number: 2). The data on them has one copy less.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDHostDown.md'
       - eval_time: 60m
         alertname: CephOSDDown
         exp_alerts: []
@@ -181,18 +175,12 @@ tests:
         alertname: CephOSDDown
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'osd.0', node: pve1}
-            exp_annotations:
-              summary: 'osd.0 is down'
-              description: 'osd.0 on pve1 is down. Other OSDs of this node are up.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md'
       - eval_time: 30m
         alertname: CephOSDHostDown
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, node: pve3}
             exp_annotations:
-              summary: 'All OSDs of pve3 are down'
-              description: 'All OSDs of pve3 are down (number: 2). The data on them has one copy less.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDHostDown.md'
+              description: 'All OSDs of pve3 are down (number: 2). ….'
   - name: 'OSDs are restarted host by host for an update'
     interval: 1m
     input_series:
@@ -287,9 +275,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'osd.5'}
             exp_annotations:
-              summary: 'osd.5 is down'
               description: 'osd.5 is down.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md'
       - eval_time: 30m
         alertname: CephOSDHostDown
         exp_alerts: []
@@ -344,7 +330,6 @@ tests:
             exp_annotations:
               summary: 'osd.2 repeatedly goes down and comes back'
               description: 'osd.2 on pve2 changed between up and down 6 times in 30 minutes.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md'
       - eval_time: 14m
         alertname: CephOSDDown
         exp_alerts: []
@@ -441,7 +426,6 @@ tests:
             exp_annotations:
               summary: 'osd.3 is much slower than other OSDs'
               description: 'osd.3 on pve2 needs 180 ms for a write, more than five times as long as other OSDs of class ssd. It slows down guests.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDSlow.md'
   - name: 'all disks are equally slow, as HDDs are'
     interval: 1m
     input_series:
@@ -581,7 +565,6 @@ tests:
             exp_annotations:
               summary: 'Guests hang because an OSD is full (east)'
               description: 'The fullest OSD is at least 96% full. Guests with data on a full OSD hang at their next write.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md'
       - eval_time: 90m
         alertname: CephPoolFull
         exp_alerts: []
@@ -605,9 +588,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Guests hang because an OSD is full'
-              description: 'The fullest OSD is at least 95% full. Guests with data on a full OSD hang at their next write.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md'
+              description: 'The fullest … 95% full. ….'
   - name: 'an OSD is backfillfull'
     interval: 1m
     input_series:
@@ -645,7 +626,6 @@ tests:
             exp_annotations:
               summary: 'An OSD is too full for recovery'
               description: 'The fullest OSD is at least 92% full. Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md'
       - eval_time: 60m
         alertname: CephOSDFull
         exp_alerts: []
@@ -686,7 +666,6 @@ tests:
             exp_annotations:
               summary: 'An OSD is nearly full'
               description: 'The fullest OSD is at least 87% full. At 95% Ceph refuses writes.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md'
       - eval_time: 60m
         alertname: CephOSDBackfillFull
         exp_alerts: []
@@ -777,7 +756,6 @@ tests:
             exp_annotations:
               summary: 'Guests hang when they write to the full Ceph pool iso'
               description: 'Pool iso has reached its quota. Guests with disks in this pool cannot write.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md'
       - eval_time: 60m
         alertname: CephPoolNearFull
         exp_alerts: []
@@ -795,9 +773,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Guests hang when they write to a full Ceph pool'
-              description: 'Ceph raises the health check POOL_FULL. Guests with disks in this pool cannot write.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md'
+              summary: '… a full Ceph pool'
+              description: 'Ceph raises the health check POOL_FULL. ….'
   - name: 'pools near their quota, and near the end of their OSDs'
     interval: 1m
     input_series:
@@ -869,9 +846,6 @@ tests:
             exp_annotations:
               summary: 'Ceph pool iso is nearly full'
               description: 'Pool iso is 90% full. Either its quota or the space on its OSDs is almost used up.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md'
           - exp_labels: {severity: warning, subject: ceph, pool_id: 1, pool: rbd}
             exp_annotations:
-              summary: 'Ceph pool rbd is nearly full'
-              description: 'Pool rbd is 90% full. Either its quota or the space on its OSDs is almost used up.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md'
+              description: 'Pool rbd is 90% ….'

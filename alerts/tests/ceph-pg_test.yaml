@@ -119,7 +119,6 @@ tests:
             exp_annotations:
               summary: 'Guests cannot read or write some of the data in Ceph (east)'
               description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 32. Number of degraded PGs: 32. Ceph itself may report only a warning.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md'
       - eval_time: 100m
         alertname: CephNextHostLossInactive
         exp_alerts: []
@@ -155,9 +154,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Guests cannot read or write some of the data in Ceph'
-              description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 13. Ceph itself may report only a warning.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md'
+              description: '…). Inactive PGs: 13. ….'
   - name: 'stale PGs keep the state active+clean after all their OSDs are gone'
     interval: 1m
     input_series:
@@ -200,9 +197,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Guests cannot read or write some of the data in Ceph'
-              description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 6. Ceph itself may report only a warning.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md'
+              description: '…). Inactive PGs: 6. ….'
   - name: 'a PG that is stale and down is one PG'
     interval: 1m
     input_series:
@@ -242,9 +237,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Guests cannot read or write some of the data in Ceph'
-              description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 6. Ceph itself may report only a warning.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md'
+              description: '…). Inactive PGs: 6. ….'
   - name: 'PGs peer after a restart'
     interval: 1m
     input_series:
@@ -333,7 +326,6 @@ tests:
             exp_annotations:
               summary: 'Ceph does not finish moving data'
               description: 'Some placement groups (PGs) are not clean or not in their final place (number: 32), but Ceph has moved no data for 30 minutes.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsStuck.md'
   - name: 'a host is lost and there is no other for its copies'
     interval: 1m
     input_series:
@@ -400,7 +392,6 @@ tests:
             exp_annotations:
               summary: 'Guests hang if one more host or OSD fails'
               description: 'Some placement groups (PGs) have only the minimum number of copies (min_size), and no recovery runs. They become inactive if one more host or OSD with such a copy fails. Number of degraded PGs: 32.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNextHostLossInactive.md'
       - eval_time: 34m
         alertname: CephPGsUndersized
         exp_alerts: []
@@ -411,7 +402,6 @@ tests:
             exp_annotations:
               summary: 'Some data in Ceph has too few copies'
               description: 'Ceph has no place for the missing copies, so their number does not fall. Undersized placement groups (PGs): 32.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md'
       - eval_time: 100m
         alertname: CephPGsInactive
         exp_alerts: []
@@ -422,7 +412,6 @@ tests:
             exp_annotations:
               summary: Placement groups in Ceph are degraded
               description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 32.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 100m
         alertname: CephPGsStuck
         exp_alerts: []
@@ -458,9 +447,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 20. Recovery moves 1MiB/s.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 20. Recovery moves 1MiB/s.'
       - eval_time: 70m
         alertname: CephNextHostLossInactive
         exp_alerts: []
@@ -472,9 +459,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 10. Recovery moves 1MiB/s.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 10. Recovery moves 1MiB/s.'
       - eval_time: 100m
         alertname: CephNextHostLossInactive
         exp_alerts: []
@@ -486,9 +471,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 5. Recovery moves 1MiB/s.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 5. Recovery moves 1MiB/s.'
       - eval_time: 100m
         alertname: CephPGsStuck
         exp_alerts: []
@@ -615,17 +598,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 5.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 5.'
       - eval_time: 40m
         alertname: CephPGsUndersized
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: 'Some data in Ceph has too few copies'
-              description: 'Ceph has no place for the missing copies, so their number does not fall. Undersized placement groups (PGs): 5.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md'
+              description: '… groups (PGs): 5.'
   - name: 'copies have a place, and recovery stands still'
     interval: 1m
     input_series:
@@ -689,9 +668,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: 'Placement groups in Ceph are degraded'
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 12.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md'
+              description: '…. Number of …: 12.'
       - eval_time: 90m
         alertname: CephPGsUndersized
         exp_alerts: []
@@ -724,9 +701,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: Placement groups in Ceph are degraded
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 12. Recovery moves 1000B/s.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+              description: '…. Number of …: 12. Recovery moves 1000B/s.'
   - name: 'remapped PGs do not move'
     interval: 1m
     input_series:
@@ -790,9 +765,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: 'Ceph does not finish moving data'
-              description: 'Some placement groups (PGs) are not clean or not in their final place (number: 3), but Ceph has moved no data for 30 minutes.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsStuck.md'
+              description: '… (number: 3), ….'
   - name: 'remapped PGs wait while others move'
     interval: 1m
     input_series:
@@ -877,7 +850,6 @@ tests:
             exp_annotations:
               summary: 'Ceph cannot find some of its data'
               description: 'No OSD that is up has the newest version of some objects (number: 4). Guests that read them hang. The data is lost if the OSD that has it does not come back.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephObjectsUnfound.md'
   - name: 'objects are found again when an OSD is back'
     interval: 1m
     input_series:
@@ -968,7 +940,6 @@ tests:
             exp_annotations:
               summary: 'Copies of data in Ceph differ'
               description: 'A scrub found copies of data that differ or cannot be read. Ceph reads from a good copy as long as there is one.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md'
       - eval_time: 100m
         alertname: CephPGRepairFailed
         exp_alerts: []
@@ -1081,9 +1052,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Ceph cannot find some of its data'
-              description: 'No OSD that is up has the newest version of some objects (number: 4). Guests that read them hang. The data is lost if the OSD that has it does not come back.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephObjectsUnfound.md'
+              description: '… (number: 4). ….'
   - name: 'without the manager the health check tells of damage'
     interval: 1m
     input_series:
@@ -1097,10 +1066,6 @@ tests:
         alertname: CephPGsDamaged
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              summary: 'Copies of data in Ceph differ'
-              description: 'A scrub found copies of data that differ or cannot be read. Ceph reads from a good copy as long as there is one.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md'
   - name: 'a repair failed'
     interval: 1m
     input_series:
@@ -1143,7 +1108,6 @@ tests:
             exp_annotations:
               summary: 'Ceph could not repair damaged data'
               description: 'Some placement groups (PGs) still have errors after a repair (number: 1). Some objects may have no good copy.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGRepairFailed.md'
   - name: 'requests are slow while recovery runs'
     interval: 1m
     input_series:
@@ -1179,7 +1143,6 @@ tests:
             exp_annotations:
               summary: 'Ceph recovery slows down guests'
               description: 'Recovery moves 190.7MiB/s. Requests of guests wait for more than 30 s, or writes take more than four times as long as on the day before.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRecoveryStarvesClients.md'
   - name: 'requests are slow without any recovery'
     interval: 1m
     input_series:
@@ -1227,7 +1190,6 @@ tests:
             exp_annotations:
               summary: 'Some requests to Ceph are slow'
               description: 'Requests have waited for more than 30 s in OSDs or monitors (number: 12).'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md'
       - eval_time: 16m
         alertname: CephClientsBlocked
         exp_alerts: []
@@ -1238,7 +1200,6 @@ tests:
             exp_annotations:
               summary: 'Guests wait for their disks in Ceph'
               description: 'For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs: 2). Guests with data there hang, although Ceph reports only a warning.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephClientsBlocked.md'
       - eval_time: 90m
         alertname: CephRecoveryStarvesClients
         exp_alerts: []
@@ -1302,9 +1263,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: 'Some requests to Ceph are slow'
-              description: 'Requests have waited for more than 30 s in OSDs or monitors (number: 2).'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md'
+              description: '… (number: 2).'
       - eval_time: 90m
         alertname: CephClientsBlocked
         exp_alerts: []

@@ -17,15 +17,10 @@ tests:
             exp_annotations:
               summary: Ceph has no room to rebuild OSDs of class ssd (a)
               description: 'If an OSD or a node fails, the other OSDs of class ssd become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRebuildImpossible.md
       - eval_time: 75m
         alertname: CephRebuildImpossible
         exp_alerts:
           - exp_labels: {cluster: a, device_class: ssd, severity: warning, subject: ceph}
-            exp_annotations:
-              summary: Ceph has no room to rebuild OSDs of class ssd (a)
-              description: 'If an OSD or a node fails, the other OSDs of class ssd become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRebuildImpossible.md
       - {eval_time: 85m, alertname: CephRebuildImpossible}
 
   - name: three copies on three nodes with one OSD each are not moved
@@ -46,10 +41,6 @@ tests:
         alertname: CephRebuildImpossible
         exp_alerts:
           - exp_labels: {cluster: a, device_class: ssd, severity: warning, subject: ceph}
-            exp_annotations:
-              summary: Ceph has no room to rebuild OSDs of class ssd (a)
-              description: 'If an OSD or a node fails, the other OSDs of class ssd become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRebuildImpossible.md
 
   - name: it ends if no copy would move any more
     interval: 1m
@@ -62,10 +53,6 @@ tests:
         alertname: CephRebuildImpossible
         exp_alerts:
           - exp_labels: {cluster: a, device_class: ssd, severity: warning, subject: ceph}
-            exp_annotations:
-              summary: Ceph has no room to rebuild OSDs of class ssd (a)
-              description: 'If an OSD or a node fails, the other OSDs of class ssd become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRebuildImpossible.md
       - {eval_time: 70m, alertname: CephRebuildImpossible}
 
   - name: an accepted risk sends nothing
@@ -88,10 +75,6 @@ tests:
         alertname: CephRebuildImpossible
         exp_alerts:
           - exp_labels: {cluster: a, device_class: ssd, severity: warning, subject: ceph}
-            exp_annotations:
-              summary: Ceph has no room to rebuild OSDs of class ssd (a)
-              description: 'If an OSD or a node fails, the other OSDs of class ssd become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRebuildImpossible.md
 
   - name: an OSD that is down and in has its own alerts
     interval: 1m

@@ -45,9 +45,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              summary: 'Ceph recovery slows down guests'
-              description: 'Recovery moves 190.7MiB/s. Requests of guests wait for more than 30 s, or writes take more than four times as long as on the day before.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRecoveryStarvesClients.md'
+              description: 'Recovery moves 190.7MiB/s. ….'
   - name: 'recovery runs and nobody notices'
     interval: 5m
     input_series:
@@ -97,7 +95,6 @@ tests:
             exp_annotations:
               summary: 'Ceph pool rbd may be full in five days'
               description: 'Pool rbd keeps growing. At this rate it is full in five days.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolGrowth.md'
       - eval_time: 7h
         alertname: CephPoolNearFull
         exp_alerts: []

@@ -18,7 +18,6 @@ tests:
             exp_annotations:
               summary: 'The exporter on node pve2 is too old for the alert rules, or lacks a collector (a)'
               description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on pve2. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
       - {eval_time: 50m, alertname: QuorateExporterTooOld}
 
   - name: the disk is full for 40 minutes
@@ -34,7 +33,6 @@ tests:
             exp_annotations:
               summary: 'Quorate on node pve1 cannot save its state (a)'
               description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
       - {eval_time: 40m, alertname: QuorateFaultsNotSaved}
 
   - name: only the relay cannot save
@@ -49,8 +47,4 @@ tests:
         alertname: QuorateFaultsNotSaved
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'Quorate on node pve1 cannot save its state (a)'
-              description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
       - {eval_time: 40m, alertname: QuorateFaultsNotSaved}

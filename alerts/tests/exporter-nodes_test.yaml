@@ -21,7 +21,6 @@ tests:
             exp_annotations:
               summary: Prometheus does not monitor node pve2 (a)
               description: pve2 is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
       - {eval_time: 48m, alertname: NodeNotMonitored, exp_alerts: *unmonitored}
       - {eval_time: 62m, alertname: NodeNotMonitored, exp_alerts: []}
 

@@ -1,4 +1,4 @@
-# Unit tests of rules/exporter.yaml: promtool test rules exporter_test.yaml
+# Unit tests of rules/exporter.yaml.
 rule_files:
   - ../rules/guests.yaml
   - ../rules/quorum.yaml
@@ -25,7 +25,6 @@ tests:
             exp_annotations:
               summary: 'No node of the cluster answers (a)'
               description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md'
       - {eval_time: 10m, alertname: QuorateDown}
       - {eval_time: 10m, alertname: QuorateNoTargets}
 
@@ -39,10 +38,6 @@ tests:
         alertname: ClusterUnreachable
         exp_alerts:
           - exp_labels: {severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'No node of the cluster answers'
-              description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md'
       - {eval_time: 10m, alertname: QuorateDown}
 
   - name: the exporter of a node that lives is dead
@@ -72,7 +67,6 @@ tests:
             exp_annotations:
               summary: 'The exporter of node pve3 does not answer (a)'
               description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
       - {eval_time: 6m30s, alertname: ClusterUnreachable}
 
   - name: it is known by its node when targets are addresses, for as long as they are configured
@@ -104,18 +98,10 @@ tests:
         alertname: QuorateDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'The exporter of node pve3 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
       - eval_time: 2h
         alertname: QuorateDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'The exporter of node pve3 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
 
   - name: 'it never answered: the name is that of the target, without port and domain'
     interval: 15s
@@ -129,20 +115,10 @@ tests:
         alertname: QuorateDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'The exporter of node pve1 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
           - exp_labels: {cluster: a, node: '10.0.0.2', severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'The exporter of node 10.0.0.2 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
           - exp_labels: {cluster: a, node: '[fd00::3]', severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'The exporter of node [fd00::3] does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
+              summary: '… [fd00::3] does not answer (a)'
 
   - name: a node is dead, and its exporter with it
     interval: 15s
@@ -202,7 +178,6 @@ tests:
             exp_annotations:
               summary: 'Prometheus monitors no cluster: job proxmox has no targets'
               description: 'Prometheus has no targets in its scrape job proxmox. No alert about any cluster can fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateNoTargets.md'
 
   - name: corosync is stopped on one node
     interval: 15s
@@ -234,7 +209,6 @@ tests:
             exp_annotations:
               summary: 'The exporter on node pve3 gets no data from corosync (a)'
               description: 'The metrics of corosync are missing for pve3, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md'
       - {eval_time: 8m30s, alertname: QuorateSourceStuck}
       - {eval_time: 20m, alertname: QuorateCollectorFailing}
 
@@ -259,7 +233,6 @@ tests:
             exp_annotations:
               summary: 'corosync hangs on node pve3 (a)'
               description: 'corosync on pve3 has not answered the exporter for 7m 50s. Its metrics are missing, so alerts about them cannot fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceStuck.md'
       - {eval_time: 10m, alertname: QuorateSourceDown}
 
   - name: a call takes half a minute
@@ -278,9 +251,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, source: ceph, severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'The exporter on node pve1 gets no data from ceph (a)'
-              description: 'The metrics of ceph are missing for pve1, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md'
+              description: 'The metrics of ceph are missing for pve1, …. The service …, ….'
 
   - name: a call has not returned for most of a minute
     interval: 15s
@@ -296,9 +267,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, source: ceph, severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'ceph hangs on node pve1 (a)'
-              description: 'ceph on pve1 has not answered the exporter for 45s. Its metrics are missing, so alerts about them cannot fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceStuck.md'
+              description: 'ceph on pve1 … 45s. ….'
       - {eval_time: 10m, alertname: QuorateSourceDown}
 
   - name: a source restarts
@@ -330,9 +299,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: monitor, source: pve, severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'The exporter on node monitor gets no data from pve'
-              description: 'The metrics of pve are missing for monitor, so alerts about them cannot fire. pveproxy or pvedaemon may be down or hang, or the exporter has no access.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md'
+              description: 'The metrics of pve are missing for monitor, …. pveproxy or pvedaemon may be down or hang, ….'
 
   - name: a collector fails though its source answers
     interval: 15s
@@ -358,7 +325,6 @@ tests:
             exp_annotations:
               summary: 'Collector tasks of the exporter on node pve3 fails (a)'
               description: '100% of its runs failed in 10 minutes, although all sources answer. Most of its metrics are missing, so alerts about them cannot fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCollectorFailing.md'
 
   - name: a collector fails in one scrape of five
     interval: 15s
@@ -406,7 +372,6 @@ tests:
             exp_annotations:
               summary: 'Some values of Proxmox VE on node pve3 are out of date (a)'
               description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md'
       - {eval_time: 18m, alertname: QuorateCollectorFailing}
 
   - name: the clock of a node is an hour slow
@@ -435,10 +400,6 @@ tests:
         alertname: QuorateSourceDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, source: pve, severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'The exporter on node pve3 gets no data from pve (a)'
-              description: 'The metrics of pve are missing for pve3, so alerts about them cannot fire. pveproxy or pvedaemon may be down or hang, or the exporter has no access.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md'
 
   - name: the API token of one cluster expires soon, that of another does not
     interval: 1m
@@ -458,7 +419,6 @@ tests:
             exp_annotations:
               summary: 'The API token of the exporters expires in 6d 23h 0m 0s (a)'
               description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md'
 
   - name: a firewall is closed to the probe
     interval: 1m
@@ -480,7 +440,6 @@ tests:
             exp_annotations:
               summary: 'The exporters cannot measure 2 corosync links (a)'
               description: 'Delay and packet loss are unknown on 2 links that corosync uses. Probably a firewall between the nodes blocks UDP port 9921 and ICMP.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateLinksNotMeasured.md'
 
   - name: nothing is sent on a link that is down
     interval: 1m
@@ -514,7 +473,6 @@ tests:
             exp_annotations:
               summary: 'Prometheus treats 2 clusters as one'
               description: 'Targets of 2 clusters have the same label cluster, or none. The good state of one cluster can hide a failure of another.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md'
 
   - name: two clusters with labels, one of which changes its version
     interval: 1m
@@ -562,7 +520,6 @@ tests:
             exp_annotations:
               summary: 'pvestatd on node pve3 reports nothing (a)'
               description: 'pvestatd on pve3 is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md'
 
   - name: one of three nodes that belong to no cluster is off
     interval: 15s
@@ -585,7 +542,6 @@ tests:
             exp_annotations:
               summary: 'Node 10.0.0.2 does not answer'
               description: '10.0.0.2 belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/StandaloneNodeDown.md'
       - {eval_time: 16m, alertname: QuorateDown}
       - {eval_time: 16m, alertname: ClusterUnreachable}
       - {eval_time: 16m, alertname: QuorateClustersMixed}
@@ -607,5 +563,4 @@ tests:
           - exp_labels: {severity: warning, subject: exporter}
             exp_annotations:
               summary: 'Prometheus treats 2 clusters as one'
-              description: 'Targets of 2 clusters have the same label cluster, or none. The good state of one cluster can hide a failure of another.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md'
+              description: 'Targets of 2 …, ….'

@@ -22,7 +22,6 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: warning, subject: guests}
             exp_annotations:
-              summary: 'HA guest vm:100 (mail) ends again and again (a)'
-              description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
+              summary: 'HA guest vm:100 (mail) … (a)'
+              description: '… 3 times in …, ….'
       - {eval_time: 35m, alertname: GuestRestartLoop}

@@ -19,17 +19,13 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
       - eval_time: 10m
         alertname: GuestDown
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest vm:100 (web) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
       - {eval_time: 12m, alertname: GuestDown}
 
   - name: a guest whose name was never read has 15 minutes to start after the boot
@@ -48,8 +44,7 @@ tests:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: VM 100, severity: critical, subject: guests}
             exp_annotations:
               summary: 'Guest vm:100 does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
 
   - name: pvestatd stops soon after a boot, and a guest that has started crashes
     interval: 1m

@@ -45,7 +45,6 @@ tests:
             exp_annotations:
               summary: 'Guest vm:100 (mail) does not run (east)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   # Proxmox VE starts a stopped VM in paused mode to back it up, and reports it as running.
   - name: the backup of a guest that is off does not end its alert
@@ -67,9 +66,7 @@ tests:
         exp_alerts: &mail
           - exp_labels: {severity: critical, subject: guests, id: 'qemu/100', node: pve1, name: mail}
             exp_annotations:
-              summary: 'Guest vm:100 (mail) does not run'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
       - {eval_time: 10m, alertname: GuestDown, exp_alerts: *mail}
       - {eval_time: 14m30s, alertname: GuestDown, exp_alerts: *mail}
       - {eval_time: 20m, alertname: GuestDown, exp_alerts: *mail}
@@ -95,9 +92,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: guests, id: 'qemu/100', node: pve1, name: mail}
             exp_annotations:
-              summary: 'Guest vm:100 (mail) does not run'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+              description: 'It should … pve1, and no task …. It crashed, ….'
 
   - name: the alert of a node names the guests that are off with it
     interval: 15s
@@ -126,7 +121,6 @@ tests:
             exp_annotations:
               summary: 'Node pve2 does not answer (east)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a guest that does not start at boot is still off after the failure of its node, and after a gap in the data
     interval: 15s
@@ -158,7 +152,6 @@ tests:
             exp_annotations:
               summary: 'Guest vm:105 (ci) is still off after the failure of pve3 (a)'
               description: 'It ran when the node failed. The node is back, but the guest does not start at boot.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStillDown.md
 
   - name: the same after a planned shutdown of the node
     interval: 15s

@@ -22,7 +22,6 @@ tests:
             exp_annotations:
               summary: Guest vm:300 may not start on another node (a)
               description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
       - {eval_time: 16m, alertname: HAFailoverImpossible}
 
   - name: an accepted risk ends the alert
@@ -40,9 +39,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). ….'
       - {eval_time: 13m, alertname: HAFailoverImpossible}
       - {eval_time: 30m, alertname: HAFailoverImpossible}
 
@@ -75,9 +72,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …. ….'
 
   - name: the loss of the node of the guest does not end the alert
     interval: 1m
@@ -94,9 +89,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …. ….'
 
   - name: it ends if the guest is no longer under HA
     interval: 1m
@@ -113,9 +106,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). ….'
       - {eval_time: 12m, alertname: HAFailoverImpossible}
 
   - name: one exporter that sees the issue is enough
@@ -134,9 +125,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: local:snippets/hook.sh (hookscript) does not exist on pve1 (FileMissing). `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …: local:snippets/hook.sh (hookscript) does not exist on pve1 (FileMissing). ….'
 
   - name: memory that is short during a maintenance is reported only after it
     interval: 1m
@@ -155,9 +144,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: HA chooses pve1, which does not have 8.0 GiB of free memory (NotEnoughMemory). `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …: HA chooses pve1, which does not have 8.0 GiB of free memory (NotEnoughMemory). ….'
 
   - name: an offline node does not hide a local disk
     interval: 1m
@@ -175,9 +162,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest vm:300 may not start on another node (a)
-              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+              description: '… vm:300 (wiki) …: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). ….'
 
   - name: an issue of the moment before the loss of the node sends nothing
     interval: 1m

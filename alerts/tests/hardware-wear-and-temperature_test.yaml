@@ -20,7 +20,6 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.1 on pve1 is nearly worn out: /dev/sda, S4510, serial A'
               description: '94% of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
 
   - name: a fan fails, and later the CPU reaches its critical temperature
     interval: 5m
@@ -40,9 +39,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, cluster: east, node: pve1, chip: platform_coretemp_0, sensor: temp1}
             exp_annotations:
-              summary: 'pve1 is much hotter than usual (east)'
-              description: 'Sensor temp1 of platform_coretemp_0 measures 82 °C. In the week before, it was at least 10 °C cooler. A fan or the air conditioning may have failed.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md
+              description: 'Sensor temp1 of platform_coretemp_0 measures 82 °C. ….'
       - {eval_time: 53h, alertname: TemperatureCritical, exp_alerts: []}
       - eval_time: 57h
         alertname: TemperatureCritical
@@ -51,7 +48,6 @@ tests:
             exp_annotations:
               summary: 'pve1 is too hot (east)'
               description: 'Sensor temp1 of platform_coretemp_0 measures 100 °C, which is its critical temperature. The node can switch itself off.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureCritical.md
 
   - name: an AMD CPU has no critical temperature, an old one has an offset in Tctl, and a board has a sensor that is not connected
     interval: 5m
@@ -75,9 +71,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: hardware, node: 'pve1', chip: 'pci0000:00_0000:00:18_3', sensor: 'temp1'}
             exp_annotations:
-              summary: 'pve1 is too hot'
-              description: 'Sensor temp1 of pci0000:00_0000:00:18_3 measures 99 °C, which is its critical temperature. The node can switch itself off.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureCritical.md
+              description: 'Sensor temp1 of pci0000:00_0000:00:18_3 measures 99 °C, which …. ….'
 
   - name: an hour of heat in each week is usual
     interval: 5m

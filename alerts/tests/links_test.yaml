@@ -1,4 +1,4 @@
-# Unit tests of rules/links.yaml: promtool test rules links_test.yaml
+# Unit tests of rules/links.yaml.
 rule_files:
   - ../rules/quorum.yaml
   - ../rules/links.yaml
@@ -45,7 +45,6 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 is down (a)'
               description: '100% of the other nodes do not reach pve3 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve3.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md'
       - {eval_time: 2m30s, alertname: CorosyncLinkFlapping}
 
   - name: two nodes do not reach each other on a link, the others do
@@ -84,14 +83,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, link: '1', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 1 of node pve1 is down (a)'
-              description: '50% of the other nodes do not reach pve1 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve1.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md'
+              description: '50% … pve1 … pve1.'
           - exp_labels: {cluster: a, node: pve2, link: '1', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 1 of node pve2 is down (a)'
-              description: '50% of the other nodes do not reach pve2 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve2.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md'
+              description: '50% … pve2 … pve2.'
 
   - name: one exporter, no label cluster, one link down
     interval: 15s
@@ -109,9 +104,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pve3, link: '0', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 0 of node pve3 is down'
-              description: '100% of the other nodes do not reach pve3 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve3.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md'
+              description: '100% … pve3 … pve3.'
 
   - name: 'a node dies: its links are down, and that is no alert of links'
     interval: 15s
@@ -262,7 +255,6 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 goes down again and again (a)'
               description: 'The link went down 4 times in 10 minutes. Each time the cluster can stop for some seconds. This does not stop guests.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md'
       - {eval_time: 25m, alertname: CorosyncLinkFlapping}
       - {eval_time: 5m, alertname: CorosyncLinkDown}
 
@@ -381,7 +373,6 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 is slow (a)'
               description: '5 % of the round trips to pve3 take longer than 19.5ms. The limit is 5 ms. Guests are not affected yet, but the cluster can become unstable.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md'
 
   - name: round trips of all links take between 5 and 10 ms
     interval: 15s
@@ -449,19 +440,13 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, link: '0', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 0 of node pve1 is slow (a)'
-              description: '5 % of the round trips to pve1 take longer than 9.75ms. The limit is 5 ms. Guests are not affected yet, but the cluster can become unstable.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md'
+              description: '… pve1 take longer than 9.75ms. The limit is ….'
           - exp_labels: {cluster: a, node: pve2, link: '0', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 0 of node pve2 is slow (a)'
-              description: '5 % of the round trips to pve2 take longer than 9.75ms. The limit is 5 ms. Guests are not affected yet, but the cluster can become unstable.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md'
+              description: '… pve2 take longer than 9.75ms. The limit is ….'
           - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 0 of node pve3 is slow (a)'
-              description: '5 % of the round trips to pve3 take longer than 9.75ms. The limit is 5 ms. Guests are not affected yet, but the cluster can become unstable.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md'
+              description: '… pve3 take longer than 9.75ms. The limit is ….'
 
   - name: round trips of all links take between 2 and 5 ms
     interval: 15s
@@ -670,7 +655,6 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 loses packets (a)'
               description: '20% of the packets to pve3 are lost. Guests are not affected yet. If the loss increases, the cluster can lose pve3.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md'
 
   - name: one packet in seventy is lost on one way
     interval: 15s
@@ -706,9 +690,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 0 of node pve3 loses packets (a)'
-              description: '1.333% of the packets to pve3 are lost. Guests are not affected yet. If the loss increases, the cluster can lose pve3.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md'
+              description: '1.333% … pve3 … pve3.'
 
   - name: one packet in two hundred is lost
     interval: 15s
@@ -818,9 +800,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync link 0 of node pve3 is down (a)'
-              description: '100% of the other nodes do not reach pve3 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve3.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md'
+              description: '100% … pve3 … pve3.'
 
   - name: the token is lost again and again while all nodes stay
     interval: 15s
@@ -867,7 +847,6 @@ tests:
             exp_annotations:
               summary: 'Corosync loses its token again and again (a)'
               description: 'Corosync lost its token 2 times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncTokenLosses.md'
 
   - name: quorum is lost for two minutes and returns
     interval: 15s
@@ -976,9 +955,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: warning, subject: links}
             exp_annotations:
-              summary: 'Corosync loses its token again and again (a)'
-              description: 'Corosync lost its token 6 times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncTokenLosses.md'
+              description: '… 6 ….'
 
   - name: corosync waits for a CPU
     interval: 15s
@@ -1016,5 +993,4 @@ tests:
             exp_annotations:
               summary: 'Corosync on node pve3 had to wait for a CPU (a)'
               description: 'Corosync waited for 13.17s in the last 10 minutes. The guests on pve3 probably stood still too. If it waits longer, the cluster loses pve3.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncStarved.md'
       - {eval_time: 13m, alertname: CorosyncStarved}

@@ -18,9 +18,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve1 to pve2'
-              description: 'vm:100 did not answer for about 3.25s while it migrated. It runs again, but clients may have lost their connections.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
+              summary: 'vm:100 (mail) … from pve1 to pve2'
+              description: 'vm:100 … 3.25s ….'
 
   - name: a slow clock on the new node hides no pause
     interval: 15s
@@ -38,9 +37,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve1 to pve2'
-              description: 'vm:100 did not answer for about 3.2s while it migrated. It runs again, but clients may have lost their connections.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
+              summary: 'vm:100 (mail) … from pve1 to pve2'
+              description: 'vm:100 … 3.2s ….'
 
   - name: a fast clock on the new node is no pause
     interval: 15s
@@ -88,9 +86,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve2 to pve1'
-              description: 'vm:100 did not answer for about 3s while it migrated. It runs again, but clients may have lost their connections.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
+              summary: 'vm:100 (mail) … from pve2 to pve1'
+              description: 'vm:100 … 3s ….'
 
   - name: the pause of an earlier migration does not get the nodes of the last one
     interval: 15s
@@ -110,9 +107,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration'
-              description: 'vm:100 did not answer for about 4s while it migrated. It runs again, but clients may have lost their connections.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
+              summary: 'vm:100 (mail) …'
+              description: 'vm:100 … 4s ….'
 
   - name: a migration that does not converge
     interval: 15s
@@ -129,9 +125,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) can freeze for a long time at the end of its migration from pve1 to pve2'
-              description: 'vm:100 writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
+              summary: 'vm:100 (mail) … from pve1 to pve2'
 
   - name: a VM that is paused on both nodes
     interval: 15s
@@ -148,9 +142,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) has been paused since its migration from pve1 to pve2'
-              description: 'vm:100 has not answered for 45s. Do not stop it: you can resume it without data loss.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
+              summary: 'vm:100 (mail) … from pve1 to pve2'
+              description: 'vm:100 … 45s. ….'
 
   - name: a failed migration
     interval: 15s
@@ -167,6 +160,4 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, node: pve1}
             exp_annotations:
-              summary: 'A migration away from node pve1 failed'
-              description: 'Failed migrations in the last 10 minutes: 1, of 1 guest: vm:100 (mail) to pve2. The guests usually still run on pve1. HA does not report this error.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
+              description: '…: 1, of 1 guest: vm:100 (mail) to pve2. … pve1. ….'

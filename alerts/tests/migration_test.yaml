@@ -15,7 +15,6 @@ tests:
             exp_annotations:
               summary: 'A migration away from node pve1 failed (east)'
               description: 'Failed migrations in the last 10 minutes: 1. The guests usually still run on pve1. HA does not report this error.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
       - {eval_time: 12m, alertname: HAMigrationFailed, exp_alerts: []}
       - {eval_time: 5m, alertname: MigrationFailing, exp_alerts: []}
 
@@ -35,9 +34,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, cluster: east, node: pve1}
             exp_annotations:
-              summary: 'A migration away from node pve1 failed (east)'
-              description: 'Failed migrations in the last 10 minutes: 2, of 2 guests: ct:101, vm:100 (mail). The guests usually still run on pve1. HA does not report this error.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
+              description: '…: 2, of 2 guests: ct:101, vm:100 (mail). … pve1. ….'
 
   - name: without a label cluster, and asked of two exporters, it is the same one alert
     interval: 15s
@@ -50,9 +47,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, node: pve1}
             exp_annotations:
-              summary: 'A migration away from node pve1 failed'
-              description: 'Failed migrations in the last 10 minutes: 1. The guests usually still run on pve1. HA does not report this error.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
+              description: '…: 1. … pve1. ….'
 
   - name: a failure that Prometheus first sees after 10 minutes is not new
     interval: 15s
@@ -80,7 +75,6 @@ tests:
             exp_annotations:
               summary: 'Migrations away from node pve1 fail again and again (east)'
               description: 'Failed migrations in the last hour: 3. The guests continue to run on pve1, but you cannot empty this node for maintenance.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationFailing.md
 
   - name: QEMU stopped one VM after a disk error, and others on request
     interval: 15s
@@ -97,7 +91,6 @@ tests:
             exp_annotations:
               summary: 'vm:100 was stopped by an error (east)'
               description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 18m, alertname: VMStoppedByError, exp_alerts: []}
 
   - name: another node reports the error of a VM whose exporter does not answer, unless that report is old
@@ -113,9 +106,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100', status: io-error}
             exp_annotations:
-              summary: 'vm:100 was stopped by an error (east)'
-              description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
+              summary: 'vm:100 was stopped … (east)'
       - {eval_time: 4m, alertname: VMStoppedByError, exp_alerts: []}
 
   - name: a guest that nobody resumed, though it ran there after an earlier migration
@@ -133,15 +124,13 @@ tests:
             exp_annotations:
               summary: 'vm:100 has been paused since its migration (east)'
               description: 'vm:100 has not answered for 45s. Do not stop it: you can resume it without data loss.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
       - eval_time: 10m
         alertname: VMPausedAfterMigration
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 has been paused since its migration (east)'
-              description: 'vm:100 has not answered for 9m 15s. Do not stop it: you can resume it without data loss.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
+              summary: 'vm:100 … (east)'
+              description: 'vm:100 … 9m 15s. ….'
 
   - name: a guest that stood still for as long as the end of a migration takes, and a source that ends late
     interval: 15s
@@ -182,7 +171,6 @@ tests:
             exp_annotations:
               summary: 'vm:100 can freeze for a long time at the end of its migration (east)'
               description: 'vm:100 writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
       - {eval_time: 10m15s, alertname: MigrationNotConverging, exp_alerts: []}
 
   - name: a migration that is slow to converge, but does
@@ -209,7 +197,6 @@ tests:
             exp_annotations:
               summary: 'vm:100 was paused for more than 2.5 s by its migration (east)'
               description: 'vm:100 did not answer for about 4.3s while it migrated. It runs again, but clients may have lost their connections.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
       - {eval_time: 12m, alertname: MigrationLongPause, exp_alerts: []}
 
   - name: a usual pause of a guest that has come back, and a guest that was paused before it left

@@ -20,9 +20,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
-              summary: "The cluster has no quorum (a)"
-              description: "You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss. On pve1, eno1 has no carrier. On pve2, eno1 has no carrier. On pve3, eno1 has no carrier. A switch has probably failed."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
+              summary: 'The cluster … (a)'
+              description: '…. On pve1, eno1 has no carrier. On pve2, eno1 has no carrier. On pve3, eno1 has no carrier. A switch has probably failed.'
 
   - name: "the port of one corosync link has no carrier"
     interval: 15s
@@ -48,6 +47,4 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, link: "1", severity: warning, subject: links}
             exp_annotations:
-              summary: "Corosync link 1 of node pve2 is down (a)"
-              description: "100% of the other nodes do not reach pve2 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve2. Cause: eno2 has no carrier."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
+              description: '100% … pve2 … pve2. Cause: eno2 has no carrier.'

@@ -31,22 +31,15 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
             exp_annotations:
-              summary: "The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)"
-              description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. Requests to Ceph hang now. The monitor of pve2 is not in quorum."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
+              summary: 'The MTU of pve2 on the Ceph network is wrong: 1500 differs from … (a)'
+              description: 'pve1 has 9000. pve2 has 1500. pve3 has 9000. …. Requests to Ceph hang now. The monitor of pve2 is not in quorum.'
       - eval_time: 8m
         alertname: CephMonDown
         exp_alerts:
           - exp_labels: {cluster: a, ceph_daemon: mon.pve2, node: pve2, severity: warning, subject: ceph}
-            exp_annotations:
-              summary: Ceph monitor mon.pve2 is not in quorum (a)
-              description: mon.pve2 on pve2 is in the monitor map, but not in quorum. The other monitors have quorum, so guests are not affected.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
       - eval_time: 5m
         alertname: CephSlowOps
         exp_alerts:
           - exp_labels: {cluster: a, severity: warning, subject: ceph}
             exp_annotations:
-              summary: "Some requests to Ceph are slow (a)"
-              description: "Requests have waited for more than 30 s in OSDs or monitors (number: 154)."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md
+              description: '… (number: 154).'

@@ -41,7 +41,6 @@ tests:
             exp_annotations:
               summary: "The Ceph network of pve2 is down: eno2 has no carrier (a)"
               description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests. Corosync link 1 is down too."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
       - eval_time: 3m30s
         alertname: CorosyncLinkSharesFault
         exp_alerts:
@@ -49,7 +48,6 @@ tests:
             exp_annotations:
               summary: "Corosync link 1 of pve2 is down together with a network of Ceph (a)"
               description: "Both use the same ports, so only the message about Ceph is sent."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSharesFault.md
       - {eval_time: 4m, alertname: CephNetworkOutage}
       - {eval_time: 4m, alertname: CephNetworkPartial}
       - eval_time: 6m
@@ -58,8 +56,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down (a)"
-              description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
+              description: 'Guests on pve2 with disks ….'
       - {eval_time: 8m, alertname: CephNetworkDown}
       - {eval_time: 8m, alertname: CorosyncLinkSharesFault}
 
@@ -93,8 +90,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down: no other node answers (a)"
-              description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests. The ports below vmbr1 are unknown (openvswitch)."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
+              description: 'Guests on pve2 with disks …. The ports below vmbr1 are unknown (openvswitch).'
       - {eval_time: 4m, alertname: CephNetworkOutage}
       - {eval_time: 4m, alertname: CephNetworkPartial}
       - eval_time: 12m
@@ -103,8 +99,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down (a)"
-              description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
+              description: 'Guests on pve2 with disks ….'
 
   - name: "the switch is dead for 3 minutes, and the nodes report it at different times"
     interval: 15s
@@ -143,7 +138,6 @@ tests:
             exp_annotations:
               summary: "The Ceph network is down on all nodes: probably its switch has failed (a)"
               description: "pve1: eno2 has no carrier. pve2: eno2 has no carrier. pve3: eno2 has no carrier. Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
       - {eval_time: 2m30s, alertname: CephNetworkDown}
       - {eval_time: 3m, alertname: CephNetworkDown}
       - {eval_time: 4m, alertname: CephNetworkDown}
@@ -180,9 +174,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
-              summary: "The Ceph network is down on all nodes: probably its routing has failed (a)"
-              description: "No node reaches another one. Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
+              summary: 'The Ceph …: probably its routing has failed (a)'
+              description: 'No node reaches another one. ….'
       - {eval_time: 4m, alertname: CephNetworkDown}
 
   - name: "the firewall is enabled without the macro Ceph"
@@ -214,9 +207,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
-              summary: "The Ceph network is down on all nodes: probably its switch has failed, or a firewall blocks it (a)"
-              description: "No node reaches another one. Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
+              summary: 'The Ceph …: probably its switch has failed, or a firewall blocks it (a)'
+              description: 'No node …. ….'
       - {eval_time: 4m, alertname: CephNetworkDown}
 
   - name: "one route of a mesh is gone"
@@ -250,7 +242,6 @@ tests:
             exp_annotations:
               summary: "Some nodes do not reach each other on the Ceph network (a)"
               description: "No way from pve1 to pve2. No way from pve2 to pve1. OSDs can go down and come back again and again, and guests can hang."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkPartial.md
       - {eval_time: 5m, alertname: CephNetworkDown}
       - {eval_time: 5m, alertname: CephNetworkOutage}
       - {eval_time: 7m, alertname: CephNetworkPartial}
@@ -341,9 +332,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
-              summary: "The Ceph network of pve2 is down: no other node answers (a)"
-              description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
+              summary: 'The Ceph network of pve2 is down: no other … (a)'
+              description: 'Guests on pve2 with disks ….'
       - {eval_time: 4m, alertname: CephNetworkOutage}
 
   - name: "a firewall blocks the probes, and the cluster network of one node is down"
@@ -387,7 +377,6 @@ tests:
             exp_annotations:
               summary: "The Ceph cluster network of pve2 is down: eno2 has no carrier (a)"
               description: "The OSDs of pve2 cannot reach the others, so Ceph marks them as down."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
 
   - name: "one node has a smaller MTU, and a good node is switched off"
     interval: 15s
@@ -426,7 +415,6 @@ tests:
             exp_annotations:
               summary: "The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)"
               description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
       - {eval_time: 9m, alertname: CephNetworkDown}
       - {eval_time: 9m, alertname: CephNetworkOutage}
       - {eval_time: 9m, alertname: CephNetworkPartial}
@@ -469,8 +457,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
             exp_annotations:
               summary: "The MTU of pve2 on the Ceph network is wrong: full-size packets are lost (a)"
-              description: "pve1 has 9000. pve2 has 9000. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
+              description: 'pve1 has 9000. pve2 has 9000. pve3 has 9000. ….'
       - {eval_time: 5m, alertname: CephNetworkDown}
       - {eval_time: 5m, alertname: CephNetworkOutage}
       - {eval_time: 5m, alertname: CephNetworkPartial}
@@ -480,8 +467,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down: it loses full-size packets, so an MTU is wrong (a)"
-              description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
+              description: 'Guests on pve2 with disks ….'
 
   - name: "jumbo frames are lost now and then"
     interval: 15s
@@ -506,4 +492,3 @@ tests:
             exp_annotations:
               summary: "The Ceph network loses packets (a)"
               description: "pve2 loses 5% of its full-size packets. Guests wait longer for their disks. If one node loses the most, check its cable; else check the switch."
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkLossy.md

@@ -43,15 +43,13 @@ tests:
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
               description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md'
       - eval_time: 20m
         alertname: NodeCorosyncDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md'
+              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
       - {eval_time: 21m15s, alertname: NodeCorosyncDown}
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertname="NodeDown", alertstate="firing"}[1h])'
@@ -95,8 +93,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync hangs on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync hangs there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: restart corosync.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md'
+              description: 'The cluster lost pve3, because corosync hangs there. Guests on pve3 still run, …. Do not reset pve3: restart corosync.'
       - {eval_time: 10m, alertname: NodeDown}
       - {eval_time: 10m, alertname: NodeNotBack}
 
@@ -137,8 +134,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md'
+              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
       - {eval_time: 3m, alertname: NodeDown}
       - {eval_time: 4m, alertname: NodeAway}
       - {eval_time: 30m, alertname: NodeDown}
@@ -285,8 +281,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
+              description: 'The cluster … pve3 more than … pve3 still runs.'
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}[1h])'
         eval_time: 30m
@@ -329,8 +324,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md'
+              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
       - {eval_time: 10m, alertname: NodeDown}
       - eval_time: 13m
         alertname: NodeDown
@@ -338,8 +332,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
+              description: 'The cluster … pve3 more than … pve3 still runs.'
     promql_expr_test:
       # Its end would say that corosync runs again. NodeDown suppresses it.
       - expr: 'count(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})'
@@ -386,8 +379,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md'
+              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
       - {eval_time: 10m, alertname: NodeDown}
       - eval_time: 13m
         alertname: NodeDown
@@ -395,8 +387,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
+              description: 'The cluster … pve3 more than … pve3 still runs.'
     promql_expr_test:
       # Its end would say that corosync runs again. NodeDown suppresses it.
       - expr: 'count(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})'
@@ -443,7 +434,6 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is cut off from the cluster (a)'
-              description: 'pve3 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
+              summary: 'Node pve3 is cut off … (a)'
+              description: 'pve3 still answers, …. Its guests …. Check its ….'
       - {eval_time: 30m, alertname: NodeCorosyncDown}

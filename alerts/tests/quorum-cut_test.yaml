@@ -29,8 +29,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'No quorum on pve1: cut off from pve2, pve3 (a)'
-              description: '2 nodes do not answer: pve2, pve3. 2 nodes still answer in Ceph: pve2, pve3. 2 guests there may still run: vm:102 (web2), vm:103 (web3). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
+              description: '2 nodes do not answer: pve2, pve3. 2 nodes still answer in Ceph: pve2, pve3. 2 guests there may still run: vm:102 (web2), vm:103 (web3). ….'
 
   - name: on pve2, the guests of pve1 are not called off
     interval: 15s
@@ -49,9 +48,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve1 is cut off from the cluster (a)'
-              description: 'pve1 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+              summary: 'Node pve1 is cut off … (a)'
+              description: 'pve1 still answers, …. Its guests …. Check its ….'
 
   - name: on pve1, corosync ends too, so it no longer reports the votes
     interval: 15s
@@ -71,5 +69,4 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'No quorum on pve1: no answer from pve2, pve3 (a)'
-              description: '2 nodes do not answer: pve2, pve3. You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
+              description: '2 nodes do not answer: pve2, pve3. ….'

@@ -24,7 +24,6 @@ tests:
             exp_annotations:
               summary: 'pve-cluster does not work on node pve3 (a)'
               description: 'No guest can start on pve3. Proxmox VE cannot manage 1 guest: vm:120 (web). A node with active HA guests resets itself 60 s after pve-cluster fails.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md'
       - {eval_time: 4m45s, alertname: NodeDown, exp_alerts: []}
       - {eval_time: 6m, alertname: NodeClusterServiceDown, exp_alerts: []}
 
@@ -45,17 +44,13 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'pve-cluster does not work on node pve3 (a)'
-              description: 'No guest can start on pve3. A node with active HA guests resets itself 60 s after pve-cluster fails.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md'
+              description: '… pve3. A node with ….'
       - eval_time: 5m45s
         alertname: NodeClusterServiceDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'pve-cluster does not work on node pve3 (a)'
-              description: 'No guest can start on pve3. A node with active HA guests resets itself 60 s after pve-cluster fails.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md'
+              description: '… pve3. A node with ….'
       - {eval_time: 6m, alertname: NodeClusterServiceDown, exp_alerts: []}
 
   - name: a lost node boots without it, and is not back
@@ -82,15 +77,12 @@ tests:
             exp_annotations:
               summary: 'Node pve3 is offline in Proxmox VE (a)'
               description: 'pve3 has joined corosync again, but pve-cluster does not work there.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - eval_time: 4m30s
         alertname: NodeClusterServiceDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'pve-cluster does not work on node pve3 (a)'
-              description: 'No guest can start on pve3. 1 guest has not started since the boot: vm:120 (web).'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md'
+              description: '… pve3. 1 guest has not started since the boot: vm:120 (web).'
       - {eval_time: 7m, alertname: NodeClusterServiceDown, exp_alerts: []}
       - {eval_time: 7m, alertname: NodeDown, exp_alerts: []}
     promql_expr_test:

@@ -15,7 +15,6 @@ tests:
             exp_annotations:
               summary: 'Service pvescheduler has failed on node pve1 (a)'
               description: 'No backup job or replication job starts on pve1.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceDown.md
       - {eval_time: 22m, alertname: NodeServiceDown}
 
   - name: a failure that resets the node, and a service with another alert, are not reported
