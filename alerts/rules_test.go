@@ -41,28 +41,28 @@ func TestRulesAreLabelledAndAnnotated(t *testing.T) {
 		t.Run(a.Alert, func(t *testing.T) {
 			id := a.Alert + a.Labels["guests"] + a.Labels["quorum"] // NodeDown has further rules with these labels
 			if other, dup := seen[id]; dup {
-				t.Errorf("is in %s and in %s", other, a.file)
+				t.Errorf("is in %s and in %s: give one another name", other, a.file)
 			}
 			seen[id] = a.file
 			if !slices.Contains(severities, a.Labels["severity"]) {
 				t.Errorf("severity %q is none of %q", a.Labels["severity"], severities)
 			}
 			if got := a.Labels["subject"]; got != a.subject() || !slices.Contains(subjects, got) {
-				t.Errorf("subject %q in file %s", got, a.file)
+				t.Errorf("subject %q in file %s: move the alert to a file that begins with a known subject", got, a.file)
 			}
 			for _, name := range []string{"summary", "description"} {
 				if strings.TrimSpace(a.Annotations[name]) == "" {
-					t.Errorf("has no %s", name)
+					t.Errorf("has no %s: add title and description in alerts/source", name)
 				}
 			}
 			if !strings.Contains(a.Annotations["description"]+a.Annotations["summary"], "{{") {
-				t.Error("neither summary nor description has a value")
+				t.Error("neither summary nor description has a value: name the subject, as with {{ $labels.node }}")
 			}
 			if want := "https://github.com/quorate/quorate/blob/main/docs/runbooks/" + a.Alert + ".md"; a.Annotations["runbook_url"] != want {
 				t.Errorf("runbook_url is %q, want %q", a.Annotations["runbook_url"], want)
 			}
 			if a.For == "" {
-				t.Error("has no for")
+				t.Error("has no for: add it, also if it is 0s")
 			}
 		})
 	}
@@ -97,7 +97,7 @@ func TestRulesSayWhereForComesFrom(t *testing.T) {
 				}
 			}
 			if alert != "" && len(strings.Trim(comment, "# \n")) < 10 {
-				t.Errorf("%s: %s: no comment says what for is derived from", name, alert)
+				t.Errorf("%s: %s: no comment says what for is derived from: add the reason beside it", name, alert)
 			}
 		})
 	}
@@ -121,11 +121,11 @@ func TestRulesUseWhatExists(t *testing.T) {
 		for _, r := range g.Rules {
 			if r.Record != "" {
 				if recorded[r.Record] {
-					t.Errorf("%s: a second rule records %s, and each ends the series of the other", g.File, r.Record)
+					t.Errorf("%s: a second rule records %s, and each ends the series of the other: rename one", g.File, r.Record)
 				}
 				recorded[r.Record] = true
 				if !strings.Contains(r.Record, ":") {
-					t.Errorf("%s: recording rule %s has no colon in its name", g.File, r.Record)
+					t.Errorf("%s: recording rule %s has no colon in its name: call it quorate:NAME", g.File, r.Record)
 				}
 			}
 		}
@@ -139,12 +139,12 @@ func TestRulesUseWhatExists(t *testing.T) {
 			for _, s := range read.Selectors {
 				labels, ok := known[s.Name]
 				if !ok && !recorded[s.Name] {
-					t.Errorf("%s: %s%s: nothing exports %s", g.File, r.Alert, r.Record, s.Name)
+					t.Errorf("%s: %s%s: nothing exports %s: use a metric of docs/reference/metrics.md", g.File, r.Alert, r.Record, s.Name)
 				}
 				for _, m := range s.Matchers {
 					ofRule := s.Name == "ALERTS" && slices.Contains([]string{"guests", "network", "node", "pool_id"}, m.Label)
 					if ok && !ofRule && !slices.Contains(labels, m.Label) && !slices.Contains(targetLabels, m.Label) {
-						t.Errorf("%s: %s%s: %s has no label %s", g.File, r.Alert, r.Record, s.Name, m.Label)
+						t.Errorf("%s: %s%s: %s has no label %s: see docs/reference/metrics.md", g.File, r.Alert, r.Record, s.Name, m.Label)
 					}
 				}
 			}
@@ -180,7 +180,7 @@ func TestRuleTestsUseWhatExists(t *testing.T) {
 				}
 				labels, ok := known[name]
 				if !ok {
-					t.Errorf("%s: %s: nothing exports %s", u.file, test.Name, in.Series)
+					t.Errorf("%s: %s: nothing exports %s: use a metric of docs/reference/metrics.md", u.file, test.Name, in.Series)
 					continue
 				}
 				if strings.HasPrefix(name, "ALERTS") { // each alert has other labels
@@ -188,16 +188,16 @@ func TestRuleTestsUseWhatExists(t *testing.T) {
 				}
 				// The rules do not read other jobs, so a test that keeps an alert silent would prove nothing.
 				if have["job"] == "" {
-					t.Errorf("%s: %s: %s lacks label job", u.file, test.Name, in.Series)
+					t.Errorf("%s: %s: %s lacks label job: add job=\"proxmox\"", u.file, test.Name, in.Series)
 				}
 				for l := range have {
 					if !slices.Contains(labels, l) && !slices.Contains(targetLabels, l) {
-						t.Errorf("%s: %s: %s has no label %s", u.file, test.Name, name, l)
+						t.Errorf("%s: %s: %s has no label %s: see docs/reference/metrics.md", u.file, test.Name, name, l)
 					}
 				}
 				for _, l := range labels {
 					if _, ok := have[l]; !ok && !strings.HasSuffix(name, "_info") && !strings.HasSuffix(name, "_metadata") {
-						t.Errorf("%s: %s: %s lacks label %s", u.file, test.Name, in.Series, l)
+						t.Errorf("%s: %s: %s lacks label %s: add it, also if it is empty", u.file, test.Name, in.Series, l)
 					}
 				}
 			}
@@ -215,25 +215,25 @@ func TestRulesKeepClustersApart(t *testing.T) {
 			}
 			name := g.File + ": " + r.Alert + r.Record
 			for _, bare := range read.Bare {
-				t.Errorf("%s: %s without by or without", name, bare)
+				t.Errorf("%s: %s without by or without: add by (cluster)", name, bare)
 			}
 			for _, gr := range read.Groupings {
 				has := slices.Contains(gr.Labels, "cluster")
 				switch gr.Word {
 				case "by", "on":
 					if !has {
-						t.Errorf("%s: %s (%s) lacks cluster", name, gr.Word, strings.Join(gr.Labels, ", "))
+						t.Errorf("%s: %s (%s) lacks cluster: add it", name, gr.Word, strings.Join(gr.Labels, ", "))
 					}
 				case "without", "ignoring":
 					if has {
-						t.Errorf("%s: %s drops cluster", name, gr.Word)
+						t.Errorf("%s: %s drops cluster: take it out of that list", name, gr.Word)
 					}
 				}
 			}
 			for _, call := range []string{"absent", "absent_over_time", "scalar"} {
 				// That there are no targets at all can be said of no cluster.
 				if slices.Contains(read.Calls, call) && r.Alert != "QuorateNoTargets" {
-					t.Errorf("%s: %s() loses the cluster", name, call)
+					t.Errorf("%s: %s() loses the cluster: join with on (cluster)", name, call)
 				}
 			}
 		}
@@ -248,7 +248,7 @@ func TestRulesAllHaveTwoTests(t *testing.T) {
 		}
 		for _, test := range u.Tests {
 			if test.Name == "" {
-				t.Errorf("%s: a test has no name", u.file)
+				t.Errorf("%s: a test has no name: say in the key name what happens", u.file)
 			}
 			for _, a := range test.Alerts {
 				if len(a.Expected) > 0 {
@@ -258,7 +258,7 @@ func TestRulesAllHaveTwoTests(t *testing.T) {
 				}
 				for _, e := range a.Expected {
 					if _, ok := e.Labels["instance"]; ok {
-						t.Errorf("%s: %s: %s has the label instance: three exporters would be three alerts", u.file, test.Name, a.Name)
+						t.Errorf("%s: %s: %s has the label instance: aggregate, as with max by (cluster, node)", u.file, test.Name, a.Name)
 					}
 				}
 			}
@@ -266,10 +266,10 @@ func TestRulesAllHaveTwoTests(t *testing.T) {
 	}
 	for _, a := range alertRules(t) {
 		if !fires[a.Alert] {
-			t.Errorf("%s: no test makes %s fire", a.file, a.Alert)
+			t.Errorf("%s: no test makes %s fire: add a check with exp_alerts to alerts/tests", a.file, a.Alert)
 		}
 		if !silent[a.Alert] {
-			t.Errorf("%s: no test keeps %s silent", a.file, a.Alert)
+			t.Errorf("%s: no test keeps %s silent: add a check without exp_alerts to alerts/tests", a.file, a.Alert)
 		}
 	}
 	for _, a := range alertRules(t) {
@@ -277,10 +277,10 @@ func TestRulesAllHaveTwoTests(t *testing.T) {
 		delete(silent, a.Alert)
 	}
 	for name := range fires {
-		t.Errorf("a test expects %s, which is no alert", name)
+		t.Errorf("a test expects %s, which is no alert: correct the name, or run make rules", name)
 	}
 	for name := range silent {
-		t.Errorf("a test keeps %s silent, which is no alert", name)
+		t.Errorf("a test keeps %s silent, which is no alert: correct the name, or run make rules", name)
 	}
 }
 
@@ -302,7 +302,7 @@ func TestRulesAreKeptSilentByWhatTheyRead(t *testing.T) {
 			}
 			for _, a := range test.Alerts {
 				if metrics, ok := reads[a.Name]; ok && len(a.Expected) == 0 && !slices.ContainsFunc(metrics, func(m string) bool { return have[m] }) {
-					t.Errorf("%s: %s: nothing that %s reads is there", u.file, test.Name, a.Name)
+					t.Errorf("%s: %s: nothing that %s reads is there: add its metric with a healthy value", u.file, test.Name, a.Name)
 				}
 			}
 		}
@@ -368,7 +368,7 @@ func TestRulesNameLabelsThatTheAlertHas(t *testing.T) {
 		for _, text := range a.Annotations {
 			for _, m := range label.FindAllStringSubmatch(text, -1) {
 				if m[1] != "cluster" && !has[a.Alert][m[1]] {
-					t.Errorf("%s: in no test %s has the label %s that its text names", a.file, a.Alert, m[1])
+					t.Errorf("%s: in no test %s has the label %s that its text names: add such a case, or correct the text", a.file, a.Alert, m[1])
 				}
 			}
 		}
@@ -393,13 +393,13 @@ func TestMessagesNameGuestsInOneForm(t *testing.T) {
 		for name, text := range a.Annotations {
 			text = convertsID.ReplaceAllString(text, "GUEST")
 			if found := printsID.FindString(text); found != "" {
-				t.Errorf("%s: the %s has %s, which is not in the form vm:100", a.Alert, name, found)
+				t.Errorf("%s: the %s has %s, which is not in the form vm:100: use a macro of source/texts.yaml", a.Alert, name, found)
 			}
 			if !strings.Contains(text, "GUEST") {
 				continue
 			}
 			if found := printsName.FindString(idAndName.ReplaceAllString(text, "")); found != "" {
-				t.Errorf("%s: the %s has %s, which is not in the form vm:100 (mail)", a.Alert, name, found)
+				t.Errorf("%s: the %s has %s, which is not in the form vm:100 (mail): use a macro of source/texts.yaml", a.Alert, name, found)
 			}
 		}
 	}
@@ -420,7 +420,7 @@ func TestRulesHaveRunbooks(t *testing.T) {
 			delete(pages, a.Alert)
 			text, err := os.ReadFile(filepath.Join(runbooksDir, a.Alert+".md"))
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("%v: write this runbook, with the sections %q", err, runbookSections)
 			}
 			if !strings.HasPrefix(string(text), "# "+a.Alert+"\n") {
 				t.Errorf("the page does not begin with # %s", a.Alert)
@@ -435,7 +435,7 @@ func TestRulesHaveRunbooks(t *testing.T) {
 				}
 				body := strings.TrimSpace(string(text[p[1]:end]))
 				if len(body) < 20 {
-					t.Errorf("section %s says nothing", title)
+					t.Errorf("section %s says nothing: write at least one sentence", title)
 				}
 				if title == "Confirm" && !strings.Contains(body, "```") {
 					t.Error("section Confirm has no command in a ``` block")
@@ -450,7 +450,7 @@ func TestRulesHaveRunbooks(t *testing.T) {
 		})
 	}
 	for page := range pages {
-		t.Errorf("runbook %s.md is of no alert", page)
+		t.Errorf("runbook %s.md is of no alert: run make rules, or remove the page", page)
 	}
 }
 

@@ -40,14 +40,14 @@ func TestRulesArePlain(t *testing.T) {
 	}
 	t.Logf("operators of each alert, and the same with its recording rules:\n%s", &table)
 
-	check := func(what string, have, limit int) {
+	check := func(what string, have, limit int, advice string) {
 		t.Logf("%s: %d", what, have)
 		if have > limit {
-			t.Errorf("%s: %d is above the limit of %d", what, have, limit)
+			t.Errorf("%s: %d is above the limit of %d: %s", what, have, limit, advice)
 		}
 	}
-	check("rules that read ALERTS or ALERTS_FOR_STATE", alertsReaders, maxAlertsReaders)
-	check("operators of the largest alert", largest, maxOperatorsOfAlert)
+	check("rules that read ALERTS or ALERTS_FOR_STATE", alertsReaders, maxAlertsReaders, "read the fault, or use an inhibition")
+	check("operators of the largest alert", largest, maxOperatorsOfAlert, "let the exporter report the fact")
 }
 
 // State that a person writes by hand has been wrong after restarts, and on vmalert.
@@ -71,7 +71,7 @@ func TestOnlyTheGeneratedHoldReadsItself(t *testing.T) {
 	}
 	for _, r := range graph {
 		if r.below()[r] {
-			t.Errorf("%s: %s reads itself", r.file, r.Record)
+			t.Errorf("%s: %s reads itself: use fault and hold, or $last_known", r.file, r.Record)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestRulesDoNotHideBehindOtherSubjects(t *testing.T) {
 
 	for name := range allowed {
 		if !used[name] {
-			t.Errorf("%s no longer needs its exception", name)
+			t.Errorf("%s no longer needs its exception: remove it from this test", name)
 		}
 	}
 }

@@ -85,6 +85,6 @@ func TestRulesReadOnlyWitnesses(t *testing.T) {
 	}
 
 	for name := range exceptions {
-		t.Errorf("%s no longer needs its exception", name)
+		t.Errorf("%s no longer needs its exception: remove it from this test", name)
 	}
 }

@@ -121,7 +121,7 @@ func TestEachAlertWhoseEndIsSentHasItsText(t *testing.T) {
 			}
 			end, err := ends.Of(map[string]string{"alertname": rule.Alert, "cluster": `a"b`, "id": "qemu/100"})
 			if err != nil || end.Title == "" || strings.Contains(end.Title, "<no value>") {
-				t.Errorf("the end of %s is %q: %v", rule.Alert, end.Title, err)
+				t.Errorf("the end of %s is %q: give it the key end, which can read only $labels; error: %v", rule.Alert, end.Title, err)
 			}
 			if _, err := parser.NewParser(parser.Options{}).ParseExpr(end.If); end.If != "" && err != nil {
 				t.Errorf("end_if of %s: %v", rule.Alert, err)

@@ -169,7 +169,7 @@ func TestTheRulesKeepAStartForEachObject(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("add each new label of an object to quorate:problem:cause in alerts/source/problems.yaml: %v\n%s", err, out)
 	}
 }
 
@@ -212,7 +212,7 @@ func TestEachObjectHasItsOwnStartAndSilence(t *testing.T) {
 			{Metric: withLabel(pair.first, "part", "stale")},
 		})
 		if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("%s: %s", name, d)
+			t.Errorf("%s: add the label to the key object in alerts/source and run make rules, or drop it in the rule:\n%s", name, d)
 		}
 	}
 }

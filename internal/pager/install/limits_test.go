@@ -94,7 +94,7 @@ func TestHistoryNeedsAreThoseOfTheRules(t *testing.T) {
 		got[n.Alert] = n.Needs
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("HistoryNeeds has %v, the rules have %v", got, want)
+		t.Errorf("HistoryNeeds has %v, the rules have %v: add each alert that reads more than a day there, and its record to readBy", got, want)
 	}
 }
 

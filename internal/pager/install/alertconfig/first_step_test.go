@@ -33,7 +33,7 @@ func TestEveryAlertHasTheWholeFirstStep(t *testing.T) {
 				case strings.Contains(runbooks.FirstStep(r.Alert), "{{"):
 					t.Errorf("%s: Prometheus would run %q as a template", r.Alert, step)
 				case isSent && !strings.ContainsAny(step[max(0, len(step)-1):], ".:?"):
-					t.Errorf("%s: %q is no whole sentence", r.Alert, step)
+					t.Errorf("%s: %q is no whole sentence: end the first step of the runbook with a full stop", r.Alert, step)
 				}
 			}
 		}

@@ -120,7 +120,8 @@ func TestExemptionsUseTheLabelsThatAlertsHave(t *testing.T) {
 		for label, form := range forms {
 			used, _ := exemption{isGuest: label != "node"}.labelIn(rule)
 			if has := form.MatchString(fired[name]); has != (used == label) {
-				t.Errorf("%s: an exemption uses the label %q, and the alert has %s: %t", name, used, label, has)
+				t.Errorf("%s: an exemption uses the label %q, and the alert has %s: %t; "+
+					"let its texts name its node and its guest, and expect these labels in a rule test", name, used, label, has)
 			}
 		}
 	}
