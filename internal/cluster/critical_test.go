@@ -44,7 +44,7 @@ func TestEachCriticalProblemHasACriticalAlert(t *testing.T) {
 	found := criticalCodes(t)
 	for code := range found {
 		if severities[code] != "critical" && exempt[code] == "" {
-			t.Errorf("a problem %s is critical, but no critical alert has this name", code)
+			t.Errorf("a problem %s is critical, but no critical alert has this name: add it to alerts/source, and run make rules", code)
 		}
 	}
 	for _, code := range []string{"CephPGsInactive", "HAServiceError", "ZFSPoolUnavailable"} { // one for each way to set the fields

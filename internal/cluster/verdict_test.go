@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
@@ -331,15 +332,6 @@ func TestConditionsShowNothingGoodThatIsNotKnown(t *testing.T) {
 	}
 }
 
-// onlyByPager are the critical alerts that no problem stands for, with the reason. The verdict has them if a pager answers.
-var onlyByPager = map[string]string{
-	"ClusterUnreachable":  "without a node there is no state: the page does not load, and status fails",
-	"StandaloneNodeDown":  "the same for a single node",
-	"CephClientsBlocked":  "it is CephSlowOps that lasts for 10 minutes",
-	"CephPGRepairFailed":  "it is a kind of CephPGsDamaged",
-	"TemperatureCritical": "a CPU reaches this temperature for seconds under load, so one moment says nothing",
-}
-
 // alertSeverities returns the severity of each shipped alert.
 func alertSeverities(t *testing.T) map[string]string {
 	files, _ := filepath.Glob("../../alerts/rules/*.yaml")
@@ -396,14 +388,20 @@ func TestEachCriticalAlertHasAProblem(t *testing.T) {
 	for _, check := range cephhealth.Checks() {
 		used[check.Alert] = true
 	}
-	for alert, severity := range severities {
-		if exempt := onlyByPager[alert] != ""; severity == "critical" && used[alert] == exempt {
-			t.Errorf("%s: a problem has this code: %v; it is in onlyByPager: %v", alert, used[alert], exempt)
-		}
+	properties, err := rulegen.ReadProperties()
+	if err != nil {
+		t.Fatal(err)
 	}
-	for alert := range onlyByPager {
-		if severities[alert] != "critical" {
-			t.Errorf("%s is no critical alert", alert)
+
+	for alert, severity := range severities {
+		lacksProblem := severity == "critical" && !used[alert]
+		hasReason := properties[alert].NoProblem != ""
+		switch {
+		case lacksProblem && !hasReason:
+			t.Errorf("%s is critical, but the page would say healthy: add a problem with this code (see CONTRIBUTING.md), "+
+				"or give the reason in no_problem in alerts/source", alert)
+		case hasReason && !lacksProblem:
+			t.Errorf("%s has a problem, or is not critical: remove no_problem from alerts/source", alert)
 		}
 	}
 }
@@ -418,7 +416,7 @@ func TestCodesAreNamesOfAlerts(t *testing.T) {
 	severities := alertSeverities(t)
 	for line := range strings.Lines(list) {
 		if words := strings.Fields(line); severities[words[0]] == "" || words[3] != `"`+words[0]+`"` {
-			t.Errorf("no alert for %s", line)
+			t.Errorf("run make rules, or move this code to those without an alert: %s", line)
 		}
 	}
 }

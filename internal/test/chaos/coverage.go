@@ -19,12 +19,15 @@ func (c coverage) add(other coverage) {
 	}
 }
 
-// isRequired returns whether the model must have a fault for an alert: if it is critical, or about quorum, HA, placement groups, OSDs or
-// migrations. ceph-osd.yaml also has two warnings about the space of pools. The pager's own alerts are about its commands.
+// isRequired returns whether a fault of the model must fire an alert: if it has a claim, and is critical or about quorum, HA, placement
+// groups, OSDs or migrations. An alert without a claim must send no message. NodeAway needs no claim, because it only inhibits.
 func isRequired(file string, r *shippedRule) bool {
-	if r.Alert == "CephPoolNearFull" || r.Alert == "CephPoolGrowth" || file == "pager.yaml" {
+	_, isClaimed := claims[r.Alert]
+	isInModel := isClaimed || r.Alert == "NodeAway"
+	if !isInModel || file == "pager.yaml" { // the pager's own alerts are about its commands
 		return false
 	}
+
 	files := []string{"quorum.yaml", "links.yaml", "ha.yaml", "ha-forecast.yaml", "ceph-pg.yaml", "ceph-osd.yaml", "migration.yaml"}
 	return r.Labels["severity"] == "critical" || slices.Contains(files, file)
 }

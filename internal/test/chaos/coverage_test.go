@@ -58,6 +58,6 @@ func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
 	fired := coverageOf(results)
 	fired.add(playRow(t, b, rowCluster{idle: true}.breaks(unitPmxcfs, unitDead), outsideWithRelay).coverage)
 	if missing, _ := fired.missing(b); missing != nil {
-		t.Errorf("these alerts did not fire and end: %v", missing)
+		t.Errorf("these alerts did not fire and end: %v; add a fault to world_conditions.go for each new line in claims.go", missing)
 	}
 }
