@@ -63,11 +63,12 @@ func (m *Machine) Pull(t testing.TB, serial string) {
 	m.QMP(t, "device_del", fmt.Sprintf(`{"id":%q}`, serial))
 	m.Run(t, "while [ -e /sys/block/"+name+" ]; do sleep 1; done")
 	Eventually(t, func() error {
-		if strings.Contains(m.monitor(t, "info block"), "drive-"+serial+" ") {
+		if strings.Contains(string(m.QMP(t, "qom-list", `{"path":"/machine/peripheral"}`)), `"`+serial+`"`) {
 			return fmt.Errorf("QEMU still has the disk %s", serial)
 		}
 		return nil
 	})
+	m.monitor(t, "drive_del drive-"+serial) // QEMU has removed it already, unless the disk was an NVMe
 }
 
 // Device waits for the disk with a serial number, and returns its device.
