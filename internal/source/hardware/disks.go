@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -40,7 +43,14 @@ const (
 	DiskUnreadable DiskState = "unreadable" // the kernel lists the disk, but it does not answer, or has lost its health data
 	DiskMissing    DiskState = "missing"    // the kernel no longer lists the disk
 	DiskDenied     DiskState = "denied"     // the disk has answered before, but the exporter may no longer open it
+	DiskUnknown    DiskState = "unknown"    // the disk was there before, and the last reading has failed as a whole
 )
+
+// IsLost reports whether the disk is gone or does not answer.
+func (s DiskState) IsLost() bool { return s == DiskMissing || s == DiskUnreadable }
+
+// IsUnknown reports whether the exporter could not ask the disk.
+func (s DiskState) IsUnknown() bool { return s == DiskUnknown || s == DiskDenied }
 
 // A Disk is a disk with the last output of smartctl. A missing disk keeps the Device and Path that it had when it was last seen.
 type Disk struct {
@@ -54,6 +64,23 @@ type Disk struct {
 	ReadAt time.Time // when smartctl last returned a report; zero if it never did
 	Asleep bool      // the disk is in standby, and Report is from before that
 	Report []byte    // the JSON output of smartctl; nil if there is no current report
+
+	// IOErrors counts the failed reads and writes in the kernel's log. It is 0 again after a week without one.
+	IOErrors      int
+	IOErrorsKnown bool
+}
+
+// withoutReading returns what is known about disks while they cannot be read. A disk that was lost stays lost.
+func withoutReading(disks []Disk) (all []Disk) {
+	for _, d := range disks {
+		if !d.State.IsLost() {
+			d.State = DiskUnknown
+		}
+		d.Asleep = false
+		d.Report = nil
+		all = append(all, d)
+	}
+	return all
 }
 
 // A DiskReader reads all disks regularly.
@@ -66,6 +93,9 @@ type DiskReader struct {
 	stats     *source.Stats
 	running   map[string]*source.Flight[[]byte] // one Flight for each disk, by its Path; the key "" is for smartctl --scan
 	inventory inventory
+	logged    func() KernelErrors
+	log       *slog.Logger
+	reasons   map[string]*source.ChangeLog // logs why a disk is unreadable, by its Path
 	last      atomic.Pointer[result]
 }
 
@@ -81,6 +111,8 @@ func NewDiskReader(smartctl, node string) *DiskReader {
 	r := &DiskReader{
 		smartctl: smartctl, node: node, root: "/", limit: smartctlTimeout, now: time.Now,
 		stats: source.NewStats("smartctl", nil), running: map[string]*source.Flight[[]byte]{},
+		logged: func() KernelErrors { return KernelErrors{} },
+		log:    slog.New(slog.DiscardHandler), reasons: map[string]*source.ChangeLog{},
 	}
 	r.last.Store(&result{at: r.now()})
 	return r
@@ -90,41 +122,65 @@ func NewDiskReader(smartctl, node string) *DiskReader {
 // before Run.
 func (r *DiskReader) RememberIn(dir string) { r.inventory.dir = dir }
 
+// CountErrorsFrom makes the DiskReader count the kernel's I/O errors for each disk. Call it before Run.
+func (r *DiskReader) CountErrorsFrom(logged func() KernelErrors) { r.logged = logged }
+
+// LogTo makes the DiskReader log why a disk is unreadable. Call it before Run.
+func (r *DiskReader) LogTo(log *slog.Logger) { r.log = log }
+
 // Status returns the state of the last reading.
 func (r *DiskReader) Status() source.Status { return r.stats.Status() }
 
 // Disks returns the disks of the last reading. If it also returns an error, the list can be incomplete.
 func (r *DiskReader) Disks(context.Context) ([]Disk, error) {
 	last := r.last.Load()
+	disks, err := slices.Clone(last.disks), last.err
 	if age := r.now().Sub(last.at); age > maxReadingAge {
-		return nil, fmt.Errorf("read the disks: no reading has ended for %s (look for I/O errors with dmesg)", age.Round(time.Minute))
+		disks = withoutReading(disks)
+		err = fmt.Errorf("read the disks: no reading has ended for %s (look for I/O errors with dmesg)", age.Round(time.Minute))
 	}
-	return last.disks, last.err
+
+	isLogRead := r.logged().Current
+	for i, d := range disks {
+		// The kernel has no device for a disk behind a RAID controller, and so logs no errors for it.
+		isCounted := isLogRead && !d.State.IsUnknown() && !strings.Contains(d.Path, " -d ")
+		disks[i].IOErrorsKnown = isCounted || d.IOErrors > 0
+	}
+	return disks, err
 }
 
 // Run reads the disks until ctx ends.
 func (r *DiskReader) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		before := r.disksAndOSDs()
+		before := r.watchedNames()
 		disks, err := r.read(ctx)
 		r.stats.Record(err)
 		r.last.Store(&result{disks: disks, err: err, at: r.now()})
 
-		// Wait for the next regular reading, but stop waiting when a disk or an OSD has appeared or disappeared.
+		// Wait for the next regular reading, but stop waiting after a change.
 		for range diskInterval / changeCheckInterval {
-			if wait.Sleep(ctx, changeCheckInterval) != nil || !slices.Equal(before, r.disksAndOSDs()) {
+			if wait.Sleep(ctx, changeCheckInterval) != nil || !slices.Equal(before, r.watchedNames()) {
 				break
 			}
 		}
 	}
 }
 
-// disksAndOSDs returns the names of the kernel's disks and of the units of the running OSDs, so that Run can notice a change. It ignores
-// errors, because a missed change only delays the next reading.
-func (r *DiskReader) disksAndOSDs() []string {
+// watchedNames returns the names of the kernel's disks and arrays, of the running OSDs, and of the disks that are mounted or have had I/O
+// errors, so that Run can notice a change. It ignores errors, because a missed change only delays the next reading.
+func (r *DiskReader) watchedNames() []string {
 	namespaces, _ := namesIn(filepath.Join(r.root, "sys/block"), "nvme")
 	osds, _ := namesIn(filepath.Join(r.root, `sys/fs/cgroup/system.slice/system-ceph\x2dosd.slice`), "ceph-osd@")
-	return slices.Concat(r.kernelDisks(), namespaces, osds)
+	arrays, _ := namesIn(filepath.Join(r.root, "sys/block"), "md")
+	names := slices.Concat(r.kernelDisks(), namespaces, osds, arrays, slices.Sorted(maps.Keys(r.logged().Uptimes)))
+
+	mounts, _ := r.deviceMounts()
+	for _, m := range mounts {
+		if strings.HasPrefix(m.source, "/dev/sd") || strings.HasPrefix(m.source, "/dev/nvme") { // not the volumes of guests
+			names = append(names, m.source)
+		}
+	}
+	return names
 }
 
 // kernelDisks returns the SCSI and SATA disks and the NVMe controllers that the kernel lists now. It ignores errors.
@@ -134,25 +190,51 @@ func (r *DiskReader) kernelDisks() []string {
 	return append(scsi, nvme...)
 }
 
-// read reads one disk after the other, and compares them with the inventory.
+// read returns all disks that the node has or had.
 func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
-	before := r.kernelDisks()
+	disks, err := r.readAll(ctx)
+	if disks == nil && err != nil {
+		err = errors.Join(err, r.inventory.load())
+		disks = withoutReading(r.inventory.disks())
+	}
+
+	for i := range disks {
+		disks[i].Node = r.node
+	}
+	return disks, err
+}
+
+// scan returns the devices that smartctl finds.
+func (r *DiskReader) scan(ctx context.Context) ([]scannedDevice, error) {
 	list, _, err := r.run(ctx, "", "--scan")
 	if err != nil {
 		return nil, fmt.Errorf("list the disks: %w", err)
 	}
 	if len(list.Devices) == 0 {
-		if err := r.checkNoDisks(); err != nil {
-			return nil, err
-		}
+		return nil, r.checkNoDisks()
+	}
+	return list.Devices, nil
+}
+
+// readAll reads one disk after the other, and compares them with the inventory. If smartctl does not work, it returns no disks.
+func (r *DiskReader) readAll(ctx context.Context) ([]Disk, error) {
+	before := r.kernelDisks()
+	devices, err := r.scan(ctx)
+	if err != nil {
+		return nil, err
 	}
 
 	osds, osdErr := r.findOSDs()
+	mountPoints, mountErr := r.findMountPoints()
 	var probes []probe
 	var denied, useErr error
-	for _, device := range list.Devices {
-		p := r.probe(ctx, device, list.Devices)
-		p.Use, err = r.findUse(p.Device, osds)
+	for _, device := range devices {
+		p := r.probe(ctx, device, devices)
+		if errors.Is(p.err, errNotStarted) {
+			return nil, fmt.Errorf("read the disks: %w", p.err)
+		}
+		p.ioErrors = r.ioErrorsOf(p.Device, r.logged())
+		p.Use, err = r.findUse(p.Device, osds, mountPoints)
 		if slices.Contains(before, p.Device) && !slices.Contains(r.kernelDisks(), p.Device) {
 			continue // the disk has disappeared during this reading, so its bus and its use could not be read
 		}
@@ -162,7 +244,7 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 		if p.usb && !r.isInUse(p.Use) {
 			p.Use = ""
 		}
-		if err := cmp.Or(osdErr, err); err != nil {
+		if err := cmp.Or(osdErr, mountErr, err); err != nil {
 			p.partialUse = true
 			useErr = fmt.Errorf("find what the disks are used for (install the unit quorate.service of this version): %w", err)
 		}
@@ -176,11 +258,25 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 		return nil, err // the remaining probes were cancelled, and would wrongly mark their disks as unreadable
 	}
 	r.allowRemovals()
+	r.markLeftMounts()
 	disks, err := r.inventory.update(probes, r.now())
-	for i := range disks {
-		disks[i].Node = r.node
-	}
+	r.logReasons()
 	return disks, errors.Join(denied, useErr, err)
+}
+
+// logReasons logs each disk that has become unreadable, or answers again.
+func (r *DiskReader) logReasons() {
+	for _, e := range r.inventory.entries {
+		if r.reasons[e.Path] == nil {
+			r.reasons[e.Path] = source.NewChangeLog(r.log.With("disk", e.Path), "disk is unreadable", "disk answers again")
+		}
+
+		if e.state == DiskUnreadable {
+			r.reasons[e.Path].Report(e.probeErr)
+		} else if e.state != DiskMissing {
+			r.reasons[e.Path].Report(nil)
+		}
+	}
 }
 
 // checkNoDisks is called when smartctl has found no disks. If the kernel does list disks, the exporter lacks access to them, and

@@ -76,7 +76,7 @@ func TestDisksAreNamedByTheirUse(t *testing.T) {
 	for disk, want := range map[string]string{
 		"sda": "osd.4", "sdb": "ZFS pool rpool, boot loader", "sdc": "LVM group pve", "nvme1": "ZFS pool fast", "bus_0_megaraid_1": "",
 	} {
-		if got, err := r.findUse(disk, osds); got != want || err != nil {
+		if got, err := r.findUse(disk, osds, nil); got != want || err != nil {
 			t.Errorf("%s is used for %q, %v; want %q", disk, got, err, want)
 		}
 	}

@@ -33,13 +33,16 @@ type entry struct {
 	// WorkedWith keeps a disk that has run beside this one from counting as its replacement. It is the Added time of the newest disk that
 	// was present while this disk was asleep or had no health data. A disk that gives reports does not need it, because a replacement must
 	// also be newer than readAt.
-	WorkedWith time.Time `json:"worked_with,omitzero"`
+	WorkedWith time.Time    `json:"worked_with,omitzero"`
+	IOErrors   ioErrorCount `json:"io_errors,omitzero"`
 
 	readAt     time.Time // the time of the last report; stored as the modification time of the file
 	state      DiskState
 	report     []byte
 	denied     bool
 	usb        bool
+	probeErr   error
+	leftMount  bool // the disk is gone, and its file system is still mounted
 	controller string
 	file       savedFile
 }
@@ -52,6 +55,9 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 		e.state = DiskMissing
 		e.denied = false
 		e.dropFutureTimes(now)
+		if inv.fileWasRemoved(e) {
+			e.IOErrors.Count = 0 // the user has repaired their cause
+		}
 	}
 
 	// Match the best identified probes first. A probe without a serial number can then match only an entry that is still left.
@@ -68,7 +74,6 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 	}
 	inv.noteSignsOfLife()
 
-	var disks []Disk
 	var kept, forgotten []*entry
 	for _, e := range inv.entries {
 		if e.state == DiskMissing && inv.isGoneOnPurpose(e, probes) {
@@ -76,14 +81,21 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 			continue
 		}
 		kept = append(kept, e)
+	}
+	inv.entries = kept
+	return inv.disks(), errors.Join(loadErr, inv.save(forgotten))
+}
+
+// disks returns the disks as of the last update.
+func (inv *inventory) disks() (disks []Disk) {
+	for _, e := range inv.entries {
 		// If the exporter may not open a disk and has never read it, leave it out. If the disk was read before, keep it in the list,
 		// because its alerts would otherwise end.
 		if !e.denied || !e.readAt.IsZero() {
 			disks = append(disks, e.disk())
 		}
 	}
-	inv.entries = kept
-	return disks, errors.Join(loadErr, inv.save(forgotten))
+	return disks
 }
 
 // dropFutureTimes corrects times that lie in the future, because they were stored while the clock was ahead. With such times, the disk
@@ -96,6 +108,9 @@ func (e *entry) dropFutureTimes(now time.Time) {
 	}
 	if isAhead(e.WorkedWith) {
 		e.WorkedWith = now
+	}
+	if isAhead(e.IOErrors.Last) {
+		e.IOErrors.Last = now
 	}
 	if isAhead(e.readAt) {
 		e.readAt = now
@@ -171,6 +186,8 @@ func (e *entry) update(p probe, now time.Time) {
 	e.usb = p.usb
 	e.controller = p.controller
 	e.state = e.stateAfter(p)
+	e.probeErr = p.err
+	e.IOErrors.update(p, now)
 
 	// Keep the old use if the new one can be incomplete. The volumes of a dead disk can disappear before the disk does.
 	isUseReliable := e.state != DiskUnreadable && !p.partialUse
@@ -197,23 +214,24 @@ func (e *entry) update(p probe, now time.Time) {
 
 // stateAfter returns the state of the disk after a probe. It can differ from the state in the probe, which ignores the disk's history.
 func (e *entry) stateAfter(p probe) DiskState {
-	isUnusedUSB := p.usb && p.Use == "" && !p.partialUse
+	isPortable := p.usb && hasOnlyMounts(p.Use) && !p.partialUse
 	hasNoHealthData := p.State == DiskNoData || p.State == DiskVirtual
 	switch {
-	case isUnusedUSB && p.State == DiskVirtual && !e.Permanent:
+	case isPortable && p.State == DiskVirtual && !e.Permanent:
 		return DiskVirtual // the disk was ejected, or taken out of its dock
 	case e.HadHealth && hasNoHealthData:
 		return DiskUnreadable // a disk that has lost its health data is failing
-	case isUnusedUSB && p.State == DiskNoData:
+	case isPortable && p.State == DiskNoData:
 		return DiskVirtual // a USB stick, for example
 	}
 	return p.State
 }
 
 // shouldBePermanent reports whether the disk must be reported if it disappears. That is so for a disk in use, and for a physical disk
-// that is not on USB. Unused USB disks, such as those for backups, come and go in normal operation, and so do LUNs.
+// that is not on USB. USB disks that are unused or only mounted, as for backups, come and go in normal operation, and so do LUNs.
 func (e *entry) shouldBePermanent() bool {
-	if e.state == DiskVirtual {
+	isPortable := e.usb && hasOnlyMounts(e.Use)
+	if e.state == DiskVirtual || isPortable {
 		return false
 	}
 	isBroken := e.state == DiskUnreadable && !e.denied
@@ -223,11 +241,15 @@ func (e *entry) shouldBePermanent() bool {
 	return e.Use != "" || isBuiltIn
 }
 
-// isGoneOnPurpose reports whether a missing disk can be forgotten: it is not permanent, the user has removed its file, or another disk has
-// replaced it. If it finds a replacement, it also clears the field Added of that new disk, so that the new disk cannot replace a second
-// missing one.
+// isGoneOnPurpose reports whether a missing disk can be forgotten: it is neither permanent nor still mounted, the user has removed its
+// file, or another disk has replaced it.
+//
+// If it finds a replacement, it also clears the field Added of that new disk, so that the new disk cannot replace a second missing one.
 func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
-	if !e.Permanent || inv.fileWasRemoved(e) {
+	if !e.Permanent {
+		return !e.leftMount
+	}
+	if inv.fileWasRemoved(e) {
 		return true
 	}
 	if e.Serial == "" && slices.ContainsFunc(probes, func(p probe) bool { return p.Path == e.Path && p.Report != nil }) {
@@ -252,6 +274,7 @@ func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 
 func (e *entry) disk() Disk {
 	d := Disk{Device: e.Device, Path: e.Path, Use: e.Use, Model: e.Model, Serial: e.Serial, State: e.state, ReadAt: e.readAt}
+	d.IOErrors = e.IOErrors.Count
 	if e.denied {
 		d.State = DiskDenied
 		return d

@@ -90,7 +90,8 @@ func (inv *inventory) fileWasRemoved(e *entry) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// save writes a file for each permanent entry, and removes the files of the other entries and of the forgotten ones.
+// save writes a file for each entry that is permanent or has had I/O errors, and removes the files of the other entries
+// and of the forgotten ones.
 func (inv *inventory) save(forgotten []*entry) error {
 	if inv.dir == "" {
 		return nil
@@ -101,10 +102,11 @@ func (inv *inventory) save(forgotten []*entry) error {
 		errs = append(errs, inv.removeFile(e))
 	}
 	for _, e := range inv.entries {
-		if !e.Permanent || e.file.name != e.fileName() {
+		needsFile := e.Permanent || e.IOErrors != ioErrorCount{}
+		if !needsFile || e.file.name != e.fileName() {
 			errs = append(errs, inv.removeFile(e))
 		}
-		if e.Permanent {
+		if needsFile {
 			errs = append(errs, inv.writeFile(e))
 		}
 	}

@@ -231,9 +231,10 @@ func TestTroubleWithTheFilesOfTheInventoryIsAnError(t *testing.T) {
 
 func TestAnOldReadingIsNotShown(t *testing.T) {
 	m := newMachine(t, nil)
-	m.reader.last.Store(&result{disks: []Disk{{Device: "sda"}}, at: m.now})
+	m.reader.last.Store(&result{disks: []Disk{{Device: "sda", State: DiskOK, Report: []byte("{}")}}, at: m.now})
 	m.now = m.now.Add(time.Hour)
-	if disks, err := m.reader.Disks(t.Context()); disks != nil || err == nil || !strings.Contains(err.Error(), "for 1h") {
+	disks, err := m.reader.Disks(t.Context())
+	if len(disks) != 1 || disks[0].State != DiskUnknown || disks[0].Report != nil || err == nil || !strings.Contains(err.Error(), "for 1h") {
 		t.Errorf("%v, %v", disks, err)
 	}
 }
@@ -317,11 +318,11 @@ func TestOnlyAChangeOfDisksOrOSDsIsAReasonToReadEarly(t *testing.T) {
 	} {
 		m := newMachine(t, nil)
 		m.write(dir+"/file", "")
-		before := m.reader.disksAndOSDs()
+		before := m.reader.watchedNames()
 		if err := os.RemoveAll(filepath.Join(m.root, dir)); err != nil {
 			t.Fatal(err)
 		}
-		if got := !slices.Equal(before, m.reader.disksAndOSDs()); got != want {
+		if got := !slices.Equal(before, m.reader.watchedNames()); got != want {
 			t.Errorf("without %s: %t, want %t", dir, got, want)
 		}
 	}

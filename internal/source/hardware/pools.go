@@ -25,6 +25,8 @@ const (
 
 // Pools are the local storage pools of a node.
 type Pools struct {
+	Root RootState // from a RootReader; a PoolReader leaves it unknown
+
 	Node   string
 	ReadAt time.Time // zero before the first reading, and if a part could not be read
 	ZFS    []ZFSPool

@@ -29,8 +29,31 @@ func (r *DiskReader) allowRemovals() {
 	}
 }
 
-// isInUse reports whether uses, the value of Disk.Use, names an OSD, an imported ZFS pool or an active LVM group. If the state of a pool
-// or group cannot be read, it counts as in use.
+// markLeftMounts marks the entries whose file system is still mounted although its device is gone. Such a disk was not removed in order.
+func (r *DiskReader) markLeftMounts() {
+	mounts, _ := r.deviceMounts() // findMountPoints reports this error
+	for _, e := range r.inventory.entries {
+		uses := strings.Split(e.Use, ", ")
+		e.leftMount = slices.ContainsFunc(mounts, func(m mount) bool {
+			return slices.Contains(uses, useMount+m.point) && m.device(r.root) == ""
+		})
+	}
+}
+
+// hasOnlyMounts reports whether uses, the value of Disk.Use, names nothing but mounted file systems and a boot loader. It is false for the
+// disk of the root file system.
+func hasOnlyMounts(uses string) bool {
+	for use := range strings.SplitSeq(uses, ", ") {
+		isDataMount := strings.HasPrefix(use, useMount) && use != useMount+"/"
+		if use != "" && use != useBoot && !isDataMount {
+			return false
+		}
+	}
+	return true
+}
+
+// isInUse reports whether uses, the value of Disk.Use, names an OSD, or a pool, group, array or mount that is active. If the state of one
+// of these cannot be read, it counts as in use.
 func (r *DiskReader) isInUse(uses string) bool {
 	return slices.ContainsFunc(strings.Split(uses, ", "), func(use string) bool {
 		if pool, is := strings.CutPrefix(use, usePool); is {
@@ -39,6 +62,14 @@ func (r *DiskReader) isInUse(uses string) bool {
 		}
 		if group, is := strings.CutPrefix(use, useGroup); is {
 			return r.isActiveGroup(group)
+		}
+		if array, is := strings.CutPrefix(use, useArray); is {
+			arrays, err := namesIn(filepath.Join(r.root, "sys/block"), "md")
+			return err != nil || slices.Contains(arrays, array)
+		}
+		if point, is := strings.CutPrefix(use, useMount); is {
+			mounts, err := r.deviceMounts()
+			return err != nil || slices.ContainsFunc(mounts, func(m mount) bool { return m.point == point })
 		}
 		return use != "" && use != useBoot
 	})

@@ -56,11 +56,29 @@ func (a smartctlAnswer) message(pattern *lazyregexp.Regexp) string {
 	return ""
 }
 
+// noHealthError returns the reason for an answer without health data.
+func (a smartctlAnswer) noHealthError() error {
+	parts := []string{fmt.Sprintf("smartctl got no health data (exit status %d)", a.Status.Exit)}
+	for _, m := range a.Status.Messages {
+		parts = append(parts, m.String)
+	}
+	return errors.New(strings.Join(parts, ": "))
+}
+
+// errNotStarted is a fault of the node, and says nothing about the disk that smartctl should have read.
+var errNotStarted = errors.New("smartctl does not start")
+
+// exitNotLoaded is the exit status of the dynamic linker if it cannot load a library.
+const exitNotLoaded = 127
+
 // A probe is the result of asking one device with smartctl. If there is no Report, Model and Serial come from the kernel.
 type probe struct {
 	Disk
 	kernelSerial string
 	usb          bool
+	remote       bool  // the device is on a storage server
+	err          error // why there is no health data
+	ioErrors     []ioError
 	controller   string // the PCI address of the disk's controller
 	partialUse   bool   // a directory could not be read, so Use can be wrong
 	denied       string // the message of smartctl if the exporter may not open the device, otherwise ""
@@ -105,6 +123,10 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 		p.denied = answer.message(deniedMessage)
 	}
 
+	if p.State != DiskOK {
+		p.err = cmp.Or(err, answer.noHealthError())
+	}
+
 	// USB adapters reject the commands of smartctl with many different errors. If the kernel can still use the disk, it only lacks health
 	// data.
 	rejected := err == nil && p.State == DiskUnreadable && p.denied == ""
@@ -114,7 +136,8 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 
 	// A LUN counts as virtual even if it has health data, because many storage servers report a health status for their LUNs.
 	hasNoHealthData := p.State == DiskNoData || p.State == DiskUnreadable
-	if r.isRemote(p, bus) {
+	p.remote = r.isRemote(p, bus)
+	if p.remote {
 		p.State = DiskVirtual
 	} else if hasNoHealthData && r.isVirtual(p, bus, all) {
 		p.State = DiskVirtual
@@ -222,12 +245,7 @@ func (r *DiskReader) run(ctx context.Context, disk string, args ...string) (a sm
 	output, err = flight.Do(ctx, func() ([]byte, error) {
 		limited, cancel := context.WithTimeout(context.Background(), r.limit)
 		defer cancel()
-		out, err := exec.CommandContext(limited, r.smartctl, append([]string{"--json=c"}, args...)...).Output()
-		var exit *exec.ExitError
-		if errors.As(err, &exit) && exit.Exited() { // an exit status other than 0 is no error here: the caller reads it from the JSON
-			err = nil
-		}
-		return out, err
+		return r.execute(limited, args)
 	})
 	if err != nil {
 		return a, nil, err
@@ -236,4 +254,21 @@ func (r *DiskReader) run(ctx context.Context, disk string, args ...string) (a sm
 	output = output[max(bytes.IndexByte(output, '{'), 0):] // before version 7.3, a line of text can precede the JSON
 	err = json.Unmarshal(output, &a)
 	return a, output, err
+}
+
+// execute returns the output of smartctl. An exit status other than 0 is no error here: the caller reads it from the JSON.
+func (r *DiskReader) execute(ctx context.Context, args []string) ([]byte, error) {
+	out, err := exec.CommandContext(ctx, r.smartctl, append([]string{"--json=c"}, args...)...).Output()
+	exit, started := errors.AsType[*exec.ExitError](err)
+	switch {
+	case err == nil:
+		return out, nil
+	case !started, exit.ExitCode() == exitNotLoaded && len(out) == 0:
+		return nil, fmt.Errorf("%w: %w", errNotStarted, err)
+	case exit.Exited():
+		return out, nil
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("smartctl did not end within %s: %w", r.limit, ctx.Err())
+	}
+	return nil, fmt.Errorf("smartctl: %w", err)
 }

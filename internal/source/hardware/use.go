@@ -19,11 +19,13 @@ const (
 	biosPartition = "21686148-6449-6e6f-744e-656564454649"
 )
 
-// The texts for the uses of a disk other than OSDs. usePool and useGroup are followed by the name of the pool or group.
+// The texts for the uses of a disk other than OSDs. All but useBoot are followed by a name or a mount point.
 const (
 	useBoot  = "boot loader"
 	usePool  = "ZFS pool "
 	useGroup = "LVM group "
+	useArray = "md array "
+	useMount = "file system "
 )
 
 // namesIn returns the names in a directory that begin with prefix. A directory that does not exist is empty. Unlike filepath.Glob,
@@ -78,42 +80,52 @@ func (r *DiskReader) findOSDs() (map[string]string, error) {
 
 // A useFinder collects the uses of one disk.
 type useFinder struct {
-	reader *DiskReader
-	osds   map[string]string
-	uses   []string
+	reader      *DiskReader
+	osds        map[string]string
+	mountPoints map[string]string
+	uses        []string
 }
 
 // findUse returns what a disk is used for, such as "ZFS pool rpool, boot loader". It reads only sysfs and the database of udev, so it
 // works even if the disk hangs. If it also returns an error, the result can be incomplete.
-func (r *DiskReader) findUse(disk string, osds map[string]string) (string, error) {
-	f := useFinder{reader: r, osds: osds}
+func (r *DiskReader) findUse(disk string, osds, mountPoints map[string]string) (string, error) {
+	f := useFinder{reader: r, osds: osds, mountPoints: mountPoints}
 	devices, err := r.blockDevices(disk)
 	errs := []error{err}
 	for _, device := range devices {
-		partitions, err := namesIn(device, filepath.Base(device))
-		errs = append(errs, err, f.follow(device))
-		for _, partition := range partitions {
-			errs = append(errs, f.follow(filepath.Join(device, partition)))
-		}
+		errs = append(errs, f.follow(device, false))
 	}
 	slices.Sort(f.uses)
 	return strings.Join(slices.Compact(f.uses), ", "), cmp.Or(errs...)
 }
 
-// follow adds the uses of a disk, a partition, or a device of the device mapper. dir is its directory in /sys/block.
-func (f *useFinder) follow(dir string) error {
-	if osd := f.osds[filepath.Base(dir)]; osd != "" {
+// follow adds the uses of a block device, of its partitions, and of the devices on top of it. dir is its directory in /sys/block. isNamed
+// is true on top of a logical volume or an array. These name the use, so that it does not change with each mount of a guest's volume.
+func (f *useFinder) follow(dir string, isNamed bool) error {
+	name := filepath.Base(dir)
+	if osd := f.osds[name]; osd != "" {
 		f.uses = append(f.uses, osd)
 		return nil
 	}
 
+	facts := f.reader.udev(readText(dir, "dev"))
+	if strings.HasPrefix(name, "md") && !isNamed {
+		f.uses = append(f.uses, useArray+name)
+		isNamed = true
+	}
+	isNamed = isNamed || facts["DM_VG_NAME"] != ""
+
 	usesBefore := len(f.uses)
-	holders, err := namesIn(filepath.Join(dir, "holders"), "")
+	partitions, partitionErr := namesIn(dir, name)
+	holders, holderErr := namesIn(filepath.Join(dir, "holders"), "")
+	err := cmp.Or(partitionErr, holderErr)
+	for _, partition := range partitions {
+		err = cmp.Or(err, f.follow(filepath.Join(dir, partition), isNamed))
+	}
 	for _, holder := range holders {
-		err = cmp.Or(err, f.follow(filepath.Join(f.reader.root, "sys/block", holder)))
+		err = cmp.Or(err, f.follow(filepath.Join(f.reader.root, "sys/block", holder), isNamed))
 	}
 
-	facts := f.reader.udev(readText(dir, "dev"))
 	switch kind := facts["ID_PART_ENTRY_TYPE"]; {
 	case facts["DM_VG_NAME"] != "":
 		// This is a logical volume. Its content is ignored, because a ZFS pool or boot loader in it can belong to a guest. Its LVM group
@@ -125,6 +137,8 @@ func (f *useFinder) follow(dir string) error {
 		f.uses = append(f.uses, useBoot)
 	case facts["ID_FS_TYPE"] == "zfs_member":
 		f.uses = append(f.uses, usePool+facts["ID_FS_LABEL"])
+	case f.mountPoints[name] != "" && !isNamed:
+		f.uses = append(f.uses, useMount+f.mountPoints[name])
 	}
 	return err
 }
@@ -145,11 +159,16 @@ func (r *DiskReader) blockDevices(disk string) (names []string, err error) {
 	return names, err
 }
 
+// udevFoundAt is the property with the uptime at which udev first saw a device, in microseconds.
+const udevFoundAt = "USEC_INITIALIZED"
+
 // udev returns the properties of a block device from the database of udev. number is its device number, as MAJOR:MINOR.
 func (r *DiskReader) udev(number string) map[string]string {
 	facts := map[string]string{}
 	for line := range strings.Lines(readText(r.root, "run/udev/data", "b"+number)) {
-		if key, value, ok := strings.Cut(strings.TrimPrefix(line, "E:"), "="); ok {
+		if uptime, is := strings.CutPrefix(line, "I:"); is {
+			facts[udevFoundAt] = strings.TrimSpace(uptime)
+		} else if key, value, ok := strings.Cut(strings.TrimPrefix(line, "E:"), "="); ok {
 			facts[key] = strings.TrimSpace(value)
 		}
 	}

@@ -19,7 +19,7 @@ func TestOSDsAreFoundWithTheCapabilitiesOfTheUnit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := r.findUse("sda", osds); got != "osd.4" || err != nil {
+		if got, err := r.findUse("sda", osds, nil); got != "osd.4" || err != nil {
 			t.Errorf("sda is used for %q, %v; want osd.4", got, err)
 		}
 		return

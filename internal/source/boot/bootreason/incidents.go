@@ -39,3 +39,18 @@ func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 	}
 	return pve.GuestID{}, false
 }
+
+// failedRequest matches the one line that the block layer logs for a request that has failed after all retries. Drivers
+// and file systems log more lines about the same request. A good disk can reject other operations, such as DISCARD, and
+// can give other results, such as "operation not supported" and "reservation conflict".
+var failedRequest = lazyregexp.New(`^(?:\w+: )?` +
+	`(?:I/O|timeout|critical (?:medium|target|space allocation)|recoverable transport|protection|device offline) error, ` +
+	`dev (sd[a-z]+|nvme\d+(?:c\d+)?n\d+), sector \d+ op \w+:\((?:READ|WRITE|FLUSH|ZONE_APPEND)\)`)
+
+// FailedDisk returns the block device, such as sda or nvme0n1, for which an entry reports a failed read or write.
+func FailedDisk(e journal.Entry) (device string, failed bool) {
+	if found := failedRequest.FindStringSubmatch(e.Message); found != nil && e.Kernel {
+		return found[1], true
+	}
+	return "", false
+}

@@ -5,7 +5,7 @@
 // journal: only times, IDs of guests and daemons, and values from fixed sets.
 //
 // A near miss is an update of the HA watchdog in the last 10 s before it would have expired. An incident is a near miss, a guest that was
-// killed for lack of memory, or the start, stop or failure of a daemon.
+// killed for lack of memory, an I/O error of a disk, or the start, stop or failure of a daemon.
 //
 // The caller owns the goroutine of Watch.Run. Each run of journalctl has one more goroutine, which stays while journalctl hangs.
 package bootwatch

@@ -66,20 +66,23 @@ type Watch struct {
 	retryAt time.Time
 
 	// The incidents of this boot, up to cursor. Their times are uptimes, which stay correct when the clock is set.
-	cursor   string
-	nearMiss time.Duration
-	killed   map[pve.GuestID]time.Duration
-	daemons  map[daemonName]daemonEvents
+	cursor     string
+	nearMiss   time.Duration
+	killed     map[pve.GuestID]time.Duration
+	daemons    map[daemonName]daemonEvents
+	diskErrors map[string][]time.Duration
 }
 
 type result struct {
-	view View
-	err  error
+	view       View
+	diskErrors DiskErrors
+	err        error
 }
 
 // New returns a Watch that has read nothing yet.
 func New(c Config) *Watch {
 	w := &Watch{config: c, killed: map[pve.GuestID]time.Duration{}, daemons: map[daemonName]daemonEvents{}}
+	w.diskErrors = map[string][]time.Duration{}
 	w.flight = source.NewFlight[output](source.NewStats("journalctl", nil), commandTimeout+commandTimeout/2)
 	w.last.Store(&result{view: View{Node: c.Node}})
 	return w
@@ -115,8 +118,12 @@ func (w *Watch) Update(ctx context.Context) {
 		w.retryAt = now.Add(w.pause)
 	}
 
-	err = errors.Join(w.whyErr, w.readIncidents(ctx, b))
-	w.last.Store(&result{view: w.view(b), err: err})
+	err = w.readIncidents(ctx, b)
+	w.last.Store(&result{
+		view:       w.view(b),
+		diskErrors: DiskErrors{Current: err == nil, Boot: b.id, Booted: b.at, Uptimes: maps.Clone(w.diskErrors)},
+		err:        errors.Join(w.whyErr, err),
+	})
 }
 
 // view builds a View from what has been read. It also forgets the kills that are older than killRetention.
@@ -132,13 +139,14 @@ func (w *Watch) view(b boot) View {
 	return v
 }
 
-// readIncidents reads the new kills of guests, events of daemons and near misses of the watchdog. It continues after the last entry that
-// the previous call has read, so nothing is skipped if that call stopped at a size limit.
+// readIncidents reads the new kills of guests, events of daemons, errors of disks and near misses of the watchdog. It continues after
+// the last entry that the previous call has read, so nothing is skipped if that call stopped at a size limit.
 func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 	isIncident := func(e journal.Entry) bool {
 		_, killed := bootreason.KilledGuest(e)
 		_, ofDaemon := daemonOf(e)
-		return killed || ofDaemon || bootreason.IsNearMiss(e)
+		_, ofDisk := bootreason.FailedDisk(e)
+		return killed || ofDisk || ofDaemon || bootreason.IsNearMiss(e)
 	}
 	out, err := w.readEntries(ctx, journal.Incidents(b.id, w.cursor, initialEntries), isIncident)
 	if err != nil {
@@ -151,6 +159,8 @@ func (w *Watch) readIncidents(ctx context.Context, b boot) error {
 			w.killed[id] = max(w.killed[id], e.Uptime)
 		} else if name, ofDaemon := daemonOf(e); ofDaemon {
 			w.daemons[name] = w.daemons[name].withEntry(e)
+		} else if device, ofDisk := bootreason.FailedDisk(e); ofDisk {
+			w.addDiskError(device, e.Uptime)
 		} else {
 			w.nearMiss = max(w.nearMiss, e.Uptime)
 		}
