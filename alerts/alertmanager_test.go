@@ -359,6 +359,12 @@ var faults = []fault{
 		told:  []string{"CorosyncLinkDown"},
 	},
 	{
+		name: "a root file system fails",
+		fires: []string{`RootFileSystemFailed{node="pve1"}`, `QuorateSourceDown{node="pve1",source="pve"}`,
+			`QuorateCollectorFailing{node="pve1",collector="boot"}`, `QuorateFaultsNotSaved{node="pve1"}`},
+		told: []string{"RootFileSystemFailed"},
+	},
+	{
 		name: "local pools fail",
 		fires: []string{`ZFSPoolUnavailable{node="pve1",pool="tank"}`, `ZFSPoolDegraded{node="pve1",pool="tank"}`,
 			`ThinPoolMetadataFull{node="pve1",pool="pve/data"}`, `ThinPoolMetadataNearFull{node="pve1",pool="pve/data"}`},

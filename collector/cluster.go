@@ -25,6 +25,8 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.Boots = f.ClusterBoots()
 	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
+	r.Blind = f.unreadHardware(r.Reader)
+	r.FailedRoots = f.failedRoots()
 	r.LocalPools = f.ClusterPools()
 	r.Networks = f.ClusterNetworks()
 	r.BadPorts = f.ClusterBadPorts()
@@ -336,54 +338,6 @@ func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
 		if seconds > 0 {
 			all = append(all, cluster.HaltedVM{VMID: vm.Label("vmid"), Status: cluster.NoAnswer, Silent: time.Duration(seconds) * time.Second})
 		}
-	}
-	return all
-}
-
-// ClusterDisks returns the disks of the exporter's node.
-func (f Facts) ClusterDisks() (all []cluster.Disk) {
-	value := func(metric, device string) pve.Float {
-		v, known := f.By(metric, "device")[device]
-		return pve.Float{V: v, Known: known}
-	}
-	damage := map[string]int{}
-	for d, n := range f.Each(metricname.DiskErrors) {
-		if d.Label("type") == "media" {
-			damage[d.Label("device")] = int(n)
-		}
-	}
-
-	for d := range f.Each(metricname.DiskState) {
-		if state := d.Label("state"); state == "missing" || state == "unreadable" {
-			all = append(all, cluster.Disk{
-				Node:   d.Label("node"),
-				Device: d.Label("device"),
-				Path:   d.Label("path"),
-				Model:  d.Label("model"),
-				Serial: d.Label("serial"),
-				Use:    d.Label("use"),
-				Lost:   true,
-			})
-		}
-	}
-
-	for d := range f.Each(metricname.DiskInfo) {
-		device := d.Label("device")
-		all = append(all, cluster.Disk{
-			Node:     d.Label("node"),
-			Device:   device,
-			Path:     d.Label("path"),
-			Model:    d.Label("model"),
-			Serial:   d.Label("serial"),
-			Use:      d.Label("use"),
-			Failing:  value(metricname.DiskFailing, device).V == 1,
-			SpareLow: value(metricname.DiskSpareLow, device).V == 1,
-			Pending:  int(value(metricname.DiskPendingSectors, device).V),
-			Errors:   damage[device],
-			Wear:     value(metricname.DiskWearRatio, device),
-			Celsius:  value(metricname.DiskTemperatureCelsius, device),
-			Limit:    value(metricname.DiskTemperatureLimitCelsius, device),
-		})
 	}
 	return all
 }

@@ -25,7 +25,7 @@ var (
 	diskState = newDiskGauge(metricname.DiskState,
 		"The state of each disk that the node has or had. Always 1. ok: it has answered with health data. asleep: it is in standby. "+
 			"no_data: it has never had health data. virtual: it needs none. unreadable: it no longer answers. missing: it is gone. "+
-			"denied: the exporter may no longer open it.", "state")
+			"denied: the exporter may no longer open it. unknown: smartctl does not work.", "state")
 	diskReadAt = newDiskGauge("quorate_disk_report_timestamp_seconds",
 		"Time of the last report of the disk. Absent if there never was one.")
 	diskPending = newDiskGauge(metricname.DiskPendingSectors,
@@ -35,6 +35,8 @@ var (
 	diskErrors = newDiskGauge(metricname.DiskErrors,
 		"Errors since the disk was made. Type media: data that could not be read, and bad sectors. Type link: damaged transfers, mostly because of a cable. "+
 			"Absent if the disk does not report them.", "type")
+	diskIOErrors = newDiskGauge("quorate_disk_io_errors",
+		"Failed reads and writes that the kernel has logged for the disk. It is 0 again after a week without one. Needs the collector boot.")
 	diskSpareLow = newDiskGauge(metricname.DiskSpareLow,
 		"1 if an NVMe disk has fewer spare blocks than its vendor allows, else 0.")
 	diskWear = newDiskGauge(metricname.DiskWearRatio,
@@ -69,7 +71,7 @@ var temperatureLimits = map[string]float64{hardware.HardDisk: 60, hardware.SSD: 
 func DiskSpec() Spec {
 	families := []*Family{
 		diskInfo, diskState, diskReadAt, diskFailing, diskErrors, diskPending, diskSpareLow, diskWear, diskTemperature, diskHot,
-		osdDiskLost, smartDevices, smartVersion, smartDevice, smartOn,
+		diskIOErrors, osdDiskLost, smartDevices, smartVersion, smartDevice, smartOn,
 		smartTemperature, smartSpeed, smartLog, smartRead, smartWritten, smartAttribute,
 	}
 	for _, f := range slices.Concat(smartFields, smartSCSIErrors) {
@@ -117,7 +119,8 @@ func DiskSpec() Spec {
 			}
 
 			m.addOSDDisks(disks)
-			if disks != nil {
+			isUnknown := slices.ContainsFunc(disks, func(d hardware.Disk) bool { return d.State == hardware.DiskUnknown })
+			if disks != nil && !isUnknown {
 				m.Add(smartDevices, float64(count))
 			}
 			return errors.Join(errs...)
@@ -129,6 +132,9 @@ func DiskSpec() Spec {
 func (m *Metrics) addDiskState(d hardware.Disk) {
 	if d.State != "" {
 		m.Add(diskState, 1, d.Node, d.Device, d.Path, d.Model, d.Serial, d.Use, string(d.State))
+	}
+	if d.IOErrorsKnown {
+		m.Add(diskIOErrors, float64(d.IOErrors), d.Node, d.Device, d.Path, d.Model, d.Serial, d.Use)
 	}
 	if !d.ReadAt.IsZero() {
 		m.Add(diskReadAt, float64(d.ReadAt.Unix()), d.Node, d.Device, d.Path, d.Model, d.Serial, d.Use)
@@ -142,9 +148,9 @@ func (m *Metrics) addOSDDisks(disks []hardware.Disk) {
 	lost := map[osdDisk]bool{}
 	for _, d := range disks {
 		for use := range strings.SplitSeq(d.Use, ", ") {
-			if osd, err := pve.ParseOSDID(use); err == nil && d.State != hardware.DiskDenied {
+			if osd, err := pve.ParseOSDID(use); err == nil && !d.State.IsUnknown() {
 				key := osdDisk{d.Node, cmp.Or(d.Serial, d.Device), osd.String()}
-				lost[key] = lost[key] || d.State == hardware.DiskMissing || d.State == hardware.DiskUnreadable
+				lost[key] = lost[key] || d.State.IsLost()
 			}
 		}
 	}

@@ -26,12 +26,13 @@ var (
 func PoolsSpec() Spec {
 	return Spec{
 		Name: "pools", Scope: Node, On: true,
-		Help:     "ZFS pools and LVM thin pools of this node, read every minute.",
-		Families: []*Family{poolsReadAt, zfsPoolState, thinPoolMetadata, thinPoolFailed},
+		Help:     "ZFS pools and LVM thin pools of this node, read every minute, and its root file system.",
+		Families: []*Family{rootFailed, poolsReadAt, zfsPoolState, thinPoolMetadata, thinPoolFailed},
 		Has:      func(s Sources) bool { return s.Pools != nil },
 		Lacks:    "no Proxmox VE on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			pools, err := s.Pools(ctx)
+			m.addRoot(pools.Node, pools.Root)
 			if err == nil && !pools.ReadAt.IsZero() {
 				m.Add(poolsReadAt, float64(pools.ReadAt.Unix()), pools.Node)
 			}

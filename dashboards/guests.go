@@ -157,7 +157,9 @@ func diskTable() Panel {
 	state := func(code, states string) string {
 		return code + ` * ` + disk(`state{CLUSTER, node=~"$node", state=~"`+states+`"}`)
 	}
-	states := disk(`failing{CLUSTER, node=~"$node"}`) + ` or ` + state("2", "unreadable|missing") + ` or ` + state("3", "no_data")
+	failing := disk(`failing{CLUSTER, node=~"$node"}`)
+	ioErrors := `4 * sgn(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0)`
+	states := failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + ` or ` + failing + ` or ` + state("3", "no_data")
 
 	return table("Disks", "Disks of each node, also those that are lost or have no health data.",
 		[]Key{
@@ -166,12 +168,13 @@ func diskTable() Panel {
 		},
 		Column{Title: "State", Expr: states, Words: []Word{
 			{0, "OK", green, ""}, {1, "failing", orange, "DiskFailing"}, {2, "lost", orange, "DiskLost"}, {3, "no health data", orange, "DiskHealthUnknown"},
+			{4, "I/O errors", orange, "DiskErrors"},
 		}},
 		Column{Title: "Wear", Expr: disk(`wear_ratio{CLUSTER, node=~"$node"}`), Unit: "percentunit", Steps: []Step{from(0.99, orange, "DiskWearOut")}},
 		Column{Title: "Errors", Expr: disk(`errors{CLUSTER, node=~"$node", type="media"}`), Steps: []Step{from(50, orange, "DiskDamaged")}},
 		Column{Title: "Temperature", Expr: disk(`temperature_celsius{CLUSTER, node=~"$node"}`), Unit: "celsius"},
 		Column{Expr: `max by (cluster, node, device, serial, use, model) (quorate_disk_state{CLUSTER, node=~"$node"} or quorate_disk_info{CLUSTER, node=~"$node"})`},
-	).size(24, 8).runbooks("DiskErrors", "DiskHot", "DiskSpareLow", "DisksNotRead").shows(WithHardware)
+	).size(24, 8).runbooks("DiskErrors", "DiskHot", "DiskSpareLow", "DisksNotRead", "RootFileSystemFailed").shows(WithHardware)
 }
 
 func zfsPoolTable() Panel {

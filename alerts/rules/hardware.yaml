@@ -64,7 +64,7 @@ groups:
             quorate:disk_alert{alertname="DiskLost"}
             unless on (cluster, node, disk) quorate:disk_state{state=~"ok|asleep|no_data|virtual"}
             or on (cluster, node, disk)
-            label_replace(quorate:disk_state{state=~"unreadable|missing"}, "pool", "$1", "use", ".*ZFS pool ([^,]+).*")
+            label_replace(quorate:disk_state{state=~"unreadable|missing"}, "pool", "$1", "use", "(?:.*ZFS pool|.*md array) ([^,]+).*")
             and on (cluster, node, disk) (quorate:disk_state{state=~"unreadable|missing"} offset 5m or quorate:osd_down_with_disk)
           )
         for: 2m # longer than a reading of the disks or a restart of an OSD, and shorter than CephOSDDown waits
@@ -105,6 +105,22 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDiskLost.md
           summary: '{{ or $labels.ceph_daemon "Each OSD" }} on {{ $labels.node }} has lost its disk{{ with $labels.cluster }} ({{ . }}){{ end }}'
 
+      # The fault that RootFileSystemFailed reports.
+      - record: quorate:root_filesystem_failed
+        expr: max by (cluster, node) (last_over_time(quorate_root_filesystem_failed{job=~"proxmox|ceph|quorate-ceph"}[2m]))
+
+      # The range keeps the last scrape of a node that is reset before the next evaluation.
+      - alert: RootFileSystemFailed
+        expr: ((last_over_time(quorate:root_filesystem_failed[2h]) or last_over_time(quorate:root_filesystem_failed:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 0s # it does not end by itself
+        labels:
+          severity: critical
+          subject: hardware
+        annotations:
+          description: Programs on {{ $labels.node }} may not start, and Proxmox VE may be unable to manage its guests. The boot disk may have failed.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RootFileSystemFailed.md
+          summary: The root file system of {{ $labels.node }} is read-only or has errors{{ with $labels.cluster }} ({{ . }}){{ end }}
+
       - alert: DiskHealthUnknown
         expr: |-
           max without (instance, job, state, disk) (
@@ -144,6 +160,10 @@ groups:
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1h]))
           - last_over_time(quorate:disk_errors:min1w[2h])
 
+      # The exporter keeps this count for a week, also across a reboot.
+      - record: quorate:disk_io_errors
+        expr: label_replace(label_replace(quorate_disk_io_errors{job=~"proxmox|ceph|quorate-ceph"} > 0, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+
       # A few damaged transfers happen when a disk is connected. The first operand has only the labels.
       - alert: DiskErrors
         expr: |-
@@ -155,15 +175,21 @@ groups:
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
           (
-            quorate:disk_alert:labels{alertname="DiskErrors"}
+            quorate:disk_alert:labels{alertname="DiskErrors", type!="io"}
             unless on (cluster, node, serial, type) (quorate:disk_errors:growth1w and on (cluster, node, serial, type) quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"})
+          )
+          or max without (instance, job, disk) (
+            quorate:disk_alert{alertname="DiskErrors", type="io"}
+            unless on (cluster, node, disk)
+            (quorate:disk_state{state=~"ok|asleep|no_data|virtual"} unless on (cluster, node, disk) quorate:disk_io_errors)
+            or on (cluster, node, disk) label_replace(quorate:disk_io_errors, "type", "io", "", "")
           )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         labels:
           severity: warning
           subject: hardware
         annotations:
-          description: 'New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
+          description: '{{ if eq $labels.type "io" }}Reads or writes have failed in the last week. The cause is the disk, its cable or its controller. {{- else }}New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.{{ end }}{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports errors: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 
@@ -518,6 +544,9 @@ groups:
   - name: quorate-hardware-last-known
     interval: 4m
     rules:
+      - record: quorate:root_filesystem_failed:last_1d
+        expr: last_over_time(quorate:root_filesystem_failed[22h])
+
       - record: quorate:zfs_pool_state:seen_at:last_7d
         expr: last_over_time(quorate:zfs_pool_state:seen_at[6d22h])
 

@@ -246,6 +246,9 @@ groups:
               quorate:alert:since{alertname="ThinPoolMetadataNearFull"}
               and on (cluster, node, pool) quorate:alert:since{alertname="ThinPoolMetadataFull"}
               or
+              quorate:alert:since{alertname=~"QuorateSourceDown|QuorateCollectorFailing|QuorateFaultsNotSaved"}
+              and on (cluster, node) quorate:alert:since{alertname="RootFileSystemFailed"}
+              or
               quorate:alert:since{alertname=~"TemperatureUnusual|DiskHot"}
               and on (cluster, node) quorate:alert:since{alertname="TemperatureCritical"}
               or

@@ -77,7 +77,7 @@ groups:
             quorate:disk_alert{alertname="DiskLost"}
             unless on (cluster, node, disk) quorate:disk_state{state=~"ok|asleep|no_data|virtual"}
             or on (cluster, node, disk)
-            label_replace(quorate:disk_state{state=~"unreadable|missing"}, "pool", "$1", "use", ".*ZFS pool ([^,]+).*")
+            label_replace(quorate:disk_state{state=~"unreadable|missing"}, "pool", "$1", "use", "(?:.*ZFS pool|.*md array) ([^,]+).*")
             and on (cluster, node, disk) (quorate:disk_state{state=~"unreadable|missing"} $unless_for_is_changed(offset 5m) or quorate:osd_down_with_disk)
           )
         for: 2m # longer than a reading of the disks or a restart of an OSD, and shorter than CephOSDDown waits
@@ -122,6 +122,20 @@ groups:
         title: '{{ or $labels.ceph_daemon "Each OSD" }} on {{ $labels.node }} has lost its disk'
         description: The alert DiskLost of {{ $labels.node }} names the disk.
 
+      # The range keeps the last scrape of a node that is reset before the next evaluation.
+      - alert: RootFileSystemFailed
+        fault: max by (cluster, node) (last_over_time(quorate_root_filesystem_failed[2m]))
+        recorded_as: quorate:root_filesystem_failed
+        steady: true
+        hold: 1d
+        for: 0s # it does not end by itself
+        severity: critical
+        short: A root file system has failed
+        title: The root file system of {{ $labels.node }} is read-only or has errors
+        end: the root file system of {{ $labels.node }} no longer reports a failure
+        description: >-
+          Programs on {{ $labels.node }} may not start, and Proxmox VE may be unable to manage its guests. The boot disk may have failed.
+
       - alert: DiskHealthUnknown
         expr: |
           max without (instance, job, state, disk) (
@@ -165,6 +179,10 @@ groups:
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors[1h]))
           - last_over_time(quorate:disk_errors:min1w[2h])
 
+      # The exporter keeps this count for a week, also across a reboot.
+      - record: quorate:disk_io_errors
+        expr: $with_label_disk(quorate_disk_io_errors > 0)
+
       # A few damaged transfers happen when a disk is connected. The first operand has only the labels.
       - alert: DiskErrors
         expr: |
@@ -176,8 +194,14 @@ groups:
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
           (
-            quorate:disk_alert:labels{alertname="DiskErrors"}
+            quorate:disk_alert:labels{alertname="DiskErrors", type!="io"}
             unless on (cluster, node, serial, type) (quorate:disk_errors:growth1w and on (cluster, node, serial, type) quorate_disk_errors)
+          )
+          or max without (instance, job, disk) (
+            quorate:disk_alert{alertname="DiskErrors", type="io"}
+            unless on (cluster, node, disk)
+            (quorate:disk_state{state=~"ok|asleep|no_data|virtual"} unless on (cluster, node, disk) quorate:disk_io_errors)
+            or on (cluster, node, disk) label_replace(quorate:disk_io_errors, "type", "io", "", "")
           )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         severity: warning
@@ -188,8 +212,9 @@ groups:
           {{ $labels.model }}, serial {{ $labels.serial }}
         end: $disk() no longer reports new errors
         description: >-
-          New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad
-          sectors. Type link means damaged transfers, mostly because of a cable.$new_disk_name()
+          {{ if eq $labels.type "io" }}Reads or writes have failed in the last week. The cause is the disk, its cable or its controller.
+          {{- else }}New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad
+          sectors. Type link means damaged transfers, mostly because of a cable.{{ end }}$new_disk_name()
 
       # A disk with hundreds of bad sectors still reports that it works, and DiskErrors sees only their growth.
       - alert: DiskDamaged

@@ -61,6 +61,8 @@ const (
 	GuestBackupOld            Code = "GuestBackupOld"
 	GuestNotBackedUp          Code = "GuestNotBackedUp"
 	ReplicationFailed         Code = "ReplicationFailed"
+	DiskErrors                Code = "DiskErrors"
+	RootFileSystemFailed      Code = "RootFileSystemFailed"
 	DiskLost                  Code = "DiskLost"
 	ThinPoolMetadataFull      Code = "ThinPoolMetadataFull"
 	ThinPoolMetadataNearFull  Code = "ThinPoolMetadataNearFull"

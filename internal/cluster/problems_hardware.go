@@ -49,11 +49,7 @@ func (s State) lostDiskOf(o pve.OSD) string {
 
 // hardwareProblems returns the problems of lost disks, of degraded or broken local pools, and of exporters that fail to report their node.
 func (s State) hardwareProblems() (all []Problem) {
-	for _, d := range s.Disks {
-		if d.Lost {
-			all = append(all, Problem{Code: DiskLost, Severity: Warning, Subject: d.Node, Text: d.name() + " is missing or cannot be read", object: d.object()})
-		}
-	}
+	all = s.diskProblems()
 
 	for _, b := range s.Blind {
 		text := fmt.Sprintf("%s of %s: %s; run `quorate check` there", b.What, b.Node, b.Why)

@@ -24,6 +24,8 @@ type Disk struct {
 	Failing  bool
 	SpareLow bool
 	Lost     bool      // the disk was seen before, and is missing or cannot be read
+	NoHealth bool      // it is unknown whether the disk is failing
+	IOErrors int       // recent reads and writes that have failed
 	Pending  int       // sectors that cannot be read
 	Errors   int       // media errors
 	Wear     pve.Float // used fraction of the rated endurance; can exceed 1

@@ -66,6 +66,7 @@ type State struct {
 	Undelivered []Undelivered
 	Growth      Growth
 	Unchecked   []string // the disks, local pools, growth and receivers that could not be read, so that their risks are unknown
+	FailedRoots []string // nodes whose root file system is read-only or has errors
 	Blind       []BlindExporter
 
 	// IgnoresRunningMachines is set if no VM moves, or if the other nodes get updates first. Their QEMU may be newer by then.

@@ -103,7 +103,7 @@ warning CephOSDDown: osd.1 on pve2 is down and out; Ceph does without it until y
 			s.Ceph.Needed = map[string]bool{"pve1": true, "pve2": false, "pve3": true}
 			s.Disks = []Disk{{Node: "pve2", Device: "sdb", Path: "/dev/sdb", Use: "boot loader, osd.1", Lost: true}}
 		}, `
-warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
+warning DiskLost: /dev/sdb on pve2 (used for boot loader, osd.1) is missing or cannot be read
   warning CephOSDDown: osd.1 on pve2 is down
   warning CephPGsDegraded: 32 of 32 placement groups are degraded; Ceph has no place for a third copy until OSDs are back
   warning NodeLossNotTolerated: the cluster does not survive the loss of pve1 or pve3
@@ -118,10 +118,10 @@ warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
 				{Node: "pve2", Device: "sdc", Path: "/dev/sdc", Use: "osd.7", Lost: true},
 			}
 		}, `
-warning DiskLost: /dev/sda on pve2 is missing or cannot be read
-warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
+warning DiskLost: /dev/sda on pve2 (used for ZFS pool rpool) is missing or cannot be read
+warning DiskLost: /dev/sdb on pve2 (used for osd.5, osd.6) is missing or cannot be read
   warning CephOSDDown: osd.5, osd.6 on pve2 are down
-warning DiskLost: /dev/sdc on pve2 is missing or cannot be read
+warning DiskLost: /dev/sdc on pve2 (used for osd.7) is missing or cannot be read
   warning CephOSDDown: osd.7 on pve2 is down
 warning CephOSDDown: osd.8 on pve2 is down
 `},
@@ -139,7 +139,7 @@ warning DiskLost: Disk of osd.1 on pve2 is lost [alert DiskLost fires]
 			s.Ceph.OSDs[1].Up = false
 			s.Disks = []Disk{{Node: "pve2", Device: "sdb", Path: "/dev/sdb", Use: "osd.12", Lost: true}}
 		}, `
-warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
+warning DiskLost: /dev/sdb on pve2 (used for osd.12) is missing or cannot be read
 warning CephOSDDown: osd.1 on pve2 is down
 `},
 		{"the HA master is lost while another node is in maintenance mode", func(s *State) {

@@ -7,18 +7,17 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 )
 
-// bootHandler adds a background function to s, which reads the reason for the last boot from the journal. It returns a handler that only
+// watchJournal adds a background function to s, which reads the reason for the last boot from the journal. The returned Watch only
 // serves the stored result, so a request never starts journalctl.
-func (f *Config) bootHandler(s *Sources, node string, log *slog.Logger) privsep.Handler {
+func (f *Config) watchJournal(s *Sources, node string, log *slog.Logger) *bootwatch.Watch {
 	config := bootwatch.Config{Node: node, Root: os.DirFS("/"), Journalctl: bootwatch.Journalctl, Now: time.Now, Log: log}
 	if f.StateDir != "" {
 		config.StateFile = filepath.Join(f.StateDir, "boot")
 	}
 	watch := bootwatch.New(config)
 	s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
-	return handler("the journal", func() (bootwatch.View, error) { return watch.View(context.Background()) })
+	return watch
 }

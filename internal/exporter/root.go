@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/corosync"
-	"github.com/quorate/quorate/internal/source/hardware"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/source/qemu"
 	"github.com/quorate/quorate/internal/text/glob"
@@ -158,24 +158,18 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		all[readRing] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return c.Ring(ctx) }}
 	}
 
-	if smartctl, err := exec.LookPath("smartctl"); err == nil && on("disk") {
-		m.SMART = true
-		disks := hardware.NewDiskReader(smartctl, name)
-		if f.StateDir != "" {
-			disks.RememberIn(filepath.Join(f.StateDir, "disks"))
-		}
-		s.Loop(func(ctx context.Context) error { disks.Run(ctx); return nil })
-		all[readDisks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return disks.Disks(ctx) }, Status: disks.Status}
-	}
-
+	var journal *bootwatch.Watch
 	if _, err := exec.LookPath("journalctl"); err == nil && m.Node && on("boot") {
 		m.Boot = true
-		all[readBoot] = f.bootHandler(s, name, log.With("component", "boot"))
+		journal = f.watchJournal(s, name, log.With("component", "boot"))
+		all[readBoot] = handler("the journal", func() (bootwatch.View, error) { return journal.View(context.Background()) })
+	}
+	if smartctl, err := exec.LookPath("smartctl"); err == nil && on("disk") {
+		m.SMART = true
+		all[readDisks] = f.diskHandler(s, smartctl, name, journal, log.With("component", "disk"))
 	}
 	if m.Node && on("pools") {
-		pools := hardware.NewPoolReader(name)
-		s.Loop(func(ctx context.Context) error { pools.Run(ctx); return nil })
-		all[readPools] = handler("pools", func() (hardware.Pools, error) { return pools.Pools(context.Background()) })
+		all[readPools] = poolHandler(s, name)
 	}
 
 	if m.Node {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
@@ -57,7 +58,9 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	n.halted = vms.HaltedVMs()
 	n.migrations = migration.Samples(node, vms)
 	n.disks = read("disk", "disks").ClusterDisks()
-	n.pools = read("pools", "local pools").ClusterPools()
+	local := read("pools", "local pools").ClusterState(time.Time{})
+	n.pools = local.LocalPools
+	n.failedRoots = local.FailedRoots
 	n.readReasons(ctx, exporter)
 	network := read("network", "ports")
 	n.networks = network.ClusterNetworks()

@@ -26,6 +26,11 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 		{name: "it sends something else", answer: "<html>\n", want: "? unknown: the halted VMs of pve2: the collector migration sends no valid metrics"},
 		{name: "it needs a login", rule: pvesim.Rule{Command: "collect[]", Status: 22}, healthy: true, want: "the halted VMs, disks, local pools, ports of pve2: "},
 		{
+			name:   "it reports its root file system",
+			answer: `quorate_root_filesystem_failed{node="pve2"} 1` + "\n",
+			want:   "the root file system of pve2 is read-only or has errors",
+		},
+		{
 			name:   "it reports a port",
 			answer: `quorate_network_port_up{node="pve2",device="eno2",bond="bond0"} 0` + "\n",
 			want:   "bond0 of pve2 has lost its port eno2",

@@ -24,6 +24,7 @@ type nodeReport struct {
 	migrations  []migration.Sample
 	disks       []cluster.Disk
 	pools       []cluster.LocalPool
+	failedRoots []string
 	boots       []cluster.Boot
 	failures    []cluster.GuestFailure
 	networks    []cluster.Network
@@ -101,6 +102,7 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 		r.Migrations = migration.WithSamples(r.Migrations, report.migrations, s)
 		s.Disks = append(s.Disks, report.disks...)
 		s.LocalPools = append(s.LocalPools, report.pools...)
+		s.FailedRoots = append(s.FailedRoots, report.failedRoots...)
 		s.Boots = append(s.Boots, report.boots...)
 		s.GuestFailures = append(s.GuestFailures, report.failures...)
 		s.Networks = append(s.Networks, report.networks...)

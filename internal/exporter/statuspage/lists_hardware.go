@@ -53,8 +53,14 @@ func diskCondition(d cluster.Disk) cluster.Condition {
 		return cluster.Condition{Severity: cluster.Warning, Text: "missing or not readable"}
 	}
 	c := cluster.Condition{Severity: cluster.OK, Text: "no fault reported"}
+	if d.NoHealth {
+		c = cluster.Condition{Severity: cluster.Unknown, Text: "no health data"}
+	}
 	for _, risk := range d.Risks() {
 		c = cluster.Condition{Severity: cluster.Worst(c.Severity, risk.Severity), Text: "at risk"}
+	}
+	if d.IOErrors > 0 {
+		c = cluster.Condition{Severity: cluster.Warning, Text: "has I/O errors"}
 	}
 	if d.Failing {
 		c.Text = "reports a failure"

@@ -1,0 +1,95 @@
+package collector
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// ClusterDisks returns the disks of the exporter's node.
+func (f Facts) ClusterDisks() []cluster.Disk {
+	reported := f.reportedDisks()
+
+	var others []cluster.Disk
+	for s := range f.Each(metricname.DiskState) {
+		d := f.diskOf(s)
+		state := hardware.DiskState(s.Label("state"))
+		d.Lost = state.IsLost()
+
+		hasReport := slices.ContainsFunc(reported, func(other cluster.Disk) bool { return other.Device == d.Device })
+		isUnusedDrive := state == hardware.DiskVirtual && d.Use == "" && d.IOErrors == 0
+		if !d.Lost && (hasReport || isUnusedDrive) {
+			continue
+		}
+		d.NoHealth = true
+		others = append(others, d)
+	}
+	return append(others, reported...)
+}
+
+// reportedDisks returns the disks that have a report of smartctl.
+func (f Facts) reportedDisks() (all []cluster.Disk) {
+	damage := map[string]int{}
+	for d, n := range f.Each(metricname.DiskErrors) {
+		if d.Label("type") == "media" {
+			damage[d.Label("device")] = int(n)
+		}
+	}
+
+	for s := range f.Each(metricname.DiskInfo) {
+		d := f.diskOf(s)
+		value := func(metric string) pve.Float {
+			v, known := f.By(metric, "device")[d.Device]
+			return pve.Float{V: v, Known: known}
+		}
+
+		d.NoHealth = !value(metricname.DiskFailing).Known
+		d.Failing = value(metricname.DiskFailing).V == 1
+		d.SpareLow = value(metricname.DiskSpareLow).V == 1
+		d.Pending = int(value(metricname.DiskPendingSectors).V)
+		d.Errors = damage[d.Device]
+		d.Wear = value(metricname.DiskWearRatio)
+		d.Celsius = value(metricname.DiskTemperatureCelsius)
+		d.Limit = value(metricname.DiskTemperatureLimitCelsius)
+		all = append(all, d)
+	}
+	return all
+}
+
+// diskOf returns the disk that a series is about, with all that does not come from its report.
+func (f Facts) diskOf(s Series) cluster.Disk {
+	d := cluster.Disk{
+		Node:   s.Label("node"),
+		Device: s.Label("device"),
+		Path:   s.Label("path"),
+		Model:  s.Label("model"),
+		Serial: s.Label("serial"),
+		Use:    s.Label("use"),
+	}
+	for other, n := range f.Each(diskIOErrors.Name) {
+		if other.Label("device") == d.Device && other.Label("serial") == d.Serial {
+			d.IOErrors = int(n)
+		}
+	}
+	return d
+}
+
+// unreadHardware returns the parts of a node that its exporter cannot read: known disks, and the local pools.
+func (f Facts) unreadHardware(node string) (all []cluster.BlindExporter) {
+	for s := range f.Each(metricname.DiskState) {
+		if hardware.DiskState(s.Label("state")).IsUnknown() {
+			all = append(all, cluster.BlindExporter{Node: s.Label("node"), What: "the disks", Why: "the collector disk fails"})
+			break
+		}
+	}
+
+	if success, ran := f.By(metricname.ScrapeCollectorSuccess, "collector")["pools"]; ran && success == 0 {
+		node = cmp.Or(node, "this node")
+		all = append(all, cluster.BlindExporter{Node: node, What: "the local pools", Why: "the collector pools fails"})
+	}
+	return all
+}
