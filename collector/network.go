@@ -16,18 +16,27 @@ var (
 		"1 if the exporter knows all networks that the node uses, 0 if it could not read a part of their configuration.", "node")
 	networkInfo = NewGauge("quorate_network_info",
 		"1 for each network that the node uses: corosync0 to corosync7, ceph-public, ceph-cluster, migration. Label device is the interface "+
-			"with the address. Label unknown says why its ports are not known: openvswitch, routed, virtual or unreadable.",
+			"with the address. Label unknown says why its ports are not known: openvswitch, routed, virtual or unreadable. "+
+			"It is lacp if no port gets an LACP answer, because only some switches forward packets then.",
 		"node", "network", "device", "unknown")
 	networkUp = NewGauge("quorate_network_up",
-		"1 if the node has its address in the network, and a port below it works, else 0. Absent if the ports are not known.", "node", "network")
+		"1 if the node has its address in the network, and a port below it works, else 0. Absent if that is not known.", "node", "network")
 	networkFault = NewGauge(metricname.NetworkFaultInfo,
 		"1 if the network is down on the node. Label text says why, such as \"eno2 has no carrier\".", "node", "network", "text")
 	networkMTU = NewGauge("quorate_network_mtu_bytes",
 		"MTU of the interface with the address. Absent if the network is routed.", "node", "network")
+	networkMTUFault = NewGauge("quorate_network_mtu_fault",
+		"1 if a port, bond or VLAN has a lower MTU than the interface with the address above it, else 0. "+
+			"Absent if the ports are not known.", "node", "network")
+	networkMTUFaultInfo = NewGauge("quorate_network_mtu_fault_info",
+		"1 if there is such a lower MTU. Label text names both interfaces and their MTUs.", "node", "network", "text")
 	portInfo = NewGauge("quorate_network_port_info",
 		"1 for each physical port below the address of a network.", "node", "network", "device")
 	portUp = NewGauge(metricname.NetworkPortUp,
-		"1 if the port has a carrier and its bond can use it, else 0. Label bond is empty if it is in none.", "node", "device", "bond")
+		"1 if the port has a carrier and works in its bond, else 0. Label bond is empty if it is in none.", "node", "device", "bond")
+	portLACPUp = NewGauge(metricname.NetworkPortLACPUp,
+		"1 if the port gets LACP answers, else 0. Absent without a carrier, and outside of an LACP bond.",
+		"node", "device", "bond")
 	portDirect = NewGauge("quorate_network_port_direct",
 		"1 for each port of a mesh: it is in a bond with the mode broadcast, or shares its address with another port.", "node", "device")
 	portMissing = NewGauge("quorate_network_port_missing",
@@ -72,7 +81,8 @@ func NetworkSpec() Spec {
 		Help: "The physical ports below the addresses of corosync, Ceph and migrations, and probes on the networks of Ceph, see " +
 			"[Ports and the networks of Ceph](../05-status.md#ports-and-the-networks-of-ceph). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{
-			networkRead, networkInfo, networkUp, networkFault, networkMTU, portInfo, portUp, portDirect, portMissing,
+			networkRead, networkInfo, networkUp, networkFault, networkMTU, networkMTUFault, networkMTUFaultInfo,
+			portInfo, portUp, portLACPUp, portDirect, portMissing,
 			missingPortInfo, cephPeer, cephPeerAnswered, cephProbesSent, cephProbesLost,
 			portCarrier, portCarrierChanges, portSpeed, portMTU, portReceiveErrors, portTransmitErrors, portCRCErrors, bondPorts, bondActive,
 		},
@@ -109,6 +119,13 @@ func (m *Metrics) addNetworks(node string, all []netports.Network) {
 		if n.MTU > 0 {
 			m.Add(networkMTU, float64(n.MTU), node, n.Name)
 		}
+		if n.MTUCompared {
+			m.Add(networkMTUFault, boolean(n.MTUFault != ""), node, n.Name)
+		}
+		if n.MTUFault != "" {
+			m.Add(networkMTUFaultInfo, 1, node, n.Name, n.MTUFault)
+		}
+
 		for _, port := range n.Ports {
 			m.Add(portInfo, 1, node, n.Name, port)
 		}
@@ -128,6 +145,9 @@ func (m *Metrics) addPorts(node string, s netports.Snapshot) {
 		}
 		if p.Fault != "" || p.Carrier != nil { // with neither, the state of the port is unknown
 			m.Add(portUp, boolean(p.Fault == ""), node, p.Name, p.Bond)
+		}
+		if p.LACPPartner != nil {
+			m.Add(portLACPUp, boolean(*p.LACPPartner), node, p.Name, p.Bond)
 		}
 		if p.Direct {
 			m.Add(portDirect, 1, node, p.Name)
@@ -160,6 +180,11 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 		for s := range f.Each(networkFault.Name) {
 			if s.Label("network") == n.Name {
 				n.Fault = s.Label("text")
+			}
+		}
+		for s := range f.Each(networkMTUFaultInfo.Name) {
+			if s.Label("network") == n.Name {
+				n.MTUFault = s.Label("text")
 			}
 		}
 
@@ -200,9 +225,17 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 // ClusterBadPorts returns the ports of the exporter's node that do not work or do not exist.
 func (f Facts) ClusterBadPorts() (all []cluster.BadPort) {
 	direct := f.By(portDirect.Name, "device")
+	lacp := f.By(portLACPUp.Name, "device")
 	for s, up := range f.Each(portUp.Name) {
 		if name := s.Label("device"); up == 0 {
-			all = append(all, cluster.BadPort{Node: s.Label("node"), Name: name, Of: s.Label("bond"), Direct: direct[name] == 1})
+			answered, usesLACP := lacp[name]
+			all = append(all, cluster.BadPort{
+				Node:         s.Label("node"),
+				Name:         name,
+				Of:           s.Label("bond"),
+				Direct:       direct[name] == 1,
+				NoLACPAnswer: usesLACP && answered == 0,
+			})
 		}
 	}
 	for s := range f.Each(portMissing.Name) {

@@ -2,6 +2,7 @@ package collector
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -23,6 +24,38 @@ func TestTheMissingPortsOfANetworkAreReadBack(t *testing.T) {
 	got := NewFacts(families).ClusterNetworks()
 	if len(got) != 2 || !slices.Equal(got[0].Missing, []string{"enp3s0"}) || got[1].Missing != nil {
 		t.Errorf("the networks are %+v", got)
+	}
+}
+
+func TestLACPAndMTUFaultsAreReadBack(t *testing.T) {
+	const mtuFault = "bond1 has 1500, but vmbr1 above it has 9000"
+	var m Metrics
+	m.addNetworks("pve1", []netports.Network{
+		{Name: "corosync0", Unknown: netports.NoLACPPartner, MTUCompared: true, MTUFault: mtuFault},
+		{Name: "corosync1", MTUCompared: true},
+		{Name: "migration", Unknown: netports.OpenVSwitch},
+	})
+	m.addPorts("pve1", netports.Snapshot{Ports: []netports.Port{
+		{Name: "nic3", Bond: "bond1", Fault: "nic3 gets no LACP answer from the switch", LACPPartner: new(false)},
+		{Name: "nic4", Bond: "bond1", Fault: "nic4 has no carrier"},
+	}})
+	families, err := m.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	facts := NewFacts(families)
+	if got := facts.By(networkUp.Name, "network"); !maps.Equal(got, map[string]float64{"corosync1": 1}) {
+		t.Errorf("%s is %v", networkUp.Name, got)
+	}
+	if got := facts.By(networkMTUFault.Name, "network"); !maps.Equal(got, map[string]float64{"corosync0": 1, "corosync1": 0}) {
+		t.Errorf("%s is %v", networkMTUFault.Name, got)
+	}
+	if got := facts.ClusterNetworks(); got[0].MTUFault != mtuFault || got[0].Unknown != "lacp" || got[1].MTUFault != "" {
+		t.Errorf("the networks are %+v", got)
+	}
+	if got := facts.ClusterBadPorts(); len(got) != 2 || !got[0].NoLACPAnswer || got[1].NoLACPAnswer {
+		t.Errorf("the ports are %+v", got)
 	}
 }
 

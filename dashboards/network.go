@@ -47,6 +47,6 @@ group by (cluster, job, instance, device, node) (quorate_network_port_up{CLUSTER
 			Column{Title: "Carrier changes", Unit: "none", Expr: `max by (cluster, node, device) (round(increase(node_network_carrier_changes_total{CLUSTER}[$__range]))` + onPorts + `)`},
 			Column{Title: "Errors", Unit: "none", Expr: `max by (cluster, node, device) (
 round(increase(node_network_receive_errs_total{CLUSTER}[$__range]) + increase(node_network_transmit_errs_total[$__range]))` + onPorts + `)`},
-		).runbooks("NetworkPortSlow", "CephNetworkMTUWrong"),
+		).runbooks("NetworkPortSlow", "NetworkPortMTUWrong", "CephNetworkMTUWrong"),
 	}}
 }

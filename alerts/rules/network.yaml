@@ -201,7 +201,7 @@ groups:
           severity: critical
           subject: network
         annotations:
-          description: '{{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down. {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }} {{- range printf "quorate_network_info{%s, network=%q, unknown!='''', job=~''proxmox|ceph|quorate-ceph''}" $on $labels.network | query }} The ports below {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }} {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
+          description: '{{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down. {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }} {{- range printf "quorate_network_info{%s, network=%q, unknown!='''', job=~''proxmox|ceph|quorate-ceph''}" $on $labels.network | query }} {{- if eq .Labels.unknown "lacp" }} No port below {{ .Labels.device }} gets an LACP answer. {{- else }} The ports below {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }}{{ end }} {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} Storage does not work for {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
           summary: 'The Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network of {{ $labels.node }} is down {{- $in := printf "cluster=%q, node=%q, network=%q" (or $labels.cluster "") $labels.node $labels.network }} {{- with printf "topk(1, timestamp(quorate_network_fault_info{%s, job=~''proxmox|ceph|quorate-ceph''}))" $in | query }}: {{ . | first | label "text" }} {{- else }}{{ if printf "quorate:ceph_network_small_only{%s}" $in | query }}: it loses full-size packets, so an MTU is wrong {{- else if printf "quorate:ceph_network_bad_path{%s}" $in | query }}: no other node answers{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 
@@ -286,12 +286,19 @@ groups:
           unless on (cluster, node) (quorate:ceph_network_down or quorate:ceph_network_lost == 1)
           unless on (cluster) (quorate:ceph_network_out == 1 or quorate:ceph_network_split == 1)
 
+      # 1 if a port has a lower MTU than the interface with the address, else 0.
+      - record: quorate:network_mtu_fault
+        expr: |-
+          max by (cluster, node, network) (last_over_time(quorate_network_mtu_fault{job=~"proxmox|ceph|quorate-ceph"}[90s]))
+          and on (cluster, node) quorate:network_reports == 1
+
       # The fault that CephNetworkMTUWrong reports.
       - record: quorate:ceph_network_mtu_wrong
         expr: |-
           group by (cluster, node, network) (
             quorate:ceph_network_mtu != on (cluster, network) group_left () quantile by (cluster, network) (0.5, quorate:ceph_network_mtu)
             or quorate:ceph_network_drops_large and on (cluster, node, network) quorate:ceph_network_peer_state == 3
+            or quorate:network_mtu_fault{network=~"ceph-.+"} == 1
           )
           and on (cluster, node) quorate:network_reports == 1
           or 0 * (
@@ -322,7 +329,35 @@ groups:
         annotations:
           description: '{{ with printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }} {{- .Labels.node }} has {{ .Value }}. {{ else if eq $i 5 }}{{ slice $listed 5 | len | printf "… and %d more. " }}{{ end }}{{ end }}{{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. {{- if printf "(ceph_healthcheck_slow_ops{cluster=%q, job=~''.+''} unless (ceph_healthcheck_slow_ops{job!~''proxmox|ceph|quorate-ceph''} unless on (cluster, job, instance) quorate_source_up{job!~''proxmox|ceph|quorate-ceph''})) > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }} {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The monitor of {{ $labels.node }} is not in quorum.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
-          summary: 'The MTU of {{ $labels.node }} on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is wrong: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }} {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes {{- else }}full-size packets are lost{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: 'The MTU of {{ $labels.node }} on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is wrong: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }} {{- with printf "topk(1, timestamp(quorate_network_mtu_fault_info{cluster=%q, node=%q, network=%q, job=~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") $labels.node $labels.network | query }}{{ . | first | label "text" }}{{ else }} {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes {{- else }}full-size packets are lost{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+
+      # The fault that NetworkPortMTUWrong reports.
+      - record: quorate:port_mtu_wrong
+        expr: quorate:network_mtu_fault{network!~"ceph-.+"}
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, NetworkPortMTUWrong reads the last value.
+      - record: quorate:port_mtu_wrong:lasting
+        expr: |-
+          quorate:port_mtu_wrong and quorate:port_mtu_wrong offset 2m > 0 and min_over_time(quorate:port_mtu_wrong[2m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:port_mtu_wrong:lasting[2h]) or last_over_time(quorate:port_mtu_wrong:lasting:last_7d[2h])) > 0) and on (cluster, node) quorate:network_known == 1
+            unless (quorate:network_up == 0 or quorate:network_mtu_fault == 1)
+          )
+
+      # On a network of Ceph, CephNetworkMTUWrong names the port.
+      # Without an address the MTUs are unknown, so a network that is down ends nothing.
+      - alert: NetworkPortMTUWrong
+        expr: |-
+          quorate:port_mtu_wrong > 0
+          or ((last_over_time(quorate:port_mtu_wrong:lasting[2h]) or last_over_time(quorate:port_mtu_wrong:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 2m # time to change the MTUs of several interfaces by hand
+        labels:
+          severity: warning
+          subject: network
+        annotations:
+          description: Large packets can be lost on this node, so connections can hang although ping works.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortMTUWrong.md
+          summary: 'The MTU of {{ $labels.node }} on the network {{ $labels.network }} is wrong {{- with printf "topk(1, timestamp(quorate_network_mtu_fault_info{cluster=%q, node=%q, network=%q, job=~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") $labels.node $labels.network | query }}: {{ . | first | label "text" }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 
       # 1 if the port works, else 0.
       - record: quorate:port_up
@@ -377,9 +412,9 @@ groups:
           severity: warning
           subject: network
         annotations:
-          description: '{{ $of := printf "cluster=%q" (or $labels.cluster "") }} {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device }} {{- range printf "quorate:network_up and on (cluster, node, network) %s" $uses | query | sortByLabel "network" }}Network {{ .Labels.network }} {{ if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }} {{- if printf "quorate_network_port_direct{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device | query }}Check the cable to the other node. {{- else if printf "count(group by (node) (quorate_network_port_up{%s, bond!='''', job=~''proxmox|ceph|quorate-ceph''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a port too, so check whether they use the same switch.{{ else }}Check the cable and the port of the switch.{{ end }}'
+          description: '{{ $of := printf "cluster=%q" (or $labels.cluster "") }} {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device }} {{- range printf "quorate:network_up and on (cluster, node, network) %s" $uses | query | sortByLabel "network" }}Network {{ .Labels.network }} {{ if printf "quorate_network_info{%s, node=%q, network=%q, unknown!='''', job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node .Labels.network | query }}may be down, because no other port is known to work {{- else if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }} {{- if printf "quorate_network_port_lacp_up{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device | query }}The port has a carrier, so check the LACP group on the switch. {{- else if printf "quorate_network_port_direct{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device | query }}Check the cable to the other node. {{- else if printf "count(group by (node) (quorate_network_port_up{%s, bond!='''', job=~''proxmox|ceph|quorate-ceph''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a port too, so check whether they use the same switch.{{ else }}Check the cable and the port of the switch.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
-          summary: '{{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!='''', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.node $labels.device | query }} {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }} {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: '{{ $port := printf "cluster=%q, node=%q, device=%q" (or $labels.cluster "") $labels.node $labels.device }} {{- if printf "quorate_network_port_lacp_up{%s, job=~''proxmox|ceph|quorate-ceph''} == 0" $port | query }}Port {{ $labels.device }} of {{ $labels.node }} gets no LACP answer from the switch{{ else }} {{- with printf "quorate_network_port_up{%s, bond!='''', job=~''proxmox|ceph|quorate-ceph''}" $port | query }} {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }} {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 
       - alert: NetworkPortFlapping
         expr: max by (cluster, node, device, link) ((last_over_time(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:port_failure_periods:last_1d[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
@@ -557,6 +592,9 @@ groups:
 
       - record: quorate:ceph_network_mtu_wrong:lasting:last_7d
         expr: last_over_time(quorate:ceph_network_mtu_wrong:lasting[6d22h])
+
+      - record: quorate:port_mtu_wrong:lasting:last_7d
+        expr: last_over_time(quorate:port_mtu_wrong:lasting[6d22h])
 
       - record: quorate:port_down:lasting:last_7d
         expr: last_over_time(quorate:port_down:lasting[6d22h])

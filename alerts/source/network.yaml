@@ -7,6 +7,10 @@
 macros:
   - name: network
     text: '{{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network'
+  - name: mtu_fault
+    text: >-
+      printf "topk(1, timestamp(quorate_network_mtu_fault_info{cluster=%q, node=%q, network=%q}))"
+      (or $labels.cluster "") $labels.node $labels.network | query
 
 groups:
   - name: quorate-network
@@ -213,8 +217,9 @@ groups:
           {{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
           {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down.
           {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }}
-          {{- range printf "quorate_network_info{%s, network=%q, unknown!=''}" $on $labels.network | query }} The ports below
-          {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }}
+          {{- range printf "quorate_network_info{%s, network=%q, unknown!=''}" $on $labels.network | query }}
+          {{- if eq .Labels.unknown "lacp" }} No port below {{ .Labels.device }} gets an LACP answer.
+          {{- else }} The ports below {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }}{{ end }}
           {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}$storage_guests()
 
       # 1 from the message until 2 minutes after the repair, as for an outage.
@@ -294,6 +299,12 @@ groups:
           unless on (cluster, node) (quorate:ceph_network_down or quorate:ceph_network_lost == 1)
           unless on (cluster) (quorate:ceph_network_out == 1 or quorate:ceph_network_split == 1)
 
+      # 1 if a port has a lower MTU than the interface with the address, else 0.
+      - record: quorate:network_mtu_fault
+        expr: |
+          max by (cluster, node, network) (last_over_time(quorate_network_mtu_fault[90s]))
+          and on (cluster, node) quorate:network_reports == 1
+
       # 1 if the MTU of a node is wrong, 0 if it is right and the network works, or if only the setting was wrong and is corrected.
       # The MTU of most nodes is the median.
       - alert: CephNetworkMTUWrong
@@ -301,6 +312,7 @@ groups:
           group by (cluster, node, network) (
             quorate:ceph_network_mtu != on (cluster, network) group_left () quantile by (cluster, network) (0.5, quorate:ceph_network_mtu)
             or quorate:ceph_network_drops_large and on (cluster, node, network) quorate:ceph_network_peer_state == 3
+            or quorate:network_mtu_fault{network=~"ceph-.+"} == 1
           )
           and on (cluster, node) quorate:network_reports == 1
           or 0 * (
@@ -322,8 +334,9 @@ groups:
           The MTU of {{ $labels.node }} on the Ceph $network() is wrong:
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
           {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }}
+          {{- with $mtu_fault() }}{{ . | first | label "text" }}{{ else }}
           {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes
-          {{- else }}full-size packets are lost{{ end }}
+          {{- else }}full-size packets are lost{{ end }}{{ end }}
         end: the MTU of node {{ $labels.node }} on the network {{ $labels.network }} is right again
         description: >-
           {{ with printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }}$first_five()
@@ -332,6 +345,26 @@ groups:
           {{- if printf "ceph_healthcheck_slow_ops{cluster=%q} > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }}
           {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The
           monitor of {{ $labels.node }} is not in quorum.{{ end }}
+
+      # On a network of Ceph, CephNetworkMTUWrong names the port.
+      - alert: NetworkPortMTUWrong
+        fault: quorate:network_mtu_fault{network!~"ceph-.+"}
+        recorded_as: quorate:port_mtu_wrong
+        zero_without_fault: true
+        # Without an address the MTUs are unknown, so a network that is down ends nothing.
+        healthy: |
+          $held() and on (cluster, node) quorate:network_known == 1
+          unless (quorate:network_up == 0 or quorate:network_mtu_fault == 1)
+        hold: 7d
+        for: 2m # time to change the MTUs of several interfaces by hand
+        severity: warning
+        object: [network]
+        short: Wrong MTU on a network port
+        title: >-
+          The MTU of {{ $labels.node }} on the network {{ $labels.network }} is wrong
+          {{- with $mtu_fault() }}: {{ . | first | label "text" }}{{ end }}
+        end: node {{ $labels.node }} no longer reports a wrong MTU on the network {{ $labels.network }}
+        description: Large packets can be lost on this node, so connections can hang although ping works.
 
       # 1 if the port works, else 0.
       - record: quorate:port_up
@@ -377,16 +410,23 @@ groups:
         object: [device]
         short: A network port is down
         title: >-
-          {{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!=''}" (or $labels.cluster "") $labels.node $labels.device | query }}
+          {{ $port := printf "cluster=%q, node=%q, device=%q" (or $labels.cluster "") $labels.node $labels.device }}
+          {{- if printf "quorate_network_port_lacp_up{%s} == 0" $port | query }}Port {{ $labels.device }} of
+          {{ $labels.node }} gets no LACP answer from the switch{{ else }}
+          {{- with printf "quorate_network_port_up{%s, bond!=''}" $port | query }}
           {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }}
-          {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}
+          {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}{{ end }}
         end: port {{ $labels.device }} of node {{ $labels.node }} works again, or is no longer used
         description: >-
           {{ $of := printf "cluster=%q" (or $labels.cluster "") }}
           {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q}" $of $labels.node $labels.device }}
           {{- range printf "quorate:network_up and on (cluster, node, network) %s" $uses | query | sortByLabel "network" }}Network {{ .Labels.network }}
-          {{ if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }}
-          {{- if printf "quorate_network_port_direct{%s, node=%q, device=%q}" $of $labels.node $labels.device | query }}Check the cable to the other node.
+          {{ if printf "quorate_network_info{%s, node=%q, network=%q, unknown!=''}" $of $labels.node .Labels.network | query }}may
+          be down, because no other port is known to work
+          {{- else if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }}
+          {{- if printf "quorate_network_port_lacp_up{%s, node=%q, device=%q}" $of $labels.node $labels.device | query }}The port
+          has a carrier, so check the LACP group on the switch.
+          {{- else if printf "quorate_network_port_direct{%s, node=%q, device=%q}" $of $labels.node $labels.device | query }}Check the cable to the other node.
           {{- else if printf "count(group by (node) (quorate_network_port_up{%s, bond!=''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a
           port too, so check whether they use the same switch.{{ else }}Check the cable and the port of the switch.{{ end }}
 

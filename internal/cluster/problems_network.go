@@ -25,6 +25,7 @@ const (
 	CephNetworkPartial  Code = "CephNetworkPartial"
 	NetworkPortDown     Code = "NetworkPortDown"
 	NetworkPortMissing  Code = "NetworkPortMissing"
+	NetworkPortMTUWrong Code = "NetworkPortMTUWrong"
 )
 
 // A Network is what a node reports about its connection to one network. The exporter's state has only the networks of its own node.
@@ -35,6 +36,7 @@ type Network struct {
 	Unknown    string   // why the ports are not known, as in the metric quorate_network_info
 	Fault      string   // why no port works: "eno2 has no carrier"
 	MTU        int      // 0 if it is unknown
+	MTUFault   string   // which MTU on the node is too low: "bond0 has 1500, but vmbr0 above it has 9000"
 	Peers      []NetworkPeer
 }
 
@@ -52,6 +54,8 @@ type BadPort struct {
 	Of         string // the bond that it belongs to; for a missing port, this can also be a bridge or VLAN
 	Missing    bool
 	Direct     bool // its cable goes directly to another node, as in a full mesh
+
+	NoLACPAnswer bool // it has a carrier, but the other end does not answer LACP
 }
 
 func cephNetworkName(network string) string {
@@ -351,9 +355,14 @@ func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
 
 // mtuProblems returns a problem for each node whose MTU on a Ceph network differs from that of most nodes, or that loses full-size packets
 // to all peers. The argument worse has the problems of Ceph's networks. If there are any, lost packets get no problem of their own.
+// A port with a lower MTU than its network is a problem on the other networks too.
 func (s State) mtuProblems(worse []Problem) (all []Problem) {
 	for _, n := range s.Networks {
 		isOfCeph := n.Name == CephPublicNetwork || n.Name == CephClusterNetwork
+		if !isOfCeph && n.MTUFault != "" {
+			text := fmt.Sprintf("the MTU of %s on the network %s is wrong: %s", n.Node, n.Name, n.MTUFault)
+			all = append(all, Problem{Code: NetworkPortMTUWrong, Severity: Warning, Subject: n.Node, Text: text, object: n.Name})
+		}
 		if !isOfCeph || s.isOffline(n.Node) {
 			continue
 		}
@@ -361,6 +370,8 @@ func (s State) mtuProblems(worse []Problem) (all []Problem) {
 		p := Problem{Code: CephNetworkMTUWrong, Severity: Warning, Subject: n.Node, object: n.Name}
 		p.Text = fmt.Sprintf("the MTU of %s on %s is wrong: ", n.Node, cephNetworkName(n.Name))
 		switch others, isTie := s.otherMTUs(n); {
+		case n.MTUFault != "":
+			p.Text += n.MTUFault
 		case isTie:
 			p.Text = fmt.Sprintf("the MTUs on %s differ: %s has %d, but %s", cephNetworkName(n.Name), n.Node, n.MTU, others)
 		case others != "":
@@ -413,11 +424,15 @@ func (s State) losesLargeToAll(n Network) bool {
 // network names already.
 func (s State) portProblems() (all []Problem) {
 	for _, port := range s.BadPorts {
-		var down []string // the networks of this port that have no working port left
+		var down []string    // the networks of this port that have no working port left
+		withoutLACP := false // in one of its networks, no port gets an LACP answer
 		for _, n := range s.Networks {
 			hasPort := slices.Contains(n.Ports, port.Name) || slices.Contains(n.Missing, port.Name)
 			if n.Node == port.Node && n.Fault != "" && hasPort {
 				down = append(down, n.Name)
+			}
+			if n.Node == port.Node && n.Unknown == "lacp" && hasPort {
+				withoutLACP = true
 			}
 		}
 
@@ -436,6 +451,11 @@ func (s State) portProblems() (all []Problem) {
 			p.Text += " is in /etc/network/interfaces, but does not exist"
 		case down != nil:
 			p.Text += " is down, and with it " + human.Plural(len(down), "the network ", "the networks ") + strings.Join(down, ", ")
+		case port.NoLACPAnswer:
+			p.Text += " gets no LACP answer from the switch"
+			if withoutLACP {
+				p.Text += ", and " + port.Of + " has no working port, so it may carry no traffic"
+			}
 		case port.Of != "":
 			p.Text = port.Of + " of " + port.Node + " has lost its port " + port.Name
 		case port.Direct:

@@ -118,6 +118,22 @@ func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
 		{"a bond has lost a port, and a bridge has an unused one", func(s *State) {
 			s.BadPorts = []BadPort{{Node: "pve2", Name: "eno2", Of: "bond0"}, {Node: "pve2", Name: "eno3"}}
 		}, []string{"bond0 of pve2 has lost its port eno2"}},
+		{"one port of a bond gets no LACP answer", func(s *State) {
+			s.Networks[1].Ports = []string{"eno1", "eno2"}
+			s.BadPorts = []BadPort{{Node: "pve2", Name: "eno2", Of: "bond0", NoLACPAnswer: true}}
+		}, []string{"port eno2 of pve2 gets no LACP answer from the switch"}},
+		{"the last port of a bond gets no LACP answer", func(s *State) {
+			s.Networks[1].Ports = []string{"eno2"}
+			s.Networks[1].Unknown = "lacp"
+			s.BadPorts = []BadPort{{Node: "pve2", Name: "eno2", Of: "bond0", NoLACPAnswer: true}}
+		}, []string{"port eno2 of pve2 gets no LACP answer from the switch, and bond0 has no working port, so it may carry no traffic"}},
+		{"the MTU of a bond explains the loss of full-size packets", func(s *State) {
+			s.setPaths("pve2", false, true)
+			s.Networks[1].MTUFault = "bond0 has 1500, but vmbr0 above it has 9000"
+		}, []string{"the MTU of pve2 on the Ceph network is wrong: bond0 has 1500, but vmbr0 above it has 9000"}},
+		{"the port for migrations has a lower MTU than its bridge", func(s *State) {
+			s.Networks = append(s.Networks, Network{Node: "pve2", Name: MigrationNetwork, MTUFault: "eno1 has 1500, but vmbr0 above it has 9000"})
+		}, []string{"the MTU of pve2 on the network migration is wrong: eno1 has 1500, but vmbr0 above it has 9000"}},
 		{"a renamed port has taken the quorum", func(s *State) {
 			s.Quorate = new(false)
 			s.Networks = []Network{{Node: "pve1", Name: "corosync0", Missing: []string{"enp3s0"}, Fault: "enp3s0 does not exist"}}

@@ -38,7 +38,7 @@ func parts() map[string][]part {
 			{name: "paths", rules: []string{
 				"quorate:ceph_network_first", "quorate:ceph_network_failed_first", "quorate:ceph_network_lost",
 				"quorate:ceph_network_split*", "quorate:ceph_network_way_back",
-				"quorate:ceph_network_drops_large", "quorate:ceph_network_mtu_*",
+				"quorate:ceph_network_drops_large", "quorate:ceph_network_mtu_*", "quorate:network_mtu_fault", "quorate:port_mtu_wrong*",
 			}},
 			{name: "ports", copies: reports, rules: []string{
 				"quorate:port_up", "quorate:port_explained", "quorate:port_down*", "quorate:port_unstable:up",

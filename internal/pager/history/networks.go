@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -45,13 +46,28 @@ func (b *builder) addNetworkFaults() error {
 	}
 
 	lostPorts, err := b.readFault(fault{selector: metricname.NetworkPortUp + `{bond!=""}`, value: 0, by: "cluster, node, device, bond"})
+	if err != nil || len(lostPorts) == 0 {
+		return err
+	}
+	unanswered, err := b.readFault(fault{selector: metricname.NetworkPortLACPUp, value: 0, by: "cluster, node, device, bond"})
 	if err != nil {
 		return err
 	}
 	for _, s := range lostPorts {
+		if slices.ContainsFunc(unanswered, func(lacp span) bool { return explainsLostPort(lacp, s, b.step) }) {
+			add(s, "port %s of %s got no LACP answer from the switch", s.label("device"), s.label("node"))
+			continue
+		}
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
 	}
 	return nil
+}
+
+// explainsLostPort reports whether a port got no LACP answer for as long as it was lost, apart from one step at each
+// end. A shorter time is no cause: it is normal after a cable was plugged in.
+func explainsLostPort(lacp, lost span, step time.Duration) bool {
+	isSamePort := sameNode(lacp, lost) && lacp.label("device") == lost.label("device")
+	return isSamePort && lacp.from.Sub(lost.from).Abs() <= step && lacp.to.Sub(lost.to).Abs() <= step
 }
 
 func hasSeveralNodes(group []span) bool {

@@ -31,6 +31,8 @@ type path struct {
 	works   bool     // at least one port can carry traffic
 	unknown Unknown  // why some ports could not be found or read; "" if all could
 	faults  []string // a text for each port or interface that carries no traffic
+
+	lowestMTU deviceMTU // of all interfaces on the way; of several with this MTU, the topmost
 }
 
 // join adds a parallel path to p, such as another port of the same bond.
@@ -45,6 +47,7 @@ func (p *path) join(other path) {
 			p.missing = append(p.missing, name)
 		}
 	}
+	p.lowestMTU = lowerMTU(p.lowestMTU, other.lowestMTU)
 	p.works = p.works || other.works
 	p.faults = append(p.faults, other.faults...)
 	if other.unknown != "" {
@@ -60,7 +63,7 @@ type attributes struct {
 // follow follows an interface down to its physical ports, and adds the ports and bonds on the way to the Snapshot. bond is the bond that
 // device is a port of, or "".
 func (w *walk) follow(device, bond string, depth int) path {
-	a := w.attributes(device, "flags", "type", "ifindex", "iflink")
+	a := w.attributes(device, "flags", "type", "ifindex", "iflink", "mtu")
 	if a.Flags == nil || depth > maxDepth {
 		return path{unknown: Unreadable}
 	}
@@ -79,17 +82,20 @@ func (w *walk) follow(device, bond string, depth int) path {
 	case lower != nil: // a VLAN
 		p = w.follow(lower[0], "", depth+1)
 	case w.has(device, "device"): // a physical port
-		return w.addPort(device, bond, a)
+		p = w.addPort(device, bond, a)
 	case *a.Flags&flagNoARP != 0 || isLoopback:
 		p.unknown = Routed
 	case w.has("ovs-system", "") && hasNoPeer:
 		p.unknown = OpenVSwitch
 	default: // one end of a veth pair, which serves as the port if the node is a container
-		return w.addPort(device, bond, a)
+		p = w.addPort(device, bond, a)
 	}
 
+	if a.MTU != nil {
+		p.lowestMTU = lowerMTU(deviceMTU{device, *a.MTU}, p.lowestMTU)
+	}
 	if *a.Flags&flagUp == 0 {
-		return path{ports: p.ports, faults: []string{device + " is switched off"}}
+		return path{ports: p.ports, lowestMTU: p.lowestMTU, faults: []string{device + " is switched off"}}
 	}
 	return p
 }
@@ -97,16 +103,24 @@ func (w *walk) follow(device, bond string, depth int) path {
 // followBridge follows the ports of a bridge that can lead to a physical port. It skips the ports of guests and other virtual ports.
 func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 	hasVirtual := false
+	var lowestInUse deviceMTU
 	for _, name := range lower {
 		switch {
 		case guestPort.MatchString(name):
 		case w.has(name, "device") || w.has(name, "bonding") || w.lower(name) != nil:
-			p.join(w.follow(name, "", depth+1))
+			port := w.follow(name, "", depth+1)
+			p.join(port)
+			if port.works {
+				lowestInUse = lowerMTU(lowestInUse, port.lowestMTU)
+			}
 		default:
 			hasVirtual = true
 		}
 	}
 	p.join(w.addMissing(bridge))
+	if p.works { // a further port can have no cable on purpose, so its MTU does not count
+		p.lowestMTU = lowestInUse
+	}
 
 	switch {
 	case p.works || p.faults != nil || p.unknown != "": // a port was found or is configured, so p is complete
@@ -114,32 +128,6 @@ func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 		p.unknown = Virtual
 	default:
 		p.faults = []string{bridge + " has no port"}
-	}
-	return p
-}
-
-// followBond follows all ports of a bond, and adds the bond to the Snapshot.
-func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
-	b := Bond{Name: bond, Ports: len(lower)}
-	for _, name := range lower {
-		port := w.follow(name, bond, depth+1)
-		if port.works {
-			b.Active++
-		}
-		p.join(port)
-	}
-
-	// A bond in broadcast mode is a mesh: the cable of each port ends at another node.
-	if strings.HasPrefix(w.text(bond, "bonding/mode"), "broadcast") {
-		w.markDirect(lower)
-	}
-	p.join(w.addMissing(bond))
-	if lower == nil && p.faults == nil {
-		p.faults = []string{bond + " has no port"}
-	}
-
-	if !slices.ContainsFunc(w.Bonds, func(known Bond) bool { return known.Name == bond }) {
-		w.Bonds = append(w.Bonds, b)
 	}
 	return p
 }
@@ -152,6 +140,8 @@ func (w *walk) addPort(name, bond string, a attributes) path {
 		w.Ports = append(w.Ports, w.readPort(name, bond, *a.Flags&flagUp != 0))
 	}
 	switch port := w.Ports[i]; {
+	case port.LACPPartner != nil && !*port.LACPPartner:
+		return path{ports: []string{name}, faults: []string{port.Fault}, unknown: NoLACPPartner}
 	case port.Fault != "":
 		return path{ports: []string{name}, faults: []string{port.Fault}}
 	case port.Carrier == nil:
@@ -181,35 +171,13 @@ func (w *walk) readPort(name, bond string, isOn bool) Port {
 		p.Fault = name + " has no carrier"
 		return p
 	case bond != "":
-		p.Fault = w.bondFault(name, bond)
+		w.readBondState(&p)
 	}
 
 	if speed := w.attributes(name, "speed").Speed; speed != nil && *speed > 0 { // the kernel reports -1 if the speed is unknown
 		p.Speed = speed
 	}
 	return p
-}
-
-// bondFault returns why a bond cannot use a port that has a carrier, or "".
-func (w *walk) bondFault(name, bond string) string {
-	if status := w.text(name, "bonding_slave/mii_status"); status != "" && status != "up" {
-		return name + " does not work in " + bond
-	}
-	// An LACP bond uses only the ports of its active aggregator. In other bond modes, these two files have no numbers.
-	own, active := w.number(name, "bonding_slave/ad_aggregator_id"), w.number(bond, "bonding/ad_aggregator")
-	if own != nil && active != nil && *own != *active && !w.hasLACPPartner(name) {
-		return name + " gets no LACP answer from the switch"
-	}
-	return ""
-}
-
-// hasLACPPartner reports whether a switch answers LACP on a port. If that is unknown, it returns true. A port with such a partner may be
-// outside the active aggregator without a fault: it then leads to a second switch, and is a standby on purpose.
-// A switch with a wrong LACP group looks the same, because the kernel shows the address of the partner only with CAP_NET_ADMIN.
-func (w *walk) hasLACPPartner(name string) bool {
-	const defaulted = 0x40 // LACP_STATE_DEFAULTED: the port has received nothing
-	state := w.number(name, "bonding_slave/ad_actor_oper_port_state")
-	return state == nil || *state&defaulted == 0
 }
 
 func (w *walk) file(device, name string) string {

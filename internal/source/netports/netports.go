@@ -33,7 +33,7 @@ type Snapshot struct {
 	Missing  []Missing
 }
 
-// Unknown is the reason why the ports of a network are not known.
+// Unknown is the reason why the ports of a network are not known, or whether they carry traffic.
 type Unknown string
 
 // The reasons.
@@ -42,6 +42,10 @@ const (
 	Routed      Unknown = "routed"      // the address is on a loopback, dummy or tunnel interface
 	Virtual     Unknown = "virtual"     // a bridge has only virtual ports, as a VNet has
 	Unreadable  Unknown = "unreadable"  // sysfs does not have the interface
+
+	// NoLACPPartner means that no port gets an LACP answer. The bond then sends through one of them anyway, and only
+	// some switches forward these packets.
+	NoLACPPartner Unknown = "lacp"
 )
 
 // A Network is the connection of the node to one network.
@@ -53,15 +57,20 @@ type Network struct {
 	Missing []string // ports that are configured for the network, but do not exist
 	Unknown Unknown  // why the state of the ports is unknown; "" if it is known
 	Fault   string   // why no port works, such as "eno2 has no carrier"; "" if one works, or if that is unknown
+
+	MTUCompared bool   // the MTUs of the interfaces below Device are known
+	MTUFault    string // which of them is too low, such as "bond0 has 1500, but vmbr0 above it has 9000"; "" if none is
 }
 
 // A Port is a physical port. Values that its driver does not report are nil.
 type Port struct {
 	Name  string
 	Bond  string // the bond that the port is in; "" if there is none
-	Fault string // why the port carries no traffic; "" if no fault is known
+	Fault string // why the port does not work; "" if no fault is known
 	// Direct is true for a port of a mesh, whose cable ends at another node.
 	Direct bool
+	// LACPPartner says whether the other end answers LACP. It is nil without a carrier, and outside of an LACP bond.
+	LACPPartner *bool
 
 	Carrier, CarrierChanges *int64
 	Speed                   *int64 // in Mbit/s
@@ -161,15 +170,19 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 		return
 	}
 
+	n := Network{Name: u.Name, Device: devices[0]}
 	var all path
 	for _, device := range devices {
-		all.join(w.follow(device, "", 0))
+		p := w.follow(device, "", 0)
+		w.compareMTUs(&n, device, p)
+		all.join(p)
 	}
 	if len(devices) > 1 { // a routed mesh
 		w.markDirect(devices)
 	}
 
-	n := Network{Name: u.Name, Device: devices[0], Ports: all.ports, Missing: all.missing}
+	n.Ports = all.ports
+	n.Missing = all.missing
 	switch {
 	case all.works:
 	case all.unknown != "":

@@ -165,7 +165,7 @@ func (s standIn) labelValues() map[string][]string {
 		"bond":         {"bond0"},
 		"device":       {"eno1", "eno2"},
 		"path":         {"pve1 to pve2"},
-		"unknown":      {"routed"},
+		"unknown":      {"routed", "lacp"},
 		"text":         {"eth0 has no carrier"},
 		"daemon":       {"pvedaemon"},
 		"source":       {"pve", "ceph", "ceph_mgr", "corosync"},
@@ -198,6 +198,8 @@ func (s standIn) labelValues() map[string][]string {
 		all["pool"] = []string{"rbd", ""}
 	case "CephNetworkDown", "CephNetworkOutage":
 		all["text"] = []string{"eno1 has no carrier, eno2 has no carrier"}
+	case "CephNetworkMTUWrong":
+		all["text"] = []string{"bond0 has 1500, but vmbr0 above it has 9000"}
 	case "NetworkPortDown":
 		all["network"] = []string{"ceph-public", "corosync0"}
 	case "CorosyncLinkFlapping":

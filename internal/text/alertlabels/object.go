@@ -68,6 +68,8 @@ func Object(alert string) []string {
 		return []string{"device"}
 	case "NetworkPortFlapping":
 		return []string{"device"}
+	case "NetworkPortMTUWrong":
+		return []string{"network"}
 	case "NetworkPortMissing":
 		return []string{"device"}
 	case "NetworkPortSlow":

@@ -11,6 +11,7 @@ const (
 // Networks, sensors and packages of the exporter's node.
 const (
 	NetworkFaultInfo     = "quorate_network_fault_info"
+	NetworkPortLACPUp    = "quorate_network_port_lacp_up"
 	NetworkPortUp        = "quorate_network_port_up"
 	NodeHwmonSensorLabel = "node_hwmon_sensor_label"
 	NodeHwmonTempCelsius = "node_hwmon_temp_celsius"
