@@ -365,6 +365,17 @@ var faults = []fault{
 		told: []string{"RootFileSystemFailed"},
 	},
 	{
+		name: "an array fails, and a degraded pool has errors of its disk",
+		fires: []string{`RAIDArrayFailed{node="pve1",pool="md0"}`, `RAIDArrayDegraded{node="pve1",pool="md0"}`,
+			`ZFSPoolDegraded{node="pve1",pool="tank"}`, `ZFSPoolErrors{node="pve1",pool="tank",type="device"}`},
+		told: []string{"RAIDArrayFailed", "ZFSPoolDegraded"},
+	},
+	{
+		name:  "a degraded pool has damaged data",
+		fires: []string{`ZFSPoolDegraded{node="pve1",pool="tank"}`, `ZFSPoolErrors{node="pve1",pool="tank",type="data"}`},
+		told:  []string{"ZFSPoolDegraded", "ZFSPoolErrors"},
+	},
+	{
 		name: "local pools fail",
 		fires: []string{`ZFSPoolUnavailable{node="pve1",pool="tank"}`, `ZFSPoolDegraded{node="pve1",pool="tank"}`,
 			`ThinPoolMetadataFull{node="pve1",pool="pve/data"}`, `ThinPoolMetadataNearFull{node="pve1",pool="pve/data"}`},

@@ -28,6 +28,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.Blind = f.unreadHardware(r.Reader)
 	r.FailedRoots = f.failedRoots()
 	r.LocalPools = f.ClusterPools()
+	r.RootUse = f.By(metricname.RootUsedRatio, "node")
 	r.Networks = f.ClusterNetworks()
 	r.BadPorts = f.ClusterBadPorts()
 	return r.State
@@ -338,19 +339,6 @@ func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
 		if seconds > 0 {
 			all = append(all, cluster.HaltedVM{VMID: vm.Label("vmid"), Status: cluster.NoAnswer, Silent: time.Duration(seconds) * time.Second})
 		}
-	}
-	return all
-}
-
-// ClusterPools returns the ZFS pools and thin pools of the exporter's node.
-func (f Facts) ClusterPools() (all []cluster.LocalPool) {
-	for p := range f.Each(metricname.ZFSPoolState) {
-		all = append(all, cluster.LocalPool{Node: p.Label("node"), Name: p.Label("pool"), ZFSState: p.Label("state")})
-	}
-	metadata := f.By(metricname.ThinPoolMetadataRatio, "pool")
-	for p, failed := range f.Each(metricname.ThinPoolFailed) {
-		name := p.Label("pool")
-		all = append(all, cluster.LocalPool{Node: p.Label("node"), Name: name, ThinMetadata: metadata[name], ThinFailed: failed == 1})
 	}
 	return all
 }

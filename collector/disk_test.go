@@ -159,16 +159,30 @@ quorate_disk_state{device="sda",model="M",node="pve1",path="/dev/sda",serial="S"
 func TestPoolsHaveTheirStates(t *testing.T) {
 	pools := hardware.Pools{
 		Node: "pve1", ReadAt: time.Unix(900, 0),
-		ZFS:  []hardware.ZFSPool{{Name: "rpool", State: "degraded"}},
-		Thin: []hardware.ThinPool{{Name: "pve/data", MetadataUsed: 900, MetadataTotal: 1000}, {Name: "vg/dead", Failed: true}},
+		ZFS: []hardware.ZFSPool{
+			{Name: "rpool", State: "degraded", Errors: hardware.ZFSErrors{Known: true, Read: 1, Write: 2, Checksum: 3}, Space: hardware.Space{Used: 1 << 30}},
+			{Name: "tank", State: "suspended"},
+		},
+		Arrays:    []hardware.Array{{Name: "md0", State: hardware.ArrayDegraded}},
+		RootSpace: hardware.Space{Used: 30, Available: 10},
+		Thin:      []hardware.ThinPool{{Name: "pve/data", MetadataUsed: 900, MetadataTotal: 1000}, {Name: "vg/dead", Failed: true}},
 	}
 	collect := built(t, PoolsSpec(), Sources{Pools: func(context.Context) (hardware.Pools, error) { return pools, nil }})
 	const want = `
+quorate_local_pool_full{node="pve1",pool="pve/data"} 0
+quorate_local_pool_full{node="pve1",pool="rpool"} 1
+quorate_md_array_state{node="pve1",pool="md0",state="degraded"} 1
 quorate_pools_read_timestamp_seconds{node="pve1"} 900
+quorate_root_used_ratio{node="pve1"} 0.75
 quorate_thin_pool_failed{node="pve1",pool="pve/data"} 0
 quorate_thin_pool_failed{node="pve1",pool="vg/dead"} 1
 quorate_thin_pool_metadata_ratio{node="pve1",pool="pve/data"} 0.9
-quorate_zfs_pool_state{node="pve1",pool="rpool",state="degraded"} 1`
+quorate_zfs_pool_errors{node="pve1",pool="rpool",type="checksum"} 3
+quorate_zfs_pool_errors{node="pve1",pool="rpool",type="data"} 0
+quorate_zfs_pool_errors{node="pve1",pool="rpool",type="read"} 1
+quorate_zfs_pool_errors{node="pve1",pool="rpool",type="write"} 2
+quorate_zfs_pool_state{node="pve1",pool="rpool",state="degraded"} 1
+quorate_zfs_pool_state{node="pve1",pool="tank",state="suspended"} 1`
 	if d := cmp.Diff(strings.TrimSpace(want), strings.Join(haLines(t, scraped{t: t, collect: collect}), "\n")); d != "" {
 		t.Error(d)
 	}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/source/hardware"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
 	poolsReadAt = NewGauge("quorate_pools_read_timestamp_seconds",
-		"Time at which all ZFS pools and thin pools of the node were read. Absent if some could not be read.", "node")
+		"Time at which all ZFS pools, thin pools and md arrays of the node were read. Absent if some could not be read.", "node")
 	poolsComplete = NewGauge("quorate_pools_complete",
 		"1 if all local pools were read, the node has run for 5 minutes, and all its ZFS and LVM-thin storages are available. Else absent. "+
 			"A pool that is then not reported was removed.", "node")
@@ -19,36 +21,119 @@ var (
 	thinPoolMetadata = NewGauge(metricname.ThinPoolMetadataRatio,
 		"Used part of the metadata of an LVM thin pool. It can be full while the pool has free space for data.", "node", "pool")
 	thinPoolFailed = NewGauge(metricname.ThinPoolFailed,
-		"1 if an LVM thin pool has failed, or if its metadata is read-only or needs a repair, else 0.", "node", "pool")
+		"1 if an LVM thin pool has failed or lost a disk, or if its metadata is read-only or needs a repair, else 0.", "node", "pool")
+	zfsPoolErrors = NewGauge(metricname.ZFSPoolErrors,
+		"Errors in `zpool status`. For the types read, write and checksum: the highest counter of a device, since the import or "+
+			"`zpool clear`. For the type data: damage that ZFS could not repair. Absent unless the pool is online or degraded.",
+		"node", "pool", "type")
+	localPoolFull = NewGauge(metricname.LocalPoolFull,
+		"1 if a ZFS pool or an LVM thin pool has no space for new data, else 0.", "node", "pool")
+	mdArrayState = NewGauge(metricname.MDArrayState,
+		"The state of an md array: online, building (the first sync of a RAID 5), degraded, failed or inactive. Always 1.",
+		"node", "pool", "state")
+	rootUsedRatio = NewGauge(metricname.RootUsedRatio,
+		"Used part of the root file system, as in `df`. It is 1 when only the blocks that are reserved for root are free.", "node")
 )
 
-// PoolsSpec returns the collector of the node's ZFS pools and LVM thin pools.
+// PoolsSpec returns the collector of the node's ZFS pools, LVM thin pools and md arrays.
 func PoolsSpec() Spec {
 	return Spec{
 		Name: "pools", Scope: Node, On: true,
-		Help:     "ZFS pools and LVM thin pools of this node, read every minute, and its root file system.",
-		Families: []*Family{rootFailed, poolsReadAt, zfsPoolState, thinPoolMetadata, thinPoolFailed},
-		Has:      func(s Sources) bool { return s.Pools != nil },
-		Lacks:    "no Proxmox VE on this machine: run the exporter on a node",
-		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
-			pools, err := s.Pools(ctx)
-			m.addRoot(pools.Node, pools.Root)
-			if err == nil && !pools.ReadAt.IsZero() {
-				m.Add(poolsReadAt, float64(pools.ReadAt.Unix()), pools.Node)
-			}
-
-			for _, p := range pools.ZFS {
-				m.Add(zfsPoolState, 1, pools.Node, p.Name, p.State)
-			}
-			for _, p := range pools.Thin {
-				m.Add(thinPoolFailed, boolean(p.Failed), pools.Node, p.Name)
-				if p.MetadataTotal > 0 {
-					m.Add(thinPoolMetadata, float64(p.MetadataUsed)/float64(p.MetadataTotal), pools.Node, p.Name)
-				}
-			}
-			return err
+		Help: "ZFS pools, LVM thin pools and md arrays of this node, read every 15 s, and its root file system.",
+		Families: []*Family{
+			rootFailed, poolsReadAt, zfsPoolState, zfsPoolErrors, thinPoolMetadata, thinPoolFailed, localPoolFull, mdArrayState, rootUsedRatio,
 		},
+		Has:     func(s Sources) bool { return s.Pools != nil },
+		Lacks:   "no Proxmox VE on this machine: run the exporter on a node",
+		Collect: collectLocalPools,
 	}
+}
+
+func collectLocalPools(ctx context.Context, s Sources, m *Metrics) error {
+	pools, err := s.Pools(ctx)
+	if err == nil && !pools.ReadAt.IsZero() {
+		m.Add(poolsReadAt, float64(pools.ReadAt.Unix()), pools.Node)
+	}
+
+	for _, p := range pools.ZFS {
+		m.addZFSPool(p, pools.Node)
+	}
+	for _, p := range pools.Thin {
+		m.addThinPool(p, pools.Node)
+	}
+	for _, a := range pools.Arrays {
+		m.Add(mdArrayState, 1, pools.Node, a.Name, string(a.State))
+	}
+
+	m.addRoot(pools.Node, pools.Root)
+	if root := pools.RootSpace; root.Size() > 0 {
+		m.Add(rootUsedRatio, float64(root.Used)/float64(root.Size()), pools.Node)
+	}
+	return err
+}
+
+func (m *Metrics) addZFSPool(p hardware.ZFSPool, node string) {
+	m.Add(zfsPoolState, 1, node, p.Name, p.State)
+	if p.Space.Size() > 0 {
+		m.Add(localPoolFull, boolean(p.IsFull()), node, p.Name)
+	}
+
+	if e := p.Errors; e.Known {
+		m.Add(zfsPoolErrors, float64(e.Read), node, p.Name, "read")
+		m.Add(zfsPoolErrors, float64(e.Write), node, p.Name, "write")
+		m.Add(zfsPoolErrors, float64(e.Checksum), node, p.Name, "checksum")
+		m.Add(zfsPoolErrors, float64(e.Data), node, p.Name, "data")
+	}
+}
+
+func (m *Metrics) addThinPool(p hardware.ThinPool, node string) {
+	m.Add(thinPoolFailed, boolean(p.Failed), node, p.Name)
+	if p.MetadataTotal > 0 {
+		m.Add(thinPoolMetadata, float64(p.MetadataUsed)/float64(p.MetadataTotal), node, p.Name)
+		m.Add(localPoolFull, boolean(p.Full), node, p.Name)
+	}
+}
+
+// ClusterPools returns the ZFS pools, thin pools and md arrays of the exporter's node.
+func (f Facts) ClusterPools() (all []cluster.LocalPool) {
+	full := f.By(metricname.LocalPoolFull, "pool")
+	for p := range f.Each(metricname.ZFSPoolState) {
+		name := p.Label("pool")
+		pool := cluster.LocalPool{Node: p.Label("node"), Name: name, NoSpace: full[name] == 1, ZFSState: p.Label("state")}
+		pool.DeviceErrors, pool.DataErrors = f.zfsErrors(name)
+		all = append(all, pool)
+	}
+
+	metadata := f.By(metricname.ThinPoolMetadataRatio, "pool")
+	for p, failed := range f.Each(metricname.ThinPoolFailed) {
+		name := p.Label("pool")
+		all = append(all, cluster.LocalPool{
+			Node:         p.Label("node"),
+			Name:         name,
+			NoSpace:      full[name] == 1,
+			ThinMetadata: metadata[name],
+			ThinFailed:   failed == 1,
+		})
+	}
+
+	for p := range f.Each(metricname.MDArrayState) {
+		all = append(all, cluster.LocalPool{Node: p.Label("node"), Name: p.Label("pool"), ArrayState: p.Label("state")})
+	}
+	return all
+}
+
+// zfsErrors reports which kinds of errors a ZFS pool has.
+func (f Facts) zfsErrors(pool string) (ofDevice, ofData bool) {
+	for e, count := range f.Each(metricname.ZFSPoolErrors) {
+		switch {
+		case e.Label("pool") != pool || count == 0:
+		case e.Label("type") == "data":
+			ofData = true
+		default:
+			ofDevice = true
+		}
+	}
+	return ofDevice, ofData
 }
 
 // poolsSettleTime is how long after a boot the list of pools counts as incomplete. During that time pools are still being imported, and

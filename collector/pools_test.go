@@ -1,8 +1,12 @@
 package collector
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/source/hardware"
 )
 
 func TestPoolsAreCompleteOnlyIfNoStorageLacksOne(t *testing.T) {
@@ -38,5 +42,29 @@ func TestPoolsAreCompleteOnlyIfNoStorageLacksOne(t *testing.T) {
 		if got := NewFacts(families).hasAllPools("pve1", c.uptime); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}
+	}
+}
+
+func TestTheVerdictGetsTheFaultsOfEachPool(t *testing.T) {
+	var m Metrics
+	m.addZFSPool(hardware.ZFSPool{Name: "a", State: "online", Errors: hardware.ZFSErrors{Known: true, Checksum: 1}}, "pve1")
+	m.addZFSPool(hardware.ZFSPool{Name: "b", State: "online", Errors: hardware.ZFSErrors{Known: true, Data: 1}}, "pve1")
+	m.addZFSPool(hardware.ZFSPool{Name: "c", State: "online", Space: hardware.Space{Used: 1 << 30}}, "pve1")
+	m.addThinPool(hardware.ThinPool{Name: "pve/data", MetadataTotal: 10, Full: true}, "pve1")
+	m.Add(mdArrayState, 1, "pve1", "md0", "failed")
+	families, err := m.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	want := []cluster.LocalPool{
+		{Node: "pve1", Name: "a", ZFSState: "online", DeviceErrors: true},
+		{Node: "pve1", Name: "b", ZFSState: "online", DataErrors: true},
+		{Node: "pve1", Name: "c", ZFSState: "online", NoSpace: true},
+		{Node: "pve1", Name: "pve/data", NoSpace: true},
+		{Node: "pve1", Name: "md0", ArrayState: "failed"},
+	}
+	if got := NewFacts(families).ClusterPools(); !slices.Equal(got, want) {
+		t.Errorf("got %+v", got)
 	}
 }

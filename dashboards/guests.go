@@ -29,6 +29,7 @@ func guestsAndNodes() Dashboard {
 				diskTable(),
 				zfsPoolTable(),
 				thinPoolTable(),
+				mdArrayTable(),
 				graph("Temperatures of nodes", "Hottest sensor of each node, without disks.", "celsius",
 					line(`max by (cluster, node) (`+onChosenNodes(`max by (cluster, instance) (node_hwmon_temp_celsius{CLUSTER})`)+`)`, "{{node}}")).
 					runbooks("TemperatureCritical", "TemperatureUnusual").shows(WithHardware),
@@ -187,7 +188,35 @@ func zfsPoolTable() Panel {
 		Column{Title: "State", Expr: states, Words: []Word{
 			{1, "online", green, ""}, {2, "degraded", orange, "ZFSPoolDegraded"}, {3, "not available", red, "ZFSPoolUnavailable"},
 		}},
+		Column{
+			Title: "Errors",
+			Expr:  `max by (cluster, node, pool) (quorate_zfs_pool_errors{CLUSTER, node=~"$node"})`,
+			Steps: []Step{from(1, orange, "ZFSPoolErrors")},
+		},
+		poolSpaceColumn("quorate_zfs_pool_state"),
 	).size(12, 6).shows(WithHardware)
+}
+
+// poolSpaceColumn shows whether the pools that have this metric are full.
+func poolSpaceColumn(metric string) Column {
+	return Column{
+		Title: "Space",
+		Expr:  `max by (cluster, node, pool) (quorate_local_pool_full{CLUSTER, node=~"$node"} and on (cluster, node, pool) ` + metric + `{CLUSTER})`,
+		Words: []Word{{0, "not full", green, ""}, {1, "full", red, "LocalPoolFull"}},
+	}
+}
+
+func mdArrayTable() Panel {
+	state := func(code, name string) string {
+		return code + ` * max by (cluster, node, pool) (quorate_md_array_state{CLUSTER, node=~"$node", state="` + name + `"})`
+	}
+	states := state("4", "failed") + ` or ` + state("3", "degraded") + ` or ` + state("2", "building") + ` or ` + state("1", "online")
+	return table("RAID arrays", "Active Linux software RAIDs (md) of each node.",
+		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Array"}},
+		Column{Title: "State", Expr: states, Words: []Word{
+			{1, "online", green, ""}, {2, "building", green, ""}, {3, "degraded", orange, "RAIDArrayDegraded"}, {4, "failed", red, "RAIDArrayFailed"},
+		}},
+	).size(24, 5).shows(WithHardware)
 }
 
 func thinPoolTable() Panel {
@@ -197,6 +226,7 @@ func thinPoolTable() Panel {
 	return table("Thin pools", "LVM thin pools of each node. Their metadata can be full while there is space for data.",
 		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
 		Column{Title: "State", Expr: pool("failed"), Words: []Word{{0, "OK", green, ""}, {1, "failed", red, "ThinPoolMetadataFull"}}},
+		poolSpaceColumn("quorate_thin_pool_failed"),
 		Column{Title: "Metadata", Expr: pool("metadata_ratio"), Unit: "percentunit", Steps: []Step{
 			from(0.8, orange, "ThinPoolMetadataNearFull"), from(0.95, red, "ThinPoolMetadataFull"),
 		}},

@@ -437,6 +437,18 @@ groups:
   - name: quorate-storage-space
     interval: 1m
     rules:
+      # Proxmox VE counts the blocks that ext4 reserves for root as free, so it shows about 95% when other users cannot write.
+      - record: quorate:root_used_by_api:ratio
+        expr: |-
+          max by (cluster, node) (
+            label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
+          )
+
+      # The node's exporter leaves out the reserved blocks. Its last value counts while it is higher than that of Proxmox VE, so
+      # that an exporter that fails ends no alert.
+      - record: quorate:root_used_by_node:ratio
+        expr: max by (cluster, node) (quorate_root_used_ratio{job=~"proxmox|ceph|quorate-ceph"})
+
       # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
       # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
       # provisioning is left out too: a volume group can be allocated completely on purpose. The pools of the cluster's own
@@ -472,9 +484,7 @@ groups:
           )
           or
           label_replace(
-            max by (cluster, node) (
-              label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
-            ),
+            (last_over_time(quorate:root_used_by_node:ratio[2h]) or last_over_time(quorate:root_used_by_node:ratio:last_7d[2h])) > quorate:root_used_by_api:ratio or quorate:root_used_by_api:ratio,
             "storage", "/", "", ""
           )
 
@@ -631,6 +641,9 @@ groups:
 
       - record: quorate:storage_away:lasting:last_7d
         expr: last_over_time(quorate:storage_away:lasting[6d22h])
+
+      - record: quorate:root_used_by_node:ratio:last_7d
+        expr: last_over_time(quorate:root_used_by_node:ratio[6d22h])
 
       - record: quorate:storage_full:lasting:last_7d
         expr: last_over_time(quorate:storage_full:lasting[6d22h])

@@ -343,7 +343,7 @@ groups:
         expr: |-
           group by (cluster, node, pool) ((quorate:zfs_pool_unavailable:seen
           or ((last_over_time(quorate:zfs_pool_unavailable:lasting[2h]) or last_over_time(quorate:zfs_pool_unavailable:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
-        for: 2m # two readings of the pool
+        for: 2m # several readings of the pool
         labels:
           severity: critical
           subject: hardware
@@ -351,6 +351,96 @@ groups:
           description: Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
           summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The type is data for damage that ZFS could not repair. It has its own alert, because it is news after errors of a device.
+      - record: quorate:zfs_pool_errors
+        expr: |-
+          max by (cluster, instance, node, pool, type) (
+            quorate_zfs_pool_errors{type="data", job=~"proxmox|ceph|quorate-ceph"}
+            or label_replace(max without (type) (quorate_zfs_pool_errors{type!="data", job=~"proxmox|ceph|quorate-ceph"}), "type", "device", "", "")
+          )
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, ZFSPoolErrors reads the last value.
+      - record: quorate:zfs_pool_errors:lasting
+        expr: |-
+          min_over_time(quorate:zfs_pool_errors[20m]) == 0
+          or quorate:zfs_pool_errors and quorate:zfs_pool_errors offset 20m > 0
+
+      - alert: ZFSPoolErrors
+        expr: |-
+          max by (cluster, node, pool, type) ((quorate:zfs_pool_errors > 0
+          or ((last_over_time(quorate:zfs_pool_errors:lasting[2h]) or last_over_time(quorate:zfs_pool_errors:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, pool) quorate:zfs_pool_removed)
+        for: 20m # if ZFS takes the disk out of the pool, ZFSPoolDegraded fires before
+        labels:
+          severity: warning
+          subject: hardware
+        annotations:
+          description: '{{ if eq $labels.type "data" }}ZFS has no good copy of some blocks. Guests and backups that read them get I/O errors. {{- else }}A disk, a cable or the memory may be faulty.{{ end }}'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolErrors.md
+          summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} has {{ if eq $labels.type "data" }}damaged data{{ else }}read, write or checksum errors{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      - record: quorate:md_array_state:seen_at
+        expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_md_array_state{job=~"proxmox|ceph|quorate-ceph"}))
+
+      - record: quorate:md_array_removed
+        expr: |-
+          max by (cluster, instance, node, pool) ((last_over_time(quorate:md_array_state:seen_at[2h]) or last_over_time(quorate:md_array_state:seen_at:last_7d[2h])))
+          < on (cluster, instance) group_left () (last_over_time(quorate:pools_complete:seen_at[2h]) or last_over_time(quorate:pools_complete:seen_at:last_7d[2h]))
+
+      # The newest state of each array. The states inactive and building begin no alert, and are no evidence of redundancy.
+      - record: quorate:md_array_state
+        expr: topk by (cluster, node, pool) (1, quorate:md_array_state:seen_at)
+
+      # The fault that RAIDArrayDegraded reports.
+      - record: quorate:md_array_degraded:seen
+        expr: group by (cluster, instance, node, pool) (quorate:md_array_state{state=~"degraded|failed"})
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, RAIDArrayDegraded reads the last value.
+      - record: quorate:md_array_degraded:lasting
+        expr: |-
+          group without () (quorate:md_array_degraded:seen) and quorate:md_array_degraded:seen offset 7m30s and quorate:md_array_degraded:seen offset 15m
+          or 0 * (
+            ((last_over_time(quorate:md_array_degraded:lasting[2h]) or last_over_time(quorate:md_array_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:md_array_state{state="online"} or quorate:md_array_removed)
+          ) unless quorate:md_array_degraded:seen
+
+      # It also fires for a failed array, so that it does not end when the next disk fails.
+      - alert: RAIDArrayDegraded
+        expr: |-
+          group by (cluster, node, pool) ((quorate:md_array_degraded:seen
+          or ((last_over_time(quorate:md_array_degraded:lasting[2h]) or last_over_time(quorate:md_array_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
+        for: 15m # if the cause is a lost disk, DiskLost fires before and names it
+        labels:
+          severity: warning
+          subject: hardware
+        annotations:
+          description: A disk of {{ $labels.pool }} has failed, is missing, or is being rebuilt. If another one fails, the data of the array can be lost.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RAIDArrayDegraded.md
+          summary: RAID array {{ $labels.pool }} on {{ $labels.node }} is degraded{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that RAIDArrayFailed reports.
+      - record: quorate:md_array_failed:seen
+        expr: group by (cluster, instance, node, pool) (quorate:md_array_state{state="failed"})
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, RAIDArrayFailed reads the last value.
+      - record: quorate:md_array_failed:lasting
+        expr: |-
+          group without () (quorate:md_array_failed:seen) and quorate:md_array_failed:seen offset 1m and quorate:md_array_failed:seen offset 2m
+          or 0 * (
+            ((last_over_time(quorate:md_array_failed:lasting[2h]) or last_over_time(quorate:md_array_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:md_array_state{state=~"online|building|degraded"} or quorate:md_array_removed)
+          ) unless quorate:md_array_failed:seen
+
+      - alert: RAIDArrayFailed
+        expr: |-
+          group by (cluster, node, pool) ((quorate:md_array_failed:seen
+          or ((last_over_time(quorate:md_array_failed:lasting[2h]) or last_over_time(quorate:md_array_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
+        for: 2m # several readings of the array
+        labels:
+          severity: critical
+          subject: hardware
+        annotations:
+          description: Too many disks of {{ $labels.pool }} have failed. Guests and file systems on this array get I/O errors.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RAIDArrayFailed.md
+          summary: RAID array {{ $labels.pool }} on {{ $labels.node }} has failed{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       - record: quorate:thin_pool:seen_at
         expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed{job=~"proxmox|ceph|quorate-ceph"}))
@@ -401,7 +491,7 @@ groups:
         expr: |-
           max by (cluster, node, pool) ((quorate:thin_pool_full > 0
           or ((last_over_time(quorate:thin_pool_full:lasting[2h]) or last_over_time(quorate:thin_pool_full:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:thin_pool_removed)
-        for: 2m # two readings of the pool
+        for: 2m # several readings of the pool
         labels:
           severity: critical
           subject: hardware
@@ -409,6 +499,31 @@ groups:
           description: Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataFull.md
           summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged{{ with $labels.cluster }} ({{ . }}){{ end }}
+
+      # The fault that LocalPoolFull reports.
+      - record: quorate:local_pool_full
+        expr: max by (cluster, instance, node, pool) (max_over_time(quorate_local_pool_full{job=~"proxmox|ceph|quorate-ceph"}[5m]))
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, LocalPoolFull reads the last value.
+      - record: quorate:local_pool_full:lasting
+        expr: |-
+          min_over_time(quorate:local_pool_full[1s]) == 0
+          or quorate:local_pool_full and quorate:local_pool_full offset 1s > 0
+
+      # StorageFull warns before this, but it waits, needs pvestatd, and knows only the pools that are storages.
+      # A full pool often has a little space for a moment, so the alert ends only after 5 minutes with space.
+      - alert: LocalPoolFull
+        expr: |-
+          max by (cluster, node, pool) ((quorate:local_pool_full > 0
+          or ((last_over_time(quorate:local_pool_full:lasting[2h]) or last_over_time(quorate:local_pool_full:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless (quorate:thin_pool_removed or quorate:zfs_pool_removed))
+        for: 0s # a thin pool queues writes for only 60 s, and ZFS refuses them at once
+        labels:
+          severity: critical
+          subject: hardware
+        annotations:
+          description: Writes that need new space in {{ $labels.pool }} hang or fail. Guests with disks there can stop and lose data.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/LocalPoolFull.md
+          summary: Pool {{ $labels.pool }} on {{ $labels.node }} has no space left{{ with $labels.cluster }} ({{ . }}){{ end }}
 
   - name: quorate-temperatures
     interval: 1m
@@ -559,6 +674,18 @@ groups:
       - record: quorate:zfs_pool_unavailable:lasting:last_7d
         expr: last_over_time(quorate:zfs_pool_unavailable:lasting[6d22h])
 
+      - record: quorate:zfs_pool_errors:lasting:last_7d
+        expr: last_over_time(quorate:zfs_pool_errors:lasting[6d22h])
+
+      - record: quorate:md_array_state:seen_at:last_7d
+        expr: last_over_time(quorate:md_array_state:seen_at[6d22h])
+
+      - record: quorate:md_array_degraded:lasting:last_7d
+        expr: last_over_time(quorate:md_array_degraded:lasting[6d22h])
+
+      - record: quorate:md_array_failed:lasting:last_7d
+        expr: last_over_time(quorate:md_array_failed:lasting[6d22h])
+
       - record: quorate:thin_pool:seen_at:last_7d
         expr: last_over_time(quorate:thin_pool:seen_at[6d22h])
 
@@ -567,6 +694,9 @@ groups:
 
       - record: quorate:thin_pool_full:lasting:last_7d
         expr: last_over_time(quorate:thin_pool_full:lasting[6d22h])
+
+      - record: quorate:local_pool_full:lasting:last_7d
+        expr: last_over_time(quorate:local_pool_full:lasting[6d22h])
 
       - record: quorate:temperature_critical:lasting:last_7d
         expr: last_over_time(quorate:temperature_critical:lasting[6d22h])

@@ -243,6 +243,15 @@ groups:
               quorate:alert:since{alertname="ZFSPoolDegraded"}
               and on (cluster, node, pool) quorate:alert:since{alertname=~"DiskLost|ZFSPoolUnavailable"}
               or
+              quorate:alert:since{alertname="ZFSPoolErrors", type="device"}
+              and on (cluster, node, pool) quorate:alert:since{alertname=~"DiskLost|ZFSPoolDegraded|ZFSPoolUnavailable"}
+              or
+              quorate:alert:since{alertname="ZFSPoolErrors", type="device"}
+              and on (cluster, node, pool) quorate:alert:since{alertname="ZFSPoolErrors", type="data"}
+              or
+              quorate:alert:since{alertname="RAIDArrayDegraded"}
+              and on (cluster, node, pool) quorate:alert:since{alertname=~"DiskLost|RAIDArrayFailed"}
+              or
               quorate:alert:since{alertname="ThinPoolMetadataNearFull"}
               and on (cluster, node, pool) quorate:alert:since{alertname="ThinPoolMetadataFull"}
               or

@@ -406,6 +406,18 @@ groups:
   - name: quorate-storage-space
     interval: 1m
     rules:
+      # Proxmox VE counts the blocks that ext4 reserves for root as free, so it shows about 95% when other users cannot write.
+      - record: quorate:root_used_by_api:ratio
+        expr: |
+          max by (cluster, node) (
+            label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes{id=~"node/.+"} > 0), "node", "$1", "id", "node/(.+)")
+          )
+
+      # The node's exporter leaves out the reserved blocks. Its last value counts while it is higher than that of Proxmox VE, so
+      # that an exporter that fails ends no alert.
+      - record: quorate:root_used_by_node:ratio
+        expr: max by (cluster, node) (quorate_root_used_ratio)
+
       # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
       # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
       # provisioning is left out too: a volume group can be allocated completely on purpose. The pools of the cluster's own
@@ -441,9 +453,7 @@ groups:
           )
           or
           label_replace(
-            max by (cluster, node) (
-              label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes{id=~"node/.+"} > 0), "node", "$1", "id", "node/(.+)")
-            ),
+            $last_known(quorate:root_used_by_node:ratio, 7d) > quorate:root_used_by_api:ratio or quorate:root_used_by_api:ratio,
             "storage", "/", "", ""
           )
 

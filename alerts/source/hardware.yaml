@@ -359,7 +359,7 @@ groups:
         while: on (cluster, instance) up
         expr: |
           group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
-        for: 2m # two readings of the pool
+        for: 2m # several readings of the pool
         severity: critical
         object: [pool]
         short: A ZFS pool is not available
@@ -367,6 +367,76 @@ groups:
         end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is available again, or was removed
         description: >-
           Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
+
+      # The type is data for damage that ZFS could not repair. It has its own alert, because it is news after errors of a device.
+      - record: quorate:zfs_pool_errors
+        expr: |
+          max by (cluster, instance, node, pool, type) (
+            quorate_zfs_pool_errors{type="data"}
+            or label_replace(max without (type) (quorate_zfs_pool_errors{type!="data"}), "type", "device", "", "")
+          )
+
+      - alert: ZFSPoolErrors
+        fault: quorate:zfs_pool_errors
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node, pool, type) ($firing() unless on (cluster, instance, pool) quorate:zfs_pool_removed)
+        for: 20m # if ZFS takes the disk out of the pool, ZFSPoolDegraded fires before
+        severity: warning
+        object: [pool, type]
+        short: A ZFS pool has errors
+        title: >-
+          ZFS pool {{ $labels.pool }} on {{ $labels.node }} has
+          {{ if eq $labels.type "data" }}damaged data{{ else }}read, write or checksum errors{{ end }}
+        end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} no longer reports {{ $labels.type }} errors
+        description: >-
+          {{ if eq $labels.type "data" }}ZFS has no good copy of some blocks. Guests and backups that read them get I/O errors.
+          {{- else }}A disk, a cable or the memory may be faulty.{{ end }}
+
+      - record: quorate:md_array_state:seen_at
+        expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_md_array_state))
+
+      - record: quorate:md_array_removed
+        expr: |
+          max by (cluster, instance, node, pool) ($last_known(quorate:md_array_state:seen_at, 7d))
+          < on (cluster, instance) group_left () $last_known(quorate:pools_complete:seen_at, 7d)
+
+      # The newest state of each array. The states inactive and building begin no alert, and are no evidence of redundancy.
+      - record: quorate:md_array_state
+        expr: topk by (cluster, node, pool) (1, quorate:md_array_state:seen_at)
+
+      # It also fires for a failed array, so that it does not end when the next disk fails.
+      - alert: RAIDArrayDegraded
+        fault: group by (cluster, instance, node, pool) (quorate:md_array_state{state=~"degraded|failed"})
+        recorded_as: quorate:md_array_degraded:seen
+        healthy: $held() and on (cluster, instance, pool) (quorate:md_array_state{state="online"} or quorate:md_array_removed)
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: group by (cluster, node, pool) ($firing())
+        for: 15m # if the cause is a lost disk, DiskLost fires before and names it
+        severity: warning
+        object: [pool]
+        short: A RAID array is degraded
+        title: RAID array {{ $labels.pool }} on {{ $labels.node }} is degraded
+        end: RAID array {{ $labels.pool }} on {{ $labels.node }} has all its disks again, or was removed
+        description: >-
+          A disk of {{ $labels.pool }} has failed, is missing, or is being rebuilt. If another one fails, the data of the array can be lost.
+
+      - alert: RAIDArrayFailed
+        fault: group by (cluster, instance, node, pool) (quorate:md_array_state{state="failed"})
+        recorded_as: quorate:md_array_failed:seen
+        healthy: $held() and on (cluster, instance, pool) (quorate:md_array_state{state=~"online|building|degraded"} or quorate:md_array_removed)
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: group by (cluster, node, pool) ($firing())
+        for: 2m # several readings of the array
+        severity: critical
+        object: [pool]
+        short: A RAID array has failed
+        title: RAID array {{ $labels.pool }} on {{ $labels.node }} has failed
+        end: RAID array {{ $labels.pool }} on {{ $labels.node }} works again, or was removed
+        description: >-
+          Too many disks of {{ $labels.pool }} have failed. Guests and file systems on this array get I/O errors.
 
       - record: quorate:thin_pool:seen_at
         expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed))
@@ -404,7 +474,7 @@ groups:
         hold: 7d
         while: on (cluster, instance) up
         expr: max by (cluster, node, pool) ($firing() unless quorate:thin_pool_removed)
-        for: 2m # two readings of the pool
+        for: 2m # several readings of the pool
         severity: critical
         object: [pool]
         short: 'Thin pool: metadata full, or failed'
@@ -412,6 +482,24 @@ groups:
         end: the metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is no longer full or damaged
         description: >-
           Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
+
+      # StorageFull warns before this, but it waits, needs pvestatd, and knows only the pools that are storages.
+      # A full pool often has a little space for a moment, so the alert ends only after 5 minutes with space.
+      - alert: LocalPoolFull
+        fault: max by (cluster, instance, node, pool) (max_over_time(quorate_local_pool_full[5m]))
+        recorded_as: quorate:local_pool_full
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node, pool) ($firing() unless (quorate:thin_pool_removed or quorate:zfs_pool_removed))
+        for: 0s # a thin pool queues writes for only 60 s, and ZFS refuses them at once
+        severity: critical
+        object: [pool]
+        short: A local pool is full
+        title: Pool {{ $labels.pool }} on {{ $labels.node }} has no space left
+        end: pool {{ $labels.pool }} on {{ $labels.node }} has free space again, or was removed
+        end_delay: 5m
+        description: >-
+          Writes that need new space in {{ $labels.pool }} hang or fail. Guests with disks there can stop and lose data.
 
   - name: quorate-temperatures
     interval: 1m

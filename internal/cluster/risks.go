@@ -85,7 +85,7 @@ func (s State) risks() (all []Problem) {
 		all = append(all, d.Risks()...)
 	}
 	for _, p := range s.LocalPools {
-		if p.ThinMetadata > thinNearFull && !p.isFull() {
+		if p.ThinMetadata > thinNearFull && !p.hasBadMetadata() {
 			text := fmt.Sprintf("the metadata of thin pool %s on %s is %.0f %% full", p.Name, p.Node, 100*p.ThinMetadata)
 			all = append(all, Problem{Code: ThinPoolMetadataNearFull, Severity: Warning, Subject: p.Node, Text: text, object: p.Name})
 		}

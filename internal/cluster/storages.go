@@ -147,6 +147,8 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		if c.Available {
 			c.Text += " on " + human.ShortList(c.missing)
 		}
+	case s.isInFullPool(first): // Proxmox VE does not show it yet
+		c.Condition = Condition{Critical, "full"}
 	case c.inCeph() && s.Ceph.hasCheck(cephhealth.PoolFull): // the health check does not name the pool
 		c.Condition = Condition{Warning, "a pool in Ceph is full"}
 	case !c.Available, c.inCeph() && pgsAreUnknown:
@@ -207,10 +209,17 @@ func (s State) storageFindings() (all []Problem) {
 	return append(all, s.rootFindings()...)
 }
 
+// RootOf returns the root file system of a node. Proxmox VE counts the blocks that ext4 reserves for root as free, so the share
+// from the node's exporter counts if it is higher.
+func (s State) RootOf(n Node) Storage {
+	measured := int64(s.RootUse[n.Name] * float64(n.RootSize))
+	return Storage{Name: rootStorage, Node: n.Name, Size: n.RootSize, Used: max(n.RootUsed, measured)}
+}
+
 // rootFindings returns the problems and risks of root file systems that are full or nearly full.
 func (s State) rootFindings() (all []Problem) {
 	for _, n := range s.Nodes {
-		use := Storage{Size: n.RootSize, Used: n.RootUsed}.use()
+		use := s.RootOf(n).use()
 		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name, object: rootStorage}
 		word := "nearly full"
 		if use > storageFull {

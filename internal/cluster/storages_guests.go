@@ -56,6 +56,11 @@ func (s State) brokenPoolOf(v Storage) (LocalPool, bool) {
 	return find(s.LocalPools, func(p LocalPool) bool { return p.Node == v.Node && p.isBroken() && s.isInPool(v.Name, p) })
 }
 
+// isInFullPool reports whether a storage is in a ZFS pool or thin pool without space.
+func (s State) isInFullPool(v Storage) bool {
+	return slices.ContainsFunc(s.LocalPools, func(p LocalPool) bool { return p.Node == v.Node && p.NoSpace && s.isInPool(v.Name, p) })
+}
+
 // guestsInPool returns the running guests that are known to have disks in a local pool.
 func (s State) guestsInPool(p LocalPool) (all []Guest) {
 	for _, g := range s.Guests {

@@ -104,6 +104,33 @@ critical ThinPoolMetadataFull: thin pool pve/data on pve1 has failed, or its met
 - critical vm:100: storage thin: pool pve/data does not work
 - critical vm:104: storage zfs: pool tank does not work
 `},
+		{"a thin pool is full before Proxmox VE shows it", func(s *State) {
+			s.LocalPools = []LocalPool{{Node: "pve1", Name: "pve/data", NoSpace: true}}
+		}, `
+critical LocalPoolFull: pool pve/data on pve1 has no space left: vm:100 (web)
+- critical storage thin on pve1: full
+- critical vm:100: storage thin: full
+`},
+		{"arrays and ZFS pools have faults that stop no guest", func(s *State) {
+			s.LocalPools = []LocalPool{
+				{Node: "pve1", Name: "md0", ArrayState: "degraded"},
+				{Node: "pve1", Name: "md1", ArrayState: "building"},
+				{Node: "pve1", Name: "md127", ArrayState: "inactive"},
+				{Node: "pve2", Name: "tank", ZFSState: "degraded", DeviceErrors: true},
+				{Node: "pve3", Name: "tank", ZFSState: "online", DeviceErrors: true},
+			}
+		}, `
+warning RAIDArrayDegraded: RAID array md0 on pve1 is degraded
+warning ZFSPoolDegraded: ZFS pool tank on pve2 is degraded
+warning ZFSPoolErrors: ZFS pool tank on pve3 has read, write or checksum errors
+`},
+		{"the root file system has only reserved blocks left", func(s *State) {
+			s.Nodes[0].RootSize = 100 << 30
+			s.Nodes[0].RootUsed = 95 << 30
+			s.RootUse = map[string]float64{"pve1": 1}
+		}, `
+critical StorageFull: the root file system of pve1 is full: 100 % of 100.0 GiB are used
+`},
 		{"a local pool fails, and the disks of the guests are unknown", func(s *State) {
 			s.Failover = nil
 			s.LocalPools = []LocalPool{{Node: "pve3", Name: "tank", ZFSState: "suspended"}}

@@ -35,7 +35,7 @@ func (s State) StorageUsages() (all []StorageUsage) {
 
 	for _, n := range s.Nodes {
 		if n.Online {
-			all = append(all, usageOf(Storage{Name: rootStorage, Node: n.Name, Size: n.RootSize, Used: n.RootUsed}))
+			all = append(all, usageOf(s.RootOf(n)))
 		}
 	}
 	return all

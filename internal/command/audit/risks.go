@@ -89,6 +89,8 @@ func verdictRisks() []Risk {
 		{Name: cluster.CopiesShareHost, Consequence: "the loss of one host takes two copies, and the pool stops"},
 		{Name: cluster.PoolHasFewCopies, Consequence: "one failure stops the pool, or a second one loses data", Repair: "set size 3 and min_size 2"},
 		{Name: cluster.ZFSPoolDegraded, Consequence: "the next failed disk can destroy the pool", Repair: "find the disk with `zpool status`, and follow the runbook of ZFSPoolDegraded"},
+		{Name: cluster.ZFSPoolErrors, Consequence: "data of the pool is damaged, or can be soon", Repair: "find the disk with `zpool status -v`"},
+		{Name: cluster.RAIDArrayDegraded, Consequence: "the next failed disk can destroy the array", Repair: "find the disk with `mdadm --detail`"},
 		{Name: cluster.ThinPoolMetadataNearFull, Consequence: "if the metadata is full, the volumes stop and can be damaged",
 			Repair: "extend it with `lvextend --poolmetadatasize`"},
 		{Name: cluster.StorageNearFull, Consequence: "guests stop when it is full", Repair: "delete data, or add space"},

@@ -235,7 +235,7 @@ func title(collector string) string {
 	return cmp.Or(map[string]string{
 		"ceph": "Ceph", "ha": "HA manager", "pve": "Proxmox VE's API", "pve-node": "this node in /etc/pve", "tasks": "task log",
 		"backup": "configuration backup", "migration": "QEMU's monitors", "links": "link probe", "disk": "disks", "hwmon": "sensors",
-		"pools": "ZFS pools and thin pools", "schedules": "backup jobs", "updates": "list of updates", "forecast": "HA guests in /etc/pve",
+		"pools": "local pools and md arrays", "schedules": "backup jobs", "updates": "list of updates", "forecast": "HA guests in /etc/pve",
 		"boot": "journal", "network": "ports", "pager": "sent messages",
 	}[collector], collector)
 }

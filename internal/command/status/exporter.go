@@ -61,6 +61,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	local := read("pools", "local pools").ClusterState(time.Time{})
 	n.pools = local.LocalPools
 	n.failedRoots = local.FailedRoots
+	n.rootUse = local.RootUse[node]
 	n.readReasons(ctx, exporter)
 	network := read("network", "ports")
 	n.networks = network.ClusterNetworks()

@@ -25,6 +25,7 @@ type nodeReport struct {
 	disks       []cluster.Disk
 	pools       []cluster.LocalPool
 	failedRoots []string
+	rootUse     float64 // 0 if unknown
 	boots       []cluster.Boot
 	failures    []cluster.GuestFailure
 	networks    []cluster.Network
@@ -89,6 +90,7 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 	s := &r.state
 	var withoutExporter []string
 	r.exporters = map[string]*nodes.Exporter{}
+	s.RootUse = map[string]float64{}
 	for i, report := range reports {
 		if report.blind == nil {
 			r.exporters[names[i]] = report.exporter
@@ -103,6 +105,7 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 		s.Disks = append(s.Disks, report.disks...)
 		s.LocalPools = append(s.LocalPools, report.pools...)
 		s.FailedRoots = append(s.FailedRoots, report.failedRoots...)
+		s.RootUse[names[i]] = report.rootUse
 		s.Boots = append(s.Boots, report.boots...)
 		s.GuestFailures = append(s.GuestFailures, report.failures...)
 		s.Networks = append(s.Networks, report.networks...)

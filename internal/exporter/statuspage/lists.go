@@ -83,7 +83,7 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 
 		var root, running, uptime cell
 		if n.Online {
-			root = fullnessCell(float64(n.RootUsed), float64(n.RootSize))
+			root = fullnessCell(float64(s.RootOf(n).Used), float64(n.RootSize))
 			root.Severity = verdict.RootSeverity(n.Name)
 			uptime = durationCell(float64(n.Uptime))
 		}

@@ -1,6 +1,6 @@
 // Package hardware reads the temperature sensors, the disks and the local storage pools of this machine.
 //
-// ReadSensors reads the sensor files of the kernel. A PoolReader reads the states of ZFS pools and of LVM thin pools. A DiskReader runs
+// ReadSensors reads the sensor files of the kernel. A PoolReader reads ZFS pools, LVM thin pools and md arrays. A DiskReader runs
 // smartctl for each disk every few minutes and not in a scrape, because disks take seconds to answer, and some never do.
 //
 // A reading is one pass over all disks. A probe is the result of asking one device in a reading, and a report is the JSON that smartctl
@@ -9,6 +9,6 @@
 //
 // A RootReader finds a root file system that is read-only or has errors.
 //
-// DiskReader.Disks and PoolReader.Pools return the last result at once. The caller owns the goroutine of each Run. Each call of smartctl
-// or dmsetup, and each read of the ZFS states, has one more goroutine, which stays while the call hangs.
+// DiskReader.Disks and PoolReader.Pools return the last result at once. The caller owns the goroutine of each Run. Each call of smartctl,
+// and each part of a reading of the pools, has one more goroutine, which stays while the call hangs.
 package hardware

@@ -62,6 +62,8 @@ func Object(alert string) []string {
 		return []string{"storage"}
 	case "GuestStorageLost":
 		return []string{"storage"}
+	case "LocalPoolFull":
+		return []string{"pool"}
 	case "NetworkPortDown":
 		return []string{"device"}
 	case "NetworkPortErrors":
@@ -90,6 +92,10 @@ func Object(alert string) []string {
 		return []string{"source"}
 	case "QuorateSourceStuck":
 		return []string{"source"}
+	case "RAIDArrayDegraded":
+		return []string{"pool"}
+	case "RAIDArrayFailed":
+		return []string{"pool"}
 	case "ReplicationFailed":
 		return []string{"id"}
 	case "StorageFull":
@@ -110,6 +116,8 @@ func Object(alert string) []string {
 		return []string{"pool"}
 	case "ZFSPoolDegraded":
 		return []string{"pool"}
+	case "ZFSPoolErrors":
+		return []string{"pool", "type"}
 	case "ZFSPoolUnavailable":
 		return []string{"pool"}
 	}

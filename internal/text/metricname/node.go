@@ -31,9 +31,15 @@ const (
 	DiskTemperatureLimitCelsius = "quorate_disk_temperature_limit_celsius"
 )
 
-// ZFS pools and LVM thin pools of the exporter's node, by the label pool.
+// ZFS pools, LVM thin pools and md arrays of the exporter's node, by the label pool.
 const (
 	ZFSPoolState          = "quorate_zfs_pool_state"
 	ThinPoolMetadataRatio = "quorate_thin_pool_metadata_ratio"
 	ThinPoolFailed        = "quorate_thin_pool_failed"
+	ZFSPoolErrors         = "quorate_zfs_pool_errors"
+	LocalPoolFull         = "quorate_local_pool_full"
+	MDArrayState          = "quorate_md_array_state"
 )
+
+// RootUsedRatio is the used part of the root file system of the exporter's node.
+const RootUsedRatio = "quorate_root_used_ratio"

@@ -43,8 +43,10 @@ func withLabelTemplates(alert, step string) string {
 		return strings.ReplaceAll(step, "ceph-mon@NODE", "ceph-mon@"+daemonID)
 	case "HAMaintenanceLeftOn", "TemperatureCritical":
 		return strings.ReplaceAll(step, "NODE", "{{ $labels.node }}")
-	case "CephPoolFull", "CephPoolNearFull", "CephPoolGrowth", "ZFSPoolDegraded", "ZFSPoolUnavailable":
+	case "CephPoolFull", "CephPoolNearFull", "CephPoolGrowth", "ZFSPoolDegraded", "ZFSPoolErrors", "ZFSPoolUnavailable":
 		return strings.ReplaceAll(step, "POOL", pool)
+	case "RAIDArrayDegraded", "RAIDArrayFailed":
+		return strings.ReplaceAll(step, "ARRAY", pool)
 	case "ThinPoolMetadataFull", "ThinPoolMetadataNearFull":
 		return strings.ReplaceAll(step, "GROUP/POOL", pool)
 	}

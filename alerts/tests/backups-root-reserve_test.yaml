@@ -1,0 +1,26 @@
+# Proxmox VE counts the blocks that ext4 reserves for root as free.
+rule_files: [../rules/backups.yaml]
+evaluation_interval: 1m
+tests:
+  - name: the root file system has only reserved blocks left, is not measured for a while, and gets space
+    interval: 1m
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x90'}
+      - {series: 'pve_disk_size_bytes{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '100x30'}
+      - {series: 'pve_disk_usage_bytes{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '95x19 76x10'}
+      - {series: 'quorate_root_used_ratio{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x9 0.8x10'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: StorageFull
+        exp_alerts:
+          - exp_labels: {severity: critical, subject: backups, node: pve1, storage: /}
+            exp_annotations:
+              summary: 'The root file system of pve1 is full'
+              description: '100% of the space …. Without free space, services of the node fail.'
+      - eval_time: 19m
+        alertname: StorageFull
+        exp_alerts:
+          - exp_labels: {severity: critical, subject: backups, node: pve1, storage: /}
+            exp_annotations:
+              description: '100% of the space …. Without free ….'
+      - {eval_time: 22m, alertname: StorageFull, exp_alerts: []}
