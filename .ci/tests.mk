@@ -28,7 +28,7 @@ SOURCES   := ./internal/source ./internal/source/corosync ./internal/source/ceph
              ./internal/source/linkprobe ./internal/source/netports ./internal/source/guestproc ./internal/source/hardware \
              ./internal/source/boot/bootreason ./internal/source/boot/bootwatch ./internal/pve/watch ./internal/pve/migration
 COLLECTOR := ./collector
-VERDICT   := ./internal/cluster ./internal/cluster/faults
+VERDICT   := ./internal/cluster ./internal/cluster/forecast ./internal/cluster/verdict ./internal/cluster/faults
 PAGE      := $(addprefix ./internal/exporter/,server statuspage pvepage webpage)
 RELAY     := ./internal/pager/relay
 

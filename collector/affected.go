@@ -2,6 +2,7 @@ package collector
 
 import (
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -19,13 +20,13 @@ func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
 	r.Networks = f.ClusterNetworks()
 	r.Agents = s.haLRMs()
 
-	for _, g := range s.exporter.withLastDisks(r.State).GuestsWithoutStorage() {
+	for _, g := range verdict.GuestsWithoutStorage(s.exporter.withLastDisks(r.State)) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
 	}
-	for _, g := range r.GuestsOnSilentCeph() {
+	for _, g := range verdict.GuestsOnSilentCeph(r.State) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "monitors")
 	}
-	for _, g := range r.GuestsBeforeReset(r.Reader) {
+	for _, g := range verdict.GuestsBeforeReset(r.State, r.Reader) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset")
 	}
 }

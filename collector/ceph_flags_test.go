@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 )
@@ -37,7 +38,7 @@ func TestTheForecastOfTheExporterHasAllOSDFlags(t *testing.T) {
 	}
 
 	for _, o := range s.Ceph.OSDs {
-		reasons, unknown := s.CephLoss(cluster.Failure{OSDs: []int{o.ID}, Needed: pve.Bool{Known: true}})
+		reasons, unknown := forecast.CephLoss(s, forecast.Failure{OSDs: []int{o.ID}, Needed: pve.Bool{Known: true}})
 		hangs := len(reasons) == 1 && reasons[0].Code == cluster.HarmfulOSDFlag
 		if hangs != slices.Contains(host.Children, o.ID) || unknown != "the OSD flag nonew is set, and its effect is unknown" {
 			t.Errorf("osd.%d: %+v, unknown: %s", o.ID, reasons, unknown)

@@ -2,6 +2,7 @@ package collector
 
 import (
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
@@ -20,7 +21,7 @@ func (m *Metrics) addRebuilds(s ceph.Snapshot) {
 		return
 	}
 	m.Add(cephBackfillFull, layout.BackfillFull)
-	for _, r := range cluster.WorstRebuilds(layout) {
+	for _, r := range forecast.WorstRebuilds(layout) {
 		m.Add(cephRebuildFill, r.Fill, r.Subject(), r.Loss)
 	}
 }

@@ -34,7 +34,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	return r.State
 }
 
-// readLossState reads only the part of the state that State.Losses needs to forecast the failure of a node. Every scrape calls it, so it
+// readLossState reads only the part of the state that forecast.Losses needs to forecast the failure of a node. Every scrape calls it, so it
 // leaves out the rest of ClusterState to save time.
 func (f Facts) readLossState(at time.Time) *stateReader {
 	r := &stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), sources: f.By(metricname.SourceUp, "source")}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/source/hardware"
 )
 
@@ -23,7 +24,7 @@ func TestTheVerdictOfANodeWhoseRootFileSystemHasFailed(t *testing.T) {
 	}
 
 	var got []string
-	for _, p := range factsOf(&m).ClusterState(time.Unix(900, 0)).Problems() {
+	for _, p := range verdict.Problems(factsOf(&m).ClusterState(time.Unix(900, 0))) {
 		got = append(got, string(p.Severity)+": "+p.Text)
 	}
 	for _, want := range []string{

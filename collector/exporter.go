@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -287,11 +288,11 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 
 	// If other nodes export the cluster-wide metrics, they also export the forecast, so skip it here. It is still needed if a guest depends
 	// on a path or a device, because only this exporter can check those on this node.
-	if d.noCopies && !state.MayNeedLocalRead() {
+	if d.noCopies && !forecast.MayNeedLocalRead(state) {
 		return m
 	}
 	if hasCorosync && s.filter.selects("corosync") {
-		for _, l := range state.Losses() {
+		for _, l := range forecast.Losses(state) {
 			if l.Unknown == "" {
 				m.Add(nodeLossTolerated, boolean(len(l.Reasons) == 0), l.Node)
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -78,7 +79,7 @@ func (m *Metrics) addGuestStorages(disksOn map[pve.GuestID][]string) {
 func (s *Scrape) Failover() *pve.Failover { return s.metrics.failover }
 
 // addForecast adds, for each HA guest of the node l.Node, what happens to it if that node fails. self is the exporter's own node.
-func (m *Metrics) addForecast(l cluster.Loss, self string) {
+func (m *Metrics) addForecast(l forecast.Loss, self string) {
 	for _, g := range l.Guests {
 		if !g.HA {
 			continue
@@ -88,8 +89,8 @@ func (m *Metrics) addForecast(l cluster.Loss, self string) {
 		m.Add(guestFailover, 1, id, g.Node, string(g.Outcome), g.Target)
 		// g.Here is the outcome if the guest moves to this node. It is set only if the guest needs something here, such as a device, that
 		// the exporters of other nodes cannot check.
-		if g.Here != "" && g.Here != cluster.OutcomeUnknown {
-			m.Add(guestFailoverBlocked, boolean(g.Here != cluster.Starts), id, self)
+		if g.Here != "" && g.Here != forecast.OutcomeUnknown {
+			m.Add(guestFailoverBlocked, boolean(g.Here != forecast.Starts), id, self)
 		}
 
 		added := map[cluster.Code]bool{}

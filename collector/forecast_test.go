@@ -5,16 +5,17 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 )
 
 func TestANodeWithoutCopiesKeepsTheForecastsThatOnlyItCanMake(t *testing.T) {
-	device := cluster.FailoverIssue{Code: cluster.LocalPath, Unless: cluster.NeededNodes{Nodes: []string{"pve2", "pve3"}, Needed: 2}}
+	device := forecast.Issue{Code: cluster.LocalPath, Unless: forecast.NeededNodes{Nodes: []string{"pve2", "pve3"}, Needed: 2}}
 	var m Metrics
-	m.addForecast(cluster.Loss{Guests: []cluster.GuestForecast{
-		{Guest: cluster.Guest{ID: "ct:200"}, HA: true, Here: cluster.StaysOff, Reasons: []cluster.FailoverIssue{device}},
-		{Guest: cluster.Guest{ID: "ct:201"}, HA: true, Here: cluster.Starts},
-		{Guest: cluster.Guest{ID: "ct:202"}, HA: true, Here: cluster.OutcomeUnknown},
-		{Guest: cluster.Guest{ID: "ct:203"}, HA: true, Reasons: []cluster.FailoverIssue{{Code: cluster.LocalDisk}}},
+	m.addForecast(forecast.Loss{Guests: []forecast.Guest{
+		{Guest: cluster.Guest{ID: "ct:200"}, HA: true, Here: forecast.StaysOff, Reasons: []forecast.Issue{device}},
+		{Guest: cluster.Guest{ID: "ct:201"}, HA: true, Here: forecast.Starts},
+		{Guest: cluster.Guest{ID: "ct:202"}, HA: true, Here: forecast.OutcomeUnknown},
+		{Guest: cluster.Guest{ID: "ct:203"}, HA: true, Reasons: []forecast.Issue{{Code: cluster.LocalDisk}}},
 	}}, "pve6")
 	families, err := m.Gather()
 	if err != nil {

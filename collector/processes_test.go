@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
@@ -101,7 +102,7 @@ func TestANodeKnowsItsGuestsWithoutPVEStatd(t *testing.T) {
 			check(guestProcessUp, "name", "mail", tt.processUp)
 			check(guestsRunning, "node", "pve1", tt.running)
 
-			problems, _ := cluster.Sentences(state.Verdict().Problems)
+			problems, _ := cluster.Sentences(verdict.Of(state).Problems)
 			if strings.Contains(strings.Join(problems, "\n"), "vm:100 (mail) does not run") != tt.isDown {
 				t.Errorf("the problems are %q", problems)
 			}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/hardware"
@@ -172,7 +173,7 @@ func TestWrongValueOfAStorageIsUnknownOnThePage(t *testing.T) {
 		var m Metrics
 		m.addPVE(pveData{status: status, resources: rows})
 		s := factsOf(&m).ClusterState(time.Now())
-		local := s.StorageConditions()[1]
+		local := verdict.StorageConditions(s)[1]
 		if err != nil || len(s.Guests) != 2 || local.Size != 0 || local.Severity != cluster.Unknown {
 			t.Errorf("%s: %d guests, %+v, %v", numbers, len(s.Guests), local, err)
 		}

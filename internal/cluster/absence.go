@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -47,7 +48,7 @@ func (c *Ceph) LifeOf(node string) Life {
 		return ""
 	case slices.Contains(c.MonNodes, node):
 		return Alive
-	case c.keepsUp(c.UpOSDs(node)): // with the flag nodown, the OSDs of a dead node stay up
+	case c.KeepsUp(c.UpOSDs(node)): // with the flag nodown, the OSDs of a dead node stay up
 		return ""
 	case c.UpOSDs(node) != nil && c.hasMonitorDownOn(node):
 		return ""
@@ -65,36 +66,20 @@ func (c *Ceph) hasMonitorDownOn(node string) bool {
 
 // absenceIn returns the absence of a node from a list, or zero.
 func absenceIn(all []Absence, node string) Absence {
-	a, _ := find(all, func(a Absence) bool { return a.Node == node })
+	a, _ := lookup.First(all, func(a Absence) bool { return a.Node == node })
 	return a
 }
 
-// absence merges what this exporter and the pager report about an offline node. The pager combines the facts of all exporters, so its time
-// is preferred. That way, the status shows the same time whichever node it is read from.
-func (s State) absence(node string) Absence {
-	own := absenceIn(s.Absences, node)
-	if s.Pager == nil {
-		return own
-	}
-
-	fromPager := absenceIn(s.Pager.Absences, node)
-	own.Since = cmp.Or(fromPager.Since, own.Since)
-	if own.Life != Alive {
-		own.Life = cmp.Or(fromPager.Life, own.Life)
-	}
-	return own
-}
-
-// lostAt returns the time of the last sign of life of an offline node, or zero. That is usually the time at which it left the corosync
+// LostAt returns the time of the last sign of life of an offline node, or zero. That is usually the time at which it left the corosync
 // ring. If no exporter with quorum saw the loss, that time can be too early. So if the node's HA agent wrote a status clearly later, the
 // time of that status is returned.
-func (s State) lostAt(node string) time.Time {
-	a := s.absence(node)
+func (s State) LostAt(node string) time.Time {
+	a := s.AbsenceOf(node)
 	if s.HA == nil {
 		return a.Since
 	}
 
-	lrm, _ := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
+	lrm, _ := lookup.First(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
 	// The time of the status is from the clock of another node, so a small difference or a time in the future means nothing.
 	isClearlyLater := lrm.Updated.Sub(a.Since) >= pve.HADeadAfter
 	if !isClearlyLater || lrm.Updated.After(s.At) {
@@ -103,11 +88,11 @@ func (s State) lostAt(node string) time.Time {
 	return lrm.Updated
 }
 
-// startOfLoss returns when a node has left the cluster, or zero. With a pager, it prefers the start time of the alerts, so that the status
+// StartOfLoss returns when a node has left the cluster, or zero. With a pager, it prefers the start time of the alerts, so that the status
 // and the messages show the same time.
-func (s State) startOfLoss(node string) time.Time {
+func (s State) StartOfLoss(node string) time.Time {
 	if s.Pager == nil {
-		return s.lostAt(node)
+		return s.LostAt(node)
 	}
 
 	fromPager := absenceIn(s.Pager.Absences, node)
@@ -130,26 +115,26 @@ func PrecedesLoss(answer, loss time.Time) bool {
 	return answer.IsZero() || loss.IsZero() || answer.Before(loss.Add(lossPrecision))
 }
 
-// hasOldAnswer reports whether the probes still show an offline node as reachable, although its last answer to a probe may be from before
+// HasOldAnswer reports whether the probes still show an offline node as reachable, although its last answer to a probe may be from before
 // the loss of that node.
-func (s State) hasOldAnswer(p NetworkPeer) bool {
+func (s State) HasOldAnswer(p NetworkPeer) bool {
 	node, _ := s.Node(p.Node)
-	return !node.Online && !p.Unreachable && PrecedesLoss(p.Answered, cmp.Or(s.absence(p.Node).Since, s.RingChanged))
+	return !node.Online && !p.Unreachable && PrecedesLoss(p.Answered, cmp.Or(s.AbsenceOf(p.Node).Since, s.RingChanged))
 }
 
-// lifeOf returns whether a lost node still runs, or "" if that is unknown. A sign of life counts only if it is newer than the loss.
-func (s State) lifeOf(node string) Life {
-	if s.hasOnlyOldSignsOfLife(node) {
+// LifeOf returns whether a lost node still runs, or "" if that is unknown. A sign of life counts only if it is newer than the loss.
+func (s State) LifeOf(node string) Life {
+	if s.HasOnlyOldSignsOfLife(node) {
 		return ""
 	}
 	return s.reportedLife(node)
 }
 
-// hasOnlyOldSignsOfLife reports whether a lost node still looks alive, but only from reports or probes that may be from before its loss.
+// HasOnlyOldSignsOfLife reports whether a lost node still looks alive, but only from reports or probes that may be from before its loss.
 // For a node that is only in corosync, it reports that nothing shows whether the node has booted since its guests were last seen.
-func (s State) hasOnlyOldSignsOfLife(node string) bool {
-	if s.isOnlyInCorosync(node) {
-		return s.continuityOf(node) == ""
+func (s State) HasOnlyOldSignsOfLife(node string) bool {
+	if s.IsOnlyInCorosync(node) {
+		return s.ContinuityOf(node) == ""
 	}
 
 	switch s.reportedLife(node) {
@@ -157,16 +142,16 @@ func (s State) hasOnlyOldSignsOfLife(node string) bool {
 		return false
 	case Alive:
 		n, _ := s.Node(node)
-		answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
+		answer, _ := lookup.First(s.Answers, func(a Answer) bool { return a.Node == node })
 		own := absenceIn(s.Absences, node)
 		isCurrent := n.Online || answer.API || answer.SSH || own.Life == Alive
-		return !isCurrent && s.At.Sub(s.lostAt(node)) < maxReportLag
+		return !isCurrent && s.At.Sub(s.LostAt(node)) < maxReportLag
 	}
 
 	// Nothing reports the node as alive or dead. But the network probes can still show it as reachable, because of an answer from before
 	// its loss.
 	for _, n := range s.Networks {
-		if slices.ContainsFunc(n.Peers, func(p NetworkPeer) bool { return p.Node == node && s.hasOldAnswer(p) }) {
+		if slices.ContainsFunc(n.Peers, func(p NetworkPeer) bool { return p.Node == node && s.HasOldAnswer(p) }) {
 			return true
 		}
 	}
@@ -176,13 +161,13 @@ func (s State) hasOnlyOldSignsOfLife(node string) bool {
 // reportedLife returns whether a lost node runs according to the latest reports of the pager, the node itself, the exporters and Ceph. It
 // does not check their age.
 func (s State) reportedLife(node string) Life {
-	if s.isOnlyInCorosync(node) {
-		return s.continuityOf(node).life()
+	if s.IsOnlyInCorosync(node) {
+		return s.ContinuityOf(node).life()
 	}
 	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
 		return Reset
 	}
-	answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
+	answer, _ := lookup.First(s.Answers, func(a Answer) bool { return a.Node == node })
 	if answer.API || answer.SSH {
 		return Alive
 	}
@@ -190,7 +175,7 @@ func (s State) reportedLife(node string) Life {
 		return Alive
 	}
 
-	a := s.absence(node)
+	a := s.AbsenceOf(node)
 	inCeph := s.Ceph.LifeOf(node)
 	if inCeph == Dead && !a.Since.IsZero() {
 		// OSDs that are down do not prove that the node is dead, so ignore Ceph here. The exporters saw the loss, and a.Life has their
@@ -198,4 +183,35 @@ func (s State) reportedLife(node string) Life {
 		return a.Life
 	}
 	return cmp.Or(a.Life, inCeph)
+}
+
+// AbsenceOf merges what this exporter and the pager report about an offline node. The pager combines the facts of all exporters, so its time
+// is preferred. That way, the status shows the same time whichever node it is read from.
+func (s State) AbsenceOf(node string) Absence {
+	own := absenceIn(s.Absences, node)
+	if s.Pager == nil {
+		return own
+	}
+
+	fromPager := absenceIn(s.Pager.Absences, node)
+	own.Since = cmp.Or(fromPager.Since, own.Since)
+	if own.Life != Alive {
+		own.Life = cmp.Or(fromPager.Life, own.Life)
+	}
+	return own
+}
+
+// WasShutDown reports whether an offline node was shut down or rebooted, and did not fail. It is false for a node that still runs, because
+// then only its corosync was stopped.
+func (s State) WasShutDown(node string) bool {
+	own := absenceIn(s.Absences, node)
+	var fromPager Absence
+	if s.Pager != nil {
+		fromPager = absenceIn(s.Pager.Absences, node)
+	}
+
+	if own.How == Failed || fromPager.How == Failed || s.LifeOf(node) == Alive {
+		return false
+	}
+	return own.How == ShutDown || fromPager.How == ShutDown
 }

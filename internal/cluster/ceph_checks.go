@@ -7,45 +7,36 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
-// definition returns the entry of the check in Quorate's table of Ceph health checks.
-func (k Check) definition() cephhealth.Check { return cephhealth.CheckNamed(k.Code) }
+// FlagsCheck is the health check of Ceph for OSD flags.
+const FlagsCheck = cephhealth.ClusterFlags
 
-// isOwnProblem reports whether the check is listed as a problem of its own. Muted checks are not listed, and the checks about insecure
+// Definition returns the entry of the check in Quorate's table of Ceph health checks.
+func (k Check) Definition() cephhealth.Check { return cephhealth.CheckNamed(k.Code) }
+
+// IsOwnProblem reports whether the check is listed as a problem of its own. Muted checks are not listed, and the checks about insecure
 // types of cephx keys are combined into one problem.
-func (k Check) isOwnProblem() bool { return !k.Muted && !k.definition().KeyType }
+func (k Check) IsOwnProblem() bool { return !k.Muted && !k.Definition().KeyType }
 
 // Blocks reports whether the check stops operations.
-func (k Check) Blocks() bool { return !k.Muted && k.definition().Blocks(k.Error) }
+func (k Check) Blocks() bool { return !k.Muted && k.Definition().Blocks(k.Error) }
 
-// explanation describes the check with Ceph's own message. A state that was built from metrics has no messages, so the text then comes from
+// Explanation describes the check with Ceph's own message. A state that was built from metrics has no messages, so the text then comes from
 // Quorate's table of health checks. For a check of CephFS, it returns the text of the table and Ceph's message.
-func (k Check) explanation() string {
-	row := k.definition()
+func (k Check) Explanation() string {
+	row := k.Definition()
 	if row.CephFS && k.Message != "" {
 		return row.Text + " (" + k.Message + ")"
 	}
 	return cmp.Or(k.Message, row.Text)
 }
 
-// checkAlert returns the alert that reports a health check, and its severity.
-func checkAlert(k Check) (Code, Severity) {
-	switch row := k.definition(); {
-	case row.Alert != "" && !row.Critical: // also for HEALTH_ERR, which Ceph gives to a scrub error or a failed module of the manager
-		return Code(row.Alert), Warning
-	case row.Critical || k.Error:
-		return cmp.Or(Code(row.Alert), CephHealthError), Critical
-	default:
-		return CephHealthWarning, Warning
-	}
-}
-
-// hasCheck reports whether Ceph raises one of these health checks. Muted checks count, because muting does not change the effect on guests.
-func (c *Ceph) hasCheck(codes ...string) bool {
+// HasCheck reports whether Ceph raises one of these health checks. Muted checks count, because muting does not change the effect on guests.
+func (c *Ceph) HasCheck(codes ...string) bool {
 	return c.Runs() && slices.ContainsFunc(c.Checks, func(k Check) bool { return slices.Contains(codes, k.Code) })
 }
 
 // Codes returns the codes of the health checks that make Ceph unhealthy. It omits muted checks, and those about the types of cephx keys.
-func (c *Ceph) Codes() []string { return c.codesWhere(Check.isOwnProblem) }
+func (c *Ceph) Codes() []string { return c.codesWhere(Check.IsOwnProblem) }
 
 // BlockingCodes returns the codes of the health checks that stop operations.
 func (c *Ceph) BlockingCodes() []string { return c.codesWhere(Check.Blocks) }
@@ -65,8 +56,8 @@ func (c *Ceph) HarmlessWarnings() (all []string) {
 		return nil
 	}
 	for _, k := range c.Checks {
-		if k.isOwnProblem() && !k.Blocks() {
-			all = append(all, "Ceph reports "+k.Code+": "+k.explanation()+"; this does not stop the operation")
+		if k.IsOwnProblem() && !k.Blocks() {
+			all = append(all, "Ceph reports "+k.Code+": "+k.Explanation()+"; this does not stop the operation")
 		}
 	}
 	return all

@@ -12,7 +12,7 @@ func TestAHealthCheckIsExplained(t *testing.T) {
 		{Check{Code: "MDS_ALL_DOWN", Message: "1 filesystem is offline"}, "CephFS is offline: no metadata server is active (1 filesystem is offline)"},
 		{Check{Code: "A_NEW_CHECK"}, "see `ceph health detail`"},
 	} {
-		if got := c.check.explanation(); got != c.want {
+		if got := c.check.Explanation(); got != c.want {
 			t.Errorf("%+v: got %q, want %q", c.check, got, c.want)
 		}
 	}

@@ -1,5 +1,7 @@
 package cluster
 
+import "github.com/quorate/quorate/internal/manual"
+
 // A Code identifies the kind of a problem. To recognize a problem, compare its Code and not its text.
 type Code string
 
@@ -101,7 +103,7 @@ const (
 	CopiesShareHost       Code = "CopiesShareHost"
 )
 
-// Codes of a FailoverIssue. An issue can also have the code FailoverUnknown, GuestsWithoutHA, or that of a reason in a Loss.
+// Codes of a forecast.Issue. An issue can also have the code FailoverUnknown, GuestsWithoutHA, or that of a reason in a forecast.Loss.
 const (
 	NoAllowedNode     Code = "NoAllowedNode"
 	LocalDisk         Code = "LocalDisk"
@@ -118,7 +120,7 @@ const (
 	HAServiceFrozen   Code = "HAServiceFrozen"
 )
 
-// Codes of Obstacles.
+// Codes of forecast.Obstacles.
 const (
 	NodeOffline       Code = "NodeOffline"
 	NodeInMaintenance Code = "NodeInMaintenance"
@@ -128,7 +130,7 @@ const (
 	HarmfulOSDFlag    Code = "HarmfulOSDFlag"
 )
 
-// Codes of the reasons in a Loss.
+// Codes of the reasons in a forecast.Loss.
 const (
 	QuorumWouldBeLost        Code = "QuorumWouldBeLost"
 	CephSilent               Code = "CephSilent"
@@ -137,3 +139,29 @@ const (
 	HAWouldNotRestart        Code = "HAWouldNotRestart"
 	NotEnoughMemory          Code = "NotEnoughMemory"
 )
+
+// Codes of the problems of ports and networks. Each is the name of an alert and of its runbook.
+const (
+	CephNetworkDown     Code = "CephNetworkDown"
+	CephNetworkMTUWrong Code = "CephNetworkMTUWrong"
+	CephNetworkOutage   Code = "CephNetworkOutage"
+	CephNetworkPartial  Code = "CephNetworkPartial"
+	NetworkPortDown     Code = "NetworkPortDown"
+	NetworkPortMissing  Code = "NetworkPortMissing"
+	NetworkPortMTUWrong Code = "NetworkPortMTUWrong"
+)
+
+// Codes of the alerts about past events. They count as risks, because nothing is broken now.
+const (
+	GuestKilledForMemory     Code = "GuestKilledForMemory"
+	NodeRebootedUnexpectedly Code = "NodeRebootedUnexpectedly"
+	WatchdogNearlyExpired    Code = "WatchdogNearlyExpired"
+)
+
+// Runbook returns the URL path at which an exporter serves the runbook of the code, or "" if the code has none.
+func (c Code) Runbook() string {
+	if !manual.HasRunbook(string(c)) {
+		return ""
+	}
+	return manual.Link("", string(c))
+}

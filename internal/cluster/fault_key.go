@@ -19,7 +19,7 @@ type FaultKey struct {
 
 // Key returns the key of the alert's fault.
 func (a Alert) Key() FaultKey {
-	return FaultKey{Code: a.Code, Node: a.Node, Object: joinNames(a.Guest.ID, a.Daemon, a.Object)}
+	return FaultKey{Code: a.Code, Node: a.Node, Object: JoinObject(a.Guest.ID, a.Daemon, a.Object)}
 }
 
 // AlertOf returns the fields of an Alert that follow from its labels. It also accepts the labels of a series of quorate:problem:since.
@@ -66,40 +66,13 @@ func objectOf(code Code, label func(name string) string) string {
 		}
 		names = append(names, name)
 	}
-	return joinNames(names...)
+	return JoinObject(names...)
 }
 
-// object returns the name of the disk in Alert.Object. It prefers the serial number, because names such as sda can change at each boot.
-func (d Disk) object() string { return cmp.Or(d.Serial, d.Device) }
+// Object returns the name of the disk in Alert.Object. It prefers the serial number, because names such as sda can change at each boot.
+func (d Disk) Object() string { return cmp.Or(d.Serial, d.Device) }
 
-// object returns the name of the health check in Alert.Object. It is "" if the alert for this check does not name it.
-func (k Check) object() string {
-	code, _ := checkAlert(k)
-	return AlertOf(map[string]string{"alertname": string(code), "name": k.Code}).Object
-}
-
-// object returns the name of the OSD flag in Alert.Object. The flags of all groups share one alert.
-func (f setFlag) object() string {
-	if f.group != "" {
-		return "of a host or OSD"
-	}
-	return f.Name
-}
-
-// object returns the name of the receiver in Alert.Object: the text before the error.
-func (u Undelivered) object() string {
-	receiver, _, _ := strings.Cut(u.To, ": ")
-	return receiver
-}
-
-// mayBeAbout reports whether the alert can be about an object. The object "" stands for all objects, on either side. The exporters of older
-// releases send only Detail.
-func (a Alert) mayBeAbout(object string) bool {
-	own := cmp.Or(a.Object, a.Detail)
-	return own == "" || object == "" || own == object
-}
-
-// joinNames joins the names that are not empty.
-func joinNames(names ...string) string {
+// JoinObject returns an object that has several names, such as a disk and a kind of error. It omits empty names.
+func JoinObject(names ...string) string {
 	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == "" }), " ")
 }

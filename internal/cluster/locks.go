@@ -1,15 +1,11 @@
 package cluster
 
-import (
-	"fmt"
+import "github.com/quorate/quorate/internal/pve"
 
-	"github.com/quorate/quorate/internal/pve"
-)
-
-// hasReasonForLock reports whether a guest has a lock that is legitimate: the guest is hibernated, or a task that can hold the lock may be
+// HasReasonForLock reports whether a guest has a lock that is legitimate: the guest is hibernated, or a task that can hold the lock may be
 // running on its node. The lock itself does not prove that its task runs, because a task that dies leaves its lock behind. If the tasks of
 // the node are unknown, any lock counts as legitimate.
-func (s State) hasReasonForLock(g pve.Guest) bool {
+func (s State) HasReasonForLock(g pve.Guest) bool {
 	tasks, known := s.Locking[g.Node]
 	if !known {
 		return g.Lock.IsSet()
@@ -18,9 +14,9 @@ func (s State) hasReasonForLock(g pve.Guest) bool {
 	return tasks.Explain(g.Lock)
 }
 
-// hasLeftOverLock reports whether a guest has the lock of a task, and it is certain that this task has ended.
-func (s State) hasLeftOverLock(g pve.Guest) bool {
-	if !g.Lock.EndsWithTask() || s.hasReasonForLock(g) {
+// HasLeftOverLock reports whether a guest has the lock of a task, and it is certain that this task has ended.
+func (s State) HasLeftOverLock(g pve.Guest) bool {
+	if !g.Lock.EndsWithTask() || s.HasReasonForLock(g) {
 		return false
 	}
 	if !g.Lock.IsOfMigration() {
@@ -35,24 +31,4 @@ func (s State) hasLeftOverLock(g pve.Guest) bool {
 	}
 
 	return true
-}
-
-// lockRisks returns a risk for each running guest whose lock was left behind by a task.
-func (s State) lockRisks() (all []Problem) {
-	for _, g := range s.Guests {
-		if g.Activity() != pve.Running || !s.hasLeftOverLock(g) || !s.hasCurrentStatus(g) {
-			continue
-		}
-		all = append(all, Problem{
-			Code:     GuestLockLeftOver,
-			Severity: Warning,
-			Subject:  g.SID(),
-			Guests:   []Guest{guestOf(g)},
-			Text:     fmt.Sprintf("%s has the lock %q, although no task runs, so it cannot be backed up or migrated", g, g.Lock),
-			Next:     g.LockAdvice(),
-			Fix:      g.LockAdvice(),
-		})
-	}
-
-	return all
 }

@@ -49,16 +49,17 @@ type Problem struct {
 	Fix    string `json:"-"` // for an obstacle: what to do before the next operation
 	Accept string `json:"-"` // for an obstacle: the value of --accept that overrides it
 
-	group         *nodeGroup // how a message sums it up with the same problem of other nodes; can be nil
-	isOfflineNode bool       // it says that the cluster has lost the node Subject
+	// The verdict uses the next fields to match alerts with the problem, and to write messages.
+	Group         *NodeGroup `json:"-"` // how a message sums it up with the same problem of other nodes; can be nil
+	IsOfflineNode bool       `json:"-"` // it says that the cluster has lost the node Subject
 
-	otherAlerts   []Code   // alerts with another name than Code that report the same fault
-	otherSubjects []string // daemons or nodes that its alerts can name instead of Subject
-	object        string   // the disk, port, storage or other object, as in Alert.Object
-	check         string   // the code of the Ceph health check, if the problem only repeats that check
-	onlyAlert     bool     // only an alert reports it; the state does not show it
-	isPast        bool     // only an alert reports it, and it may be over
-	network       string   // the Ceph network that is down
+	OtherAlerts   []Code   `json:"-"` // alerts with another name than Code that report the same fault
+	OtherSubjects []string `json:"-"` // daemons or nodes that its alerts can name instead of Subject
+	Object        string   `json:"-"` // the disk, port, storage or other object, as in Alert.Object
+	Check         string   `json:"-"` // the code of the Ceph health check, if the problem only repeats that check
+	OnlyAlert     bool     `json:"-"` // only an alert reports it; the state does not show it
+	IsPast        bool     `json:"-"` // only an alert reports it, and it may be over
+	Network       string   `json:"-"` // the Ceph network that is down
 }
 
 // A Cause identifies the problem from which another one follows.
@@ -83,12 +84,14 @@ func (g Guest) String() string {
 	return id.Named(g.Name)
 }
 
-func guestOf(g pve.Guest) Guest { return Guest{ID: g.SID(), Name: g.Name} }
+// GuestOf returns the ID and the name of a guest.
+func GuestOf(g pve.Guest) Guest { return Guest{ID: g.SID(), Name: g.Name} }
 
 // IsEffect reports whether the problem follows from another one.
 func (p Problem) IsEffect() bool { return p.Cause != Cause{} }
 
-func (p Problem) asCause() Cause { return Cause{Code: p.Code, Subject: p.Subject, Object: p.object} }
+// AsCause returns the Cause that the effects of the problem have.
+func (p Problem) AsCause() Cause { return Cause{Code: p.Code, Subject: p.Subject, Object: p.Object} }
 
 // maxNamedGuests is the highest number of guests that a sentence names.
 const maxNamedGuests = 30
@@ -96,7 +99,7 @@ const maxNamedGuests = 30
 // Sentence says what is wrong, which guests it affects, and what happens next.
 func (p Problem) Sentence() string {
 	text := p.Text
-	names := p.guestNames()
+	names := p.GuestNames()
 	if len(names) > 0 {
 		text += ": " + strings.Join(names[:min(len(names), maxNamedGuests)], ", ")
 	}
@@ -113,8 +116,8 @@ func (p Problem) Sentence() string {
 	return text
 }
 
-// guestNames returns the guests that a sentence lists after Text.
-func (p Problem) guestNames() (names []string) {
+// GuestNames returns the guests that a sentence lists after Text.
+func (p Problem) GuestNames() (names []string) {
 	for _, g := range p.Guests {
 		if g.ID != p.Subject { // Text already names a guest that is the subject
 			names = append(names, g.String())
@@ -125,7 +128,7 @@ func (p Problem) guestNames() (names []string) {
 
 // Note says since when the problem exists and which of its alerts fire. It is "" if neither is known, or if the fault may be over.
 func (p Problem) Note(now time.Time) string {
-	if p.isPast && !p.Silenced {
+	if p.IsPast && !p.Silenced {
 		return ""
 	}
 
@@ -170,18 +173,20 @@ func Sentences(all []Problem) (problems, unknown []string) {
 	return problems, unknown
 }
 
-// unread returns the problem that a part of the state could not be read, as a list with one element.
-func (s State) unread(p Part) []Problem {
-	text := string(p)
-	if err := s.Unread[p]; err != nil {
-		text += ": " + err.Error()
+// Reason returns the text with which an operation refuses to start: what is wrong, what to do, and how to accept the problem.
+func (p Problem) Reason() string {
+	text := p.Text
+	if p.Fix != "" {
+		text += "; " + p.Fix
 	}
-	return []Problem{{Code: NotRead, Severity: Unknown, Subject: string(p), Text: text}}
+	if p.Accept != "" {
+		text += " (use --accept " + p.Accept + " to continue anyway)"
+	}
+	return text
 }
 
-// inAbout formats the time until an expected event: "in about 40 s". It rounds to 10 s, the length of a round of the HA manager.
-func inAbout(left time.Duration) string {
-	const round = 10 * time.Second
-	rounded := max(left.Round(round), round)
-	return "in about " + strconv.Itoa(int(rounded.Seconds())) + " s"
+// A NodeGroup has the words with which a message sums up the same problem of several nodes.
+type NodeGroup struct {
+	Nodes  string                 // follows their number
+	Guests func(count int) string // the sentence about the guests of all these nodes
 }

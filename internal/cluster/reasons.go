@@ -8,13 +8,6 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
-// Codes of the alerts about past events. They count as risks, because nothing is broken now.
-const (
-	GuestKilledForMemory     Code = "GuestKilledForMemory"
-	NodeRebootedUnexpectedly Code = "NodeRebootedUnexpectedly"
-	WatchdogNearlyExpired    Code = "WatchdogNearlyExpired"
-)
-
 // A Boot is when and why a node has booted.
 type Boot struct {
 	Node string             `json:"node"`
@@ -57,52 +50,4 @@ type GuestFailure struct {
 // NewGuestFailure returns the failure of a guest. id has the form that metrics use, such as qemu/100.
 func NewGuestFailure(id, node, cause string, at time.Time) GuestFailure {
 	return GuestFailure{Guest: pve.SIDOfLabel(id), Node: node, Cause: cause, At: at}
-}
-
-func (f GuestFailure) sentence() string {
-	switch {
-	case f.Cause == OutOfMemory:
-		return "the kernel of " + f.Node + " killed it for lack of memory"
-	case f.Error != "":
-		return "its start on " + f.Node + " failed: " + f.Error
-	case f.Cause == pve.OtherStartError:
-		return "its start on " + f.Node + " failed"
-	}
-	return "its start on " + f.Node + " failed, class of the error: " + f.Cause
-}
-
-// addGuestReasons appends the latest GuestFailure to the text of each problem that is about a single guest that does not run.
-func (s State) addGuestReasons(problems []Problem) {
-	all := s.GuestFailures
-	if s.Pager != nil {
-		all = slices.Concat(all, s.Pager.Failures)
-	}
-	for i, p := range problems {
-		if !slices.Contains([]Code{GuestDown, GuestStillDown, HAServiceError, HAFailoverFailed, HAGuestNotAsRequested}, p.Code) {
-			continue
-		}
-		g, _ := s.guestByID(p.Subject)
-		var last GuestFailure
-		for _, f := range all {
-			if f.Guest == p.Subject && f.Node == g.Node && !g.IsOn() && f.At.After(last.At) {
-				last = f
-			}
-		}
-		if last.Guest != "" {
-			problems[i].Text += " (" + last.sentence() + ")"
-		}
-	}
-}
-
-// eventRisk returns the risk for an alert about a past event, such as an unexpected reboot. The second result is false for other alerts.
-func (s State) eventRisk(a Alert) (p Problem, is bool) {
-	if !slices.Contains([]Code{GuestKilledForMemory, NodeRebootedUnexpectedly, WatchdogNearlyExpired}, a.Code) {
-		return p, false
-	}
-	p = Problem{Code: a.Code, Severity: a.Severity, Subject: a.subject(), Text: a.Summary}
-	if a.Guest.ID != "" {
-		p.Text = "the kernel of " + a.Node + " killed " + s.NamedGuest(a.Guest.ID) + " for lack of memory"
-	}
-	p.add(a)
-	return p, true
 }

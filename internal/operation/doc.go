@@ -6,7 +6,7 @@
 //
 // The words of this package:
 //   - A reader is the node whose API answers a request. It is usually a node with quorum, cluster.State.Reader.
-//   - The forecast is the judgement of internal/cluster on what happens if a node or an OSD fails.
+//   - The forecast is the judgement of internal/cluster/forecast on what happens if a node or an OSD fails.
 //   - An accepted risk is one that the user has named with --accept, so that it does not refuse the operation.
 //
 // Only a probe keeps goroutines after a call has returned. They end with the function that its Watch returns.

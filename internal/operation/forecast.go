@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
@@ -37,8 +38,8 @@ func (c *Cluster) ReadAllNeeded(ctx context.Context, s cluster.State) {
 	if !s.Ceph.Runs() {
 		return
 	}
-	failures, _ := parallel.MapLimit(s.Nodes, maxParallelCephCommands, func(n cluster.Node) (cluster.Failure, error) {
-		return c.AskCeph(ctx, s.Ceph, cluster.Failure{Nodes: []string{n.Name}}), nil
+	failures, _ := parallel.MapLimit(s.Nodes, maxParallelCephCommands, func(n cluster.Node) (forecast.Failure, error) {
+		return c.AskCeph(ctx, s.Ceph, forecast.Failure{Nodes: []string{n.Name}}), nil
 	})
 	for _, f := range failures {
 		if f.Needed.Known {
@@ -51,8 +52,8 @@ func (c *Cluster) ReadAllNeeded(ctx context.Context, s cluster.State) {
 
 // AskCeph asks Ceph whether placement groups would go offline if the failure f happened. It returns a copy of f with the answer in Needed.
 // If there is no answer, Unsure says why.
-func (c *Cluster) AskCeph(ctx context.Context, state *cluster.Ceph, f cluster.Failure) cluster.Failure {
-	ids := state.LostOSDs(f)
+func (c *Cluster) AskCeph(ctx context.Context, state *cluster.Ceph, f forecast.Failure) forecast.Failure {
+	ids := forecast.LostOSDs(state, f)
 	if len(ids) == 0 {
 		return f
 	}
@@ -101,27 +102,27 @@ func (c *Cluster) ReadLayout(ctx context.Context, state *cluster.Ceph) error {
 		return fmt.Errorf("cannot read whether Ceph has room for a rebuild: %w", err)
 	}
 
-	state.SetLayout(layout)
+	forecast.SetLayout(state, layout)
 	return nil
 }
 
 // CrashReasons returns the reasons why a node must not crash now, while its guests still run on it. It also returns the forecast for that
 // crash. If the guests are migrated away first, use LossReasons instead.
-func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string, accept ...string) (Reasons, cluster.Loss, error) {
+func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string, accept ...string) (Reasons, forecast.Loss, error) {
 	if reasons := OfflineReasons(s, node); reasons != nil {
-		return reasons, cluster.Loss{}, nil
+		return reasons, forecast.Loss{}, nil
 	}
 	if err := c.readLoss(ctx, &s, node, accept); err != nil {
-		return nil, cluster.Loss{}, err
+		return nil, forecast.Loss{}, err
 	}
-	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
-	loss := s.Loss(node)
+	reasons, s := obstacleReasons(s, forecast.NodeFailure(s, node), accept, func(subject string) bool { return subject != node })
+	loss := forecast.NodeLoss(s, node)
 	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
 
 	// If a part of the forecast is unknown, that is a further reason to refuse. It is left out if the forecast has found a problem and the
 	// operation is refused anyway. But if the user has accepted all problems, it must be added, or the operation would start.
 	hasNoRefusal := len(reasons) == 0
-	clusterUnknown := s.ClusterUnknown(node)
+	clusterUnknown := forecast.ClusterUnknown(s, node)
 	showsClusterUnknown := hasNoRefusal || len(loss.Reasons) == 0
 	failoverUnknown := loss.Unknown
 	if hasNoRefusal {
@@ -141,16 +142,16 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 // OSDLossReasons returns the reasons why an OSD that is up must not stop now.
 func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, accept ...string) (Reasons, error) {
 	if slices.Contains(accept, AcceptOfflineOSDs) {
-		s.TrustOfflineOSDs()
+		s.TrustsOfflineOSDs = true
 	}
 	needed, unsure, err := c.OKToStop(ctx, s.Ceph.Node, []int{id})
 	if err != nil {
 		return nil, err
 	}
-	f := cluster.Failure{OSDs: []int{id}, Needed: pve.Bool{V: needed != "", Known: unsure == ""}, Unsure: unsure}
+	f := forecast.Failure{OSDs: []int{id}, Needed: pve.Bool{V: needed != "", Known: unsure == ""}, Unsure: unsure}
 
 	reasons, s := obstacleReasons(s, f, accept, IsCeph)
-	lost, unknown := s.CephLoss(f)
+	lost, unknown := forecast.CephLoss(s, f)
 	reasons = reasons.merge(Unaccepted(lost, accept))
 	switch {
 	case unsure != "":
@@ -165,7 +166,7 @@ func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, a
 // quorum device runs, and where the HA guests of the node can start.
 func (c *Cluster) readLoss(ctx context.Context, s *cluster.State, node string, accept []string) error {
 	if slices.Contains(accept, AcceptOfflineOSDs) {
-		s.TrustOfflineOSDs()
+		s.TrustsOfflineOSDs = true
 	}
 	if err := c.ReadNeeded(ctx, s.Ceph, node); err != nil {
 		return err

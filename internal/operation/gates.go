@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 )
 
 // Names of risks that the user can accept with --accept. internal/cluster has more such names, and the code of a Ceph health check is one
@@ -47,13 +48,13 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	}
 	c.readRunningMachines(ctx, &s, s.HAGuests(node))
 
-	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
-	loss := s.PlannedLoss(node)
+	reasons, s := obstacleReasons(s, forecast.NodeFailure(s, node), accept, func(subject string) bool { return subject != node })
+	loss := forecast.PlannedLoss(s, node)
 	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
 	// PlannedLoss leaves loss.Unknown empty if it has found a problem, even one that the user has accepted. So if no reason is left, check
 	// separately whether something is unknown.
 	if len(reasons) == 0 {
-		loss.Unknown = s.ClusterUnknown(node)
+		loss.Unknown = forecast.ClusterUnknown(s, node)
 	}
 	if loss.Unknown != "" {
 		reasons = append(reasons, unknownLoss(node, loss.Unknown))
@@ -66,18 +67,18 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 //
 // It also returns a copy of s for the forecast. In that copy, the Ceph health checks that block operations are muted. Each of them is
 // either among the returned reasons or accepted by the user, so the forecast must not report it again.
-func obstacleReasons(s cluster.State, f cluster.Failure, accept []string, concerns func(subject string) bool) (Reasons, cluster.State) {
+func obstacleReasons(s cluster.State, f forecast.Failure, accept []string, concerns func(subject string) bool) (Reasons, cluster.State) {
 	reasons := ProblemReasons(s, accept, concerns)
 	if !s.Ceph.Runs() {
 		return reasons, s
 	}
-	return append(reasons, Unaccepted(s.RecoveryObstacles(f), accept)...), s.Accept(s.Ceph.BlockingCodes())
+	return append(reasons, Unaccepted(forecast.RecoveryObstacles(s, f), accept)...), s.Accept(s.Ceph.BlockingCodes())
 }
 
 // unknownLoss returns the reason for a refusal because it is unknown whether the cluster survives the loss of a node or an OSD.
 func unknownLoss(node, why string) Reason {
 	p := cluster.Problem{Text: fmt.Sprintf("it is unknown whether the cluster survives the loss of %s: %s", node, why)}
-	if why == cluster.OfflineOSDsAreUp {
+	if why == forecast.OfflineOSDsAreUp {
 		p.Fix = "bring that node back, or check that its OSDs answer `ceph tell osd.ID version`"
 		p.Accept = AcceptOfflineOSDs
 	}
@@ -104,7 +105,7 @@ func NoSuchNodeText(node string, all []string) string {
 // false for its subject.
 func ProblemReasons(s cluster.State, accept []string, concerns func(subject string) bool) Reasons {
 	var blocking []cluster.Problem
-	for _, p := range s.Accept(accept).Obstacles() {
+	for _, p := range forecast.Obstacles(s.Accept(accept)) {
 		if concerns(p.Subject) {
 			blocking = append(blocking, p)
 		}

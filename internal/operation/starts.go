@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -32,8 +33,8 @@ func (c *Cluster) readRunningMachines(ctx context.Context, s *cluster.State, gue
 
 // StartOn returns the forecast of whether a guest can start on another node. It also returns an error if the forecast is unknown
 // because a request to the API has failed.
-func StartOn(s cluster.State, g pve.Guest, node string) (cluster.StartForecast, error) {
-	start := s.StartOn(g, node)
+func StartOn(s cluster.State, g pve.Guest, node string) (forecast.Start, error) {
+	start := forecast.StartOn(s, g, node)
 	source := s.Failover.Nodes[g.Node]
 	target := s.Failover.Nodes[node]
 	unread := cmp.Or(target.Unread, source.Unread)

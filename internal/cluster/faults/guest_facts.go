@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -12,7 +13,7 @@ import (
 type LostGuest struct {
 	ID         pve.GuestID
 	Name, Node string
-	cluster.Outlook
+	forecast.Outlook
 }
 
 // An OffGuest is a guest that is off although nobody has stopped it, or whose outage has ended a few minutes ago.
@@ -96,12 +97,12 @@ func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGue
 		reboots[l.Node] = l.Mode == pve.LRMModeRestart
 	}
 
-	outlooks := s.Outlooks()
+	outlooks := forecast.Outlooks(s)
 	for id, g := range t.memory.Guests {
 		outlook, waitsForHA := outlooks[id.String()]
 		isAbsent := slices.ContainsFunc(s.Absences, func(a cluster.Absence) bool { return a.Node == g.Node })
 		// Before a reboot of their node, HA stops guests and freezes them. Those guests are not lost.
-		isFrozenForReboot := !g.Ran && reboots[g.Node] && outlook.Outcome == cluster.StaysOff
+		isFrozenForReboot := !g.Ran && reboots[g.Node] && outlook.Outcome == forecast.StaysOff
 		switch {
 		case !isAbsent:
 			continue
@@ -109,9 +110,9 @@ func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGue
 		case !g.Ran, g.HA != "" && g.HA != pve.HARequestStarted:
 			continue
 		case g.HA == "":
-			outlook.Outcome = cluster.WithoutHA
+			outlook.Outcome = forecast.WithoutHA
 		default:
-			outlook.Outcome = cluster.OutcomeUnknown
+			outlook.Outcome = forecast.OutcomeUnknown
 		}
 		all = append(all, LostGuest{ID: id, Name: g.Name, Node: g.Node, Outlook: outlook})
 	}

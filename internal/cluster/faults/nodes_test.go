@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -60,7 +61,7 @@ func TestALossKeepsItsTimeAndGuestsAcrossARestart(t *testing.T) {
 	}
 	n.restart()
 	n.run(time.Second)
-	lost := []LostGuest{{ID: pve.IDOfVM(300), Name: "web", Node: "pve3", Outlook: cluster.Outlook{Outcome: cluster.WithoutHA}}}
+	lost := []LostGuest{{ID: pve.IDOfVM(300), Name: "web", Node: "pve3", Outlook: forecast.Outlook{Outcome: forecast.WithoutHA}}}
 	if !slices.Equal(n.facts.Absences, want) || !slices.Equal(n.facts.Lost, lost) {
 		t.Errorf("got %v with %v, want %v with %v", n.facts.Absences, n.facts.Lost, want, lost)
 	}

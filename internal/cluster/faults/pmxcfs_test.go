@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -44,7 +45,7 @@ func TestGuestsOfANodeThatIsOnlyInCorosync(t *testing.T) {
 		n.tracker.ObserveRing(n.now, n.ring)
 		n.tracker.Observe(Reading{State: s}).AddTo(&s)
 
-		problems, _ := cluster.Sentences(s.Problems())
+		problems, _ := cluster.Sentences(verdict.Problems(s))
 		text := strings.Join(problems, "\n")
 		for _, want := range []string{"systemctl status pve-cluster", "1 guest without HA " + c.want, "vm:300 (web)"} {
 			if !strings.Contains(text, want) {

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -157,16 +159,16 @@ func (r *Report) markAccepted(all pve.Accepted) {
 
 // checkState adds the risks from the forecast for the loss of each node, and the other risks that `quorate status` shows.
 func (r *Report) checkState(s cluster.State) {
-	for _, l := range s.Losses() {
+	for _, l := range forecast.Losses(s) {
 		r.checkLoss(l)
 		// Report what is unknown even if this loss has findings. Otherwise the audit would pass once the user has accepted those findings.
-		if unknown := s.ClusterUnknown(l.Node); unknown != "" {
+		if unknown := forecast.ClusterUnknown(s, l.Node); unknown != "" {
 			r.notRead("whether the cluster survives the loss of a node: %s", unknown)
 		}
 	}
 
-	verdict := s.Verdict()
-	for _, p := range slices.Concat(verdict.Problems, verdict.Risks) {
+	found := verdict.Of(s)
+	for _, p := range slices.Concat(found.Problems, found.Risks) {
 		if risk, known := findRisk(p.Code); known && risk.ofVerdict {
 			r.addWithRepair(p.Code, p.Subject, p.Text, p.Fix)
 		} else if p.Code == cluster.NotRead {
@@ -185,7 +187,7 @@ func (r *Report) checkState(s cluster.State) {
 }
 
 // checkLoss adds the findings from the forecast for the loss of one node: first those of single HA guests, then those of the cluster.
-func (r *Report) checkLoss(l cluster.Loss) {
+func (r *Report) checkLoss(l forecast.Loss) {
 	for _, g := range l.Guests {
 		for _, issue := range g.Reasons {
 			if g.HA && issue.IsOwn() {

@@ -31,7 +31,7 @@ type Risk struct {
 	Repair      string // the default advice; "" if each finding brings its own
 
 	ofGuests    bool // the subject of a finding can be a guest
-	ofVerdict   bool // the findings come from cluster.Verdict
+	ofVerdict   bool // the findings come from the verdict
 	ofPreflight bool // the findings come from the preflight check of the same name
 	onlyErrors  bool // warnings of the preflight check are ignored
 }

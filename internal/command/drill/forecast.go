@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 )
 
 // showForecast logs what is predicted for each guest of the node, and stores the predictions for its HA guests in the report.
-func (d *nodeDrill) showForecast(loss cluster.Loss) {
+func (d *nodeDrill) showForecast(loss forecast.Loss) {
 	for _, g := range loss.Guests {
 		d.log.Change(d.Node, "forecast: "+g.Guest.String()+" "+g.Result())
 		if slices.ContainsFunc(d.guests, func(have pve.Guest) bool { return have.SID() == g.ID }) {
@@ -22,7 +22,7 @@ func (d *nodeDrill) showForecast(loss cluster.Loss) {
 // only if the user has accepted that risk.
 func (d *nodeDrill) mayStayOff(sid string) bool {
 	return slices.ContainsFunc(d.report.Forecast, func(c Comparison) bool {
-		mayNotStart := c.Forecast.Outcome == cluster.StaysOff || c.Forecast.Outcome == cluster.MayNotStart
+		mayNotStart := c.Forecast.Outcome == forecast.StaysOff || c.Forecast.Outcome == forecast.MayNotStart
 		return c.Forecast.ID == sid && mayNotStart
 	})
 }
@@ -48,8 +48,8 @@ func (d *nodeDrill) allStarted() bool {
 
 // A Comparison is the forecast for an HA guest, and what has happened to it.
 type Comparison struct {
-	Forecast  cluster.GuestForecast `json:"forecast"`
-	StartedOn string                `json:"startedOn,omitempty"` // "" if it did not start on another node
+	Forecast  forecast.Guest `json:"forecast"`
+	StartedOn string         `json:"startedOn,omitempty"` // "" if it did not start on another node
 	// Right says whether the forecast came true. It is nil if there is nothing to compare: the forecast was uncertain, or the node was back
 	// before HA had moved the guest.
 	Right *bool `json:"right,omitempty"`
@@ -67,13 +67,13 @@ func (d *nodeDrill) compareForecast() {
 		}
 
 		runsOnFailedNode := runs && c.StartedOn == ""
-		stayedOffAfterFencing := f.Outcome == cluster.StaysOff && d.hasSeen(phaseRecovery)
+		stayedOffAfterFencing := f.Outcome == forecast.StaysOff && d.hasSeen(phaseRecovery)
 		switch {
 		case runsOnFailedNode && !stayedOffAfterFencing:
 			// The node was back before HA had moved the guest, so the forecast was not tested.
-		case f.Outcome == cluster.Starts:
+		case f.Outcome == forecast.Starts:
 			c.Right = new(c.StartedOn == f.Target || slices.Contains(f.Candidates, c.StartedOn))
-		case f.Outcome == cluster.StaysOff:
+		case f.Outcome == forecast.StaysOff:
 			c.Right = new(c.StartedOn == "")
 		}
 

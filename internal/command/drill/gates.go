@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -14,7 +15,7 @@ import (
 
 // checkNodeDown runs the safety checks of a node drill, and returns the forecast for the loss of the node. The error is a *RefusedError if
 // the drill must not start.
-func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n NodeDown, w way) (cluster.Loss, error) {
+func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n NodeDown, w way) (forecast.Loss, error) {
 	reasons, loss, err := c.CrashReasons(ctx, s, n.Node, n.Accept...)
 	if err != nil {
 		return loss, err

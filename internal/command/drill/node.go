@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -281,7 +282,9 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
 	node := d.Node
 	if d.Golden {
-		i := slices.IndexFunc(s.Nodes, func(n cluster.Node) bool { return n.Name != d.Node && n.Usable() && s.Room(n) > drillMemory })
+		i := slices.IndexFunc(s.Nodes, func(n cluster.Node) bool {
+			return n.Name != d.Node && n.Usable() && forecast.FreeMemory(s, n) > drillMemory
+		})
 		if i < 0 {
 			return errors.New("no other node has enough memory for the test VM")
 		}

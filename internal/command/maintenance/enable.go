@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -204,7 +205,7 @@ func (e *enableRun) staying() (sentences []string) {
 	withoutHA := slices.DeleteFunc(slices.Clone(e.leaving), e.s.UnderHA)
 	if e.m.NoWait && len(withoutHA) > 0 {
 		sentences = append(sentences, fmt.Sprintf("not moved, because not under HA: %s; run this command without --no-wait to move them",
-			cluster.WithMemory(withoutHA)))
+			forecast.WithMemory(withoutHA)))
 	}
 	return sentences
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -67,7 +68,7 @@ func evacuate(
 		}
 
 		if len(guests)+len(pending) > 0 {
-			waiting := cmp.Or(strings.Join(pending, ", "), cluster.WithMemory(guests))
+			waiting := cmp.Or(strings.Join(pending, ", "), forecast.WithMemory(guests))
 			return false, waiting + "; " + state, watch.check(ctx, s, "still on the node: "+waiting)
 		}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -62,10 +63,10 @@ func maintenanceReasons(
 
 // MemoryReasons returns a reason if the other nodes do not have enough memory for these guests of the node.
 func MemoryReasons(s cluster.State, m Request, guests []pve.Guest) operation.Reasons {
-	if len(s.Homeless(s.HAGuests(m.Node), m.Node)) > 0 { // LossReasons already reports that the HA guests alone do not fit
+	if len(forecast.Homeless(s, s.HAGuests(m.Node), m.Node)) > 0 { // LossReasons already reports that the HA guests alone do not fit
 		return nil
 	}
-	return operation.Unaccepted(s.Memory(guests, m.Node, "stop a guest, or use --leave"), m.Accept)
+	return operation.Unaccepted(forecast.MemoryObstacles(s, guests, m.Node, "stop a guest, or use --leave"), m.Accept)
 }
 
 // MoveReasons returns a reason for each of the guests that no other node can take.
@@ -115,5 +116,5 @@ func describeMaintenance(ctx context.Context, c *operation.Cluster, m Request) s
 	if err != nil || len(guests) == 0 {
 		return state
 	}
-	return state + ", and these guests still run on it: " + cluster.WithMemory(guests)
+	return state + ", and these guests still run on it: " + forecast.WithMemory(guests)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -49,7 +50,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		if err != nil {
 			return nil, err
 		}
-		if why := s.RuleAgainst(rules, g.SID(), m.Target); why != "" {
+		if why := forecast.RuleAgainst(s, rules, g.SID(), m.Target); why != "" {
 			reasons.Add(operation.HARuleForbids, "%s", why)
 		}
 	}
@@ -76,10 +77,10 @@ func memoryReasons(s cluster.State, g pve.Guest, target cluster.Node, m Move) op
 		return nil
 	}
 
-	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" {
+	if unknown := forecast.UnknownMemory([]pve.Guest{g}, target); unknown != "" {
 		return operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory, "%s; try again in a minute", unknown)
 	}
-	if free := s.Room(target); g.MemoryNeeded() > free {
+	if free := forecast.FreeMemory(s, target); g.MemoryNeeded() > free {
 		return operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
 			"%s can use %s of memory, but %s has only %s free", g, human.Size(g.MemoryNeeded()), m.Target, human.Size(free))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -30,7 +31,9 @@ func NewTargetFinder(c *operation.Cluster, s cluster.State, guests ...pve.Guest)
 // was tried. If the guest might fail to start on a node, that node is only the last choice, and only if the user has accepted the risk.
 func (f *TargetFinder) Find(ctx context.Context, g pve.Guest, accept []string) (target, why string, err error) {
 	nodes := slices.DeleteFunc(slices.Clone(f.s.Nodes), func(n cluster.Node) bool { return n.Name == g.Node || !n.Usable() })
-	slices.SortStableFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(f.s.Room(b), f.s.Room(a)) })
+	slices.SortStableFunc(nodes, func(a, b cluster.Node) int {
+		return cmp.Compare(forecast.FreeMemory(f.s, b), forecast.FreeMemory(f.s, a))
+	})
 
 	for _, n := range nodes {
 		reasons, err := f.moveReasons(ctx, g, Move{VMID: g.VMID, Target: n.Name, Accept: accept})
@@ -39,7 +42,7 @@ func (f *TargetFinder) Find(ctx context.Context, g pve.Guest, accept []string) (
 			return "", "", err
 		case len(reasons) > 0:
 			why = cmp.Or(why, reasons.String())
-		case len(f.s.StartOn(g, n.Name).Obstacles) == 0:
+		case len(forecast.StartOn(f.s, g, n.Name).Obstacles) == 0:
 			return n.Name, "", nil
 		default:
 			target = cmp.Or(target, n.Name)
@@ -76,7 +79,7 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 	case runs && start.UnknownCPU:
 		return nil, err
 	case slices.Contains(m.Accept, cluster.AcceptFailover):
-	case runs || slices.ContainsFunc(start.Obstacles, cluster.FailoverIssue.IsOfArchitecture):
+	case runs || slices.ContainsFunc(start.Obstacles, forecast.Issue.IsOfArchitecture):
 		return nil, fmt.Errorf("%w; to continue without this check, use --accept %s", err, cluster.AcceptFailover)
 	}
 

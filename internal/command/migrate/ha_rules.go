@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -34,7 +35,7 @@ func Pinned(rules []pve.HARule, s cluster.State, g pve.Guest) string {
 		if n.Name == g.Node || !n.Usable() {
 			continue
 		}
-		why := s.RuleAgainst(rules, g.SID(), n.Name)
+		why := forecast.RuleAgainst(s, rules, g.SID(), n.Name)
 		if why == "" {
 			return ""
 		}

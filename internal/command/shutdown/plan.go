@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
@@ -118,7 +119,7 @@ func (v *shutdownRun) warnOfProblems() {
 	for _, err := range v.seen.Unread {
 		v.report.Warnings = append(v.report.Warnings, err.Error())
 	}
-	v.report.problems = slices.DeleteFunc(v.seen.Problems(), func(p cluster.Problem) bool { return p.Severity == cluster.Unknown })
+	v.report.problems = slices.DeleteFunc(verdict.Problems(v.seen), func(p cluster.Problem) bool { return p.Severity == cluster.Unknown })
 	problems, _ := cluster.Sentences(v.report.problems)
 	v.report.Warnings = append(v.report.Warnings, problems...)
 }

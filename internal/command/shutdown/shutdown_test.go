@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
@@ -98,7 +99,7 @@ func (l *lab) asBefore() {
 }
 
 func problems(s cluster.State) []string {
-	all, _ := cluster.Sentences(s.Problems())
+	all, _ := cluster.Sentences(verdict.Problems(s))
 	return all
 }
 

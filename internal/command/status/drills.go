@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -28,7 +28,7 @@ func readDrills(ctx context.Context, shell nodes.Shell, r *Report) error {
 }
 
 // drillSection has a line for each kind of drill that has run.
-func (r *Report) drillSection() (s cluster.Section) {
+func (r *Report) drillSection() (s verdict.Section) {
 	if len(r.Drills) == 0 {
 		return s
 	}
@@ -64,7 +64,7 @@ func (r *Report) drillSection() (s cluster.Section) {
 				text += "; last passed " + when(*d.Passed) + writesNote(*d.Passed)
 			}
 		}
-		s.Lines = append(s.Lines, cluster.Line{Name: d.Drill, Text: text})
+		s.Lines = append(s.Lines, verdict.Line{Name: d.Drill, Text: text})
 	}
 
 	s.Title = "Drills"

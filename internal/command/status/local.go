@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
@@ -172,7 +173,7 @@ func (n LocalNode) readFiles(ctx context.Context, r *Report) {
 	}
 	var warnings []string
 	for _, u := range undelivered {
-		warnings = append(warnings, u.Risk().Sentence())
+		warnings = append(warnings, verdict.UndeliveredRisk(u).Sentence())
 	}
 	r.Next = append(warnings, r.Next...)
 
@@ -182,12 +183,12 @@ func (n LocalNode) readFiles(ctx context.Context, r *Report) {
 }
 
 // sourceSection names the exporter that the report comes from, and what it could not read.
-func (r *Report) sourceSection() (s cluster.Section) {
+func (r *Report) sourceSection() (s verdict.Section) {
 	if r.answer == nil {
 		return s
 	}
 
-	s = cluster.Section{Title: "Source", Text: "the exporter of " + r.answer.Node + "; `quorate status --direct` asks each node"}
+	s = verdict.Section{Title: "Source", Text: "the exporter of " + r.answer.Node + "; `quorate status --direct` asks each node"}
 	s.Lines = r.notReadLines()
 	return s
 }

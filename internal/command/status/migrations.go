@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
@@ -22,7 +22,7 @@ func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks 
 	r.state.Migrations = r.Migrations
 }
 
-func (r *Report) migrationSection() (s cluster.Section) {
+func (r *Report) migrationSection() (s verdict.Section) {
 	if len(r.Migrations) == 0 {
 		return s
 	}
@@ -32,7 +32,7 @@ func (r *Report) migrationSection() (s cluster.Section) {
 			ended++
 		}
 		for _, line := range p.Lines() {
-			s.Lines = append(s.Lines, cluster.Line{Name: line})
+			s.Lines = append(s.Lines, verdict.Line{Name: line})
 		}
 	}
 	s.Title = "Migrations"

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -88,18 +90,18 @@ func (r *Report) State() cluster.State { return r.state }
 // fill judges the state that was read, and sets the exported fields from it. The Ceph health checks in accept count as muted.
 func (r *Report) fill(accept []string) {
 	s := r.state
-	verdict := s.Accept(accept).Verdict()
-	r.Details = verdict.Problems
-	r.Problems, r.Unknown = cluster.Sentences(verdict.Problems)
-	r.Risks = verdict.Risks
-	r.Next, _ = cluster.Sentences(verdict.Risks)
+	found := verdict.Of(s.Accept(accept))
+	r.Details = found.Problems
+	r.Problems, r.Unknown = cluster.Sentences(found.Problems)
+	r.Risks = found.Risks
+	r.Next, _ = cluster.Sentences(found.Risks)
 
 	r.Pager = s.Pager
 	r.Votes = s.Votes
 	r.Nodes = s.Nodes
 	if s.HA != nil {
 		r.HA = &HA{Master: s.HA.Master, Arming: s.HA.Arming, Services: len(s.HA.Services)}
-		for _, l := range s.NotAsRequested() {
+		for _, l := range verdict.NotAsRequested(s) {
 			r.HA.NotAsRequested = append(r.HA.NotAsRequested, l.Name+" "+l.Text)
 		}
 	}
@@ -113,7 +115,7 @@ func (r *Report) fill(accept []string) {
 		}
 	}
 
-	for _, l := range s.Losses() {
+	for _, l := range forecast.Losses(s) {
 		if l.Unknown == "" {
 			r.Losses = append(r.Losses, Loss{
 				Node:      l.Node,

@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -78,7 +79,7 @@ func (r *Report) writeProblems(b *strings.Builder) {
 }
 
 // writeSection writes the title and the text of a section, and below the text its lines in two columns.
-func writeSection(b *strings.Builder, s cluster.Section) {
+func writeSection(b *strings.Builder, s verdict.Section) {
 	fmt.Fprintf(b, "%-10s %s\n", s.Title, plaintext.Line(s.Text))
 
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
@@ -98,22 +99,22 @@ func (r *Report) note(i int) string {
 }
 
 // sections returns all that follows the problems.
-func (r *Report) sections() []cluster.Section {
-	own := []cluster.Section{r.withoutHASection(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection(), r.sourceSection()}
+func (r *Report) sections() []verdict.Section {
+	own := []verdict.Section{r.withoutHASection(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection(), r.sourceSection()}
 	if r.answer != nil {
 		return slices.Concat(r.answer.Sections, own)
 	}
-	return slices.Concat(r.state.Sections(), own)
+	return slices.Concat(verdict.Sections(r.state), own)
 }
 
 // taskSection lists tasks, locked guests and what could not be read.
-func (r *Report) taskSection() (s cluster.Section) {
+func (r *Report) taskSection() (s verdict.Section) {
 	if r.Reader == "" {
 		return s
 	}
 
-	s = cluster.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
-	add := func(name, text string) { s.Lines = append(s.Lines, cluster.Line{Name: name, Text: text}) }
+	s = verdict.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
+	add := func(name, text string) { s.Lines = append(s.Lines, verdict.Line{Name: name, Text: text}) }
 	age := func(t Task) string { return human.Duration(max(r.At.Sub(nodestatus.LastChange(t)), 0)) }
 	for _, t := range r.Running[:min(len(r.Running), shownTasks)] {
 		add("running for "+age(t), r.state.NamedTask(t.Type, t.ID)+" on "+t.Node)
@@ -138,15 +139,15 @@ func (r *Report) taskSection() (s cluster.Section) {
 	return s
 }
 
-func (r *Report) notReadLines() (lines []cluster.Line) {
+func (r *Report) notReadLines() (lines []verdict.Line) {
 	for _, what := range r.NotRead {
-		lines = append(lines, cluster.Line{Name: "not read", Text: what})
+		lines = append(lines, verdict.Line{Name: "not read", Text: what})
 	}
 	return lines
 }
 
 // withoutHASection names the running guests without HA. Most clusters have some on purpose, so they are not listed as warnings.
-func (r *Report) withoutHASection() cluster.Section {
+func (r *Report) withoutHASection() verdict.Section {
 	var guests []string
 	for _, p := range r.Risks {
 		if p.Code == cluster.GuestsWithoutHA {
@@ -155,11 +156,11 @@ func (r *Report) withoutHASection() cluster.Section {
 			}
 		}
 	}
-	return cluster.Section{Title: "Without HA", Text: human.ShortList(guests)}
+	return verdict.Section{Title: "Without HA", Text: human.ShortList(guests)}
 }
 
 // riskSection lists the first risks, except the guests without HA, which have their own section.
-func (r *Report) riskSection() (s cluster.Section) {
+func (r *Report) riskSection() (s verdict.Section) {
 	warnings := slices.Clone(r.Next)
 	for _, p := range r.Risks {
 		if p.Code == cluster.GuestsWithoutHA {
@@ -169,12 +170,12 @@ func (r *Report) riskSection() (s cluster.Section) {
 	if len(warnings) == 0 {
 		return s
 	}
-	s = cluster.Section{Title: "Warnings", Text: warnings[0]}
+	s = verdict.Section{Title: "Warnings", Text: warnings[0]}
 	for _, text := range warnings[1:min(len(warnings), shownRisks)] {
-		s.Lines = append(s.Lines, cluster.Line{Name: text})
+		s.Lines = append(s.Lines, verdict.Line{Name: text})
 	}
 	if more := len(warnings) - shownRisks; more > 0 {
-		s.Lines = append(s.Lines, cluster.Line{Name: fmt.Sprintf("and %d more (-o json shows all)", more)})
+		s.Lines = append(s.Lines, verdict.Line{Name: fmt.Sprintf("and %d more (-o json shows all)", more)})
 	}
 	return s
 }

@@ -6,6 +6,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui"
 )
@@ -37,7 +38,7 @@ func (f Forecast) headline() ui.Highlight {
 		verb = "fail together"
 	}
 	verdict, color := f.verdict()
-	return ui.Highlight{Text: fmt.Sprintf("If %s %s: %s", cluster.Failure{Nodes: f.Nodes, OSDs: f.OSDs}, verb, verdict), Color: color}
+	return ui.Highlight{Text: fmt.Sprintf("If %s %s: %s", forecast.Failure{Nodes: f.Nodes, OSDs: f.OSDs}, verb, verdict), Color: color}
 }
 
 func (f Forecast) text() string {
@@ -76,7 +77,7 @@ func (f Forecast) verdict() (string, ui.Color) {
 		return "the cluster does NOT survive", ui.Red
 	}
 	for _, g := range f.Guests {
-		if g.HA && g.Outcome != cluster.Starts {
+		if g.HA && g.Outcome != forecast.Starts {
 			return "the cluster survives, except for accepted risks", ui.Yellow
 		}
 	}
@@ -84,7 +85,7 @@ func (f Forecast) verdict() (string, ui.Color) {
 }
 
 // withoutReasons returns a copy of a guest's forecast without the reasons whose text is in texts.
-func withoutReasons(g cluster.GuestForecast, texts map[string]bool) cluster.GuestForecast {
+func withoutReasons(g forecast.Guest, texts map[string]bool) forecast.Guest {
 	all := g.Reasons
 	g.Reasons = nil
 	for _, r := range all {

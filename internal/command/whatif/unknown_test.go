@@ -4,12 +4,13 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 )
 
 func TestAnAcceptedReasonHidesNothingUnknown(t *testing.T) {
 	accepted := cluster.Problem{Code: cluster.HAWouldNotRestart, Text: "HA is disarmed", Accepted: true}
-	loss := cluster.Loss{Reasons: []cluster.Problem{accepted}, AlsoUnknown: "EAGAIN"}
-	r := &Report{Forecasts: []Forecast{newForecast(cluster.State{}, cluster.Failure{Nodes: []string{"pve1"}}, loss)}}
+	loss := forecast.Loss{Reasons: []cluster.Problem{accepted}, AlsoUnknown: "EAGAIN"}
+	r := &Report{Forecasts: []Forecast{newForecast(cluster.State{}, forecast.Failure{Nodes: []string{"pve1"}}, loss)}}
 	if r.OK() {
 		t.Error("the report is OK")
 	}

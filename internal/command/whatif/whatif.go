@@ -1,4 +1,4 @@
-// Package whatif is `quorate what-if`: it reads a cluster, and reports what internal/cluster forecasts for the loss of nodes and
+// Package whatif is `quorate what-if`: it reads a cluster, and reports the forecast for the loss of nodes and
 // OSDs. It changes nothing.
 package whatif
 
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -27,13 +28,13 @@ type Report struct {
 
 // A Forecast says what happens if some nodes and OSDs fail at the same time.
 type Forecast struct {
-	Nodes     []string                `json:"nodes,omitempty"`
-	OSDs      []int                   `json:"osds,omitempty"` // single OSDs that fail, in addition to those on Nodes
-	Tolerated bool                    `json:"tolerated"`      // false if the cluster does not survive, or if that is unknown
-	Unknown   string                  `json:"unknown,omitempty"`
-	Reasons   []cluster.Problem       `json:"reasons,omitempty"` // why the cluster does not survive
-	Guests    []cluster.GuestForecast `json:"guests"`
-	Ceph      *Ceph                   `json:"ceph,omitempty"` // missing if no OSD is lost
+	Nodes     []string          `json:"nodes,omitempty"`
+	OSDs      []int             `json:"osds,omitempty"` // single OSDs that fail, in addition to those on Nodes
+	Tolerated bool              `json:"tolerated"`      // false if the cluster does not survive, or if that is unknown
+	Unknown   string            `json:"unknown,omitempty"`
+	Reasons   []cluster.Problem `json:"reasons,omitempty"` // why the cluster does not survive
+	Guests    []forecast.Guest  `json:"guests"`
+	Ceph      *Ceph             `json:"ceph,omitempty"` // missing if no OSD is lost
 }
 
 // Ceph is what a failure does to the data in Ceph.
@@ -94,17 +95,17 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 	}
 
 	if len(names) > 0 {
-		r.Forecasts = []Forecast{newForecast(s, failure, s.Forecast(failure))}
+		r.Forecasts = []Forecast{newForecast(s, failure, forecast.Of(s, failure))}
 		return r, ctx.Err()
 	}
-	for _, l := range s.Losses() {
-		r.Forecasts = append(r.Forecasts, newForecast(s, s.NodeFailure(l.Node), l))
+	for _, l := range forecast.Losses(s) {
+		r.Forecasts = append(r.Forecasts, newForecast(s, forecast.NodeFailure(s, l.Node), l))
 	}
 	return r, ctx.Err()
 }
 
 // parseFailure converts the names of nodes and OSDs to a failure. It returns an error if one of them does not exist, or is already down.
-func parseFailure(s cluster.State, names []string) (f cluster.Failure, err error) {
+func parseFailure(s cluster.State, names []string) (f forecast.Failure, err error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		n, isNode := s.Node(name)
 		if id, err := pve.ParseOSDID(name); err == nil && !isNode {
@@ -144,7 +145,7 @@ func checkOSD(s cluster.State, id pve.OSDID) error {
 	return nil
 }
 
-func newForecast(s cluster.State, failure cluster.Failure, l cluster.Loss) Forecast {
+func newForecast(s cluster.State, failure forecast.Failure, l forecast.Loss) Forecast {
 	f := Forecast{
 		Nodes:     failure.Nodes,
 		OSDs:      failure.OSDs,
@@ -153,18 +154,18 @@ func newForecast(s cluster.State, failure cluster.Failure, l cluster.Loss) Forec
 		Reasons:   l.Reasons,
 		Guests:    l.Guests,
 	}
-	if len(s.Ceph.LostOSDs(failure)) == 0 {
+	if len(forecast.LostOSDs(s.Ceph, failure)) == 0 {
 		return f
 	}
 	f.Ceph = &Ceph{}
 	if s.Ceph.Layout != nil {
 		// Start from an empty slice, because nil means "unknown".
-		f.Ceph.Rebuilds = append([]cluster.Rebuild{}, s.Ceph.RebuildsAfter(failure)...)
+		f.Ceph.Rebuilds = append([]cluster.Rebuild{}, forecast.RebuildsAfter(s.Ceph, failure)...)
 	}
 
 	// One reason is enough to say that data is unavailable. To say that all data stays available, there must be no reason and no
 	// unknown part. Otherwise Available stays nil.
-	if reasons, unknown := s.CephLoss(failure); len(reasons) > 0 || unknown == "" {
+	if reasons, unknown := forecast.CephLoss(s, failure); len(reasons) > 0 || unknown == "" {
 		f.Ceph.Available = new(len(reasons) == 0)
 	}
 	return f

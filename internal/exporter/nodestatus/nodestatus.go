@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
 	"github.com/quorate/quorate/internal/ui/progress"
@@ -34,7 +35,7 @@ type Answer struct {
 	// Gaps are the reasons why Problems can be incomplete.
 	Gaps []string `json:"gaps"`
 
-	Sections   []cluster.Section    `json:"sections"`
+	Sections   []verdict.Section    `json:"sections"`
 	Guests     []Guest              `json:"guests"`
 	Operations []progress.Operation `json:"operations"`
 	Migrations []migration.Progress `json:"migrations"`

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -17,7 +18,7 @@ import (
 // backups has the data of this node and its pager about backups and storage replication.
 type backups struct {
 	state       cluster.State
-	guests      []cluster.GuestCondition
+	guests      []verdict.GuestCondition
 	jobsKnown   bool
 	allTasks    bool // the pager supplied the backup tasks of all nodes, not only those of this node
 	allReplicas bool // the pager supplied the replication jobs of all nodes
@@ -30,7 +31,7 @@ type backups struct {
 	replicas                           map[int][]history.Replication // by VMID
 }
 
-func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondition, latest history.Latest) backups {
+func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondition, latest history.Latest) backups {
 	b := backups{
 		state:             s,
 		guests:            guests,
@@ -106,12 +107,12 @@ func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history
 
 // replicationTile returns a tile with a line for each failed replication, unless the page header already shows an alert about it. A tile
 // without lines has no Value, so the page hides it.
-func (b backups) replicationTile() cluster.Tile {
-	t := cluster.Tile{Section: cluster.Section{Title: "Replication", Severity: cluster.Warning}}
+func (b backups) replicationTile() verdict.Tile {
+	t := verdict.Tile{Section: verdict.Section{Title: "Replication", Severity: cluster.Warning}}
 	for _, g := range b.guests {
 		if c := b.replication(g); isFault(c.Severity) && !b.hasReplicationAlert(g) {
 			t.Value = "failed"
-			t.Lines = append(t.Lines, cluster.Line{Severity: cluster.Warning, Name: g.Guest.String(), Text: c.Text})
+			t.Lines = append(t.Lines, verdict.Line{Severity: cluster.Warning, Name: g.Guest.String(), Text: c.Text})
 		}
 	}
 	return t
@@ -144,7 +145,7 @@ func (b backups) table() table {
 }
 
 // alertSeverity returns the severity of an alert about a guest, or "".
-func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) cluster.Severity {
+func (b backups) alertSeverity(code cluster.Code, g verdict.GuestCondition) cluster.Severity {
 	for _, a := range b.alerts {
 		if a.Code == code && a.Guest.ID == g.SID() {
 			return a.Severity
@@ -155,24 +156,24 @@ func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) clus
 
 // hasJob reports whether a backup job covers a guest. Proxmox VE's list of guests without a job misses a guest whose job has no next run,
 // so the alert GuestNotBackedUp is checked as well.
-func (b backups) hasJob(g cluster.GuestCondition) bool {
+func (b backups) hasJob(g verdict.GuestCondition) bool {
 	id := g.ID().Label()
 	return b.withoutJob[id] == 0 && b.withoutEnabledJob[id] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
 }
 
 // isOld reports whether the alert GuestBackupOld is pending or firing for a guest.
-func (b backups) isOld(g cluster.GuestCondition) bool {
+func (b backups) isOld(g verdict.GuestCondition) bool {
 	return b.overdue[g.ID().Label()] > 0 || b.alertSeverity(cluster.GuestBackupOld, g) != ""
 }
 
 // hasReplicationAlert reports whether the page header shows an alert about a replication job of a guest.
-func (b backups) hasReplicationAlert(g cluster.GuestCondition) bool {
+func (b backups) hasReplicationAlert(g verdict.GuestCondition) bool {
 	return slices.ContainsFunc(b.alerts, func(a cluster.Alert) bool {
 		return a.Code == cluster.ReplicationFailed && !a.Inhibited && strings.HasPrefix(a.Detail, strconv.Itoa(g.VMID)+"-")
 	})
 }
 
-func (b backups) job(g cluster.GuestCondition) cell {
+func (b backups) job(g verdict.GuestCondition) cell {
 	switch {
 	case !b.jobsKnown:
 		return notKnown()
@@ -183,7 +184,7 @@ func (b backups) job(g cluster.GuestCondition) cell {
 }
 
 // lastGood returns the age of the last backup task that saved a guest. It is a warning if the guest should have a newer backup.
-func (b backups) lastGood(g cluster.GuestCondition) cell {
+func (b backups) lastGood(g verdict.GuestCondition) cell {
 	c := notKnown()
 	if at, known := b.lastBackup[g.ID().Label()]; known {
 		c = ago(at, b.state.At)
@@ -194,7 +195,7 @@ func (b backups) lastGood(g cluster.GuestCondition) cell {
 	return c
 }
 
-func (b backups) lastTask(g cluster.GuestCondition) cell {
+func (b backups) lastTask(g verdict.GuestCondition) cell {
 	c := b.lastGood(g)
 	switch {
 	case b.failed[g.ID().Label()] > 0:
@@ -207,7 +208,7 @@ func (b backups) lastTask(g cluster.GuestCondition) cell {
 }
 
 // replication returns the cell with the state of a guest's replication jobs. The cell is empty if the guest has no job.
-func (b backups) replication(g cluster.GuestCondition) (c cell) {
+func (b backups) replication(g verdict.GuestCondition) (c cell) {
 	hasAlert := b.hasReplicationAlert(g)
 	if len(b.replicas) == 0 && !hasAlert {
 		return c

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
 // A diagram is the picture of the cluster: a box for each node, and a line for each corosync link and each network of Ceph.
@@ -29,7 +30,7 @@ const (
 // A box shows a node, or a host that runs Ceph daemons but is not a Proxmox VE node.
 type box struct {
 	Name        string
-	State       cluster.Condition
+	State       verdict.Condition
 	Severity    cluster.Severity // color of the frame: the worst of State and of the node's problems
 	Place       place
 	HasPage     bool
@@ -57,11 +58,11 @@ func (b *box) Urgency() int {
 // A mark is a guest or a daemon in a box.
 type mark struct {
 	Name string
-	cluster.Condition
+	verdict.Condition
 	table, column string // the link's target: the table and the column that list Name; "" for no link
 }
 
-func guestMark(g cluster.GuestCondition) mark {
+func guestMark(g verdict.GuestCondition) mark {
 	return mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"}
 }
 
@@ -84,7 +85,7 @@ func (all marks) HTML() template.HTML {
 	return template.HTML(b.String())
 }
 
-func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, guests []cluster.GuestCondition, load loads) diagram {
+func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, guests []verdict.GuestCondition, load loads) diagram {
 	boxes := map[string]*box{}
 	for _, n := range s.Nodes {
 		boxes[n.Name] = nodeBox(s, n, problems, load)
@@ -101,13 +102,13 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 		b := boxOf(g.Node)
 		b.Guests = append(b.Guests, guestMark(g))
 	}
-	for _, m := range s.MonitorConditions() {
+	for _, m := range verdict.MonitorConditions(s) {
 		b := boxOf(m.Node)
 		b.Ceph = append(b.Ceph, mark{Name: "mon." + m.Name, Condition: m.Condition})
 	}
 	for _, o := range osdsByID(s) {
 		b := boxOf(o.Node)
-		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: s.OSDCondition(o), table: "#osds", column: "OSD"})
+		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: verdict.OSDCondition(s, o), table: "#osds", column: "OSD"})
 	}
 
 	d := diagram{
@@ -129,7 +130,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 }
 
 func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load loads) *box {
-	b := &box{Name: n.Name, State: s.NodeCondition(n), IsNode: true, IsReader: n.Name == s.Reader}
+	b := &box{Name: n.Name, State: verdict.NodeCondition(s, n), IsNode: true, IsReader: n.Name == s.Reader}
 	b.IsMaster = n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
 	b.CPU, b.Memory = load.ofNode(n.Name, b.State)
 	b.Place = placeOfNode(s, n.Name, anyTab)

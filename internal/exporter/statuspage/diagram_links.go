@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -16,7 +17,7 @@ import (
 type link struct {
 	Name   string
 	OfCeph bool
-	cluster.Condition
+	verdict.Condition
 }
 
 // addLinks adds a line for each corosync link, with the state of each box on it. The states are as seen from this node, because corosync
@@ -38,12 +39,12 @@ func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
 }
 
 // linkCondition returns the state of a box on the corosync link with a number. connected has the links that corosync reports.
-func linkCondition(s cluster.State, b *box, number string, connected map[cluster.Link]bool) cluster.Condition {
+func linkCondition(s cluster.State, b *box, number string, connected map[cluster.Link]bool) verdict.Condition {
 	toPeer := cluster.Link{Peer: b.Name, Number: number}
 	up, reported := connected[toPeer]
 	switch {
 	case reported:
-		c := s.LinkCondition(toPeer)
+		c := verdict.LinkCondition(s, toPeer)
 		if up {
 			c.Text = probeFigures(s.Probes[toPeer])
 		}
@@ -51,13 +52,13 @@ func linkCondition(s cluster.State, b *box, number string, connected map[cluster
 	case b.IsReader: // this node has no link to itself, so its box shows the network ports
 		own, _ := ownNetwork(s, cluster.CorosyncNetwork+number)
 		if own.Fault != "" {
-			return cluster.Condition{Severity: cluster.Warning, Text: "down"}
+			return verdict.Condition{Severity: cluster.Warning, Text: "down"}
 		}
-		return cluster.Condition{Text: strings.Join(own.Ports, ", ")}
+		return verdict.Condition{Text: strings.Join(own.Ports, ", ")}
 	case b.IsNode:
-		return cluster.Condition{Severity: cluster.Unknown, Text: "unknown"}
+		return verdict.Condition{Severity: cluster.Unknown, Text: "unknown"}
 	}
-	return cluster.Condition{}
+	return verdict.Condition{}
 }
 
 // probeFigures returns the round-trip time and the loss of a link that is up.
@@ -84,7 +85,7 @@ func (d *diagram) addCephNetwork(s cluster.State, problems []cluster.Problem, ne
 	}
 	d.Lines++
 	for _, b := range d.Boxes {
-		end := link{Name: name, OfCeph: true, Condition: s.CephNetworkCondition(own, b.Name, problems)}
+		end := link{Name: name, OfCeph: true, Condition: verdict.CephNetworkCondition(s, own, b.Name, problems)}
 		if end.Text == "" {
 			facts := slices.Clone(own.Ports)
 			if own.MTU > 0 && !d.Dense {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -157,7 +158,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 				t.Errorf("problems %q, unknown %q", problems, unknown)
 			}
 			for title, want := range c.parts {
-				i := slices.IndexFunc(v.Tiles, func(s cluster.Tile) bool { return s.Title == title })
+				i := slices.IndexFunc(v.Tiles, func(s verdict.Tile) bool { return s.Title == title })
 				if i < 0 || v.Tiles[i].Text != want {
 					t.Errorf("%s should say %q: %+v", title, want, v.Tiles)
 				}

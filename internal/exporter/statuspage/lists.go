@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -41,7 +42,7 @@ func newLoads(f collector.Facts) loads {
 
 // areCurrent reports whether the usage of a node or guest is known and current. If its state is critical or unknown, the values may be
 // stale: Proxmox VE repeats the last ones for five minutes.
-func (l loads) areCurrent(id string, state cluster.Condition) bool {
+func (l loads) areCurrent(id string, state verdict.Condition) bool {
 	_, known := l.cpu[id]
 	return known && state.Severity != cluster.Critical && state.Severity != cluster.Unknown
 }
@@ -57,7 +58,7 @@ func (l loads) cpuCell(id string) cell {
 }
 
 // ofNode returns the CPU and memory cells of a node. Both are empty if the values are not current.
-func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
+func (l loads) ofNode(name string, state verdict.Condition) (cpu, memory cell) {
 	id := "node/" + name
 	if !l.areCurrent(id, state) {
 		return cell{}, cell{}
@@ -65,7 +66,7 @@ func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
 	return l.cpuCell(id), fullnessCell(l.memory[id], l.memorySize[id])
 }
 
-func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest history.Latest) table {
+func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest history.Latest) table {
 	t := table{
 		Title:   "Nodes",
 		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
@@ -74,7 +75,7 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 
 	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
-		state := s.NodeCondition(n)
+		state := verdict.NodeCondition(s, n)
 		cpu, memory := load.ofNode(n.Name, state)
 		name := plain(n.Name).at(placeOfNode(s, n.Name, anyTab))
 		if mayHavePage(s, n) {
@@ -84,14 +85,14 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 		var root, running, uptime cell
 		if n.Online {
 			root = fullnessCell(float64(s.RootOf(n).Used), float64(n.RootSize))
-			root.Severity = verdict.RootSeverity(n.Name)
+			root.Severity = found.RootSeverity(n.Name)
 			uptime = durationCell(float64(n.Uptime))
 		}
 		if b, known := s.LastBoot(n); known {
 			uptime.Note = "last boot: " + b.Why.Sentence()
 		}
 		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {
-			count, others := s.GuestsOnNode(n.Name)
+			count, others := verdict.GuestsOnNode(s, n.Name)
 			running = number(strconv.Itoa(count), float64(count))
 			running.Note = others
 		}
@@ -117,14 +118,14 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 func mayHavePage(s cluster.State, n cluster.Node) bool { return n.Online || !s.HasQuorum() }
 
 // guestTable lists the guests, grouped by node. ha has the HA state of each guest, by guest ID.
-func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]string, load loads) table {
+func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]string, load loads) table {
 	t := table{
 		Title:   "Guests",
 		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
 		Filters: []string{"Type", "Node", "State", "HA"},
 	}
 
-	byNode := func(a, b cluster.GuestCondition) int { return compareNames(a.Node, b.Node) }
+	byNode := func(a, b verdict.GuestCondition) int { return compareNames(a.Node, b.Node) }
 	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
 		id := g.ID().Label()
 		kind := "VM"
@@ -160,7 +161,7 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 }
 
 // guestCell names a guest, and links to one of its tabs in Proxmox VE.
-func guestCell(s cluster.State, g cluster.GuestCondition, tab string) cell {
+func guestCell(s cluster.State, g verdict.GuestCondition, tab string) cell {
 	return number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
 }
 
@@ -181,7 +182,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 		Filters: []string{"Type", "Node", "State"},
 	}
 
-	for _, v := range s.StorageConditions() {
+	for _, v := range verdict.StorageConditions(s) {
 		used := fullnessCell(float64(v.Used), float64(v.Size))
 		if isFault(v.Severity) {
 			used.Severity = v.Severity
@@ -235,7 +236,7 @@ func osdTable(f collector.Facts, s cluster.State) table {
 			plain(name).at(placeOfNode(s, o.Node, osdsTab)),
 			plain(classes[name]),
 			plain(o.Node),
-			condition(s.OSDCondition(o)),
+			condition(verdict.OSDCondition(s, o)),
 			fullnessCell(used[name], total[name]),
 		})
 	}

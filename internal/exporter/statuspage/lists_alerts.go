@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
 // alertTable lists all alerts of the pager, newest first, including those that the verdict does not show as a problem.
@@ -42,7 +43,7 @@ func alertTable(s cluster.State) table {
 		}
 		t.Rows = append(t.Rows, []cell{
 			{Text: string(a.Code), Link: a.Code.Runbook()},
-			condition(cluster.Condition{Severity: a.Severity, Text: string(a.Severity)}),
+			condition(verdict.Condition{Severity: a.Severity, Text: string(a.Severity)}),
 			plain(alertState(a)),
 			plain(cmp.Or(a.Guest.String(), a.Daemon, a.Node, a.Detail)),
 			since,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -48,19 +49,19 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 
 func celsius(v float64) cell { return number(fmt.Sprintf("%.0f °C", v), v) }
 
-func diskCondition(d cluster.Disk) cluster.Condition {
+func diskCondition(d cluster.Disk) verdict.Condition {
 	if d.Lost {
-		return cluster.Condition{Severity: cluster.Warning, Text: "missing or not readable"}
+		return verdict.Condition{Severity: cluster.Warning, Text: "missing or not readable"}
 	}
-	c := cluster.Condition{Severity: cluster.OK, Text: "no fault reported"}
+	c := verdict.Condition{Severity: cluster.OK, Text: "no fault reported"}
 	if d.NoHealth {
-		c = cluster.Condition{Severity: cluster.Unknown, Text: "no health data"}
+		c = verdict.Condition{Severity: cluster.Unknown, Text: "no health data"}
 	}
-	for _, risk := range d.Risks() {
-		c = cluster.Condition{Severity: cluster.Worst(c.Severity, risk.Severity), Text: "at risk"}
+	for _, risk := range verdict.DiskRisks(d) {
+		c = verdict.Condition{Severity: cluster.Worst(c.Severity, risk.Severity), Text: "at risk"}
 	}
 	if d.IOErrors > 0 {
-		c = cluster.Condition{Severity: cluster.Warning, Text: "has I/O errors"}
+		c = verdict.Condition{Severity: cluster.Warning, Text: "has I/O errors"}
 	}
 	if d.Failing {
 		c.Text = "reports a failure"

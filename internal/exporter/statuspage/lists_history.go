@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 )
 
@@ -75,7 +76,7 @@ func eventRow(events []history.Event, now time.Time) []cell {
 
 	var alert cell
 	if severity := worstAlertOf(events); isFault(severity) {
-		alert = condition(cluster.Condition{Severity: severity, Text: string(severity)})
+		alert = condition(verdict.Condition{Severity: severity, Text: string(severity)})
 	}
 
 	if len(effects) > 0 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -48,7 +49,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 		t.Rows = append(t.Rows, []cell{
 			plain(pool.Label("name")).at(placeOfNode(s, s.Reader, poolsTab)),
 			plain(pool.Label("type")),
-			condition(s.PoolCondition(pgs)),
+			condition(verdict.PoolCondition(s, pgs)),
 			kept,
 			clean,
 			used,
@@ -61,9 +62,9 @@ func poolTable(f collector.Facts, s cluster.State) table {
 	return t
 }
 
-func poolPGs(f collector.Facts, id string) cluster.PoolPGs {
+func poolPGs(f collector.Facts, id string) verdict.PoolPGs {
 	count := func(metric string) int { return int(f.By(metric, "pool_id")[id]) }
-	return cluster.PoolPGs{
+	return verdict.PoolPGs{
 		Total:    count(metricname.CephPGTotal),
 		Active:   count(metricname.CephPGActive),
 		Clean:    count(metricname.CephPGClean),

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -152,7 +153,7 @@ func TestAPausedVMIsNotAmongTheRunningGuestsOfItsNode(t *testing.T) {
 		{VMID: 101, Kind: "qemu", Name: "db", Node: "pve1", Status: "paused"},
 	})
 
-	nodes := nodeTable(s, cluster.Verdict{}, loads{}, history.Latest{})
+	nodes := nodeTable(s, verdict.Verdict{}, loads{}, history.Latest{})
 	got := nodes.Rows[0][slices.Index(nodes.Columns, "Running guests")]
 	if got.Text != "1" || got.Note != "paused: vm:101 (db)" {
 		t.Errorf("got %q with the note %q", got.Text, got.Note)

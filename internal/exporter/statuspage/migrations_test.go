@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -70,7 +71,7 @@ func TestTheStoryNamesAMigrationToALostNode(t *testing.T) {
 	}
 
 	page := storyPage{cfg: Config{API: api}}
-	story := page.withMigrations(t.Context(), state, nil).Story(cluster.Alert{Code: cluster.NodeDown, Node: "pve2"})
+	story := verdict.StoryOf(page.withMigrations(t.Context(), state, nil), cluster.Alert{Code: cluster.NodeDown, Node: "pve2"})
 	const want = "- vm:100 (web) is being migrated from pve1 to pve2, which is offline"
 	if got := strings.Join(story.Lines, "\n"); !strings.Contains(got, want) {
 		t.Errorf("the story lacks %q:\n%s", want, got)

@@ -1,6 +1,9 @@
 package statuspage
 
-import "github.com/quorate/quorate/internal/cluster"
+import (
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
+)
 
 // maxCardLines is the highest number of lines that a card shows. For further lines, it shows only their number.
 const maxCardLines = 4
@@ -14,17 +17,17 @@ type card struct {
 	Answer   string
 	Note     string // what the answer does not cover, or why it is unknown
 
-	lines []cluster.Line // the most important first
+	lines []verdict.Line // the most important first
 }
 
 // Lines returns the lines that the card shows.
-func (c card) Lines() []cluster.Line { return c.lines[:min(len(c.lines), maxCardLines)] }
+func (c card) Lines() []verdict.Line { return c.lines[:min(len(c.lines), maxCardLines)] }
 
 // More returns the number of lines that the card does not show.
 func (c card) More() int { return max(len(c.lines)-maxCardLines, 0) }
 
 func (c *card) add(severity cluster.Severity, name, text string) {
-	c.lines = append(c.lines, cluster.Line{Severity: severity, Name: name, Text: text})
+	c.lines = append(c.lines, verdict.Line{Severity: severity, Name: name, Text: text})
 }
 
 // setUnknown sets the answer for a question whose data was not read.

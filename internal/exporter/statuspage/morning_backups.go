@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -19,7 +20,7 @@ func (b backups) card() card {
 	}
 
 	var withoutBackup, stoppedWithoutBackup []string
-	var undecided []cluster.Line // guests with an older backup that the rules cannot check
+	var undecided []verdict.Line // guests with an older backup that the rules cannot check
 	var times []float64          // of the backups that are recent
 	for _, g := range b.oldestFirst() {
 		at, isKnown := b.lastBackup[g.ID().Label()]
@@ -39,7 +40,7 @@ func (b backups) card() card {
 			times = append(times, at)
 		default:
 			text := "last good one " + ago(at, b.state.At).Text + "; unknown if a newer one is due"
-			undecided = append(undecided, cluster.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: text})
+			undecided = append(undecided, verdict.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: text})
 		}
 	}
 
@@ -93,14 +94,14 @@ func (b backups) cardNote(recent []float64, withoutBackup, stoppedWithoutBackup 
 }
 
 // oldestFirst returns the guests in the order of their last backups. Those without a known backup are first.
-func (b backups) oldestFirst() []cluster.GuestCondition {
-	return slices.SortedStableFunc(slices.Values(b.guests), func(x, y cluster.GuestCondition) int {
+func (b backups) oldestFirst() []verdict.GuestCondition {
+	return slices.SortedStableFunc(slices.Values(b.guests), func(x, y verdict.GuestCondition) int {
 		return cmp.Compare(b.lastBackup[x.ID().Label()], b.lastBackup[y.ID().Label()])
 	})
 }
 
 // fault returns why a guest has no recent good backup, or "" if no fault is known.
-func (b backups) fault(g cluster.GuestCondition) string {
+func (b backups) fault(g verdict.GuestCondition) string {
 	switch {
 	case b.failed[g.ID().Label()] > 0:
 		return "failed"

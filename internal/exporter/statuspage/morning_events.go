@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -27,7 +28,7 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 		}
 		c.add(worstAlertOf(group), eventStart(cause, s.At), eventText(cause, s.At))
 	}
-	slices.SortStableFunc(c.lines, func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
+	slices.SortStableFunc(c.lines, func(a, b verdict.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
 
 	switch {
 	case errors.Is(err, history.ErrNoPrometheus):
@@ -91,7 +92,7 @@ func dayAndTime(t, now time.Time) string {
 }
 
 // recentBoots returns a line for each node that has booted in the last 24 hours.
-func recentBoots(s cluster.State) (lines []cluster.Line) {
+func recentBoots(s cluster.State) (lines []verdict.Line) {
 	for _, n := range s.Nodes {
 		uptime := time.Duration(n.Uptime) * time.Second
 		if !n.Online || uptime == 0 || uptime > 24*time.Hour {
@@ -102,24 +103,24 @@ func recentBoots(s cluster.State) (lines []cluster.Line) {
 		if last, known := s.LastBoot(n); known {
 			text += ": " + last.Why.Sentence()
 		}
-		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: dayAndTime(s.At.Add(-uptime), s.At), Text: text})
+		lines = append(lines, verdict.Line{Severity: cluster.Info, Name: dayAndTime(s.At.Add(-uptime), s.At), Text: text})
 	}
 	return lines
 }
 
 // countedEvents returns the fences and the failed tasks that this exporter has counted. The lines have no times, because the counters do
 // not record when these events happened.
-func countedEvents(f collector.Facts, s cluster.State) (lines []cluster.Line) {
+func countedEvents(f collector.Facts, s cluster.State) (lines []verdict.Line) {
 	const since = " since the exporter started"
 	fences := f.By(metricname.PVEHAFenceTotal, "node")
 	for _, node := range s.NodeNames() {
 		if fences[node] > 0 {
-			lines = append(lines, cluster.Line{Severity: cluster.Info, Name: node, Text: human.Count(int(fences[node]), "fence") + since})
+			lines = append(lines, verdict.Line{Severity: cluster.Info, Name: node, Text: human.Count(int(fences[node]), "fence") + since})
 		}
 	}
 
 	if n := f.Sum(metricname.PVETaskFailedTotal); n > 0 {
-		lines = append(lines, cluster.Line{Severity: cluster.Info, Name: cmp.Or(s.Reader, "this node"), Text: human.Count(n, "failed task") + since})
+		lines = append(lines, verdict.Line{Severity: cluster.Info, Name: cmp.Or(s.Reader, "this node"), Text: human.Count(n, "failed task") + since})
 	}
 	return lines
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
 )
@@ -84,7 +85,7 @@ func spaces(s cluster.State, latest history.Latest) (all []space, unknown []stri
 		}
 	}
 
-	for _, u := range s.StorageUsages() {
+	for _, u := range verdict.StorageUsages(s) {
 		_, isGrowingPool := latest.GrowingPools[u.Name]
 		switch {
 		case !u.Known:
@@ -107,7 +108,7 @@ func spaces(s cluster.State, latest history.Latest) (all []space, unknown []stri
 	return all, unknown
 }
 
-func storageSpace(s cluster.State, u cluster.StorageUsage, latest history.Latest) space {
+func storageSpace(s cluster.State, u verdict.StorageUsage, latest history.Latest) space {
 	v := space{name: storageName(u), severity: u.Severity, used: u.Used, fullIn: noForecast}
 	seconds, grows := latest.Full[u.Node+"/"+u.Name]
 	switch {
@@ -128,7 +129,7 @@ func storageSpace(s cluster.State, u cluster.StorageUsage, latest history.Latest
 	return v
 }
 
-func storageName(u cluster.StorageUsage) string {
+func storageName(u verdict.StorageUsage) string {
 	switch {
 	case u.IsRoot():
 		return "root disk of " + u.Node

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -166,7 +167,7 @@ func TestClusterStates(t *testing.T) {
 				t.Errorf("the page of pve3 says %q", got)
 			}
 			loss := ""
-			if i := slices.IndexFunc(page.Tiles, func(s cluster.Tile) bool { return s.Title == "Node loss" }); i >= 0 {
+			if i := slices.IndexFunc(page.Tiles, func(s verdict.Tile) bool { return s.Title == "Node loss" }); i >= 0 {
 				loss = page.Tiles[i].Text
 			}
 			if loss != s.loss || !strings.Contains(text, "Node loss  "+s.loss+"\n") && s.loss != "" {

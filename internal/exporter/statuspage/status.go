@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
@@ -153,17 +154,17 @@ func checkSetup(s cluster.State, f collector.Facts) error {
 
 // newStatus returns the parts of the answer that need only the state.
 func newStatus(s cluster.State, accept []string) nodestatus.Answer {
-	verdict := s.Accept(accept).Verdict()
+	found := verdict.Of(s.Accept(accept))
 	answer := nodestatus.Answer{
 		Format:   nodestatus.Format,
 		At:       s.At,
 		Node:     s.Reader,
 		Cluster:  s.Name,
-		Risks:    verdict.Risks,
-		Sections: s.Sections(),
+		Risks:    found.Risks,
+		Sections: verdict.Sections(s),
 	}
 
-	for _, p := range verdict.Problems {
+	for _, p := range found.Problems {
 		answer.Problems = append(answer.Problems, nodestatus.Problem{Problem: p, NoteText: p.Note(s.At)})
 	}
 	for _, g := range s.Guests {

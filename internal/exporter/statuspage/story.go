@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
@@ -24,7 +25,7 @@ func (p *storyPage) Prepare(query url.Values) (string, func(context.Context) htt
 
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			_ = json.NewEncoder(w).Encode(state.Story(client.AlertOfStory(query))) // w is a buffer, so the write cannot fail
+			_ = json.NewEncoder(w).Encode(verdict.StoryOf(state, client.AlertOfStory(query))) // w is a buffer, so the write cannot fail
 		})
 	}, nil
 }

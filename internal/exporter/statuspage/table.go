@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
@@ -211,7 +212,7 @@ func number(text string, v float64) cell {
 }
 
 // condition returns a cell that shows a state in the color of its severity, and sorts worst first.
-func condition(c cluster.Condition) cell {
+func condition(c verdict.Condition) cell {
 	state := number(c.Text, float64(urgency(c.Severity)))
 	state.Severity = c.Severity
 	return state

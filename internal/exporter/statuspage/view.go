@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -23,8 +24,8 @@ type view struct {
 	Migrations    migrations
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
-	Affected      []cluster.Line    // guests that do not work, by their state
-	Tiles         []cluster.Tile
+	Affected      []verdict.Line    // guests that do not work, by their state
+	Tiles         []verdict.Tile
 	Cards         []card
 	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
 	Diagram       diagram
@@ -48,9 +49,9 @@ func (v view) IsIncident() bool { return v.Worst() == cluster.Critical }
 // what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
 func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) view {
 	latest := day.Latest
-	verdict := s.Verdict()
-	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: verdict.Problems}
-	for _, p := range verdict.Risks {
+	found := verdict.Of(s)
+	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: found.Problems}
+	for _, p := range found.Risks {
 		if p.Severity != cluster.Info {
 			v.Risks = append(v.Risks, p)
 		}
@@ -59,18 +60,18 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 		v.Interface = s.Reader
 	}
 
-	guests := s.GuestConditions(v.Problems)
+	guests := verdict.GuestConditions(s, v.Problems)
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
 	v.Affected = affectedGuests(v.Problems, guests)
-	v.Tiles = append(s.Tiles(v.Problems, guests), saved.replicationTile(), unreadTile(f))
-	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
+	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
+	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
 	v.Cards = []card{saved.card(), spaceCard(s, latest), updatesCard(f, s, latest), eventsCard(f, s, day, dayErr)}
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
 	v.Diagram.listLostGuests(s, saved)
 
 	v.Lists = shownTables(
-		nodeTable(s, verdict, load, latest),
+		nodeTable(s, found, load, latest),
 		guestTable(s, guests, f.States(metricname.PVEHAState), load),
 		storageTable(s, latest),
 		poolTable(f, s),
@@ -87,9 +88,9 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 const maxAffectedNames = 12
 
 // affectedGuests returns a line for each state of the guests that do not work, the worst first.
-func affectedGuests(problems []cluster.Problem, guests []cluster.GuestCondition) (lines []cluster.Line) {
-	named := cluster.GuestsNamedBy(problems)
-	byState := map[cluster.Condition][]string{}
+func affectedGuests(problems []cluster.Problem, guests []verdict.GuestCondition) (lines []verdict.Line) {
+	named := verdict.GuestsNamedBy(problems)
+	byState := map[verdict.Condition][]string{}
 	for _, g := range guests {
 		isProblem := g.Severity == cluster.Warning && named[g.SID()] // other warnings are risks
 		if g.Severity == cluster.Critical || isProblem {
@@ -102,25 +103,25 @@ func affectedGuests(problems []cluster.Problem, guests []cluster.GuestCondition)
 		if more := len(names) - maxAffectedNames; more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
-		lines = append(lines, cluster.Line{Severity: state.Severity, Name: state.Text, Text: text})
+		lines = append(lines, verdict.Line{Severity: state.Severity, Name: state.Text, Text: text})
 	}
 
-	slices.SortFunc(lines, func(a, b cluster.Line) int {
+	slices.SortFunc(lines, func(a, b verdict.Line) int {
 		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), cmp.Compare(a.Name, b.Name))
 	})
 	return lines
 }
 
 // Details returns the tiles that have detail lines, for the section that lists those lines. Tiles and lines are sorted worst first.
-func (v view) Details() (all []cluster.Tile) {
-	worstFirst := func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) }
+func (v view) Details() (all []verdict.Tile) {
+	worstFirst := func(a, b verdict.Line) int { return urgency(a.Severity) - urgency(b.Severity) }
 	for _, t := range v.Tiles {
 		if len(t.Lines) > 0 {
 			t.Lines = slices.SortedStableFunc(slices.Values(t.Lines), worstFirst)
 			all = append(all, t)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b cluster.Tile) int {
+	slices.SortStableFunc(all, func(a, b verdict.Tile) int {
 		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), worstFirst(a.Lines[0], b.Lines[0]))
 	})
 	return all
@@ -138,8 +139,8 @@ func (v *view) addHistory(day history.Day, err error) {
 
 // unreadTile lists the sources and collectors that currently fail. If such a failure affects the cluster's health, the verdict reports it
 // too.
-func unreadTile(f collector.Facts) cluster.Tile {
-	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
+func unreadTile(f collector.Facts) verdict.Tile {
+	t := verdict.Tile{Section: verdict.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
 	for _, kind := range []struct{ metric, label, name string }{
 		{metricname.SourceUp, "source", "sources that cannot be read"},
 		{metricname.ScrapeCollectorSuccess, "collector", "collectors that fail"},
@@ -152,7 +153,7 @@ func unreadTile(f collector.Facts) cluster.Tile {
 		}
 		if names != nil {
 			t.Value = "incomplete"
-			t.Lines = append(t.Lines, cluster.Line{Severity: cluster.Unknown, Name: kind.name, Text: strings.Join(names, ", ")})
+			t.Lines = append(t.Lines, verdict.Line{Severity: cluster.Unknown, Name: kind.name, Text: strings.Join(names, ", ")})
 		}
 	}
 	return t

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
 // tilesOf returns each tile with its details, by its title.
@@ -53,7 +54,7 @@ func TestEachTileIsUnknownIfNothingWasRead(t *testing.T) {
 func TestGuestsThatHangAreNamedAndTheWorstDetailsAreFirst(t *testing.T) {
 	v := sample{nodes: 3, guests: 3, faults: true}.fullView(t, time.Now(), `ceph_pg_active{pool_id="1"} 100`,
 		`ceph_health_detail{name="PG_AVAILABILITY"} 1`, `quorate_source_up{source="qemu"} 0`)
-	want := []cluster.Line{
+	want := []verdict.Line{
 		{Severity: cluster.Critical, Name: "node is offline", Text: "1 guest: vm:102 (db1)"},
 		{Severity: cluster.Critical, Name: "storage rbd: I/O is blocked", Text: "2 guests: vm:100 (gateway1), vm:101 (web1)"},
 	}
@@ -155,7 +156,7 @@ func TestCommandsAreCodeAndStayText(t *testing.T) {
 
 func TestGuestsHangWithTheCephNetworkOfTheirNode(t *testing.T) {
 	v := sample{nodes: 3, guests: 3}.fullView(t, time.Now(), `quorate_network_fault_info{node="pve1",network="ceph-public",text="no carrier"} 1`)
-	want := []cluster.Line{{Severity: cluster.Critical, Name: "Ceph network is down", Text: "1 guest: vm:100 (gateway1)"}}
+	want := []verdict.Line{{Severity: cluster.Critical, Name: "Ceph network is down", Text: "1 guest: vm:100 (gateway1)"}}
 	if d := cmp.Diff(want, v.Affected); d != "" {
 		t.Error(d)
 	}
@@ -185,9 +186,9 @@ func TestTheTileOfCephIsNoBetterThanItsProblems(t *testing.T) {
 
 func TestTheTileOfGuestsCountsEachGuest(t *testing.T) {
 	s := told(t, sample{nodes: 3, guests: 3}.metrics()).ClusterState(time.Now())
-	guests := s.GuestConditions(nil)
-	guests[0].Condition = cluster.Condition{Text: "prelaunch"}
-	if got := tilesOf(view{Tiles: s.Tiles(nil, guests)})["Guests"]; got != "ok: 2 running, 1 prelaunch" {
+	guests := verdict.GuestConditions(s, nil)
+	guests[0].Condition = verdict.Condition{Text: "prelaunch"}
+	if got := tilesOf(view{Tiles: verdict.Tiles(s, nil, guests)})["Guests"]; got != "ok: 2 running, 1 prelaunch" {
 		t.Error(got)
 	}
 }

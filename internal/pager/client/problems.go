@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
@@ -125,7 +126,7 @@ func addGuests(out *cluster.Pager, rows model.Vector) {
 			}
 		case "ran":
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
-				if o := cluster.Outcome(row.Metric["outcome"]); o == cluster.StaysOff || o == cluster.MayNotStart {
+				if o := forecast.Outcome(row.Metric["outcome"]); o == forecast.StaysOff || o == forecast.MayNotStart {
 					out.MayStayOff = append(out.MayStayOff, id.String())
 				}
 				out.Ran = append(out.Ran, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
 // StoryPath is where an exporter serves a cluster.Story, the list of problems for a message, as JSON. The query parameters are the labels
@@ -22,28 +23,28 @@ const maxStory = 1 << 20
 
 // ReadStory asks the exporter at a base URL for the problems to list in a message about the alert with these labels. Without labels, it
 // asks for the problems that remain after the end of a critical alert.
-func ReadStory(ctx context.Context, c *http.Client, exporter string, labels map[string]string) (cluster.Story, error) {
+func ReadStory(ctx context.Context, c *http.Client, exporter string, labels map[string]string) (verdict.Story, error) {
 	parameters := url.Values{}
 	for name, value := range labels {
 		parameters.Set(name, value)
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, exporter+StoryPath+"?"+parameters.Encode(), nil)
 	if err != nil {
-		return cluster.Story{}, err
+		return verdict.Story{}, err
 	}
 
 	answer, err := c.Do(request)
 	if err != nil {
-		return cluster.Story{}, fmt.Errorf("the exporter does not answer: %w", withoutURL(err))
+		return verdict.Story{}, fmt.Errorf("the exporter does not answer: %w", withoutURL(err))
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if answer.StatusCode != http.StatusOK {
-		return cluster.Story{}, fmt.Errorf("the exporter answers %s", answer.Status)
+		return verdict.Story{}, fmt.Errorf("the exporter answers %s", answer.Status)
 	}
 
-	var story cluster.Story
+	var story verdict.Story
 	if err := json.NewDecoder(io.LimitReader(answer.Body, maxStory)).Decode(&story); err != nil {
-		return cluster.Story{}, fmt.Errorf("the answer of the exporter: %w", err)
+		return verdict.Story{}, fmt.Errorf("the answer of the exporter: %w", err)
 	}
 	return story, nil
 }

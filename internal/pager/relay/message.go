@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/docs/runbooks"
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
@@ -26,7 +26,7 @@ type Message struct {
 	// Truncated is the number of further alerts of the group, which Alertmanager has left out.
 	Truncated int `json:"truncatedAlerts,omitempty"`
 
-	story      cluster.Story // the current problems of the cluster, from an exporter
+	story      verdict.Story // the current problems of the cluster, from an exporter
 	lacksStory bool          // the message should have a story, but no exporter has answered
 	aftermath  []string      // for an end: lines about the affected nodes and guests
 	boots      []Alert       // for an end: the warnings about the boots of the affected nodes
@@ -211,7 +211,7 @@ func (b *bodyBuilder) listEnds(solvedHeading, otherHeading string, all []Alert) 
 }
 
 // story writes a heading and the problems that an exporter has reported. Without problems, it writes nothing.
-func (b *bodyBuilder) story(heading string, story cluster.Story) {
+func (b *bodyBuilder) story(heading string, story verdict.Story) {
 	if len(story.Lines) == 0 {
 		return
 	}

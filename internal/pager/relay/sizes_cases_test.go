@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
@@ -114,5 +115,5 @@ func (in sizeCase) message(s cluster.State) Message {
 		Annotations: map[string]string{"summary": in.summary, runbookAnnotation: "https://192.0.2.11:9921" + in.alert.Code.Runbook()},
 		page:        "https://192.0.2.11:9921/",
 	}
-	return Message{Alerts: slices.Repeat([]Alert{a}, 1+in.others), story: s.Story(in.alert)}
+	return Message{Alerts: slices.Repeat([]Alert{a}, 1+in.others), story: verdict.StoryOf(s, in.alert)}
 }

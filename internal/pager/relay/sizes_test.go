@@ -18,7 +18,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/docs/runbooks"
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
 // An anyService is a transport that confirms the request of each service, and keeps its title and its text. It connects to nothing.
@@ -176,7 +176,7 @@ func TestTheStoryOfAnEarlierExporterKeepsWhatHappensNext(t *testing.T) {
 	guests := strings.Repeat("vm:100 (web-prod-01), ", 29) + "vm:100 (web-prod-01) and 10 more"
 	answer := `{"explains":true,"lines":["pve3 is offline","- 40 HA guests are off: ` + guests + `; HA restarts them in about 80 s",
 		"- 40 guests without HA are off: ` + guests + `; nothing starts them before pve3 is back"]}`
-	var story cluster.Story
+	var story verdict.Story
 	if err := json.Unmarshal([]byte(answer), &story); err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 )
@@ -29,10 +29,10 @@ func (r *Relay) withStory(ctx context.Context, m Message) Message {
 
 // readStory asks an exporter for the problems that belong to the alert in the title of a message. The result is zero if the message needs
 // no such list.
-func (r *Relay) readStory(ctx context.Context, m Message) (cluster.Story, error) {
+func (r *Relay) readStory(ctx context.Context, m Message) (verdict.Story, error) {
 	labels, needsStory := m.storyLabels()
 	if !needsStory || r.Exporters == nil || r.Prometheus == "" {
-		return cluster.Story{}, nil
+		return verdict.Story{}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, storyTimeout)
 	defer cancel()
@@ -63,14 +63,14 @@ const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_
 
 // askBestExporter reads the list of problems from one exporter. It prefers an exporter with quorum and a working API, and among equals the
 // one on the pager's own node.
-func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (cluster.Story, error) {
+func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (verdict.Story, error) {
 	answering := slices.DeleteFunc(r.exporters(ctx), func(e exporter) bool { return !e.up })
 	if len(answering) == 0 {
-		return cluster.Story{}, errors.New("no exporter answers Prometheus")
+		return verdict.Story{}, errors.New("no exporter answers Prometheus")
 	}
 	informed, err := r.pager().Query(ctx, completeViewQuery, r.Now())
 	if err != nil {
-		return cluster.Story{}, err
+		return verdict.Story{}, err
 	}
 
 	rank := func(e exporter) (rank int) {

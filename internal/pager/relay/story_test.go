@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
 )
@@ -72,7 +72,7 @@ func (l *storyLab) send(t *testing.T, status, name, severity string) string {
 func tells(explains bool) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
 		line := strings.TrimSpace(req.URL.Hostname() + " about " + req.FormValue("alertname") + req.FormValue("node"))
-		_ = json.NewEncoder(w).Encode(cluster.Story{Lines: []string{line, "- an\neffect"}, Explains: explains}) // to memory
+		_ = json.NewEncoder(w).Encode(verdict.Story{Lines: []string{line, "- an\neffect"}, Explains: explains}) // to memory
 	}
 }
 
@@ -107,16 +107,16 @@ func TestAMessageHasTheStoryOfTheBestExporter(t *testing.T) {
 
 func TestASecondMessageAboutQuorumHasOnlyTheStory(t *testing.T) {
 	const description = "That stops these guests: vm:100."
-	story := cluster.Story{Lines: []string{"pve1 has no quorum"}}
+	story := verdict.Story{Lines: []string{"pve1 has no quorum"}}
 	for name, c := range map[string]struct {
 		alert      string
 		firstStart time.Time
-		story      cluster.Story
+		story      verdict.Story
 		want       bool
 	}{
 		"the first message":   {pager.QuorumAlert, time.Time{}, story, true},
 		"the second message":  {pager.QuorumAlert, endNow(), story, false},
-		"no exporter answers": {pager.QuorumAlert, endNow(), cluster.Story{}, true},
+		"no exporter answers": {pager.QuorumAlert, endNow(), verdict.Story{}, true},
 		"another alert":       {"CephOSDFull", endNow(), story, true},
 	} {
 		a := Alert{Status: "firing", Labels: map[string]string{"alertname": c.alert}, Annotations: map[string]string{"description": description}}
@@ -195,7 +195,7 @@ func TestAnEndClaimsARepairOnlyWithItsProof(t *testing.T) {
 
 func TestAnExplainedLossOfQuorumKeepsOnlyThePortsOfItsDescription(t *testing.T) {
 	const effects = "You cannot start, change or migrate guests. That stops 1 guest: vm:100 (web). "
-	m := Message{story: cluster.Story{Lines: []string{"pve1 has no quorum"}, Explains: true}}
+	m := Message{story: verdict.Story{Lines: []string{"pve1 has no quorum"}, Explains: true}}
 	for _, ports := range []string{"", "On pve1, eno2 has no carrier. On pve2, eno2 has no carrier. A switch has probably failed."} {
 		a := Alert{Labels: map[string]string{"alertname": pager.QuorumAlert}, Annotations: map[string]string{"description": effects + ports}}
 		if got := m.description(a); got != ports {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -79,7 +80,7 @@ func TestEachStateInAVerdictHasAForm(t *testing.T) {
 
 	var texts []string
 	for _, s := range states {
-		for _, p := range s.Problems() {
+		for _, p := range verdict.Problems(s) {
 			texts = append(texts, p.Sentence())
 		}
 	}

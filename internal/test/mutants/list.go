@@ -42,7 +42,7 @@ func Faults() []Fault {
 		},
 		{
 			Name: "an OSD that is out is no problem",
-			File: "internal/cluster/problems_ceph.go",
+			File: "internal/cluster/verdict/problems_ceph.go",
 			Old:  `if !o.Up {`,
 			New:  `if !o.Up && o.In {`,
 		},
@@ -74,7 +74,7 @@ func Faults() []Fault {
 		},
 		{
 			Name: "stopped guests count as lost",
-			File: "internal/cluster/problems_guests.go",
+			File: "internal/cluster/verdict/problems_guests.go",
 			Old:  `!g.Template && !g.IsOff() && !s.UnderHA(g)`,
 			New:  `!g.Template && !s.UnderHA(g)`,
 		},
@@ -178,14 +178,14 @@ func Faults() []Fault {
 		// The verdict and the views.
 		{
 			Name: "the verdict asks for all missing votes to regain quorum",
-			File: "internal/cluster/problems_nodes.go",
+			File: "internal/cluster/verdict/problems_nodes.go",
 			Old:  `human.Count(v.Majority-v.Present, "more vote")`,
 			New:  `human.Count(v.Expected-v.Present, "more vote")`,
 		},
 		{
 			Name: "the verdict says that guests of a dead node may still run",
-			File: "internal/cluster/problems_guests.go",
-			Old:  `s.lifeOf(node) == Alive`,
+			File: "internal/cluster/verdict/problems_guests.go",
+			Old:  `s.LifeOf(node) == cluster.Alive`,
 			New:  `s.Ceph.Runs()`,
 		},
 		{

@@ -87,6 +87,30 @@ func TestImportsOfProvisioningStepsGoDown(t *testing.T) {
 	}
 }
 
+// clusterLayers has the packages of internal/cluster from the top to the bottom.
+var clusterLayers = []string{
+	"internal/cluster/faults",
+	"internal/cluster/verdict",
+	"internal/cluster/forecast",
+	"internal/cluster",
+	"internal/cluster/internal/lookup",
+}
+
+func TestImportsOfVerdictForecastAndStateGoDown(t *testing.T) {
+	const folder = "internal/cluster"
+	for _, f := range productFiles(t) {
+		layer := slices.Index(clusterLayers, f.dir)
+		if isIn(f.dir, folder) && layer < 0 {
+			t.Errorf("%s is in no layer: add its package here and to docs/dev/design.md", f.name)
+		}
+		for _, dir := range f.ownImports() {
+			if isIn(dir, folder) && slices.Index(clusterLayers, dir) < layer {
+				t.Errorf("%s imports %s, which is above it", f.name, dir)
+			}
+		}
+	}
+}
+
 // importChains returns all that the packages in some folders import, also indirectly, each with one chain of imports that leads to it.
 func importChains(t *testing.T, folders ...string) map[string]string {
 	t.Helper()

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -33,8 +35,8 @@ func (l *lab) replaceInReply(path, old, replacement string) (restore func()) {
 // An haRow is what an HA state means for haGuest.
 type haRow struct {
 	problem  cluster.Code
-	failover cluster.Outcome // if its node fails; "" if HA does not keep it running
-	migrates bool            // its HA state is no reason to refuse that
+	failover forecast.Outcome // if its node fails; "" if HA does not keep it running
+	migrates bool             // its HA state is no reason to refuse that
 }
 
 // playHA returns the row of haGuest. Its lock makes sure that no migration begins.
@@ -44,8 +46,8 @@ func (l *lab) playHA() (got haRow) {
 	l.Cluster.ReadFailover(l.T.Context(), &state)
 	l.Cluster.ReadAllNeeded(l.T.Context(), state)
 
-	got.problem = problemOf(state.Verdict().Problems, haGuest).Code
-	for _, loss := range state.Losses() {
+	got.problem = problemOf(verdict.Of(state).Problems, haGuest).Code
+	for _, loss := range forecast.Losses(state) {
 		for _, g := range loss.Guests {
 			if loss.Node == "pve2" && g.ID == "vm:101" {
 				got.failover = g.Outcome
@@ -58,11 +60,11 @@ func (l *lab) playHA() (got haRow) {
 }
 
 func TestEachHAStateOfAGuest(t *testing.T) {
-	passing := haRow{"", cluster.Starts, false}
-	failsOver := haRow{cluster.HAGuestNotAsRequested, cluster.Starts, false}
+	passing := haRow{"", forecast.Starts, false}
+	failsOver := haRow{cluster.HAGuestNotAsRequested, forecast.Starts, false}
 	rows := map[string]haRow{
-		"started":               {"", cluster.Starts, true},
-		"stopped":               {"", cluster.Starts, true},
+		"started":               {"", forecast.Starts, true},
+		"stopped":               {"", forecast.Starts, true},
 		"request_stop":          passing,
 		"request_start":         passing,
 		"request_start_balance": passing,
@@ -70,9 +72,9 @@ func TestEachHAStateOfAGuest(t *testing.T) {
 		"relocate":              passing,
 		"fence":                 failsOver,
 		"recovery":              failsOver,
-		"freeze":                {cluster.HAGuestNotAsRequested, cluster.StaysOff, false},
+		"freeze":                {cluster.HAGuestNotAsRequested, forecast.StaysOff, false},
 		"error":                 {cluster.HAServiceError, "", false},
-		unlisted:                {cluster.NotRead, cluster.OutcomeUnknown, false},
+		unlisted:                {cluster.NotRead, forecast.OutcomeUnknown, false},
 	}
 	wantAllRows(t, rows, pve.HAServiceStates())
 
@@ -89,12 +91,12 @@ func TestEachHAStateOfAGuest(t *testing.T) {
 
 func TestEachHARequest(t *testing.T) {
 	rows := map[string]haRow{
-		"started":  {"", cluster.Starts, true},
-		"enabled":  {"", cluster.Starts, true},
+		"started":  {"", forecast.Starts, true},
+		"enabled":  {"", forecast.Starts, true},
 		"stopped":  {"", "", true},
 		"disabled": {"", "", true},
-		"ignored":  {"", cluster.StaysOff, true},
-		unlisted:   {cluster.NotRead, cluster.OutcomeUnknown, false},
+		"ignored":  {"", forecast.StaysOff, true},
+		unlisted:   {cluster.NotRead, forecast.OutcomeUnknown, false},
 	}
 	wantAllRows(t, rows, append(pve.HARequestedStates(), "enabled"))
 
@@ -129,8 +131,8 @@ func TestEachHAStateOfANode(t *testing.T) {
 	for state, want := range rows {
 		restore := l.replaceInReply(managerPath, `"pve3":"online"`, `"pve3":"`+state+`"`)
 		s := l.State()
-		got := row{isHealthy: !slices.ContainsFunc(s.Verdict().Problems, func(p cluster.Problem) bool { return p.Subject == "pve3" })}
-		for _, p := range s.Obstacles() {
+		got := row{isHealthy: !slices.ContainsFunc(verdict.Of(s).Problems, func(p cluster.Problem) bool { return p.Subject == "pve3" })}
+		for _, p := range forecast.Obstacles(s) {
 			if p.Subject == "pve3" {
 				got.obstacle = p.Code
 			}

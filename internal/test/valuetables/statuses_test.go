@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -50,7 +51,7 @@ func TestEachStatusOfAGuest(t *testing.T) {
 
 	problems := l.verdict()
 	conditions := map[int]string{}
-	for _, c := range l.State().GuestConditions(problems) {
+	for _, c := range verdict.GuestConditions(l.State(), problems) {
 		conditions[c.VMID] = c.Text
 	}
 	refusal := l.drillRefusal()
@@ -122,7 +123,7 @@ func TestThePageOfATargetDoesNotJudgeAnArrivingVM(t *testing.T) {
 
 	state := l.State()
 	state.Locking = map[string]pve.LockingTasks{"pve3": {}}
-	if p := problemOf(state.Problems(), vmid); p.Code != "" {
+	if p := problemOf(verdict.Problems(state), vmid); p.Code != "" {
 		t.Errorf("got the problem %q", p.Sentence())
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -73,7 +74,7 @@ func TestEachTypeOfTaskThatRuns(t *testing.T) {
 		var running pve.LockingTasks
 		running.Add(pve.TaskType(taskType))
 		state.Locking = map[string]pve.LockingTasks{"pve3": running}
-		if p := problemOf(state.Verdict().Risks, vmid); (p.Code != cluster.GuestLockLeftOver) != want.explainsLock {
+		if p := problemOf(verdict.Of(state).Risks, vmid); (p.Code != cluster.GuestLockLeftOver) != want.explainsLock {
 			t.Errorf("during %s: got the risk %q", taskType, p.Code)
 		}
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -352,7 +353,7 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 	for _, n := range v.state.Nodes {
 		lacksStorage := slices.ContainsFunc(s.storages, func(storage pve.Storage) bool { return !storage.EnabledOn(n.Name) })
 		if slices.Contains(v.others, n.Name) && !lacksStorage {
-			room[n.Name] = v.state.Room(n)
+			room[n.Name] = forecast.FreeMemory(v.state, n)
 		}
 	}
 

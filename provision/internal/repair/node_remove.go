@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
@@ -196,7 +197,7 @@ func (r *NodeRemoval) whyNotRemovable(o *op.Op, v nodeView) (operation.Reasons, 
 
 // whyVoteIsNeeded returns why the cluster would lose its quorum when the node is switched off.
 func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
-	reasons, unknown := v.state.QuorumLoss(r.Node)
+	reasons, unknown := forecast.QuorumLoss(v.state, r.Node)
 	if unknown != "" {
 		return operation.Because(operation.LossUnknown, "%s", unknown)
 	}

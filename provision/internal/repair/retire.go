@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -69,7 +70,7 @@ func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons,
 	}
 
 	r.addUseOfDead(layout, bytesDown)
-	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-backfillMargin {
+	if fill := forecast.FillWithout(layout, r.ids); fill > layout.BackfillFull-backfillMargin {
 		return wouldBeFull(fill), nil
 	}
 	return nil, nil

@@ -1,0 +1,73 @@
+package forecast
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+)
+
+// Obstacles returns the reasons why no operation may start. They are stricter than the verdict: while Ceph moves data, the cluster is
+// healthy, but no node may go down. Whether one particular node may go down is answered by NodeLoss and PlannedLoss.
+func Obstacles(s cluster.State) (all []cluster.Problem) {
+	for _, n := range s.Nodes {
+		if s.HasQuorum() && !n.Usable() {
+			all = append(all, n.Problem())
+		}
+	}
+
+	if !s.Ceph.Runs() {
+		return all
+	}
+	c := s.Ceph
+	codes := c.BlockingCodes()
+	if len(codes) > 0 {
+		all = append(all, cluster.Problem{
+			Code:    cluster.CephNotHealthy,
+			Subject: "Ceph",
+			Text:    fmt.Sprintf("Ceph is %s: %s", c.Health, strings.Join(codes, ", ")),
+			Fix:     "wait until it is healthy, `ceph health detail` shows more",
+			Accept:  strings.Join(codes, ","),
+		})
+	}
+
+	if c.Unclean > 0 {
+		all = append(all, cluster.Problem{
+			Code:    cluster.PGsNotClean,
+			Subject: "Ceph",
+			Text:    fmt.Sprintf("%d of %d placement groups are not active and clean", c.Unclean, c.PGs),
+			Fix:     "wait until Ceph has recovered",
+			Accept:  cluster.AcceptRecovery,
+		})
+	}
+	return append(all, ioRefusals(c)...)
+}
+
+// flagRefusal returns the flag as a reason to refuse an operation. The refusal has no value for --accept, because the user can simply remove
+// the flag with one command.
+func flagRefusal(f cluster.OSDFlag) cluster.Problem {
+	command := "ceph osd unset " + f.Name
+	if f.Group != "" {
+		command = "ceph osd unset-group " + f.Name + " " + f.Group
+	}
+
+	p := cluster.Problem{Code: cluster.HarmfulOSDFlag, Subject: "Ceph", Text: f.Sentence(), Fix: "remove it first with `" + command + "`"}
+	switch f.Effect {
+	case cephhealth.KeepsOSDsUp:
+		p.Text += ", so lost OSDs would count as up, and guests would hang"
+	case cephhealth.StopsIO:
+		p.Text += ", so guests with disks in Ceph hang"
+	}
+	return p
+}
+
+// ioRefusals returns a reason to refuse operations for each flag that stops all guest I/O, such as pause.
+func ioRefusals(c *cluster.Ceph) (all []cluster.Problem) {
+	for _, f := range c.AllFlags() {
+		if f.Effect == cephhealth.StopsIO {
+			all = append(all, flagRefusal(f))
+		}
+	}
+	return all
+}

@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A LastSeen is what was known about a guest before its node stopped reporting. Proxmox VE forgets the name and the status of the guest
+// five minutes later.
+type LastSeen struct {
+	VMID int    `json:"vmid"`
+	Name string `json:"name"`
+	Ran  bool   `json:"ran"`
+	// Stopped is when the exporter saw it stop. It is zero if the guest runs, or if that is unknown.
+	Stopped time.Time `json:"-"`
+	// LostWith is set if another node has taken the guest over from a lost node. It names the lost node, and is cleared when that node is
+	// back.
+	LostWith string `json:"-"`
+}
+
+// NotSeenRunning is the status of a guest on an offline node if no exporter remembers it as running. The guest may have been running
+// anyway, because no exporter saw its status at the time of the loss.
+const NotSeenRunning = pve.StatusForgotten
+
+// WithLostGuests returns a copy of the state, completed with what the exporters and the pager remember of the guests. It restores their
+// names. If a guest of an offline node was not seen running, its status becomes "stopped" if it is known to have been off, and otherwise
+// NotSeenRunning.
+func (s State) WithLostGuests() State {
+	seen := map[int]LastSeen{}
+	for _, g := range s.LastSeen {
+		seen[g.VMID] = g
+	}
+
+	ranAtLoss := map[int]bool{}    // according to the pager
+	witnessed := map[string]bool{} // nodes whose departure an exporter has seen, so that ranAtLoss has all their running guests
+	if s.Pager != nil {
+		for _, g := range slices.Concat(s.Pager.Ran, s.Pager.Lost) {
+			seen[g.VMID] = g
+			ranAtLoss[g.VMID] = true
+		}
+		for _, a := range s.Pager.Absences {
+			witnessed[a.Node] = a.How != ""
+		}
+	}
+
+	s.Guests = slices.Clone(s.Guests)
+	for i := range s.Guests {
+		g := &s.Guests[i]
+		last, known := seen[g.VMID]
+		g.Name = cmp.Or(g.Name, last.Name)
+		if g.Activity() != pve.Unreported || !s.IsOffline(g.Node) {
+			continue
+		}
+
+		wasOff := known && !last.Ran
+		if witnessed[g.Node] {
+			wasOff = !ranAtLoss[g.VMID]
+		}
+		switch {
+		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node): // the guest can have started after it was last seen
+			g.Status = NotSeenRunning
+		case wasOff:
+			g.Status = pve.StatusStopped
+		case !known && s.Pager != nil:
+			g.Status = NotSeenRunning
+		}
+	}
+	return s
+}
+
+// missedLossOf reports whether a node is absent, and the exporter of Reader did not see it leave. The entries of LastSeen for that node can
+// then be from long before the loss.
+func (s State) missedLossOf(node string) bool {
+	return slices.ContainsFunc(s.Absences, func(a Absence) bool { return a.Node == node && a.Since.IsZero() })
+}

@@ -1,0 +1,106 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// guestStartupPeriod is the time after a boot in which all guests of a node have started.
+const guestStartupPeriod = 15 * time.Minute
+
+// IsOff reports whether a guest without HA is off without an explanation. These are explanations: the guest is a template, is hibernated,
+// is locked by a running task or has the tag no-alert; or its node is offline, does not answer or has just booted.
+func (s State) IsOff(g pve.Guest) bool {
+	if !g.IsOff() || g.Template || s.HasReasonForLock(g) {
+		return false
+	}
+
+	n, _ := s.Node(g.Node)
+	nodeIsReady := n.Online && !s.Unreachable(g.Node) && n.UpFor() > guestStartupPeriod
+	if !nodeIsReady {
+		return false
+	}
+
+	isWithoutHA := s.HA != nil && !s.UnderHA(g)
+	return isWithoutHA && !hasNoAlertTag(g)
+}
+
+func hasNoAlertTag(g pve.Guest) bool { return slices.Contains(strings.Split(g.Tags, ";"), "no-alert") }
+
+// AddCrashed adds a guest to Crashed if it has the option "Start at boot" and is off, although no task has stopped it since its last start.
+// started and stopped are the times of its last start task and stop task. The alert GuestDown has the same conditions, but can also fire if
+// the time of the last start is unknown.
+func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time) {
+	const settled = 3 * time.Minute // for this long after a start, Proxmox VE can still show the guest as stopped
+	if s.IsOff(g) && onBoot && started.After(stopped) && s.At.Sub(started) > settled {
+		s.Crashed = append(s.Crashed, g)
+		if s.lastStarts == nil {
+			s.lastStarts = map[int]time.Time{}
+		}
+		s.lastStarts[g.VMID] = started
+	}
+}
+
+// taskListDelay is how long after the stop of a guest its stop task can take to end and to appear in the task lists.
+const taskListDelay = 30 * time.Second
+
+// CrashedGuests returns Crashed, plus the crashed guests that only the tracker of faults knows. Crashed lacks these because their last task
+// was a stop, although they have run since.
+func (s State) CrashedGuests() []pve.Guest {
+	all := slices.Clone(s.Crashed)
+	listed := map[int]bool{}
+	for _, g := range all {
+		listed[g.VMID] = true
+	}
+
+	for _, end := range s.Missing {
+		g, _ := s.Guest(end.VMID)
+		if !listed[g.VMID] && s.IsOff(g) && s.At.Sub(end.At) > taskListDelay {
+			listed[g.VMID] = true
+			all = append(all, g)
+		}
+	}
+
+	return all
+}
+
+// HasRunSinceBoot reports whether a crashed guest is known to have run since the last boot of its node.
+func (s State) HasRunSinceBoot(g pve.Guest) bool {
+	n, _ := s.Node(g.Node)
+	boot := s.At.Add(-n.UpFor())
+	if s.lastStarts[g.VMID].After(boot) {
+		return true
+	}
+
+	// No task has started the guest since the boot. If it never ran, the tracker has had it as missing since about the boot. So a clearly
+	// later time shows that it ran in between.
+	end, _ := lookup.First(s.Missing, func(end GuestEnd) bool { return end.VMID == g.VMID })
+	return end.At.After(boot.Add(guestStartupPeriod))
+}
+
+// A GuestEnd is the time at which a guest stopped without a task: it crashed, or was shut down from inside. For a guest without the option
+// "Start at boot", that can be on purpose.
+type GuestEnd struct {
+	VMID int       `json:"vmid"`
+	At   time.Time `json:"at"`
+}
+
+// EndedGuests returns when each guest in s.Ended or in the pager's Ended has stopped, by VMID. It omits guests that run again or have the
+// tag no-alert, and guests that stopped so recently that their stop task may not be listed yet.
+func (s State) EndedGuests() map[int]time.Time {
+	all := s.Ended
+	if s.Pager != nil {
+		all = slices.Concat(all, s.Pager.Ended)
+	}
+	ends := map[int]time.Time{}
+	for _, end := range all {
+		if g, _ := s.Guest(end.VMID); g.IsOff() && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskListDelay {
+			ends[end.VMID] = end.At
+		}
+	}
+	return ends
+}

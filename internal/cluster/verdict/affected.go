@@ -1,0 +1,115 @@
+package verdict
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// affectedGuests lists the guests in a critical state, such as those on a blocked storage. It leaves out a guest that one of the problems
+// names. It returns one problem for each state, the one with the most guests first.
+func affectedGuests(problems []cluster.Problem, guests []GuestCondition) (all []cluster.Problem) {
+	named := GuestsNamedBy(problems)
+	byState := map[string][]cluster.Guest{}
+	for _, g := range guests {
+		if g.Severity == cluster.Critical && !named[g.SID()] {
+			byState[g.Text] = append(byState[g.Text], cluster.GuestOf(g.Guest))
+		}
+	}
+
+	for _, state := range slices.Sorted(maps.Keys(byState)) {
+		text := "Affected (" + state + "): " + human.Count(len(byState[state]), "guest")
+		all = append(all, cluster.Problem{Severity: cluster.Critical, Text: text, Guests: byState[state]})
+	}
+	slices.SortStableFunc(all, func(a, b cluster.Problem) int { return len(b.Guests) - len(a.Guests) })
+	return all
+}
+
+// GuestsWithoutStorage returns the guests that run on Reader and have disks on a storage that does not work. A Ceph storage does not count
+// merely because the monitors do not answer, since a running guest needs only the OSDs.
+func GuestsWithoutStorage(s cluster.State) (all []pve.Guest) {
+	critical := criticalStorages(s)
+	networks := cephNetworkProblems(s)
+	if s.Ceph != nil && s.Ceph.Silent {
+		critical = slices.DeleteFunc(critical, func(c StorageCondition) bool { return c.InCeph() })
+	}
+	if len(critical) == 0 && len(networks) == 0 {
+		return nil
+	}
+
+	for _, g := range s.Running(s.Reader) {
+		disks, _ := diskCondition(s, g, critical)
+		if disks.Severity == cluster.Critical || cutOffCondition(s, g, networks).Severity == cluster.Critical {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph while the monitors do not answer. It is unknown whether these
+// guests work: they hang if an OSD is down too, and only the monitors report the state of the OSDs.
+func GuestsOnSilentCeph(s cluster.State) (all []pve.Guest) {
+	if s.Ceph == nil || !s.Ceph.Silent {
+		return nil
+	}
+
+	inCeph := slices.DeleteFunc(criticalStorages(s), func(c StorageCondition) bool { return !c.InCeph() })
+	for _, g := range s.Running(s.Reader) {
+		if disks, _ := diskCondition(s, g, inCeph); disks.Severity == cluster.Critical {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// watchdogResetDelay is the time from the last status of an HA agent until the watchdog has reset its node: the timeout of 60 s, plus one
+// round of the agent.
+const watchdogResetDelay = 70 * time.Second
+
+// GuestsBeforeReset returns the guests that run on a node whose watchdog is about to reset it, because it has no quorum.
+func GuestsBeforeReset(s cluster.State, node string) []pve.Guest {
+	agent, _ := lookup.First(s.Agents, func(l pve.HALRM) bool { return l.Node == node })
+	// An agent in maintenance mode closes its watchdog when its last HA guest has left, but keeps the state "maintenance". So that state
+	// does not show whether the watchdog is armed.
+	isCertain := agent.State != "" && agent.State != pve.LRMInMaintenance
+	isArmed := isCertain && agent.State.MayHaveWatchdog() && s.At.Sub(agent.Updated) < watchdogResetDelay
+	if !isArmed || !isKnownWithoutQuorum(s, node) {
+		return nil
+	}
+	return s.Running(node)
+}
+
+// isKnownWithoutQuorum reports whether a node is known to run without quorum. A node that Reader does not reach could also be off, or have
+// quorum with other nodes. So for such a node, the pager must report both that its exporter answers and that the cluster has lost quorum.
+func isKnownWithoutQuorum(s cluster.State, node string) bool {
+	if s.Quorate == nil || *s.Quorate {
+		return false
+	}
+	if n, _ := s.Node(node); n.Online || node == s.Reader {
+		return true
+	}
+
+	isOutage := func(a cluster.Alert) bool { return a.Code == cluster.ClusterQuorumLost && a.Firing }
+	return s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) && slices.ContainsFunc(s.Pager.Alerts, isOutage)
+}
+
+// resetProblems returns a problem for each node that is about to reset itself while it runs guests.
+func resetProblems(s cluster.State) (all []cluster.Problem) {
+	group := &cluster.NodeGroup{Nodes: "nodes reset themselves unless quorum returns", Guests: func(n int) string { return "their reset stops " + human.Count(n, "guest") }}
+	for _, n := range s.Nodes {
+		p := cluster.Problem{Code: cluster.ClusterQuorumLost, Severity: cluster.Critical, Subject: n.Name, Cause: quorumLost(), Group: group}
+		for _, g := range GuestsBeforeReset(s, n.Name) {
+			p.Guests = append(p.Guests, cluster.GuestOf(g))
+		}
+		if p.Guests != nil {
+			p.Text = n.Name + " resets itself unless quorum returns, which stops " + human.Count(len(p.Guests), "guest")
+			all = append(all, p)
+		}
+	}
+	return all
+}

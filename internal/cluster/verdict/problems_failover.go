@@ -1,0 +1,49 @@
+package verdict
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// failedFailoverFrom returns the lost node of an HA guest whose failover has failed, or "". The state error is a failure at once. For other
+// states, the alert decides whether they have lasted too long.
+func failedFailoverFrom(s cluster.State, v pve.HAService) string {
+	if v.Requested != pve.HARequestStarted {
+		return ""
+	}
+	if s.Pager != nil {
+		a, fires := lookup.First(s.Pager.Alerts, func(a cluster.Alert) bool {
+			return a.Code == cluster.HAFailoverFailed && a.Firing && a.Guest.ID == v.SID
+		})
+		if fires {
+			return a.Node
+		}
+	}
+
+	switch {
+	case v.State != pve.HAServiceError:
+		return ""
+	case s.LostWith != nil, s.Pager != nil: // the exporters have watched the guest, which is better evidence than one state
+		return s.LostWith[v.SID]
+	}
+	return pve.RecoveredFrom(*s.HA, v)
+}
+
+// asFailedFailover turns the problem of an HA guest that does not run into that of its failed failover from a node.
+func asFailedFailover(s cluster.State, p cluster.Problem, v pve.HAService, from string) cluster.Problem {
+	p.OtherAlerts = []cluster.Code{p.Code, cluster.HAFailoverSlow}
+	p.Code = cluster.HAFailoverFailed
+	p.Severity = cluster.Critical
+	if s.IsOffline(from) {
+		p.Cause = nodeDown(from)
+	}
+
+	p.Text = fmt.Sprintf("failover of %s from %s failed: it does not run on %s", haGuest(s, v), from, v.Node)
+	if v.State == pve.HAServiceError {
+		p.Text = fmt.Sprintf("failover of %s from %s failed: it is in state error on %s", haGuest(s, v), from, v.Node)
+	}
+	return p
+}

@@ -1,0 +1,47 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+func TestAFailedFailoverIsAnEffectOfItsLostNode(t *testing.T) {
+	const (
+		failed    = "\n  critical HAFailoverFailed: failover of vm:100 (web) from pve3 failed: "
+		inError   = failed + "it is in state error on pve1 (its start on pve1 failed, class of the error: storage)"
+		unrelated = "\ncritical HAServiceError: HA guest vm:100 (web) is in state error on pve1"
+	)
+	pager := &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.HAFailoverFailed, Severity: cluster.Critical, Node: "pve3", Guest: cluster.Guest{ID: "vm:100"}, Firing: true}}}
+	watched := map[string]string{"vm:100": "pve3"}
+
+	for name, tt := range map[string]struct {
+		state    pve.HAState
+		lostWith map[string]string
+		pager    *cluster.Pager
+		want     string
+	}{
+		"only the status of the lost LRM shows it": {state: "error", want: inError},
+		"the exporter has watched it":              {state: "error", lostWith: watched, want: inError},
+		"the guest has run since":                  {state: "error", lostWith: map[string]string{}, want: unrelated},
+		"HA still tries":                           {state: "started", lostWith: watched, want: "\nwarning GuestDown: HA guest vm:100"},
+		"HA has tried for too long":                {state: "started", pager: pager, want: failed + "it does not run on pve1"},
+	} {
+		s := named()
+		powerOff(&s, "pve3", 7*time.Minute)
+		s.HA.Nodes = []pve.HANode{{Name: "pve3", State: pve.HANodeUnknown}}
+		s.HA.LRMs[len(s.HA.LRMs)-1].Started = []string{"vm:100"}
+		s.HA.Services = []pve.HAService{{SID: "vm:100", Known: true, Node: "pve1", State: tt.state, Requested: pve.HARequestStarted}}
+		s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
+		s.GuestFailures = []cluster.GuestFailure{cluster.NewGuestFailure("qemu/100", "pve1", "storage", s.At)}
+		s.LostWith = tt.lostWith
+		s.Pager = tt.pager
+
+		if got := lines(s); !strings.Contains(got, tt.want) {
+			t.Errorf("%s: %s\nwant %s", name, got, tt.want)
+		}
+	}
+}

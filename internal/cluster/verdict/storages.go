@@ -1,0 +1,237 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// Limits from which a storage is a problem or a risk. The first two are those of the alerts StorageFull and StorageNearFull.
+const (
+	storageFull     = 0.98
+	storageNearFull = 0.9
+	cephNearFull    = 0.85                // the nearfull ratio of Ceph
+	growthHorizon   = 90 * 24 * time.Hour // a storage that is nearly full within this time is a risk
+	minHistory      = 7 * 24 * time.Hour  // a shorter history does not show how fast a storage grows
+)
+
+// A StorageCondition is the state of a storage. A shared storage has one condition for the whole cluster, whose Node is "".
+type StorageCondition struct {
+	cluster.Storage
+	Condition
+	code    cluster.Code    // of its problem or risk, "" if it has none of its own
+	missing []string        // online nodes on which it is not available
+	guests  []cluster.Guest // the guests that run on the nodes in missing and have disks on the storage
+}
+
+func (c StorageCondition) title() string {
+	if c.Node == "" {
+		return "storage " + c.Name
+	}
+	return "storage " + c.Name + " on " + c.Node
+}
+
+// StorageConditions returns the state of each storage, ordered by name and node. It ignores the reports of nodes that are offline or whose
+// pvestatd hangs.
+func StorageConditions(s cluster.State) (all []StorageCondition) {
+	type key struct{ name, node string }
+	reports := map[key][]cluster.Storage{}
+	for _, v := range s.Storages {
+		k := key{v.Name, v.Node}
+		if v.Shared {
+			k.node = ""
+		}
+		reports[k] = append(reports[k], v)
+	}
+	for k, of := range reports {
+		c := storageCondition(s, of)
+		c.Node = k.node
+		all = append(all, c)
+	}
+	slices.SortFunc(all, func(a, b StorageCondition) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node))
+	})
+	return all
+}
+
+// storageCondition judges what the nodes report about one storage.
+func storageCondition(s cluster.State, reports []cluster.Storage) StorageCondition {
+	first := reports[0]
+	c := StorageCondition{Storage: cluster.Storage{Name: first.Name, Type: first.Type, Content: first.Content, Shared: first.Shared}}
+
+	for _, v := range reports {
+		switch n, _ := s.Node(v.Node); {
+		case !n.Online || n.Silent:
+		case v.Available && v.UsageUnknown && c.Available:
+			// This report lacks the usage. Another node has already reported the storage as available, and its report may have the usage,
+			// so keep that one.
+		case v.Available:
+			c.Storage = v
+		default:
+			c.missing = append(c.missing, v.Node)
+		}
+	}
+
+	c.guests = guestsWithDisks(s, c.Storage, c.missing)
+	pool, poolIsBroken := brokenPoolOf(s, first)
+	pgsAreUnknown := s.Ceph == nil || s.Ceph.NoPGs
+	hasDisksOrBackups := c.HasGuestDisks() || strings.Contains(c.Content, "backup")
+	isLossWorse := c.guests != nil && c.HasFreeSpace() // some guests have lost the storage, and the others can still write
+
+	switch {
+	case poolIsBroken:
+		c.Condition = Condition{cluster.Critical, "pool " + pool.Name + " does not work"}
+	case c.InCeph() && s.Ceph != nil && s.Ceph.Silent:
+		c.Condition = Condition{silentCephProblem(s).Severity, "Ceph does not answer"}
+	case c.InCeph() && isIOBlocked(s.Ceph):
+		c.Condition = Condition{cluster.Critical, "I/O is blocked"}
+	case c.InCeph() && s.Ceph.HasCheck(cephhealth.OSDFull):
+		c.Condition = Condition{cluster.Critical, "writes are blocked"}
+	case !s.HasQuorum():
+		c.Condition = Condition{cluster.Unknown, "unknown"}
+	case !c.Shared && s.IsOffline(first.Node):
+		c.Condition = Condition{cluster.Warning, "node is offline"}
+	case c.UsedFraction() > storageFull && c.HasGuestDisks() && !isLossWorse:
+		c.code = cluster.StorageFull
+		c.Condition = Condition{cluster.Critical, "full"}
+	case c.missing != nil:
+		c.code = cluster.StorageUnavailable
+		c.Condition = Condition{cluster.Warning, "not available"}
+		if c.guests != nil {
+			c.code = cluster.GuestStorageLost
+			c.Severity = cluster.Critical
+		}
+		if c.Available {
+			c.Text += " on " + human.ShortList(c.missing)
+		}
+	case isInFullPool(s, first): // Proxmox VE does not show it yet
+		c.Condition = Condition{cluster.Critical, "full"}
+	case c.InCeph() && s.Ceph.HasCheck(cephhealth.PoolFull): // the health check does not name the pool
+		c.Condition = Condition{cluster.Warning, "a pool in Ceph is full"}
+	case !c.Available, c.InCeph() && pgsAreUnknown:
+		c.Condition = Condition{cluster.Unknown, "unknown"}
+	case c.UsedFraction() > storageNearFull && hasDisksOrBackups:
+		c.code = cluster.StorageNearFull
+		c.Condition = Condition{cluster.Warning, "nearly full"}
+	case c.UsageUnknown:
+		c.Condition = Condition{cluster.Unknown, "usage unknown"}
+	default:
+		c.Condition = Condition{cluster.OK, "available"}
+	}
+	return c
+}
+
+// storageProblems returns the problems of storages and root file systems that are full or not available.
+func storageProblems(s cluster.State) (all []cluster.Problem) {
+	for _, p := range storageFindings(s) {
+		if p.Code != cluster.StorageNearFull {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// storageFindings returns both the problems and the risks of storages and root file systems. The risks have the code StorageNearFull.
+func storageFindings(s cluster.State) (all []cluster.Problem) {
+	for _, c := range StorageConditions(s) {
+		n, _ := s.Node(c.Node)
+		p := cluster.Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), OtherSubjects: append(c.missing, c.Node), Object: c.Name}
+
+		switch {
+		case c.code == "":
+			continue
+		case c.code == cluster.StorageUnavailable:
+			p.Text = c.title() + " is " + c.Text
+		case c.code == cluster.GuestStorageLost:
+			guestsHave := human.Count(len(c.guests), "running guest") + human.Plural(len(c.guests), " has", " have")
+			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, guestsHave)
+			p.Guests = c.guests
+			p.Next = "such guests hang or get I/O errors, and HA does not move them"
+			p.OtherAlerts = []cluster.Code{cluster.StorageUnavailable}
+			if c.InCeph() {
+				p.OtherAlerts = append(p.OtherAlerts, cluster.CephNodeCutOff)
+			}
+		case c.Type == "dir" && c.Size == n.RootSize:
+			// A directory storage with the same size as the root file system lies on that file system. rootFindings reports it.
+			continue
+		default:
+			p.Text = fmt.Sprintf("%s is %s: %.0f %% of %s are used", c.title(), c.Text, 100*c.UsedFraction(), human.Size(c.Size))
+		}
+		if c.code == cluster.StorageFull {
+			p.Next = "guests stop when they write and no space is left"
+		}
+		all = append(all, p)
+	}
+
+	return append(all, rootFindings(s)...)
+}
+
+// rootFindings returns the problems and risks of root file systems that are full or nearly full.
+func rootFindings(s cluster.State) (all []cluster.Problem) {
+	for _, n := range s.Nodes {
+		use := s.RootOf(n).UsedFraction()
+		p := cluster.Problem{Code: cluster.StorageNearFull, Severity: cluster.Warning, Subject: n.Name, Object: cluster.RootStorage}
+		word := "nearly full"
+		if use > storageFull {
+			p.Code = cluster.StorageFull
+			p.Severity = cluster.Critical
+			word = "full"
+		}
+		p.Text = fmt.Sprintf("the root file system of %s is %s: %.0f %% of %s are used", n.Name, word, 100*use, human.Size(n.RootSize))
+		if n.Online && use > storageNearFull {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// growthRisks returns a risk if the storage is nearly full, or will be within growthHorizon at its past rate of growth.
+func growthRisks(g cluster.Growth) []cluster.Problem {
+	p := cluster.Problem{Code: cluster.StorageGrowth, Severity: cluster.Warning, Subject: "storage " + g.Storage, Object: g.Storage}
+	switch left, ok := fullIn(g.Times, g.Used, g.Size*cephNearFull); {
+	case !ok || left > growthHorizon:
+		return nil
+	case left <= 0:
+		p.Text = fmt.Sprintf("storage %s on Ceph is more than %.0f %% full", g.Storage, cephNearFull*100)
+	default:
+		p.Text = fmt.Sprintf("storage %s on Ceph will be %.0f %% full in %s, at the rate of the last weeks",
+			g.Storage, cephNearFull*100, human.Duration(left))
+	}
+	return []cluster.Problem{p}
+}
+
+// fullIn returns the time until the used bytes reach a limit, at the rate of their regression line. ok is false if the history is too
+// short, or if the line does not rise.
+func fullIn(times, used []float64, limit float64) (left time.Duration, ok bool) {
+	last := len(times) - 1
+	switch {
+	case last < 1:
+		return 0, false
+	case used[last] >= limit:
+		return 0, true
+	case times[last]-times[0] < minHistory.Seconds():
+		return 0, false
+	}
+
+	// Least squares, with the time as x and the used bytes as y.
+	var sumX, sumY, sumXX, sumXY float64
+	for i := range times {
+		x := times[i] - times[last]
+		sumX += x
+		sumY += used[i]
+		sumXX += x * x
+		sumXY += x * used[i]
+	}
+
+	n := float64(len(times))
+	rate := (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX) // bytes per second
+	seconds := (limit - used[last]) / rate
+	const century = 100 * 365 * 24 * 3600 // more does not fit into a time.Duration
+	return time.Duration(seconds) * time.Second, rate > 0 && seconds < century
+}

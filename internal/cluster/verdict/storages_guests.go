@@ -1,0 +1,123 @@
+package verdict
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+)
+
+// disksOn returns the storages with disks of a guest, and whether they are known.
+func disksOn(s cluster.State, g pve.Guest) (storages []string, known bool) {
+	if s.Failover == nil {
+		return nil, false
+	}
+	storages, known = s.Failover.DisksOn[g.ID()]
+	return storages, known
+}
+
+// guestsWithDisks returns the guests that run on these nodes and have disks on a storage. A guest whose disks are unknown is assumed to use
+// each RBD storage, as in the alert GuestStorageLost.
+func guestsWithDisks(s cluster.State, v cluster.Storage, nodes []string) (all []cluster.Guest) {
+	if len(nodes) == 0 {
+		return nil
+	}
+	for _, g := range s.Guests {
+		if !g.IsOn() || !slices.Contains(nodes, g.Node) {
+			continue
+		}
+		storages, known := disksOn(s, g)
+		isAssumed := !known && v.Type == "rbd"
+		if slices.Contains(storages, v.Name) || isAssumed {
+			all = append(all, cluster.GuestOf(g))
+		}
+	}
+	return all
+}
+
+// isInPool reports whether a storage is known to be in a local pool.
+func isInPool(s cluster.State, storage string, p cluster.LocalPool) bool {
+	if s.Failover == nil {
+		return false
+	}
+	switch config := s.Failover.Storages[storage]; config.Type {
+	case "zfspool":
+		pool, _, _ := strings.Cut(config.Pool, "/")
+		return p.ZFSState != "" && pool == p.Name
+	case "lvmthin":
+		return config.Rest["vgname"]+"/"+config.Rest["thinpool"] == p.Name
+	}
+	return false
+}
+
+// brokenPoolOf returns the ZFS pool or thin pool that holds a storage, if that pool is broken.
+func brokenPoolOf(s cluster.State, v cluster.Storage) (cluster.LocalPool, bool) {
+	return lookup.First(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == v.Node && isPoolBroken(p) && isInPool(s, v.Name, p) })
+}
+
+// isInFullPool reports whether a storage is in a ZFS pool or thin pool without space.
+func isInFullPool(s cluster.State, v cluster.Storage) bool {
+	return slices.ContainsFunc(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == v.Node && p.NoSpace && isInPool(s, v.Name, p) })
+}
+
+// guestsInPool returns the running guests that are known to have disks in a local pool.
+func guestsInPool(s cluster.State, p cluster.LocalPool) (all []cluster.Guest) {
+	for _, g := range s.Guests {
+		storages, _ := disksOn(s, g)
+		if g.Node == p.Node && g.IsOn() && slices.ContainsFunc(storages, func(name string) bool { return isInPool(s, name, p) }) {
+			all = append(all, cluster.GuestOf(g))
+		}
+	}
+	return all
+}
+
+// criticalStorages returns the storages that guests cannot use on at least one node. A storage above the limit of StorageFull is
+// critical too, but works until its space is used up.
+func criticalStorages(s cluster.State) []StorageCondition {
+	return slices.DeleteFunc(StorageConditions(s), func(c StorageCondition) bool {
+		stillWorks := c.code == cluster.StorageFull && c.HasFreeSpace()
+		return c.Severity != cluster.Critical || stillWorks
+	})
+}
+
+// diskCondition returns the state of a running guest whose disks do not work, or may not work. The second result is false for other guests.
+// critical is the result of criticalStorages.
+func diskCondition(s cluster.State, g pve.Guest, critical []StorageCondition) (Condition, bool) {
+	storages, known := disksOn(s, g)
+	for _, c := range critical {
+		isOnGuestsNode := c.Node == "" || c.Node == g.Node
+		affected := slices.Contains(storages, c.Name) && isOnGuestsNode
+		if c.code == cluster.GuestStorageLost {
+			affected = slices.Contains(c.guests, cluster.GuestOf(g))
+		}
+		if affected && c.InCeph() && g.Node != s.Reader && onlyReaderMayLackCeph(s) {
+			return Condition{cluster.Unknown, "unknown"}, true
+		}
+		if affected {
+			return Condition{cluster.Critical, "storage " + c.Name + ": " + c.Text}, true
+		}
+	}
+
+	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == g.Node && isPoolBroken(p) })
+	inCeph := func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }
+	mayUseBrokenPool := !known && onBrokenNode
+	mayUseFullPool := s.Ceph.HasCheck(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
+	if mayUseBrokenPool || mayUseFullPool {
+		return Condition{cluster.Unknown, "may hang"}, true
+	}
+	return Condition{}, false
+}
+
+// onlyReaderMayLackCeph reports whether Ceph is silent and Reader is known to be cut off from it. The other nodes may still reach Ceph.
+func onlyReaderMayLackCeph(s cluster.State) bool {
+	if s.Ceph == nil || !s.Ceph.Silent {
+		return false
+	}
+
+	isCutOff := func(a cluster.Alert) bool { return a.Code == cluster.CephNodeCutOff && a.Node == s.Reader }
+	hasAlert := s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, isCutOff)
+	return hasAlert || networkCauseOn(s, s.Reader, publicNetworkOnly).Code == cluster.CephNetworkDown
+}
