@@ -88,21 +88,6 @@ func (s State) LostAt(node string) time.Time {
 	return lrm.Updated
 }
 
-// StartOfLoss returns when a node has left the cluster, or zero. With a pager, it prefers the start time of the alerts, so that the status
-// and the messages show the same time.
-func (s State) StartOfLoss(node string) time.Time {
-	if s.Pager == nil {
-		return s.LostAt(node)
-	}
-
-	fromPager := absenceIn(s.Pager.Absences, node)
-	own := absenceIn(s.Absences, node)
-	if sawDeparture := own.How != ""; sawDeparture {
-		return cmp.Or(fromPager.Start, own.Since)
-	}
-	return fromPager.Start
-}
-
 const (
 	// lossPrecision is how long a node can still have run after the recorded time of its loss, which is the time of corosync's last token.
 	lossPrecision = 5 * time.Second
@@ -134,7 +119,7 @@ func (s State) LifeOf(node string) Life {
 // For a node that is only in corosync, it reports that nothing shows whether the node has booted since its guests were last seen.
 func (s State) HasOnlyOldSignsOfLife(node string) bool {
 	if s.IsOnlyInCorosync(node) {
-		return s.ContinuityOf(node) == ""
+		return s.Continuity[node] == ""
 	}
 
 	switch s.reportedLife(node) {
@@ -162,16 +147,14 @@ func (s State) HasOnlyOldSignsOfLife(node string) bool {
 // does not check their age.
 func (s State) reportedLife(node string) Life {
 	if s.IsOnlyInCorosync(node) {
-		return s.ContinuityOf(node).life()
+		return s.Continuity[node].life()
 	}
-	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
+	observed := s.Observed.absences[node]
+	if observed.wasReset {
 		return Reset
 	}
 	answer, _ := lookup.First(s.Answers, func(a Answer) bool { return a.Node == node })
-	if answer.API || answer.SSH {
-		return Alive
-	}
-	if s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) {
+	if answer.API || answer.SSH || observed.answers {
 		return Alive
 	}
 
@@ -185,33 +168,8 @@ func (s State) reportedLife(node string) Life {
 	return cmp.Or(a.Life, inCeph)
 }
 
-// AbsenceOf merges what this exporter and the pager report about an offline node. The pager combines the facts of all exporters, so its time
-// is preferred. That way, the status shows the same time whichever node it is read from.
-func (s State) AbsenceOf(node string) Absence {
-	own := absenceIn(s.Absences, node)
-	if s.Pager == nil {
-		return own
-	}
-
-	fromPager := absenceIn(s.Pager.Absences, node)
-	own.Since = cmp.Or(fromPager.Since, own.Since)
-	if own.Life != Alive {
-		own.Life = cmp.Or(fromPager.Life, own.Life)
-	}
-	return own
-}
-
 // WasShutDown reports whether an offline node was shut down or rebooted, and did not fail. It is false for a node that still runs, because
 // then only its corosync was stopped.
 func (s State) WasShutDown(node string) bool {
-	own := absenceIn(s.Absences, node)
-	var fromPager Absence
-	if s.Pager != nil {
-		fromPager = absenceIn(s.Pager.Absences, node)
-	}
-
-	if own.How == Failed || fromPager.How == Failed || s.LifeOf(node) == Alive {
-		return false
-	}
-	return own.How == ShutDown || fromPager.How == ShutDown
+	return s.AbsenceOf(node).How == ShutDown && s.LifeOf(node) != Alive
 }

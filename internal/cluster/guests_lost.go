@@ -34,16 +34,10 @@ func (s State) WithLostGuests() State {
 		seen[g.VMID] = g
 	}
 
-	ranAtLoss := map[int]bool{}    // according to the pager
-	witnessed := map[string]bool{} // nodes whose departure an exporter has seen, so that ranAtLoss has all their running guests
-	if s.Pager != nil {
-		for _, g := range slices.Concat(s.Pager.Ran, s.Pager.Lost) {
-			seen[g.VMID] = g
-			ranAtLoss[g.VMID] = true
-		}
-		for _, a := range s.Pager.Absences {
-			witnessed[a.Node] = a.How != ""
-		}
+	ranAtLoss := map[int]bool{}
+	for _, g := range s.Observed.ranAtLoss {
+		seen[g.VMID] = g
+		ranAtLoss[g.VMID] = true
 	}
 
 	s.Guests = slices.Clone(s.Guests)
@@ -55,16 +49,17 @@ func (s State) WithLostGuests() State {
 			continue
 		}
 
+		isWitnessed := s.Observed.absences[g.Node].isWitnessed
 		wasOff := known && !last.Ran
-		if witnessed[g.Node] {
+		if isWitnessed {
 			wasOff = !ranAtLoss[g.VMID]
 		}
 		switch {
-		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node): // the guest can have started after it was last seen
+		case !isWitnessed && !last.Ran && s.missedLossOf(g.Node): // the guest can have started after it was last seen
 			g.Status = NotSeenRunning
 		case wasOff:
 			g.Status = pve.StatusStopped
-		case !known && s.Pager != nil:
+		case !known && s.HasPager():
 			g.Status = NotSeenRunning
 		}
 	}

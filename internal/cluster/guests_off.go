@@ -89,15 +89,11 @@ type GuestEnd struct {
 	At   time.Time `json:"at"`
 }
 
-// EndedGuests returns when each guest in s.Ended or in the pager's Ended has stopped, by VMID. It omits guests that run again or have the
+// EndedGuests returns when each guest in s.Ended has stopped, by VMID. It omits guests that run again or have the
 // tag no-alert, and guests that stopped so recently that their stop task may not be listed yet.
 func (s State) EndedGuests() map[int]time.Time {
-	all := s.Ended
-	if s.Pager != nil {
-		all = slices.Concat(all, s.Pager.Ended)
-	}
 	ends := map[int]time.Time{}
-	for _, end := range all {
+	for _, end := range s.Ended {
 		if g, _ := s.Guest(end.VMID); g.IsOff() && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskListDelay {
 			ends[end.VMID] = end.At
 		}

@@ -35,11 +35,3 @@ type Sight struct {
 	MissedCeph   bool     `json:"missedCeph,omitempty"`
 	MissedQuorum bool     `json:"missedQuorum,omitempty"` // no node with quorum could be read
 }
-
-// SetPager adds what the pager reports.
-func (s *State) SetPager(p *Pager) {
-	s.Pager = p
-	if p != nil && s.Shutdown.IsZero() {
-		s.Shutdown = p.Shutdown
-	}
-}

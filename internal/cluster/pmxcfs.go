@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"slices"
-
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -33,14 +31,6 @@ func (s *State) SetVotes(v *pve.Votes) {
 func (s State) IsOnlyInCorosync(node string) bool {
 	n, _ := s.Node(node)
 	return n.OnlyInCorosync
-}
-
-// ContinuityOf prefers the report of the node's own exporter, which the pager has, to what Reader has seen.
-func (s State) ContinuityOf(node string) Continuity {
-	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
-		return WasOff
-	}
-	return s.Continuity[node]
 }
 
 // life returns the Life of a node that is only in corosync. Such a node always answers, so an answer says nothing about its guests.

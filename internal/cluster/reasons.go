@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -17,11 +16,7 @@ type Boot struct {
 
 // LastBoot returns the current boot of a node that is online.
 func (s State) LastBoot(n Node) (last Boot, known bool) {
-	all := s.Boots
-	if s.Pager != nil {
-		all = slices.Concat(all, s.Pager.Boots)
-	}
-	for _, b := range all {
+	for _, b := range s.Boots {
 		if b.Node == n.Name && b.At.After(last.At) {
 			last = b
 		}

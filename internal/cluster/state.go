@@ -19,8 +19,11 @@ type State struct {
 	HA       *pve.HA
 	Guests   []pve.Guest // ordered by VMID; empty, not nil, in a cluster without guests
 	Ceph     *Ceph
-	Pager    *Pager        // also nil if the cluster has no pager
 	Failover *pve.Failover // for the forecast: what each guest needs to start, and what each node provides
+
+	// SetPager sets the next two fields. Read Pager only to attach or show its alerts: its facts are merged into the state.
+	Pager    *Pager // also nil if the cluster has no pager
+	Observed Observed
 
 	Storages []Storage
 	Agents   []pve.HALRM // the last status of each HA agent (LRM), also without quorum; only in the exporter
@@ -46,11 +49,11 @@ type State struct {
 	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
 	Missing     []GuestEnd // guests with "Start at boot" that are off, although no task has stopped them
 
-	// Continuity has what happened to each node since it was last online. Only an exporter sets it.
+	// Continuity has what happened to each node since it was last online. It comes from the tracker and the pager.
 	Continuity map[string]Continuity
 
-	Boots         []Boot // in the exporter, Boots and GuestFailures cover only the node Reader
-	GuestFailures []GuestFailure
+	Boots         []Boot
+	GuestFailures []GuestFailure // in the exporter, only those of the node Reader; see AllGuestFailures
 	// LostWith has the lost node of each HA guest that has not run since that loss, by SID. Only an exporter sets it.
 	LostWith map[string]string
 

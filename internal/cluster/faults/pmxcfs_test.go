@@ -39,11 +39,12 @@ func TestGuestsOfANodeThatIsOnlyInCorosync(t *testing.T) {
 		n := newNode(t)
 		c.before(n)
 
-		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(true), Guests: n.guests, HA: &pve.HA{}, Pager: c.pager}
+		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(true), Guests: n.guests, HA: &pve.HA{}}
 		s.Nodes = []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2", Online: true}, {Name: "pve3"}}
 		s.SetVotes(&pve.Votes{Present: 3, Expected: 3, Majority: 2, Members: map[string]int{"pve1": 0, "pve2": 0, "pve3": 0}})
 		n.tracker.ObserveRing(n.now, n.ring)
 		n.tracker.Observe(Reading{State: s}).AddTo(&s)
+		s.SetPager(c.pager)
 
 		problems, _ := cluster.Sentences(verdict.Problems(s))
 		text := strings.Join(problems, "\n")

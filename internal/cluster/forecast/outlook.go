@@ -95,13 +95,13 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "HA tries to restart %s when the node is fenced, which fails unless Ceph works by then"}
 	case forecast.Outcome == MayNotStart, worst.hidden:
 		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
-	case forecast.Outcome != Starts && f.Pager != nil && slices.Contains(f.Pager.MayStayOff, v.SID):
+	case forecast.Outcome != Starts && slices.Contains(f.Observed.MayStayOff, v.SID):
 		// A command cannot read the configuration of a guest on a lost node through the API. The exporters read its file in /etc/pve, and
 		// the pager reports their forecast.
 		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "HA may not be able to restart %s: the status page shows why"}
 	}
 
-	if worst.unseen != "" && f.Pager == nil {
+	if worst.unseen != "" && !f.HasPager() {
 		// A path or device on the target was not read. Only the target's own exporter can check it, and without a pager its answer is not
 		// available here. So the sentence states the condition.
 		return Outlook{Outcome: Starts, Code: cluster.NodeDown, Next: "HA restarts %s when the node is fenced, if the next node has the same devices and paths"}
@@ -125,10 +125,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 // failoverBegan returns since when HA has been waiting for the lock of a lost node to expire, or zero. The cluster file system restarts the
 // timeout of its locks whenever a node joins or leaves, so a later change of the ring counts instead of the loss.
 func failoverBegan(s cluster.State, node string) time.Time {
-	changed := s.RingChanged
-	if s.Pager != nil {
-		changed = cmp.Or(s.Pager.RingChanged, changed)
-	}
+	changed := s.LastRingChange()
 	lost := s.LostAt(node)
 	if lost.IsZero() || lost.After(changed) {
 		return lost

@@ -93,9 +93,7 @@ func isKnownWithoutQuorum(s cluster.State, node string) bool {
 	if n, _ := s.Node(node); n.Online || node == s.Reader {
 		return true
 	}
-
-	isOutage := func(a cluster.Alert) bool { return a.Code == cluster.ClusterQuorumLost && a.Firing }
-	return s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) && slices.ContainsFunc(s.Pager.Alerts, isOutage)
+	return slices.Contains(s.Observed.WithoutQuorum, node)
 }
 
 // resetProblems returns a problem for each node that is about to reset itself while it runs guests.

@@ -270,3 +270,18 @@ func mayBeAbout(a cluster.Alert, object string) bool {
 	own := cmp.Or(a.Object, a.Detail)
 	return own == "" || object == "" || own == object
 }
+
+// worstAlert returns the most serious firing alert for which matches is true. It considers only warnings and critical alerts.
+func worstAlert(s cluster.State, matches func(cluster.Alert) bool) (worst cluster.Alert, fires bool) {
+	if s.Pager == nil {
+		return worst, false
+	}
+	for _, a := range s.Pager.Alerts {
+		isFirstWarning := a.Severity == cluster.Warning && !fires
+		isWorstSoFar := a.Severity == cluster.Critical || isFirstWarning
+		if a.Firing && isWorstSoFar && matches(a) {
+			worst, fires = a, true
+		}
+	}
+	return worst, fires
+}

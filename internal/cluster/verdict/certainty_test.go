@@ -50,7 +50,7 @@ func TestAGuestThatNoExporterSawRunningIsNotCountedAsLost(t *testing.T) {
 	powerOff(&s, "pve3", time.Hour)
 	s.Guests[1].Status = "unknown"
 	s.Guests[2].Status = "unknown"
-	s.Pager = &cluster.Pager{Ran: []cluster.LastSeen{{VMID: 104, Ran: true}}}
+	s.SetPager(&cluster.Pager{Ran: []cluster.LastSeen{{VMID: 104, Ran: true}}})
 	expectLines(t, s, "1 guest without HA may have been off before the loss: ct:105 (old)", "2 guests")
 }
 
@@ -85,7 +85,7 @@ func TestAnAlertWithoutCurrentDataIsOnlyTheLastKnownState(t *testing.T) {
 	} {
 		s := named()
 		alert := cluster.Alert{Code: "Any", Topic: topic, Node: "pve2", Severity: cluster.Critical, Summary: "It is broken", Since: s.At, Firing: true}
-		s.Pager = &cluster.Pager{Alerts: []cluster.Alert{alert}, Sight: cluster.Sight{MissedNodes: []string{"pve3"}}}
+		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{alert}, Sight: cluster.Sight{MissedNodes: []string{"pve3"}}})
 		expectLines(t, s, "critical Any: It is broken", "last known")
 		s.Pager.Sight = sight
 		expectLines(t, s, "critical Any: last known state: It is broken", "since")
@@ -94,16 +94,16 @@ func TestAnAlertWithoutCurrentDataIsOnlyTheLastKnownState(t *testing.T) {
 
 func TestTheStateOutweighsAnOldAlert(t *testing.T) {
 	s := named()
-	s.Pager = &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve2", Severity: cluster.Critical, Summary: "Node pve2 is down", Firing: true}}}
+	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve2", Severity: cluster.Critical, Summary: "Node pve2 is down", Firing: true}}})
 	expectLines(t, s, "warning NodeDown: pve2 is online, but the alert NodeDown has not ended yet", "is down")
 }
 
 func TestTheGuestsOfANodeThatAnswersThePagerAreNotCalledOff(t *testing.T) {
 	s := named()
 	powerOff(&s, "pve3", time.Minute)
-	s.Pager = &cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}}
+	s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}})
 	expectLines(t, s, "1 guest without HA may still run", "HA is off")
-	s.Pager.Sight.Reset = []string{"pve3"}
+	s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}, Reset: []string{"pve3"}}})
 	expectLines(t, s, "1 guest without HA is off", "may still run")
 }
 
@@ -136,7 +136,7 @@ func TestAnExporterThatMissedALossDoesNotTrustItsOldStatus(t *testing.T) {
 func TestANodeWithoutQuorumDoesNotCallItselfDown(t *testing.T) {
 	s := named()
 	s.Quorate = new(false)
-	s.Pager = &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve1", Summary: "Node pve1 went down"}}, Sight: cluster.Sight{MissedQuorum: true}}
+	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve1", Summary: "Node pve1 went down"}}, Sight: cluster.Sight{MissedQuorum: true}})
 	expectLines(t, s, "pve1 runs, but the alert NodeDown has not ended yet", "went down")
 }
 
@@ -155,9 +155,9 @@ func TestOneNodeWithMostVotesIsAMajority(t *testing.T) {
 func TestASignOfLifeMustBeNewerThanTheLoss(t *testing.T) {
 	for name, add := range map[string]func(*cluster.State){
 		"Ceph":     func(s *cluster.State) { s.Ceph.MonNodes = append(s.Ceph.MonNodes, "pve3") },
-		"a scrape": func(s *cluster.State) { s.Pager = &cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}} },
+		"a scrape": func(s *cluster.State) { s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}}) },
 		"a rule": func(s *cluster.State) {
-			s.Pager = &cluster.Pager{Absences: []cluster.Absence{{Node: "pve3", Life: cluster.Alive}}}
+			s.SetPager(&cluster.Pager{Absences: []cluster.Absence{{Node: "pve3", Life: cluster.Alive}}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

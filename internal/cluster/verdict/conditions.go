@@ -191,21 +191,6 @@ func LinkCondition(s cluster.State, l cluster.Link) Condition {
 	return Condition{cluster.OK, "up"}
 }
 
-// worstAlert returns the most serious firing alert for which matches is true. It considers only warnings and critical alerts.
-func worstAlert(s cluster.State, matches func(cluster.Alert) bool) (worst cluster.Alert, fires bool) {
-	if s.Pager == nil {
-		return worst, false
-	}
-	for _, a := range s.Pager.Alerts {
-		isFirstWarning := a.Severity == cluster.Warning && !fires
-		isWorstSoFar := a.Severity == cluster.Critical || isFirstWarning
-		if a.Firing && isWorstSoFar && matches(a) {
-			worst, fires = a, true
-		}
-	}
-	return worst, fires
-}
-
 // RootSeverity returns the severity of the problem or risk of a node's root file system, or "" if it has none.
 func (v Verdict) RootSeverity(node string) cluster.Severity {
 	isRoot := func(p cluster.Problem) bool { return p.Subject == node && p.Object == cluster.RootStorage }

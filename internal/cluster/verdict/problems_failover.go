@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -14,19 +13,14 @@ func failedFailoverFrom(s cluster.State, v pve.HAService) string {
 	if v.Requested != pve.HARequestStarted {
 		return ""
 	}
-	if s.Pager != nil {
-		a, fires := lookup.First(s.Pager.Alerts, func(a cluster.Alert) bool {
-			return a.Code == cluster.HAFailoverFailed && a.Firing && a.Guest.ID == v.SID
-		})
-		if fires {
-			return a.Node
-		}
+	if from, failed := s.Observed.FailedFailovers[v.SID]; failed {
+		return from
 	}
 
 	switch {
 	case v.State != pve.HAServiceError:
 		return ""
-	case s.LostWith != nil, s.Pager != nil: // the exporters have watched the guest, which is better evidence than one state
+	case s.LostWith != nil, s.HasPager(): // the exporters have watched the guest, which is better evidence than one state
 		return s.LostWith[v.SID]
 	}
 	return pve.RecoveredFrom(*s.HA, v)

@@ -38,7 +38,7 @@ func TestAFailedFailoverIsAnEffectOfItsLostNode(t *testing.T) {
 		s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
 		s.GuestFailures = []cluster.GuestFailure{cluster.NewGuestFailure("qemu/100", "pve1", "storage", s.At)}
 		s.LostWith = tt.lostWith
-		s.Pager = tt.pager
+		s.SetPager(tt.pager)
 
 		if got := lines(s); !strings.Contains(got, tt.want) {
 			t.Errorf("%s: %s\nwant %s", name, got, tt.want)

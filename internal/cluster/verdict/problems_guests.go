@@ -134,10 +134,7 @@ func endRisks(s cluster.State) (all []cluster.Problem) {
 
 // addGuestReasons appends the latest GuestFailure to the text of each problem that is about a single guest that does not run.
 func addGuestReasons(s cluster.State, problems []cluster.Problem) {
-	all := s.GuestFailures
-	if s.Pager != nil {
-		all = slices.Concat(all, s.Pager.Failures)
-	}
+	all := s.AllGuestFailures()
 	for i, p := range problems {
 		if !slices.Contains([]cluster.Code{cluster.GuestDown, cluster.GuestStillDown, cluster.HAServiceError, cluster.HAFailoverFailed, cluster.HAGuestNotAsRequested}, p.Code) {
 			continue

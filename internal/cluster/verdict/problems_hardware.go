@@ -18,12 +18,10 @@ func lostDiskOf(s cluster.State, o pve.OSD) string {
 	if d, found := lookup.First(s.Disks, func(d cluster.Disk) bool { return d.Lost && hasOSD(d.Node, d.Use) }); found {
 		return d.Object()
 	}
-	if s.Pager == nil {
-		return ""
-	}
-	// The exporter's state has only the disks of its own node. The alerts show the lost disks of the other nodes.
-	a, _ := lookup.First(s.Pager.Alerts, func(a cluster.Alert) bool { return a.Code == cluster.DiskLost && hasOSD(a.Node, a.DiskUse) })
-	return a.Object
+
+	// The exporter's state has only the disks of its own node in Disks.
+	d, _ := lookup.First(s.Observed.LostDisks, func(d cluster.LostDisk) bool { return hasOSD(d.Node, d.Use) })
+	return d.Object
 }
 
 // hardwareProblems returns the problems of lost disks, of degraded or broken local pools, and of exporters that fail to report their node.

@@ -63,14 +63,15 @@ func problemsOfCephNetwork(s cluster.State, name string) (all []cluster.Problem)
 	// The network counts as down everywhere if all nodes that report it are cut off. They must be at least two, and more than the nodes
 	// that report nothing.
 	isDownEverywhere := len(down) > 1 && len(down) == len(reports) && len(down) > silent
-	if isDownEverywhere || networkAlerts(s, cluster.CephNetworkOutage, name) != nil {
+	if isDownEverywhere || isObservedOutage(s, name) {
 		return []cluster.Problem{outageProblem(name, down)}
 	}
 
-	// The pager's alerts can name further nodes that are cut off. Add those too.
-	for _, a := range networkAlerts(s, cluster.CephNetworkDown, name) {
-		if !slices.ContainsFunc(down, func(n cluster.Network) bool { return n.Node == a.Node }) && !s.IsOffline(a.Node) {
-			down = append(down, cluster.Network{Node: a.Node, Name: name, Fault: a.Reason})
+	// An exporter reads only the networks of its own node. Add the other nodes that are cut off.
+	for _, d := range s.Observed.DownNetworks {
+		isListed := slices.ContainsFunc(down, func(n cluster.Network) bool { return n.Node == d.Node })
+		if d.Name == name && !isListed && !s.IsOffline(d.Node) {
+			down = append(down, cluster.Network{Node: d.Node, Name: name, Fault: d.Reason})
 		}
 	}
 
@@ -88,18 +89,11 @@ func problemsOfCephNetwork(s cluster.State, name string) (all []cluster.Problem)
 	return append(all, partialProblems(s, name, reports, down)...)
 }
 
-// networkAlerts returns the pager's alerts that have this code and are about this network. It leaves out those marked as Repaired. The
-// alerts can show more than s.Networks, because the pager sees all nodes and an exporter only its own.
-func networkAlerts(s cluster.State, code cluster.Code, network string) (all []cluster.Alert) {
-	if s.Pager == nil {
-		return nil
-	}
-	for _, a := range s.Pager.Alerts {
-		if a.Code == code && a.Network == network && !a.Repaired {
-			all = append(all, a)
-		}
-	}
-	return all
+// isObservedOutage reports whether the exporters of all nodes together show that a network is down everywhere.
+func isObservedOutage(s cluster.State, network string) bool {
+	return slices.ContainsFunc(s.Observed.DownNetworks, func(d cluster.DownNetwork) bool {
+		return d.Name == network && d.Everywhere
+	})
 }
 
 // whyCutOff returns why a node cannot use a Ceph network at all, or "". The reason is a fault of its ports, or that the probes to its peers
@@ -176,7 +170,9 @@ func isBadPath(s cluster.State, n cluster.Network, p cluster.NetworkPeer) bool {
 
 // hasCutOffAlert reports whether the pager says that a network of a node is down.
 func hasCutOffAlert(s cluster.State, node, network string) bool {
-	return slices.ContainsFunc(networkAlerts(s, cluster.CephNetworkDown, network), func(a cluster.Alert) bool { return a.Node == node && a.Firing })
+	return slices.ContainsFunc(s.Observed.DownNetworks, func(d cluster.DownNetwork) bool {
+		return d.Name == network && d.Node == node && d.HasLasted && !d.Everywhere
+	})
 }
 
 // hasNoLinkTo reports whether all corosync links from Reader to a node are down.

@@ -61,7 +61,7 @@ func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
 		{"the page of another node has the cause from the pager", func(s *cluster.State) {
 			cutOff(s)
 			s.Networks = s.Networks[:1]
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.CephNetworkDown, Node: "pve2", Network: cluster.CephPublicNetwork, Reason: "eno2 has no carrier", Firing: true}}}
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.CephNetworkDown, Node: "pve2", Network: cluster.CephPublicNetwork, Reason: "eno2 has no carrier", Firing: true}}})
 		}, pulled},
 		{"a driver hangs, and a disk fails elsewhere", func(s *cluster.State) {
 			cutOff(s)

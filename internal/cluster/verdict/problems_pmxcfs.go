@@ -10,14 +10,11 @@ import (
 // lacksClusterService reports whether pve-cluster is known not to work on a node that runs. If it hangs, the node stays online, and
 // other nodes have only the alert.
 func lacksClusterService(s cluster.State, n cluster.Node) bool {
-	isAboutNode := func(a cluster.Alert) bool {
-		return a.Code == cluster.NodeClusterServiceDown && a.Node == n.Name && a.Firing
-	}
 	switch {
 	case n.Name == s.Reader && slices.Contains(s.Down, cluster.ClusterService):
 		return true
-	case n.Online && s.Pager != nil:
-		return slices.ContainsFunc(s.Pager.Alerts, isAboutNode)
+	case n.Online && s.HasPager():
+		return slices.Contains(s.Observed.WithoutClusterService, n.Name)
 	}
 	return n.OnlyInCorosync
 }
@@ -39,7 +36,7 @@ func onlyInCorosyncProblem(n cluster.Node) cluster.Problem {
 // unstartedGuestProblems returns one problem for the stopped guests without HA on a node that may have booted without pve-cluster. Its
 // shutdown can have stopped them, and other nodes do not read which of them start at boot.
 func unstartedGuestProblems(s cluster.State, n cluster.Node) []cluster.Problem {
-	if !n.OnlyInCorosync || s.ContinuityOf(n.Name) == cluster.StayedInRing {
+	if !n.OnlyInCorosync || s.Continuity[n.Name] == cluster.StayedInRing {
 		return nil
 	}
 

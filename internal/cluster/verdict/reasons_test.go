@@ -27,7 +27,8 @@ func TestOnlyTheCurrentBootOfANodeIsShown(t *testing.T) {
 		"another node":              {fence, cluster.Node{Name: "pve2", Online: true, Uptime: 3590}, false},
 		"an unknown value":          {freeText, cluster.Node{Name: "pve1", Online: true, Uptime: 3590}, false},
 	} {
-		s := cluster.State{At: now, Pager: &cluster.Pager{Boots: []cluster.Boot{tt.boot}}, Nodes: []cluster.Node{tt.node}}
+		s := cluster.State{At: now, Nodes: []cluster.Node{tt.node}}
+		s.SetPager(&cluster.Pager{Boots: []cluster.Boot{tt.boot}})
 		if text := nodeSection(s).Lines[0].Text; strings.Contains(text, "last boot: reset by the HA watchdog") != tt.want {
 			t.Errorf("%s: %s", name, text)
 		}

@@ -117,7 +117,6 @@ func onlyReaderMayLackCeph(s cluster.State) bool {
 		return false
 	}
 
-	isCutOff := func(a cluster.Alert) bool { return a.Code == cluster.CephNodeCutOff && a.Node == s.Reader }
-	hasAlert := s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, isCutOff)
-	return hasAlert || networkCauseOn(s, s.Reader, publicNetworkOnly).Code == cluster.CephNetworkDown
+	isCutOff := slices.Contains(s.Observed.WithoutCeph, s.Reader)
+	return isCutOff || networkCauseOn(s, s.Reader, publicNetworkOnly).Code == cluster.CephNetworkDown
 }

@@ -80,7 +80,7 @@ warning StorageUnavailable: storage nas is not available on pve3
 		{"a node cannot reach Ceph, and the disks of its guests are unknown", func(s *cluster.State) {
 			s.Failover = nil
 			loseStorage(s, "rbd", "pve3")
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.CephNodeCutOff, Severity: cluster.Critical, Node: "pve3", Firing: true}}}
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.CephNodeCutOff, Severity: cluster.Critical, Node: "pve3", Firing: true}}})
 		}, `
 critical GuestStorageLost: storage rbd is not available on pve3, and 1 running guest has disks there: vm:104 (db); such guests hang or get I/O errors, and HA does not move them[CephNodeCutOff]
 - critical storage rbd: not available on pve3
@@ -227,7 +227,7 @@ func TestAnAlertJoinsOnlyTheProblemThatItIsAbout(t *testing.T) {
 		{cluster.Alert{Code: cluster.ZFSPoolDegraded, Node: "pve1", Detail: "tank"}, true},
 	} {
 		tt.alert.Severity = cluster.Warning
-		s.Pager = &cluster.Pager{Alerts: []cluster.Alert{tt.alert}}
+		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{tt.alert}})
 		if joins := len(Problems(s)) == own; joins != tt.joins {
 			t.Errorf("%+v:%s", tt.alert, lines(s))
 		}

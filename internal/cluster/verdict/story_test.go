@@ -83,15 +83,15 @@ the cluster does not survive the loss of pve1 or pve2`},
 		{"no reset is announced when its time is over", func(s *cluster.State) { loseQuorum(s, 2*time.Minute) }, quorum, true, noQuorum + notReached},
 		{"a warning has only its effects", func(s *cluster.State) {
 			stopOSD(s, 1)
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{hot}}
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{hot}})
 		}, cluster.Alert{Code: cluster.CephOSDDown, Severity: cluster.Warning, Node: "pve2", Daemon: "osd.1"}, false, `
 32 of 32 placement groups are degraded; Ceph has no place for a third copy until OSDs are back`},
-		{"an alert that the state does not show keeps its description", func(s *cluster.State) { s.Pager = &cluster.Pager{Alerts: []cluster.Alert{hot}} }, hot, false, ""},
-		{"and its guest is not listed again", func(s *cluster.State) { s.Pager = &cluster.Pager{Alerts: []cluster.Alert{stopped}} }, stopped, false, ""},
+		{"an alert that the state does not show keeps its description", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{hot}}) }, hot, false, ""},
+		{"and its guest is not listed again", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{stopped}}) }, stopped, false, ""},
 		{"an alert keeps its description if its fault is over", func(*cluster.State) {}, nodeDown, false, ""},
-		{"an end has other critical alerts, but no old backup", func(s *cluster.State) { s.Pager = &cluster.Pager{Alerts: []cluster.Alert{oldBackup, hot}} }, cluster.Alert{}, false, `
+		{"an end has other critical alerts, but no old backup", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{oldBackup, hot}}) }, cluster.Alert{}, false, `
 pve2 is too hot`},
-		{"and none that is silenced", func(s *cluster.State) { s.Pager = &cluster.Pager{Alerts: []cluster.Alert{silenced}} }, cluster.Alert{}, false, ""},
+		{"and none that is silenced", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{silenced}}) }, cluster.Alert{}, false, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := inCeph()
@@ -166,9 +166,9 @@ func TestOnlyANodeThatIsKnownToLackQuorumResetsItself(t *testing.T) {
 		want string
 	}{
 		{"it is not reached", func(*cluster.State) {}, "[]"},
-		{"it answers the pager, and can have quorum", func(s *cluster.State) { s.Pager = &cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}} }, "[]"},
+		{"it answers the pager, and can have quorum", func(s *cluster.State) { s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}}) }, "[]"},
 		{"no node that answers has quorum", func(s *cluster.State) {
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{outage}, Sight: cluster.Sight{Answering: []string{"pve3"}}}
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{outage}, Sight: cluster.Sight{Answering: []string{"pve3"}}})
 		}, "[vm:104 (db)]"},
 		{"its HA agent was in maintenance", func(s *cluster.State) {
 			s.Nodes[2].Online = true

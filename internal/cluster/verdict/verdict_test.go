@@ -131,10 +131,10 @@ warning CephOSDDown: osd.8 on pve2 is down
 `},
 		{"only the pager has the lost disk of an OSD", func(s *cluster.State) {
 			s.Ceph.OSDs[1].Up = false
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
 				{Code: cluster.DiskLost, Severity: cluster.Warning, Node: "pve2", Object: "S1", DiskUse: "osd.1", Summary: "Disk of osd.1 on pve2 is lost", Firing: true},
 				{Code: cluster.CephOSDDown, Severity: cluster.Warning, Node: "pve2", Daemon: "osd.1", Firing: true, Inhibited: true},
-			}}
+			}})
 		}, `
 warning DiskLost: Disk of osd.1 on pve2 is lost [alert DiskLost fires]
   warning CephOSDDown: osd.1 on pve2 is down
@@ -268,13 +268,13 @@ risk HAFailoverImpossible: if pve1 fails, these HA guests may not start on anoth
 			s.Ceph.Checks = []cluster.Check{{Code: "BLUEFS_SPILLOVER", Muted: true}}
 			s.Disks = []cluster.Disk{{Node: "pve1", Path: "/dev/sda", Failing: true}}
 			since := s.At.Add(-10 * time.Minute)
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
 				{Code: cluster.CephOSDDown, Severity: cluster.Warning, Daemon: "osd.1", Node: "pve2", Since: since, Firing: true, Silenced: true},
 				{Code: cluster.CephSlowOps, Severity: cluster.Warning, Summary: "only an effect", Since: since, Firing: true, Inhibited: true},
 				{Code: cluster.CephHealthWarning, Severity: cluster.Warning, Summary: "accepted", Since: since, Firing: true},
 				{Code: cluster.DiskFailing, Severity: cluster.Warning, Node: "pve1", Since: since, Firing: true},
 				{Code: cluster.VMPausedAfterMigration, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:104"}, Summary: "It is paused", Since: since, Firing: true},
-			}}
+			}})
 		}, `
 critical VMPausedAfterMigration: vm:104 (db): It is paused [for 10m 0s since 11:50:00, alert VMPausedAfterMigration fires]
 warning CephOSDDown: osd.1 on pve2 is down [for 10m 0s since 11:50:00, alert CephOSDDown is silenced]
@@ -323,7 +323,7 @@ func TestConditionsShowNothingGoodThatIsNotKnown(t *testing.T) {
 		{"no quorum", func(s *cluster.State) { s.Quorate = new(false) }, "unknown", "unknown"},
 		{"inactive placement groups", func(s *cluster.State) { s.Ceph.CountPGs("down", 1) }, "running", "I/O is blocked"},
 		{"an alert of another node", func(s *cluster.State) {
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.VMStoppedByError, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:104"}}}}
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.VMStoppedByError, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:104"}}}})
 		}, "stopped by an error", "available"},
 	} {
 		s := named()

@@ -82,7 +82,7 @@ func casesOfSize(nodes, guests int) []sizeCase {
 		{"corosync is cut between all nodes", func(s *cluster.State) {
 			s.Quorate = new(false)
 			s.HA = nil
-			s.Pager = &cluster.Pager{Alerts: []cluster.Alert{{Code: quorum.Code, Firing: true}}, Sight: cluster.Sight{Answering: s.NodeNames()}}
+			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: quorum.Code, Firing: true}}, Sight: cluster.Sight{Answering: s.NodeNames()}})
 			for i := 1; i < nodes; i++ {
 				s.Nodes[i].Online = false
 			}

@@ -6,6 +6,7 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -94,6 +95,20 @@ func TestEachJobOfTheTestsHasOnePlace(t *testing.T) {
 		}
 		if n := ownPolls(f); n != knownPolls[f.name] {
 			t.Errorf("%s has %d loops that poll, want %d: use testkit.Poll", f.name, n, knownPolls[f.name])
+		}
+	}
+}
+
+func TestThePagerIsReadOnlyToMergeItAndToAttachAlerts(t *testing.T) {
+	for _, f := range productFiles(t) {
+		mayRead := f.name == "internal/cluster/pager_merge.go" || strings.HasPrefix(f.name, "internal/cluster/verdict/alerts")
+		if !isIn(f.dir, "internal/cluster") || mayRead {
+			continue
+		}
+		for node := range ast.Preorder(f.ast) {
+			if field, ok := node.(*ast.SelectorExpr); ok && field.Sel.Name == "Pager" {
+				t.Errorf("%s reads the pager: let State.SetPager merge the fact", f.name)
+			}
 		}
 	}
 }
