@@ -88,7 +88,12 @@ func checkLoss(c *cluster.Ceph) (all []cluster.Problem) {
 	for _, k := range c.Checks {
 		if row := k.Definition(); row.Loss == cephhealth.LossUnsafe {
 			text := "Ceph reports " + k.Code + ": " + row.Text
-			all = append(all, cluster.Problem{Code: cluster.CephNotHealthy, Text: text, Fix: "`ceph health detail` shows more", Accept: k.Code})
+			all = append(all, cluster.Problem{
+				Code:   cluster.CephNotHealthy,
+				Text:   text,
+				Fix:    "`ceph health detail` shows more",
+				Accept: k.Code,
+			})
 		}
 	}
 	return all

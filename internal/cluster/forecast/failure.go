@@ -252,8 +252,13 @@ func PlannedLoss(s cluster.State, node string) Loss {
 	f := newForecaster(s)
 	for _, g := range f.guests([]string{node}) {
 		for _, i := range f.failedMoves(g) {
-			l.Reasons = append(l.Reasons, cluster.Problem{Code: cluster.HAFailoverImpossible, Subject: g.ID, Accept: cluster.AcceptFailover, Fix: i.Fix,
-				Text: fmt.Sprintf("HA cannot move %s to the node that it chooses: %s", g.Guest, i.Text)})
+			l.Reasons = append(l.Reasons, cluster.Problem{
+				Code:    cluster.HAFailoverImpossible,
+				Subject: g.ID,
+				Accept:  cluster.AcceptFailover,
+				Fix:     i.Fix,
+				Text:    fmt.Sprintf("HA cannot move %s to the node that it chooses: %s", g.Guest, i.Text),
+			})
 		}
 	}
 	if len(l.Reasons) > 0 {

@@ -82,6 +82,10 @@ func haLoss(s cluster.State, f Failure) []cluster.Problem {
 	if why == "" {
 		return nil
 	}
-	return []cluster.Problem{{Text: fmt.Sprintf("%s and would not restart the guests of %s", why, strings.Join(f.Nodes, ", ")),
-		Fix: "`ha-manager status` shows the state, and `ha-manager crm-command arm-ha` arms HA", Accept: cluster.AcceptHA, Code: cluster.HAWouldNotRestart}}
+	return []cluster.Problem{{
+		Text:   fmt.Sprintf("%s and would not restart the guests of %s", why, strings.Join(f.Nodes, ", ")),
+		Fix:    "`ha-manager status` shows the state, and `ha-manager crm-command arm-ha` arms HA",
+		Accept: cluster.AcceptHA,
+		Code:   cluster.HAWouldNotRestart,
+	}}
 }

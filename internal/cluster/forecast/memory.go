@@ -96,7 +96,12 @@ func MemoryObstacles(s cluster.State, guests []pve.Guest, except, fix string) []
 		}
 	}
 	if unknown := UnknownMemory(guests, targets...); unknown != "" {
-		return []cluster.Problem{{Text: unknown, Fix: "try again in a minute", Accept: cluster.AcceptMemory, Code: cluster.NotEnoughMemory}}
+		return []cluster.Problem{{
+			Text:   unknown,
+			Fix:    "try again in a minute",
+			Accept: cluster.AcceptMemory,
+			Code:   cluster.NotEnoughMemory,
+		}}
 	}
 
 	if len(left) == 0 {

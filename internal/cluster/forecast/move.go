@@ -85,7 +85,9 @@ func (i Issue) IsOfArchitecture() bool {
 func (f *forecaster) failedMoves(g Guest) (all []Issue) {
 	for _, node := range g.choices {
 		for _, i := range f.startOn(f.services[g.ID].guest, node).Obstacles {
-			nodeLacksSomething := slices.Contains([]cluster.Code{cluster.BridgeMissing, cluster.CPUMissing, cluster.QEMUTooOld, cluster.StorageMissing, cluster.HAAgentDown}, i.Code)
+			nodeLacksSomething := slices.Contains([]cluster.Code{
+				cluster.BridgeMissing, cluster.CPUMissing, cluster.QEMUTooOld, cluster.StorageMissing, cluster.HAAgentDown,
+			}, i.Code)
 			isSure := len(g.choices) == 1 || g.Outcome == StaysOff
 			isNew := !slices.ContainsFunc(all, func(have Issue) bool { return have.Code == i.Code })
 			surelyLacks := nodeLacksSomething && isSure

@@ -52,7 +52,12 @@ func flagRefusal(f cluster.OSDFlag) cluster.Problem {
 		command = "ceph osd unset-group " + f.Name + " " + f.Group
 	}
 
-	p := cluster.Problem{Code: cluster.HarmfulOSDFlag, Subject: "Ceph", Text: f.Sentence(), Fix: "remove it first with `" + command + "`"}
+	p := cluster.Problem{
+		Code:    cluster.HarmfulOSDFlag,
+		Subject: "Ceph",
+		Text:    f.Sentence(),
+		Fix:     "remove it first with `" + command + "`",
+	}
 	switch f.Effect {
 	case cephhealth.KeepsOSDsUp:
 		p.Text += ", so lost OSDs would count as up, and guests would hang"

@@ -80,38 +80,70 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 	case f.IsDisarmed():
 		return Outlook{Outcome: Disarmed, Code: cluster.HAFailoverDisarmed, Next: "nothing restarts %s while HA is disarmed"}
 	case v.IsUnlisted():
-		return Outlook{Outcome: OutcomeUnknown, Code: cluster.NodeDown, Next: "it is unknown whether HA restarts %s: check `ha-manager status`"}
+		return Outlook{
+			Outcome: OutcomeUnknown,
+			Code:    cluster.NodeDown,
+			Next:    "it is unknown whether HA restarts %s: check `ha-manager status`",
+		}
 	case v.State == pve.HAServiceFreeze:
 		return Outlook{Outcome: StaysOff, Code: cluster.HAServiceFrozenOnDeadNode, Next: "HA has frozen %s until the node is back"}
 	case v.State == pve.HAServiceRecovery:
-		return Outlook{Outcome: MayNotStart, Code: cluster.HARecoveryStuck, Next: "HA restarts %s as soon as an online node is allowed to take over"}
+		return Outlook{
+			Outcome: MayNotStart,
+			Code:    cluster.HARecoveryStuck,
+			Next:    "HA restarts %s as soon as an online node is allowed to take over",
+		}
 	case forecast.Outcome == StaysOff:
 		return Outlook{Outcome: StaysOff, Code: cluster.NodeDown, Next: "HA cannot start %s on another node: " + reason}
 	case managerStoppedBefore(f.State, v.Node):
 		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "nothing restarts %s before a node has become HA master"}
 	case !began.IsZero() && f.At.Sub(began) > FailoverLimit:
-		return Outlook{Outcome: MayNotStart, Code: cluster.HAFailoverSlow, Next: "HA should have restarted %s by now: check `ha-manager status`"}
+		return Outlook{
+			Outcome: MayNotStart,
+			Code:    cluster.HAFailoverSlow,
+			Next:    "HA should have restarted %s by now: check `ha-manager status`",
+		}
 	case f.cephMayBlockStart(v):
-		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "HA tries to restart %s when the node is fenced, which fails unless Ceph works by then"}
+		return Outlook{
+			Outcome: MayNotStart,
+			Code:    cluster.NodeDown,
+			Next:    "HA tries to restart %s when the node is fenced, which fails unless Ceph works by then",
+		}
 	case forecast.Outcome == MayNotStart, worst.hidden:
-		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
+		return Outlook{
+			Outcome: MayNotStart,
+			Code:    cluster.NodeDown,
+			Next:    "HA tries to restart %s when the node is fenced, which may fail: " + reason,
+		}
 	case forecast.Outcome != Starts && slices.Contains(f.Observed.MayStayOff, v.SID):
 		// A command cannot read the configuration of a guest on a lost node through the API. The exporters read its file in /etc/pve, and
 		// the pager reports their forecast.
-		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "HA may not be able to restart %s: the status page shows why"}
+		return Outlook{
+			Outcome: MayNotStart,
+			Code:    cluster.NodeDown,
+			Next:    "HA may not be able to restart %s: the status page shows why",
+		}
 	}
 
 	if worst.unseen != "" && !f.HasPager() {
 		// A path or device on the target was not read. Only the target's own exporter can check it, and without a pager its answer is not
 		// available here. So the sentence states the condition.
-		return Outlook{Outcome: Starts, Code: cluster.NodeDown, Next: "HA restarts %s when the node is fenced, if the next node has the same devices and paths"}
+		return Outlook{
+			Outcome: Starts,
+			Code:    cluster.NodeDown,
+			Next:    "HA restarts %s when the node is fenced, if the next node has the same devices and paths",
+		}
 	}
 	if f.IsOnlyInCorosync(v.Node) {
 		// The timeout of its lock follows pmxcfs, so the changes of the ring do not give the time.
 		return Outlook{Outcome: Starts, Code: cluster.NodeDown, Next: "HA restarts %s when the node is fenced"}
 	}
 	if began.IsZero() {
-		return Outlook{Outcome: Starts, Code: cluster.NodeDown, Next: "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"}
+		return Outlook{
+			Outcome: Starts,
+			Code:    cluster.NodeDown,
+			Next:    "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss",
+		}
 	}
 
 	o := Outlook{Outcome: Starts, Restart: restartAt(f.State, v, began), Code: cluster.NodeDown}

@@ -85,7 +85,9 @@ func FailoverRisks(s cluster.State, losses []Loss) (all []cluster.Problem) {
 			if !isRisk {
 				continue
 			}
-			i := slices.IndexFunc(all[first:], func(have cluster.Problem) bool { return have.Text == p.Text && have.Accepted == p.Accepted })
+			i := slices.IndexFunc(all[first:], func(have cluster.Problem) bool {
+				return have.Text == p.Text && have.Accepted == p.Accepted
+			})
 			if i < 0 {
 				all = append(all, p)
 			} else {
@@ -132,10 +134,15 @@ func RebuildRisks(s cluster.State) (all []cluster.Problem) {
 		if r.Loss == crush.OSDDomain {
 			lost = "an OSD"
 		}
-		all = append(all, cluster.Problem{Code: cluster.CephRebuildImpossible, Severity: cluster.Warning, Subject: r.Subject(), Object: r.Subject(),
+		all = append(all, cluster.Problem{
+			Code:     cluster.CephRebuildImpossible,
+			Severity: cluster.Warning,
+			Subject:  r.Subject(),
+			Object:   r.Subject(),
 			Text: fmt.Sprintf("Ceph cannot rebuild the copies of %s: OSDs of class %s would be %.0f %% full, and it stops at %.0f %%",
 				lost, r.Subject(), 100*r.Fill, 100*r.Limit),
-			Fix: "add OSDs of this class, or delete data"})
+			Fix: "add OSDs of this class, or delete data",
+		})
 	}
 	return all
 }

@@ -98,9 +98,17 @@ func isKnownWithoutQuorum(s cluster.State, node string) bool {
 
 // resetProblems returns a problem for each node that is about to reset itself while it runs guests.
 func resetProblems(s cluster.State) (all []cluster.Problem) {
-	group := &cluster.NodeGroup{Nodes: "nodes reset themselves unless quorum returns", Guests: func(n int) string { return "their reset stops " + human.Count(n, "guest") }}
+	group := &cluster.NodeGroup{Nodes: "nodes reset themselves unless quorum returns", Guests: func(n int) string {
+		return "their reset stops " + human.Count(n, "guest")
+	}}
 	for _, n := range s.Nodes {
-		p := cluster.Problem{Code: cluster.ClusterQuorumLost, Severity: cluster.Critical, Subject: n.Name, Cause: quorumLost(), Group: group}
+		p := cluster.Problem{
+			Code:     cluster.ClusterQuorumLost,
+			Severity: cluster.Critical,
+			Subject:  n.Name,
+			Cause:    quorumLost(),
+			Group:    group,
+		}
 		for _, g := range GuestsBeforeReset(s, n.Name) {
 			p.Guests = append(p.Guests, cluster.GuestOf(g))
 		}

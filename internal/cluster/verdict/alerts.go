@@ -116,7 +116,12 @@ func withAlerts(s cluster.State, v Verdict) Verdict {
 	v.Problems = append(v.Problems, unnamedGuestProblems(s, v.Problems)...)
 	if s.Pager.Broken != "" {
 		text := "whether alerts are sent or silenced: " + s.Pager.Broken
-		v.Problems = append(v.Problems, cluster.Problem{Code: cluster.NotRead, Severity: cluster.Unknown, Subject: string(cluster.PartPager), Text: text})
+		v.Problems = append(v.Problems, cluster.Problem{
+			Code:     cluster.NotRead,
+			Severity: cluster.Unknown,
+			Subject:  string(cluster.PartPager),
+			Text:     text,
+		})
 	}
 	return v
 }
@@ -145,14 +150,25 @@ func unnamedGuestProblems(s cluster.State, problems []cluster.Problem) (all []cl
 			unseen = append(unseen, cluster.GuestOf(g))
 			continue
 		}
-		p := cluster.Problem{Code: cluster.GuestDown, Severity: cluster.Warning, Subject: g.SID(), Guests: []cluster.Guest{cluster.GuestOf(g)}}
+		p := cluster.Problem{
+			Code:     cluster.GuestDown,
+			Severity: cluster.Warning,
+			Subject:  g.SID(),
+			Guests:   []cluster.Guest{cluster.GuestOf(g)},
+		}
 		p.Text = cluster.GuestOf(g).String() + " does not run" // the pager does not report why
 		all = append(all, p)
 	}
 
 	if unseen != nil {
 		text := human.Count(len(unseen), "guest") + " may still be off"
-		all = append(all, cluster.Problem{Code: cluster.GuestDown, Severity: cluster.Warning, Subject: "cluster", Text: text, Guests: unseen})
+		all = append(all, cluster.Problem{
+			Code:     cluster.GuestDown,
+			Severity: cluster.Warning,
+			Subject:  "cluster",
+			Text:     text,
+			Guests:   unseen,
+		})
 	}
 	return all
 }

@@ -16,9 +16,21 @@ func flagProblems(s cluster.State) (all []cluster.Problem) {
 		switch {
 		case f.Effect == cephhealth.StopsIO:
 			text := "guests cannot read or write: " + f.Sentence()
-			all = append(all, cluster.Problem{Code: cluster.CephIOPaused, Severity: cluster.Critical, Subject: "Ceph", Cause: afterShutdown(s), Text: text})
+			all = append(all, cluster.Problem{
+				Code:     cluster.CephIOPaused,
+				Severity: cluster.Critical,
+				Subject:  "Ceph",
+				Cause:    afterShutdown(s),
+				Text:     text,
+			})
 		case harms && !slices.Contains(s.Ceph.Codes(), checkOfFlag(f)):
-			all = append(all, cluster.Problem{Code: cluster.CephFlagsLeftSet, Severity: cluster.Warning, Subject: "Ceph", Text: f.Sentence(), Object: flagObject(f)})
+			all = append(all, cluster.Problem{
+				Code:     cluster.CephFlagsLeftSet,
+				Severity: cluster.Warning,
+				Subject:  "Ceph",
+				Text:     f.Sentence(),
+				Object:   flagObject(f),
+			})
 		}
 	}
 	return all

@@ -77,7 +77,13 @@ func monitorProblems(s cluster.State) (all []cluster.Problem) {
 		name := "mon." + m.Name
 		text := "Ceph monitor " + name + " is not in quorum"
 		cause := cmp.Or(causeOn(s, m.Node), networkCauseOn(s, m.Node, publicNetworkOnly))
-		all = append(all, cluster.Problem{Code: cluster.CephMonDown, Severity: cluster.Warning, Subject: name, Cause: cause, Text: text})
+		all = append(all, cluster.Problem{
+			Code:     cluster.CephMonDown,
+			Severity: cluster.Warning,
+			Subject:  name,
+			Cause:    cause,
+			Text:     text,
+		})
 	}
 	return all
 }
@@ -107,7 +113,12 @@ func osdProblems(s cluster.State) (all []cluster.Problem) {
 func osdProblem(s cluster.State, node, disk string, osds []pve.OSD) cluster.Problem {
 	slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
 
-	p := cluster.Problem{Code: cluster.CephOSDDown, Severity: cluster.Warning, Subject: cmp.Or(node, "Ceph"), OtherAlerts: []cluster.Code{cluster.CephOSDHostDown}}
+	p := cluster.Problem{
+		Code:        cluster.CephOSDDown,
+		Severity:    cluster.Warning,
+		Subject:     cmp.Or(node, "Ceph"),
+		OtherAlerts: []cluster.Code{cluster.CephOSDHostDown},
+	}
 	p.Cause = cmp.Or(causeOn(s, node), networkCauseOn(s, node, bothCephNetworks))
 	for _, o := range osds {
 		p.OtherSubjects = append(p.OtherSubjects, pve.OSDID(o.ID).String())
@@ -192,8 +203,13 @@ func isIOBlocked(c *cluster.Ceph) bool {
 func pgProblems(s cluster.State, daemons []cluster.Problem) (all []cluster.Problem) {
 	c := s.Ceph
 	if hasTooFewOSDs(c) {
-		all = append(all, cluster.Problem{Code: cluster.CephPGsInactive, Severity: cluster.Critical, Subject: "Ceph", Next: "guests hang until enough OSDs are back",
-			Text: "guests cannot read or write: OSDs are down on more hosts than a pool in Ceph can lose"})
+		all = append(all, cluster.Problem{
+			Code:     cluster.CephPGsInactive,
+			Severity: cluster.Critical,
+			Subject:  "Ceph",
+			Next:     "guests hang until enough OSDs are back",
+			Text:     "guests cannot read or write: OSDs are down on more hosts than a pool in Ceph can lose",
+		})
 	}
 
 	switch blocked := c.BlockedPGs(); {

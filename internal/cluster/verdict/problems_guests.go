@@ -24,7 +24,13 @@ func guestProblems(s cluster.State) (all []cluster.Problem) {
 	}
 
 	for _, g := range s.CrashedGuests() {
-		p := cluster.Problem{Code: cluster.GuestDown, Severity: cluster.Critical, Subject: g.SID(), Guests: []cluster.Guest{cluster.GuestOf(g)}, OtherAlerts: []cluster.Code{cluster.GuestStillDown}}
+		p := cluster.Problem{
+			Code:        cluster.GuestDown,
+			Severity:    cluster.Critical,
+			Subject:     g.SID(),
+			Guests:      []cluster.Guest{cluster.GuestOf(g)},
+			OtherAlerts: []cluster.Code{cluster.GuestStillDown},
+		}
 		p.Text = g.String() + " does not run"
 		if s.HasRunSinceBoot(g) { // otherwise the shutdown of its node may have stopped it
 			p.Text = g.String() + " does not run, although no task has stopped it"
@@ -45,7 +51,13 @@ func guestProblems(s cluster.State) (all []cluster.Problem) {
 // lostGuestProblems returns one problem for the guests without HA on an offline node. It omits those that were, or may have been, off
 // before the loss.
 func lostGuestProblems(s cluster.State, node string) []cluster.Problem {
-	p := cluster.Problem{Code: cluster.NodeDown, Severity: cluster.Critical, Subject: node, Cause: nodeDown(node), OtherAlerts: []cluster.Code{cluster.GuestDown, cluster.GuestStillDown}}
+	p := cluster.Problem{
+		Code:        cluster.NodeDown,
+		Severity:    cluster.Critical,
+		Subject:     node,
+		Cause:       nodeDown(node),
+		OtherAlerts: []cluster.Code{cluster.GuestDown, cluster.GuestStillDown},
+	}
 	for _, g := range s.Guests {
 		if g.Node == node && g.Status != cluster.NotSeenRunning && !g.Template && !g.IsOff() && !s.UnderHA(g) {
 			p.Guests = append(p.Guests, cluster.GuestOf(g))

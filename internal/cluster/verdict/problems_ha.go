@@ -21,7 +21,13 @@ func haProblems(s cluster.State) []cluster.Problem {
 	all = append(all, managerProblems(s)...)
 	for _, v := range s.HA.Services {
 		if v.IsUnlisted() {
-			all = append(all, cluster.Problem{Code: cluster.NotRead, Severity: cluster.Unknown, Subject: v.SID, Guests: []cluster.Guest{haGuest(s, v)}, Text: s.UnlistedHAState(v)})
+			all = append(all, cluster.Problem{
+				Code:     cluster.NotRead,
+				Severity: cluster.Unknown,
+				Subject:  v.SID,
+				Guests:   []cluster.Guest{haGuest(s, v)},
+				Text:     s.UnlistedHAState(v),
+			})
 			continue
 		}
 
@@ -31,7 +37,13 @@ func haProblems(s cluster.State) []cluster.Problem {
 		}
 
 		g := haGuest(s, v)
-		p := cluster.Problem{Code: cluster.HAGuestNotAsRequested, Severity: cluster.Warning, Subject: v.SID, Guests: []cluster.Guest{g}, Cause: causeOn(s, v.Node)}
+		p := cluster.Problem{
+			Code:     cluster.HAGuestNotAsRequested,
+			Severity: cluster.Warning,
+			Subject:  v.SID,
+			Guests:   []cluster.Guest{g},
+			Cause:    causeOn(s, v.Node),
+		}
 		p.Text = fmt.Sprintf("HA guest %s %s", g, what)
 		switch {
 		case v.State == pve.HAServiceError:
@@ -117,8 +129,16 @@ func failoverProblems(s cluster.State) (all []cluster.Problem) {
 		i := slices.IndexFunc(all, func(p cluster.Problem) bool { return p.Subject == v.Node && p.Next == o.Next })
 		if i < 0 {
 			i = len(all)
-			all = append(all, cluster.Problem{Code: o.Code, Severity: cluster.Critical, Subject: v.Node, Cause: nodeDown(v.Node), Next: o.Next})
-			all[i].OtherAlerts = []cluster.Code{cluster.HAFailoverSlow, cluster.HAFailoverFailed, cluster.HAFenceNotConfirmed, cluster.GuestDown}
+			all = append(all, cluster.Problem{
+				Code:     o.Code,
+				Severity: cluster.Critical,
+				Subject:  v.Node,
+				Cause:    nodeDown(v.Node),
+				Next:     o.Next,
+			})
+			all[i].OtherAlerts = []cluster.Code{
+				cluster.HAFailoverSlow, cluster.HAFailoverFailed, cluster.HAFenceNotConfirmed, cluster.GuestDown,
+			}
 		}
 		all[i].Guests = append(all[i].Guests, haGuest(s, v))
 	}

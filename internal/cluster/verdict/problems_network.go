@@ -76,7 +76,11 @@ func problemsOfCephNetwork(s cluster.State, name string) (all []cluster.Problem)
 	}
 
 	for _, n := range down {
-		p := cluster.Problem{Code: cluster.CephNetworkDown, Subject: n.Node, Text: cluster.CephNetworkName(name) + " of " + n.Node + " is down"}
+		p := cluster.Problem{
+			Code:    cluster.CephNetworkDown,
+			Subject: n.Node,
+			Text:    cluster.CephNetworkName(name) + " of " + n.Node + " is down",
+		}
 		if n.Fault != "" {
 			p.Text += ": " + n.Fault
 		}
@@ -254,7 +258,11 @@ func partialProblems(s cluster.State, name string, reports, down []cluster.Netwo
 	if paths == nil {
 		return nil
 	}
-	return []cluster.Problem{{Code: cluster.CephNetworkPartial, Subject: "Ceph", Text: "on " + cluster.CephNetworkName(name) + ", " + strings.Join(paths, ", ")}}
+	return []cluster.Problem{{
+		Code:    cluster.CephNetworkPartial,
+		Subject: "Ceph",
+		Text:    "on " + cluster.CephNetworkName(name) + ", " + strings.Join(paths, ", "),
+	}}
 }
 
 // The values of needsOnlyPublic in networkCauseOn.
@@ -285,7 +293,13 @@ func mtuProblems(s cluster.State, worse []cluster.Problem) (all []cluster.Proble
 		isOfCeph := n.Name == cluster.CephPublicNetwork || n.Name == cluster.CephClusterNetwork
 		if !isOfCeph && n.MTUFault != "" {
 			text := fmt.Sprintf("the MTU of %s on the network %s is wrong: %s", n.Node, n.Name, n.MTUFault)
-			all = append(all, cluster.Problem{Code: cluster.NetworkPortMTUWrong, Severity: cluster.Warning, Subject: n.Node, Text: text, Object: n.Name})
+			all = append(all, cluster.Problem{
+				Code:     cluster.NetworkPortMTUWrong,
+				Severity: cluster.Warning,
+				Subject:  n.Node,
+				Text:     text,
+				Object:   n.Name,
+			})
 		}
 		if !isOfCeph || s.IsOffline(n.Node) {
 			continue

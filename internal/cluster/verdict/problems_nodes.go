@@ -81,7 +81,12 @@ func qdeviceProblems(s cluster.State) []cluster.Problem {
 		return nil
 	}
 
-	p := cluster.Problem{Code: cluster.CorosyncQdeviceLost, Severity: cluster.Warning, Subject: "quorum", Text: "the quorum device does not vote"}
+	p := cluster.Problem{
+		Code:     cluster.CorosyncQdeviceLost,
+		Severity: cluster.Warning,
+		Subject:  "quorum",
+		Text:     "the quorum device does not vote",
+	}
 	// v.Without() with no lost nodes gives the current votes. Its NoDevice has the members that lack the vote of the quorum device.
 	switch without := v.Without().NoDevice; {
 	case len(without) > 0 && len(without) < len(v.Members):
@@ -211,7 +216,13 @@ func unreachedProblems(s cluster.State) (all []cluster.Problem) {
 	}
 	for _, n := range s.Nodes {
 		if !n.Online && GuestsBeforeReset(s, n.Name) == nil {
-			p := cluster.Problem{Code: cluster.NodeDown, Severity: cluster.Critical, Subject: n.Name, Cause: quorumLost(), Text: n.Name + " is not reached"}
+			p := cluster.Problem{
+				Code:     cluster.NodeDown,
+				Severity: cluster.Critical,
+				Subject:  n.Name,
+				Cause:    quorumLost(),
+				Text:     n.Name + " is not reached",
+			}
 			all = append(all, withUnknownGuests(s, p))
 		}
 	}
@@ -237,7 +248,9 @@ func withUnknownGuests(s cluster.State, p cluster.Problem) cluster.Problem {
 		state = inUnknownState
 	}
 
-	p.Group = &cluster.NodeGroup{Nodes: nodes, Guests: func(n int) string { return fmt.Sprintf("%s there %s", human.Count(n, "guest"), state(n)) }}
+	p.Group = &cluster.NodeGroup{Nodes: nodes, Guests: func(n int) string {
+		return fmt.Sprintf("%s there %s", human.Count(n, "guest"), state(n))
+	}}
 	if n := len(p.Guests); n > 0 {
 		p.Text += ", and " + p.Group.Guests(n)
 	}

@@ -27,7 +27,13 @@ func diskName(d cluster.Disk) string {
 // DiskRisks returns what is wrong with the disk.
 func DiskRisks(d cluster.Disk) (all []cluster.Problem) {
 	add := func(code cluster.Code, what string) {
-		all = append(all, cluster.Problem{Code: code, Severity: cluster.Warning, Subject: d.Node, Text: diskName(d) + " " + what, Object: d.Object()})
+		all = append(all, cluster.Problem{
+			Code:     code,
+			Severity: cluster.Warning,
+			Subject:  d.Node,
+			Text:     diskName(d) + " " + what,
+			Object:   d.Object(),
+		})
 	}
 	if d.Failing {
 		add(cluster.DiskFailing, "is failing according to SMART; replace it")
@@ -70,7 +76,13 @@ func ownRisks(s cluster.State) (all []cluster.Problem) {
 	for _, p := range s.LocalPools {
 		if p.ThinMetadata > thinNearFull && !hasBadMetadata(p) {
 			text := fmt.Sprintf("the metadata of thin pool %s on %s is %.0f %% full", p.Name, p.Node, 100*p.ThinMetadata)
-			all = append(all, cluster.Problem{Code: cluster.ThinPoolMetadataNearFull, Severity: cluster.Warning, Subject: p.Node, Text: text, Object: p.Name})
+			all = append(all, cluster.Problem{
+				Code:     cluster.ThinPoolMetadataNearFull,
+				Severity: cluster.Warning,
+				Subject:  p.Node,
+				Text:     text,
+				Object:   p.Name,
+			})
 		}
 	}
 	return append(all, growthRisks(s.Growth)...)
@@ -126,7 +138,13 @@ func poolRisks(s cluster.State) (all []cluster.Problem) {
 // UndeliveredRisk returns the risk that a receiver gets no alerts.
 func UndeliveredRisk(u cluster.Undelivered) cluster.Problem {
 	text := u.Node + " cannot send alerts to " + u.To
-	return cluster.Problem{Code: cluster.AlertsNotDelivered, Severity: cluster.Warning, Subject: u.Node, Text: text, Object: receiverObject(u)}
+	return cluster.Problem{
+		Code:     cluster.AlertsNotDelivered,
+		Severity: cluster.Warning,
+		Subject:  u.Node,
+		Text:     text,
+		Object:   receiverObject(u),
+	}
 }
 
 // lockRisks returns a risk for each running guest whose lock was left behind by a task.

@@ -264,7 +264,9 @@ func cephSection(s cluster.State) Section {
 	c.Severity = cluster.Worst(c.Severity, countSeverity(ceph.Up, ceph.Num), countSeverity(len(ceph.Quorum), ceph.Monitors))
 	if blocked := ceph.BlockedPGs(); blocked > 0 {
 		c.Severity = cluster.Critical
-		c.Lines = append(c.Lines, Line{cluster.Critical, "inactive", human.Count(blocked, "placement group") + ": guests cannot read or write"})
+		c.Lines = append(c.Lines, Line{
+			cluster.Critical, "inactive", human.Count(blocked, "placement group") + ": guests cannot read or write",
+		})
 	}
 	if ceph.ToRecover > 0 {
 		c.Lines = append(c.Lines, recoveryLine(ceph))
@@ -343,7 +345,9 @@ func lossSection(losses []forecast.Loss) Section {
 	}
 
 	if more := len(c.Lines) - maxLossLines; more > 0 {
-		c.Lines = append(c.Lines[:maxLossLines], Line{cluster.Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more)})
+		c.Lines = append(c.Lines[:maxLossLines], Line{
+			cluster.Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more),
+		})
 	}
 	return c
 }

@@ -141,7 +141,13 @@ func storageProblems(s cluster.State) (all []cluster.Problem) {
 func storageFindings(s cluster.State) (all []cluster.Problem) {
 	for _, c := range StorageConditions(s) {
 		n, _ := s.Node(c.Node)
-		p := cluster.Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), OtherSubjects: append(c.missing, c.Node), Object: c.Name}
+		p := cluster.Problem{
+			Code:          c.code,
+			Severity:      c.Severity,
+			Subject:       c.title(),
+			OtherSubjects: append(c.missing, c.Node),
+			Object:        c.Name,
+		}
 
 		switch {
 		case c.code == "":

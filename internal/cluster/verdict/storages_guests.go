@@ -55,12 +55,16 @@ func isInPool(s cluster.State, storage string, p cluster.LocalPool) bool {
 
 // brokenPoolOf returns the ZFS pool or thin pool that holds a storage, if that pool is broken.
 func brokenPoolOf(s cluster.State, v cluster.Storage) (cluster.LocalPool, bool) {
-	return lookup.First(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == v.Node && isPoolBroken(p) && isInPool(s, v.Name, p) })
+	return lookup.First(s.LocalPools, func(p cluster.LocalPool) bool {
+		return p.Node == v.Node && isPoolBroken(p) && isInPool(s, v.Name, p)
+	})
 }
 
 // isInFullPool reports whether a storage is in a ZFS pool or thin pool without space.
 func isInFullPool(s cluster.State, v cluster.Storage) bool {
-	return slices.ContainsFunc(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == v.Node && p.NoSpace && isInPool(s, v.Name, p) })
+	return slices.ContainsFunc(s.LocalPools, func(p cluster.LocalPool) bool {
+		return p.Node == v.Node && p.NoSpace && isInPool(s, v.Name, p)
+	})
 }
 
 // guestsInPool returns the running guests that are known to have disks in a local pool.

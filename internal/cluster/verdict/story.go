@@ -63,7 +63,9 @@ func StoryOf(s cluster.State, about cluster.Alert) Story {
 
 	story.Explains = own != nil && !lacksGuestsOf(s, about)
 
-	titleHasHang := slices.Contains([]cluster.Code{cluster.CephPGsInactive, cluster.CephNodeCutOff, cluster.GuestStorageLost}, about.Code)
+	titleHasHang := slices.Contains([]cluster.Code{
+		cluster.CephPGsInactive, cluster.CephNodeCutOff, cluster.GuestStorageLost,
+	}, about.Code)
 	story.GuestsHang = affected != nil && slices.ContainsFunc(listed, blocksDisks) && !titleHasHang
 	return story
 }

@@ -50,7 +50,12 @@ func sumUp(g *cluster.NodeGroup, alike []cluster.Problem, guests []cluster.Guest
 		return []cluster.Problem{nodes}
 	}
 
-	effect := cluster.Problem{Severity: cluster.Critical, Cause: cmp.Or(nodes.Cause, nodes.AsCause()), Text: g.Guests(len(guests)), Guests: guests}
+	effect := cluster.Problem{
+		Severity: cluster.Critical,
+		Cause:    cmp.Or(nodes.Cause, nodes.AsCause()),
+		Text:     g.Guests(len(guests)),
+		Guests:   guests,
+	}
 	return []cluster.Problem{nodes, effect}
 }
 
@@ -69,7 +74,9 @@ func groupOfflineNodes(all []cluster.Problem) (out []cluster.Problem) {
 		return slices.ContainsFunc(others, func(p cluster.Problem) bool { return p.AsCause() == c })
 	}
 	isTheirEffect := func(p cluster.Problem) bool { return isOther(p.Cause) }
-	group := cluster.NodeGroup{Nodes: "more nodes are offline", Guests: func(n int) string { return "their loss affects " + human.Count(n, "guest") }}
+	group := cluster.NodeGroup{Nodes: "more nodes are offline", Guests: func(n int) string {
+		return "their loss affects " + human.Count(n, "guest")
+	}}
 
 	for _, p := range all {
 		switch {

@@ -42,7 +42,8 @@ func onlyLasting(s cluster.State, all []cluster.Problem, guests []GuestCondition
 // A guest that does not run needs none: after a boot, its problem is new, although it has been off since the fault began.
 func hasLasted(p cluster.Problem, now time.Time) bool {
 	passing := []cluster.Code{
-		cluster.CephHealthWarning, cluster.CephMonDown, cluster.CephMonitorsUnreachable, cluster.CephNoActiveMgr, cluster.CephOSDDown, cluster.CephPGsDegraded, cluster.CephPGsInactive, cluster.CephSlowOps,
+		cluster.CephHealthWarning, cluster.CephMonDown, cluster.CephMonitorsUnreachable, cluster.CephNoActiveMgr,
+		cluster.CephOSDDown, cluster.CephPGsDegraded, cluster.CephPGsInactive, cluster.CephSlowOps,
 		cluster.CorosyncLinkDown, cluster.CorosyncQdeviceLost, cluster.HAManagerDead, cluster.HANoMaster,
 		cluster.NodeLossNotTolerated, cluster.NodeStatusUnknown, cluster.QuorateSourceDown, cluster.StorageUnavailable,
 	}
