@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	proxmox "github.com/luthermonson/go-proxmox"
+
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
@@ -380,10 +382,7 @@ func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, erro
 }
 
 // Hosts is the file /etc/hosts of a node, as the API returns it.
-type Hosts struct {
-	Data   string `json:"data"`
-	Digest string `json:"digest"`
-}
+type Hosts proxmox.NodeHosts
 
 // UnmarshalJSON rejects an unexpected null, which json.Unmarshal would read as an empty value (see pve.UnmarshalStrict).
 func (h *Hosts) UnmarshalJSON(text []byte) error { return pve.UnmarshalStrict(text, h) }

@@ -21,12 +21,8 @@ import (
 // The library go-proxmox builds the requests and unpacks the replies. Its log is switched off, because it would contain passwords. The
 // library sends through our transport, which logs in, checks certificates, repeats reads and limits the size of replies.
 //
-// Most typed calls of go-proxmox are not used, for these reasons:
-//   - Its types for guests, HA, users and the cluster status lack fields, or fail if a number is missing or has another form.
-//   - Its types for configuration objects lose the properties that they do not know.
-//   - Its method Version writes to the client, so it is not safe for concurrent use.
-//   - Its Task.Wait cannot use the clock of the tests.
-//   - Provisioning and operations must also work over SSH, with pvesh.
+// Most requests use Do, not the typed calls of the library, because provisioning and operations must also work over
+// SSH, with pvesh. The design document lists the types of the library that we use, and what the others lack.
 type Client struct {
 	transport *transport
 	library   *proxmox.Client

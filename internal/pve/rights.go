@@ -65,12 +65,11 @@ func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 		return time.Time{}, nil
 	}
 
-	var account struct {
-		Tokens map[string]Token `json:"tokens"`
-	}
+	// The library's own call for a user would panic on a reply without data.
+	var account proxmox.User
 	err = c.Get(ctx, "/access/users/"+url.PathEscape(user), &account)
-	if expire := account.Tokens[name].Expire.V; expire > 0 {
-		return time.Unix(expire, 0), err
+	if expire := account.Tokens[name].Expire; expire > 0 {
+		return time.Unix(int64(expire), 0), err
 	}
 	return time.Time{}, err
 }

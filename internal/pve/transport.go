@@ -17,7 +17,7 @@ import (
 )
 
 // A transport is the http.RoundTripper of a Client. It chooses the endpoint and logs in. It returns only successful replies, with their
-// body already in memory. Any other reply becomes an *Error, because go-proxmox would take 404, 502, 503 and 595 to 599 for successes.
+// body already in memory. Any other reply becomes an *Error, whose Kind decides whether a read is repeated.
 type transport struct {
 	base      context.Context // ends when the Client is closed
 	cancel    context.CancelFunc

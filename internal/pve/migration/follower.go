@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	proxmox "github.com/luthermonson/go-proxmox"
+
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -206,12 +208,9 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 
 // compareClocks measures the offset of the clock of the node that writes the log. Until that succeeds, the offset is taken as 0.
 func (f *Follower) compareClocks(ctx context.Context, node string, log *taskLog) {
-	type nodeTime struct {
-		Time pve.Int `json:"time"`
-	}
-	clock, err := pve.Read[nodeTime](ctx, f.API(node), pve.NodePath(node, "time"))
-	if err == nil && clock.Time.Known {
-		log.clockOffset = pve.UnixTime(clock.Time).Sub(f.Now())
+	clock, err := pve.Read[proxmox.NodeTime](ctx, f.API(node), pve.NodePath(node, "time"))
+	if err == nil && clock.Time > 0 { // 0 if the reply has no time
+		log.clockOffset = time.Unix(clock.Time, 0).Sub(f.Now())
 		log.hasClockOffset = true
 	}
 }
