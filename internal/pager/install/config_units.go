@@ -131,6 +131,8 @@ func (c Config) alertmanagerService(self Node) []byte {
 		"# An alert can end while no pager runs. With the old log of messages, its next start would count as sent.",
 		"ExecStartPre=/bin/rm -f /var/lib/quorate-alertmanager/nflog",
 		"ExecStart=/usr/bin/prometheus-alertmanager --config.file="+pager.Dir+"/alertmanager.yml --web.listen-address="+pager.Local(pager.AlertmanagerPort)+
+			// Alertmanager saves its silences only at this interval, by default 15 minutes. A reset of all pagers loses the newer ones.
+			" --data.maintenance-interval=30s"+
 			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip,
 		"ExecReload=/bin/kill -HUP $MAINPID")
 }
