@@ -135,6 +135,14 @@ soak-fuzz:
 
 soak-vm: test-vm
 
+# Outside internal/test, a name that begins with TestVM is about a guest, and needs no virtual machine.
+VMPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestVM' ./internal/test)))
+
+test-vm: needs-root ## test on a real kernel in a virtual machine, whose disks, pools and ports fail (docs/dev/vm.md)
+	@.ci/deps build vm
+	@$(TIED) internal/test/vm/image.sh programs zfs >/dev/null
+	QUORATE_VM=1 $(TIED) $(SELECT) -vet=off -count=1 -p 1 -v -timeout 2h -run '^TestVM' $(VMPACKAGES)
+
 # With the race detector, these would take hours.
 SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|SingleFaults|StoredPlans)
 

@@ -134,3 +134,21 @@ func TestChaosGivesItsListToTheTest(t *testing.T) {
 		t.Errorf("go test takes -list for itself, unless it follows -args:\n%s", command)
 	}
 }
+
+// make passes a phony target that has no rule.
+func TestEachStageOfSoakRunsSomethingEachWeek(t *testing.T) {
+	weekly := strings.Split(strings.Join(findInFiles(t, `part: \[(.*)\]`, ".github/workflows/soak.yml"), ""), ", ")
+	parts := findInFiles(t, `soak-([a-z]+)`, "Makefile")
+	if len(parts) == 0 {
+		t.Fatal("make soak has no stage")
+	}
+
+	for _, part := range parts {
+		if !slices.Contains(weekly, part) {
+			t.Errorf("the parts in .github/workflows/soak.yml lack %s", part)
+		}
+		if commandsOf(t, "--silent", "soak-"+part) == "" {
+			t.Errorf("make soak-%s does nothing", part)
+		}
+	}
+}

@@ -11,12 +11,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fuzz, tests, kill, repeat]
+        part: [fuzz, vm, tests, kill, repeat]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     container:
       image: golang:1.26-bookworm
       options: --privileged --init # the tests start real daemons in network namespaces, and leave orphans
+      volumes:
+        - /var/cache/quorate # the image of the VM is built with overlayfs, which cannot write to the container's own overlayfs
     steps:
       - uses: actions/checkout@v5
         with:
