@@ -114,13 +114,14 @@ func TestMessagesAndRulesNamePagesAndHeadingsThatExist(t *testing.T) {
 func linesAboutDocs(t *testing.T) map[string]string {
 	t.Helper()
 	root := os.DirFS("../..")
-	source := regexp.MustCompile(`(\.(go|ya?ml|json|html|tmpl|service)|Makefile|Dockerfile)$`)
+	source := regexp.MustCompile(`(\.(go|ya?ml|json|html|tmpl|service|mk)|Makefile|Dockerfile)$`)
 	all := map[string]string{}
 	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
 		}
-		ignored := strings.HasPrefix(name, ".") || slices.Contains([]string{"bin", "dist", "vendor", "testdata"}, entry.Name())
+		hidden := strings.HasPrefix(name, ".") && name != ".ci"
+		ignored := hidden || slices.Contains([]string{"bin", "dist", "vendor", "testdata"}, entry.Name())
 		if entry.IsDir() && ignored {
 			return fs.SkipDir
 		}
