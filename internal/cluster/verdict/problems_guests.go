@@ -146,9 +146,13 @@ func endRisks(s cluster.State) (all []cluster.Problem) {
 
 // addGuestReasons appends the latest GuestFailure to the text of each problem that is about a single guest that does not run.
 func addGuestReasons(s cluster.State, problems []cluster.Problem) {
+	aboutOneGuest := []cluster.Code{
+		cluster.GuestDown, cluster.GuestStillDown, cluster.HAServiceError, cluster.HAFailoverFailed, cluster.HAGuestNotAsRequested,
+	}
+
 	all := s.AllGuestFailures()
 	for i, p := range problems {
-		if !slices.Contains([]cluster.Code{cluster.GuestDown, cluster.GuestStillDown, cluster.HAServiceError, cluster.HAFailoverFailed, cluster.HAGuestNotAsRequested}, p.Code) {
+		if !slices.Contains(aboutOneGuest, p.Code) {
 			continue
 		}
 		g, _ := s.GuestByID(p.Subject)

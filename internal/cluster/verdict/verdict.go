@@ -112,10 +112,14 @@ func soleCause(causes []cluster.Cause) cluster.Cause {
 // rank returns the sort key of a problem; the lowest is listed first. The order is: what stops guests and does not end by itself, other
 // critical problems, warnings, unknown values and information, accepted risks.
 func rank(p cluster.Problem) int {
+	neverEndsAlone := []cluster.Code{
+		cluster.ClusterQuorumLost, cluster.CephPGsInactive, cluster.HAServiceError, cluster.HAFailoverFailed,
+	}
+
 	switch {
 	case p.Accepted:
 		return 4
-	case p.Severity == cluster.Critical && slices.Contains([]cluster.Code{cluster.ClusterQuorumLost, cluster.CephPGsInactive, cluster.HAServiceError, cluster.HAFailoverFailed}, p.Code):
+	case p.Severity == cluster.Critical && slices.Contains(neverEndsAlone, p.Code):
 		return 0
 	case p.Severity == cluster.Critical:
 		return 1
