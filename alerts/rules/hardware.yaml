@@ -160,10 +160,6 @@ groups:
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1h]))
           - last_over_time(quorate:disk_errors:min1w[2h])
 
-      # The exporter keeps this count for a week, also across a reboot.
-      - record: quorate:disk_io_errors
-        expr: label_replace(label_replace(quorate_disk_io_errors{job=~"proxmox|ceph|quorate-ceph"} > 0, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
-
       # A few damaged transfers happen when a disk is connected. The first operand has only the labels.
       - alert: DiskErrors
         expr: |-
@@ -181,8 +177,8 @@ groups:
           or max without (instance, job, disk) (
             quorate:disk_alert{alertname="DiskErrors", type="io"}
             unless on (cluster, node, disk)
-            (quorate:disk_state{state=~"ok|asleep|no_data|virtual"} unless on (cluster, node, disk) quorate:disk_io_errors)
-            or on (cluster, node, disk) label_replace(quorate:disk_io_errors, "type", "io", "", "")
+            (quorate:disk_state{state=~"ok|asleep|no_data|virtual"} unless on (cluster, node, disk) label_replace(label_replace(quorate_disk_io_errors{job=~"proxmox|ceph|quorate-ceph"} > 0, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)"))
+            or on (cluster, node, disk) label_replace(label_replace(label_replace(quorate_disk_io_errors{job=~"proxmox|ceph|quorate-ceph"} > 0, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)"), "type", "io", "", "")
           )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         labels:

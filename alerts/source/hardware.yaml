@@ -5,6 +5,10 @@ macros:
     parameters: [SERIES]
     text: label_replace(label_replace(SERIES, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
 
+  # The exporter keeps this count for a week, also across a reboot.
+  - name: disks_with_io_errors
+    text: $with_label_disk(quorate_disk_io_errors > 0)
+
   - name: disk
     text: Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }}
 
@@ -179,10 +183,6 @@ groups:
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors[1h]))
           - last_over_time(quorate:disk_errors:min1w[2h])
 
-      # The exporter keeps this count for a week, also across a reboot.
-      - record: quorate:disk_io_errors
-        expr: $with_label_disk(quorate_disk_io_errors > 0)
-
       # A few damaged transfers happen when a disk is connected. The first operand has only the labels.
       - alert: DiskErrors
         expr: |
@@ -200,8 +200,8 @@ groups:
           or max without (instance, job, disk) (
             quorate:disk_alert{alertname="DiskErrors", type="io"}
             unless on (cluster, node, disk)
-            (quorate:disk_state{state=~"ok|asleep|no_data|virtual"} unless on (cluster, node, disk) quorate:disk_io_errors)
-            or on (cluster, node, disk) label_replace(quorate:disk_io_errors, "type", "io", "", "")
+            (quorate:disk_state{state=~"ok|asleep|no_data|virtual"} unless on (cluster, node, disk) $disks_with_io_errors())
+            or on (cluster, node, disk) label_replace($disks_with_io_errors(), "type", "io", "", "")
           )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         severity: warning

@@ -17,7 +17,6 @@ tests:
             exp_annotations:
               summary: The root file system of pve1 is read-only or has errors
               description: Programs on pve1 may not start, and Proxmox VE may be unable to manage its guests. The boot disk may have failed.
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RootFileSystemFailed.md
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="RootFileSystemFailed"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="RootFileSystemFailed"})', eval_time: 21m, exp_samples: []}
@@ -30,6 +29,13 @@ tests:
       - {series: 'quorate_disk_io_errors{job="proxmox",instance="pve1:9921",node="pve1",device="sda",path="/dev/sda",use="md array md0",serial="A",model="M"}', values: '0 2x14 stale'}
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9921",node="pve1",device="sdb",path="/dev/sdb",use="md array md0",serial="A",model="M",state="ok"}', values: '_x25 1x15'}
       - {series: 'quorate_disk_io_errors{job="proxmox",instance="pve1:9921",node="pve1",device="sdb",path="/dev/sdb",use="md array md0",serial="A",model="M"}', values: '_x25 2x9 0x5'}
+    alert_rule_test:
+      - alertname: DiskErrors
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {node: pve1, device: sda, path: /dev/sda, use: md array md0, serial: A, model: M, type: io, severity: warning, subject: hardware}
+            exp_annotations:
+              description: Reads or writes have failed in the last week. The cause is the disk, its cable or its controller.
     promql_expr_test:
       - {expr: 'count by (device, type) (ALERTS{alertname="DiskErrors", alertstate="firing"})', eval_time: 10m, exp_samples: []}
       - {expr: 'count by (device, type) (ALERTS{alertname="DiskErrors", alertstate="firing"})', eval_time: 11m, exp_samples: [{labels: '{device="sda", type="io"}', value: 1}]}

@@ -32,7 +32,7 @@ func parts() map[string][]part {
 		"quorate-ha": {{name: "failovers", rules: []string{
 			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover*", "HAFailoverLate",
 		}}},
-		"quorate-disks": {{name: "wear", rules: []string{"quorate:disk_wear:*"}}},
+		"quorate-disks": {{name: "wear", rules: []string{"quorate:disk_wear:*", "quorate:root_filesystem_failed*"}}},
 		// The rules that lead to CephNetworkOutage and CephNetworkDown stay in the original group.
 		"quorate-network": {
 			{name: "paths", rules: []string{
