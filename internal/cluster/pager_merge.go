@@ -44,7 +44,7 @@ type mergedAbsence struct {
 }
 
 // SetPager merges what the pager reports into the state. p can be nil, and is not changed. Call it once, after the tracker
-// has added its facts.
+// has added its facts: later changes of p or of s.Absences are not merged.
 func (s *State) SetPager(p *Pager) {
 	s.Pager = p
 	if p == nil {

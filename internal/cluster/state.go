@@ -43,7 +43,7 @@ type State struct {
 	Shutdown   time.Time                   // when `quorate shutdown` began; zero once the guests have been started again
 	Unread     map[Part]error              // why parts could not be read
 
-	// The next fields come from the exporter's memory of faults (faults.Tracker).
+	// The next fields come from the exporter's memory of faults (faults.Tracker). SetPager adds to Ended.
 	Absences    []Absence
 	RingChanged time.Time  // when a node last joined or left the corosync ring
 	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
@@ -52,7 +52,7 @@ type State struct {
 	// Continuity has what happened to each node since it was last online. It comes from the tracker and the pager.
 	Continuity map[string]Continuity
 
-	Boots         []Boot
+	Boots         []Boot         // in the exporter, only that of the node Reader until SetPager adds the others
 	GuestFailures []GuestFailure // in the exporter, only those of the node Reader; see AllGuestFailures
 	// LostWith has the lost node of each HA guest that has not run since that loss, by SID. Only an exporter sets it.
 	LostWith map[string]string

@@ -32,7 +32,7 @@ func worse(a, b Outcome) Outcome {
 // Words returns the outcome for people.
 func (o Outcome) Words() string { return strings.ReplaceAll(string(o), "-", " ") }
 
-// A Guest says what happens to a guest if its node fails.
+// A Guest is the forecast for one guest: what happens to it if its node fails.
 type Guest struct {
 	cluster.Guest
 	Node    string  `json:"node"`

@@ -27,7 +27,7 @@ const (
 	Disarmed  Outcome = "disarmed"
 )
 
-// An Outlook is what HA will do with a guest whose node is already lost. A Guest is about a loss that has not happened.
+// An Outlook is what HA will do with a guest whose node is already lost. For a future loss, see type Guest.
 type Outlook struct {
 	Outcome Outcome
 	Restart time.Time // when the guest is expected to run again; zero if that is unknown

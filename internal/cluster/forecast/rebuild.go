@@ -262,7 +262,7 @@ func WorstRebuilds(l *crush.Layout) (all []cluster.Rebuild) {
 	return all
 }
 
-// SetLayout adds the OSDs and rules of Ceph, and its worst rebuilds.
+// SetLayout stores the OSDs and rules of l in c, together with their WorstRebuilds.
 func SetLayout(c *cluster.Ceph, l *crush.Layout) {
 	c.Layout = l
 	c.Rebuilds = WorstRebuilds(l)

@@ -24,7 +24,7 @@ func diskName(d cluster.Disk) string {
 	return name
 }
 
-// DiskRisks returns what is wrong with the disk.
+// DiskRisks returns what is wrong with a disk.
 func DiskRisks(d cluster.Disk) (all []cluster.Problem) {
 	add := func(code cluster.Code, what string) {
 		all = append(all, cluster.Problem{

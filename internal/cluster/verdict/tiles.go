@@ -23,8 +23,8 @@ func newTile(c Section) Tile {
 	return Tile{Section: c, Value: c.Text}
 }
 
-// UnknownTile returns the tile of a subject that was not read.
-func UnknownTile(title, why string) Tile {
+// unknownTile returns the tile of a subject that was not read.
+func unknownTile(title, why string) Tile {
 	return Tile{Section: Section{Title: title, Severity: cluster.Unknown, Text: "unknown"}, Value: "unknown", Note: why}
 }
 
@@ -39,7 +39,7 @@ func Tiles(s cluster.State, problems []cluster.Problem, guests []GuestCondition)
 			why = "quorum is unknown"
 		}
 		for _, title := range []string{"Nodes", "Guests", "HA"} {
-			all = append(all, UnknownTile(title, why))
+			all = append(all, unknownTile(title, why))
 		}
 	}
 	all = append(all, cephTile(s, problems), lossTile(s), alertTile(s))
@@ -75,7 +75,7 @@ func nodeTile(s cluster.State) Tile {
 
 func guestTile(s cluster.State, guests []GuestCondition) Tile {
 	if s.Guests == nil {
-		return UnknownTile("Guests", "")
+		return unknownTile("Guests", "")
 	}
 
 	t := Tile{Section: Section{Title: "Guests", Severity: cluster.Info}, Value: "none"}

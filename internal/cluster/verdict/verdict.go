@@ -21,10 +21,10 @@ type Verdict struct {
 // Healthy reports whether nothing is broken, and all that is needed to say so was read.
 func (v Verdict) Healthy() bool { return len(v.Problems) == 0 }
 
-// Problems returns the problems of the Verdict.
+// Problems judges a state as Of does, and returns only the problems.
 func Problems(s cluster.State) []cluster.Problem { return Of(s).Problems }
 
-// Of judges the state, and adds the alerts of the pager.
+// Of judges a state, and adds the alerts of the pager.
 func Of(s cluster.State) Verdict {
 	s = s.WithLostGuests()
 	v := Verdict{Problems: ownProblems(s)}

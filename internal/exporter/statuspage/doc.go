@@ -1,5 +1,5 @@
 // Package statuspage shows the verdict of one exporter: as the status page, as the answer for `quorate status`, and as
-// the story for the relay. It only presents what internal/cluster has judged. Package server has the routes and limits.
+// the story for the relay. It only presents what package verdict has judged. Package server has the routes and limits.
 //
 // # A request
 //

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
-// StoryPath is where an exporter serves a cluster.Story, the list of problems for a message, as JSON. The query parameters are the labels
+// StoryPath is where an exporter serves a verdict.Story, the list of problems for a message, as JSON. The query parameters are the labels
 // of the alert that the message is about.
 const StoryPath = "/story"
 
