@@ -46,7 +46,20 @@ quorate pager install --auto-approve --on pve1,pve2 --notify /root/notify`))
 }
 
 // fromOutside sends a request to the first node from a namespace that is no node. The status is 0 if there is no answer.
+// On a busy machine, the pause after a wrong password is longer than a login may wait. The request is then sent again.
 func (c bootedCluster) fromOutside(t *testing.T, method, url, password string, trust *tls.Config) (code int, body string) {
+	t.Helper()
+	polling.Eventually(t, func() error {
+		code, body = c.onceFromOutside(t, method, url, password, trust)
+		if code == http.StatusTooManyRequests {
+			return fmt.Errorf("%s %s: %s", method, url, body)
+		}
+		return nil
+	})
+	return code, body
+}
+
+func (c bootedCluster) onceFromOutside(t *testing.T, method, url, password string, trust *tls.Config) (code int, body string) {
 	t.Helper()
 	client := &http.Client{Timeout: patience, Transport: &http.Transport{DialContext: c.lab.DialAsStranger, TLSClientConfig: trust, DisableKeepAlives: true}}
 	request, err := http.NewRequestWithContext(t.Context(), method, fmt.Sprintf(url, c.lab.Addr(1, lab.Link0).String()+":9921"), nil)
