@@ -14,6 +14,12 @@ type PhysicalVolume struct {
 	Free    int64  `json:"vg_free,string"` // bytes
 }
 
+// On reports whether the physical volume is disk or one of its partitions.
+func (p PhysicalVolume) On(disk string) bool {
+	_, on := partitionOf(disk, p.Device)
+	return on
+}
+
 // ReadPhysicalVolumes lists the physical volumes of a node.
 func ReadPhysicalVolumes(ctx context.Context, s Shell) ([]PhysicalVolume, error) {
 	found := runAndParse(ctx, s, parsePhysicalVolumes,

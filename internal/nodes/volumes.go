@@ -17,6 +17,7 @@ type OSDVolume struct {
 	Kind    string   // block, db or wal
 	Devices []string // disks or partitions
 	Open    bool     // a program or an encrypted mapping uses it
+	DBUUIDs []string // of the partitions or logical volumes with the separate DB and WAL of the OSD
 }
 
 // ReadOSDVolumes lists the volumes of OSDs on a node. It reads the tags of LVM, so it also works before Ceph is installed.
@@ -64,7 +65,13 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 		if _, seen := index[s.UUID]; !seen {
 			index[s.UUID] = len(all)
 			open := len(s.Attributes) > 5 && s.Attributes[5] == 'o' // the sixth character of lv_attr, see lvs(8)
-			all = append(all, OSDVolume{OSD: id, UUID: tags["ceph.osd_fsid"], Kind: tags["ceph.type"], Open: open})
+			v := OSDVolume{OSD: id, UUID: tags["ceph.osd_fsid"], Kind: tags["ceph.type"], Open: open}
+			for _, uuid := range []string{tags["ceph.db_uuid"], tags["ceph.wal_uuid"]} {
+				if uuid != "" {
+					v.DBUUIDs = append(v.DBUUIDs, uuid)
+				}
+			}
+			all = append(all, v)
 		}
 
 		v := &all[index[s.UUID]]
@@ -81,15 +88,20 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 // disk: "3" for /dev/sdb3, "p3" for /dev/nvme0n1p3. It is "" for the whole disk.
 func (v OSDVolume) On(disk string) (partition string, on bool) {
 	for _, device := range v.Devices {
-		rest, ok := strings.CutPrefix(device, disk)
-		if !ok || disk == "" {
-			continue
-		}
-		if rest == "" || isPartitionSuffix(disk, rest) {
-			return rest, true
+		if partition, on := partitionOf(disk, device); on {
+			return partition, true
 		}
 	}
 	return "", false
+}
+
+// partitionOf reports whether device is disk or one of its partitions, and returns the suffix of the partition.
+func partitionOf(disk, device string) (suffix string, on bool) {
+	suffix, on = strings.CutPrefix(device, disk)
+	if !on || disk == "" {
+		return "", false
+	}
+	return suffix, suffix == "" || isPartitionSuffix(disk, suffix)
 }
 
 // isPartitionSuffix reports whether disk+suffix is the name of a partition of disk. disk must not be "". If the name of a disk ends with a

@@ -51,6 +51,7 @@ func osdCommands() (all []command) {
 	}{
 		{`lvs --reportformat json --options lv_uuid,lv_attr,lv_tags,devices`, listVolumes},
 		{`pvs --reportformat json --units b --nosuffix --options pv_name,vg_name,lv_count,vg_free`, listPhysicalVolumes},
+		{`perl - (/dev/.+)`, probeDisks},
 		{`readlink (/etc/ceph/ceph\.conf)`, readCephConfLink},
 		{`ip address show to (\S+) up`, func(s *shell) string { return strings.Join(s.addressesIn(s.args[1]), "\n") }},
 		{`vgcreate (\S+) (/dev/\S+)`, do(createVolumeGroup)},
@@ -204,6 +205,7 @@ func zapDisk(s *shell) {
 	refuseIf(d == nil, 2, "Error: device not found: %s", s.args[1])
 	s.zap(d, func(volume) bool { return true })
 	d.Used = ""
+	d.otherVolumes = 0 // ceph-volume erases each volume on the disk, whatever its tags
 }
 
 // zap removes volumes from a disk, and reports whether there were any.

@@ -320,8 +320,10 @@ func listDisks(q *call) any {
 
 func wipeDisk(q *call) any {
 	d := q.n.findDisk(q.str("disk"))
-	refuseIf(d == nil || len(d.volumes) > 0 || d.Used == "BIOS boot" || d.Used == "mounted", 500, "'%s' is no device, or in use", q.str("disk"))
+	refuseIf(d == nil || d.claimed(), 500, "'%s' is no device, or in use", q.str("disk"))
 	return q.start("wipedisk", strings.TrimPrefix(d.Dev, "/dev/"), 2*time.Second, func(*task) {
-		d.Used = ""
+		d.Used, d.group = "", ""
+		d.otherPartitions, d.plainDBs = nil, nil
+		d.otherVolumes = 0 // inactive volumes do not protect a disk
 	})
 }

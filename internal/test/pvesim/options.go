@@ -144,6 +144,7 @@ type Disk struct {
 	Wearout int    // percent left; default 100
 	Health  string // default PASSED
 	Fails   bool   // an OSD cannot be made of it
+	Guest   string // VMID of a guest to which it is passed through; disks/list does not show that
 }
 
 func (o *Options) fill() {

@@ -1,9 +1,12 @@
 package build
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/cephop"
@@ -22,7 +25,7 @@ func OSDs(e *op.Env) engine.Step {
 		CarryOn: true,
 		Unused:  len(nodesWithOSDs(e)) == 0,
 		Resume:  e.Resume("cephcreateosd", "wipedisk"),
-		Plan:    e.PlanEach(nodesWithOSDs(e), planOSDs),
+		Plan:    e.PlanEach(nodesWithOSDs(e), onlyFirstErasures(planOSDs)),
 		Wait:    e.WaitUntilNone("all OSDs to be up and in", op.CephLimit, "", osdsDown),
 	}
 }
@@ -36,6 +39,36 @@ func nodesWithOSDs(e *op.Env) []string {
 		}
 	}
 	return names
+}
+
+// A nodePlanner plans the changes of a step for one node.
+type nodePlanner func(o *op.Op, node string) ([]engine.Change, error)
+
+// onlyFirstErasures forbids each erasure that was not in the first plan for its node, which is the plan that the user
+// has confirmed. The engine plans a step again when it runs or repeats it, and the node may have booted in between.
+func onlyFirstErasures(plan nodePlanner) nodePlanner {
+	var mu sync.Mutex
+	first := map[string][]engine.Change{} // by node
+
+	return func(o *op.Op, node string) ([]engine.Change, error) {
+		changes, err := plan(o, node)
+		if err != nil {
+			return nil, err
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		if _, planned := first[node]; !planned {
+			first[node] = changes
+		}
+		for i, c := range changes {
+			isSame := func(f engine.Change) bool { return f.Path == c.Path && f.From == c.From && f.Risk == c.Risk }
+			if c.Risk == engine.High && !slices.ContainsFunc(first[node], isSame) {
+				changes[i] = op.Forbidden(c, "the disks have changed since the plan; check the cluster file, and run the command again")
+			}
+		}
+		return changes, nil
+	}
 }
 
 func listDisks(o *op.Op, node string) ([]pve.Disk, error) {
@@ -57,9 +90,15 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 		return nil, err
 	}
 
+	n, _ := o.Spec.Node(node)
+	if lacksOSDs(n.OSDs, have.Disks) {
+		if err := have.ProbeEmpty(o); err != nil {
+			return nil, err
+		}
+	}
+
 	// Choose notes the selected disks in taken, so that two entries of the cluster file do not get the same disk.
 	taken := map[string]bool{}
-	n, _ := o.Spec.Node(node)
 	for _, want := range n.OSDs {
 		found, missing := want.Choose(have.Disks, taken)
 		if missing != "" {
@@ -67,16 +106,33 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 			changes = append(changes, op.Forbidden(c, missing))
 		}
 		for _, d := range found {
-			changes = append(changes, planOSD(o.Env, have.Inventory, d, want)...)
+			if len(d.OSDs()) > 0 {
+				continue
+			}
+			c, err := planOSD(o, node, d, want)
+			if err != nil {
+				return nil, err
+			}
+			changes = append(changes, c)
 		}
 	}
 	return changes, nil
 }
 
-// planOSD plans an OSD on the disk d, or nothing if d has one. A disk that is not empty is erased only if the cluster file has `wipe: true`
-// and --allow-wipe is set.
-func planOSD(e *op.Env, disks nodedisk.Inventory, d pve.Disk, want spec.OSD) []engine.Change {
-	node := disks.Node
+// lacksOSDs returns whether the entries of the cluster file select a disk that has no OSD yet.
+func lacksOSDs(entries []spec.OSD, disks []pve.Disk) bool {
+	taken := map[string]bool{}
+	for _, want := range entries {
+		found, _ := want.Choose(disks, taken)
+		if slices.ContainsFunc(found, func(d pve.Disk) bool { return len(d.OSDs()) == 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+// planOSD plans an OSD on the disk d, which has none.
+func planOSD(o *op.Op, node string, d pve.Disk, want spec.OSD) (engine.Change, error) {
 	c := engine.Change{Node: node, Path: "osd" + d.Dev, From: "empty", To: "an OSD", Action: engine.Create, Risk: engine.Medium}
 	name := d.Dev
 	if d.Model != "" {
@@ -85,39 +141,60 @@ func planOSD(e *op.Env, disks nodedisk.Inventory, d pve.Disk, want spec.OSD) []e
 	}
 	c.Text = "create an OSD on " + name
 	c.Summary = "create an OSD on " + d.Dev
-	if !d.Empty() {
-		c.From = "used: " + string(d.Used)
+
+	if why, err := whyNoDB(o, node, want); err != nil || len(why) > 0 {
+		return op.Refused(c, why), err
 	}
 
-	wipe := false
-	switch {
-	case len(d.OSDs()) > 0:
-		return nil
-	case d.Empty(): // the OSD can be created without erasing the disk
-	case d.OfSystem():
-		c = op.Forbidden(c, "the operating system uses this disk; use another disk")
-	case want.Wipe && e.AllowWipe:
-		wipe = true
+	prepare := func(o *op.Op) error { return nodedisk.CheckEmpty(o, node, d) }
+	if !d.Empty() {
+		erasure, err := nodedisk.ReadErasure(o, node, d)
+		if err != nil {
+			return c, err
+		}
+		c.From = "used: " + string(d.Used)
+		if why := cmp.Or(erasure.WhyNot().String(), whyNotAllowed(d, want.Wipe, o.AllowWipe)); why != "" {
+			return op.Forbidden(c, why), nil
+		}
+
+		prepare = erasure.Erase
+		c.From += "; disk " + erasure.Name // so that the plan does not match if a similar disk gets the device name
 		c.Risk = engine.High
-		c.Note = "all data on the disk is destroyed"
+		c.Note = fmt.Sprintf("all data on the disk is destroyed: %s on %s", d.Used, erasure.Name)
 		c.Text = "erase " + name + " and create an OSD on it"
 		c.Summary = "erase " + d.Dev
-	case d.MayBeInUse() && !want.Wipe:
-		c = op.Forbidden(c, "the disk is not empty ("+string(d.Used)+"), and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`")
-	default:
-		c = op.Forbidden(c, "the disk is not empty ("+string(d.Used)+"); if nothing needs its data, erase it with wipe: true in the file and --allow-wipe")
 	}
 
-	c.Do = e.Do(func(o *op.Op) (err error) {
-		dev := d.Dev
-		if wipe {
-			if dev, err = nodedisk.Erase(o, node, disks.StableName(d)); err != nil {
-				return err
-			}
+	c.Do = o.Do(func(o *op.Op) error {
+		if why, err := whyNoDB(o, node, want); err != nil || len(why) > 0 {
+			return cmp.Or(err, op.ErrorOf(why))
 		}
-		return createOSD(o, node, dev, want)
+		if err := prepare(o); err != nil {
+			return err
+		}
+		return createOSD(o, node, d.Dev, want)
 	})
-	return []engine.Change{c}
+	return c, nil
+}
+
+// whyNotAllowed returns the refusal of a disk that is not empty, or "" if the cluster file has `wipe: true` and
+// --allow-wipe is set.
+func whyNotAllowed(d pve.Disk, inFile, byFlag bool) string {
+	notEmpty := "the disk is not empty (" + string(d.Used) + ")"
+	switch {
+	case inFile && byFlag:
+		return ""
+	case d.MayBeInUse() && !inFile:
+		return notEmpty + ", and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`"
+	}
+	return notEmpty + "; if nothing needs its data, erase it with wipe: true in the file and --allow-wipe"
+}
+
+func whyNoDB(o *op.Op, node string, want spec.OSD) (operation.Reasons, error) {
+	if want.DB == "" {
+		return nil, nil
+	}
+	return nodedisk.WhyNoDB(o, node, want.DB)
 }
 
 func createOSD(o *op.Op, node, dev string, want spec.OSD) error {

@@ -5,9 +5,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/provision/internal/nodedisk"
-	"github.com/quorate/quorate/provision/internal/op"
-	"github.com/quorate/quorate/provision/spec"
 )
 
 func TestWipingIsNotAdvisedForADiskThatMayBeInUse(t *testing.T) {
@@ -16,7 +13,7 @@ func TestWipingIsNotAdvisedForADiskThatMayBeInUse(t *testing.T) {
 		"ZFS": false, "LVM": false, "Device Mapper": false, "linux_raid_member": false, "partitions": false,
 	} {
 		disk := pve.Disk{Dev: "/dev/sdb", OSD: none(), Used: used}
-		note := planOSD(new(op.Env), nodedisk.Inventory{Node: "pve1"}, disk, spec.OSD{})[0].Note
+		note := whyNotAllowed(disk, false, false)
 		if strings.Contains(note, "wipe") != advised {
 			t.Errorf("%s: %s", used, note)
 		}

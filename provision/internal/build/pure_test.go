@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -11,7 +12,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
-	"github.com/quorate/quorate/provision/internal/nodedisk"
 	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -67,6 +67,7 @@ func none() pve.Int { return pve.Int{V: -1, Known: true} }
 // sentRequests is a node with the disk /dev/sdb and no volumes. It remembers the first write and refuses it.
 type sentRequests struct {
 	nodes.Set
+	disk  pve.Disk
 	first string
 }
 
@@ -78,12 +79,15 @@ func (s *sentRequests) Run(_ context.Context, c nodes.Command) (nodes.Output, er
 	if c.Argv[0] == "find" {
 		return nodes.Output{}, nil
 	}
-	return nodes.Output{Stdout: `{"report": [{"lv": []}]}`}, nil
+	if c.Argv[0] == "perl" {
+		return nodes.Output{Stdout: "device /dev/sdb\nend\n"}, nil
+	}
+	return nodes.Output{Stdout: `{"report": [{"lv": [], "pv": []}]}`}, nil
 }
 
 func (s *sentRequests) Do(_ context.Context, method, path string, _ pve.Params, out any) error {
 	if strings.Contains(path, "/disks/list") {
-		return json.Unmarshal([]byte(`[{"devpath": "/dev/sdb"}]`), out)
+		return json.Unmarshal(fmt.Appendf(nil, `[{"devpath": "/dev/sdb", "used": %q, "mounted": %t}]`, s.disk.Used, s.disk.Mounted.V), out)
 	}
 	s.first = method + " " + path
 	return errors.New("refused")
@@ -94,11 +98,10 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 		name       string
 		d          pve.Disk
 		wipe, flag bool
-		want       engine.Action // "" for no change
+		want       engine.Action
 		wipes      bool
 	}{
 		{"empty", pve.Disk{OSD: none()}, true, true, engine.Create, false},
-		{"an OSD", pve.Disk{OSD: pve.Int{V: 0, Known: true}, Used: "LVM"}, true, true, "", false},
 		{"in use", pve.Disk{OSD: none(), Used: "ext4"}, false, false, engine.Forbidden, false},
 		{"in use, the file alone", pve.Disk{OSD: none(), Used: "ext4"}, true, false, engine.Forbidden, false},
 		{"in use, the flag alone", pve.Disk{OSD: none(), Used: "ext4"}, false, true, engine.Forbidden, false},
@@ -108,17 +111,15 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.d.Dev = "/dev/sdb"
-			sent := &sentRequests{}
+			sent := &sentRequests{disk: tt.d}
 			e := &op.Env{Flags: op.Flags{AllowWipe: tt.flag}, Nodes: sent}
-			changes := planOSD(e, nodedisk.Inventory{Node: "pve1"}, tt.d, spec.OSD{Wipe: tt.wipe})
-			if tt.want == "" {
-				if len(changes) > 0 {
-					t.Errorf("%v, want no change", changes)
-				}
-				return
+			c, err := planOSD(&op.Op{Env: e, Ctx: t.Context()}, "pve1", tt.d, spec.OSD{Wipe: tt.wipe})
+			if err != nil {
+				t.Fatal(err)
 			}
-			c := changes[0]
-			_ = c.Do(t.Context(), engine.Reporter{}) // which ends at its first request
+			if c.Writes() {
+				_ = c.Do(t.Context(), engine.Reporter{}) // which ends at its first write
+			}
 			wipes := c.Writes() && strings.Contains(sent.first, "wipedisk")
 			if c.Action != tt.want || wipes != tt.wipes || wipes != (c.Risk == engine.High) {
 				t.Errorf("%s (risk %s), wipes %t; want %s, %t", c.Action, c.Risk, wipes, tt.want, tt.wipes)

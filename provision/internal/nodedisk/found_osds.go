@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
@@ -95,65 +94,6 @@ func (f FoundOSDs) Present() []int {
 		}
 	}
 	return ids
-}
-
-// Erase erases the disk with this stable name (see Inventory.StableName), unless it has data of this cluster. It returns the current device
-// path of the disk, such as /dev/sdb.
-func Erase(o *op.Op, node, name string) (dev string, err error) {
-	var f FoundOSDs
-	if f.Inventory, err = Read(o, node); err != nil {
-		return "", err
-	}
-	d, why := f.Named(name)
-	if len(why) > 0 {
-		return "", op.ErrorOf(why)
-	}
-
-	// Check that name is still the stable name of the disk that it has found. For example, if two disks had the same serial number and the
-	// planned one was pulled, name can lead to the other one. If both names are links, they may differ, because a disk has several links.
-	currentName := f.StableName(d)
-	bothAreLinks := isLink(currentName) && isLink(name)
-	if currentName != name && !bothAreLinks {
-		return "", op.Advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
-	}
-
-	volumes := f.VolumesOn(d)
-	if len(volumes) == 0 {
-		return d.Dev, o.Start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
-	}
-
-	// The API refuses a disk with active volumes, so ceph-volume erases a disk that has the volumes of an OSD.
-	if f.OSDs, err = currentOSDs(o); err != nil {
-		return "", err
-	}
-	if f.hasOwnOSD(d) || slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { return v.Open }) {
-		return "", op.Advise(errors.New("an OSD uses the disk "+Text(d)), node, "use another disk")
-	}
-	if why := f.whyNotErased(d); len(why) > 0 {
-		return "", op.Advise(op.ErrorOf(why), node, "use another disk")
-	}
-
-	return d.Dev, o.Run(node, nodes.EraseDisk(d.Dev))
-}
-
-// whyNotErased returns the reasons against erasing a disk that has OSD volumes of another cluster. In these cases, ceph-volume could damage
-// more than these volumes.
-func (f FoundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
-	if d.OfSystem() {
-		return operation.Because(diskOfSystem, "the disk %s is used by the operating system", Text(d))
-	}
-	for _, v := range f.VolumesOn(d) {
-		if partition, _ := v.On(d.Dev); partition != "" {
-			return operation.Because(osdOnPartition, "the disk %s has an OSD on a partition, so its other partitions can have other data",
-				Text(d))
-		}
-		// When it erases a volume, ceph-volume unmounts /var/lib/ceph/osd/ceph-ID, even if a running OSD of this cluster has the same ID.
-		if slices.ContainsFunc(f.Volumes, func(other nodes.OSDVolume) bool { return other.OSD == v.OSD && other.Open }) {
-			return operation.Because(osdIDInUse, "the disk %s has %s of another cluster, and an OSD with this ID runs on the node",
-				Text(d), cephop.OSDName(v.OSD))
-		}
-	}
-	return nil
 }
 
 // PlanActivation plans to start the OSDs of this cluster on a node that was installed again. It skips an OSD that has been activated on the

@@ -24,8 +24,7 @@ type Inventory struct {
 // Read reads the disks of a node. It never gets a cached answer. It does not read SMART data, because that can take minutes on a failing
 // disk.
 func Read(o *op.Op, node string) (d Inventory, err error) {
-	d.Node = node
-	if d.Disks, err = op.Read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1"); err != nil {
+	if d, err = list(o, node); err != nil {
 		return d, err
 	}
 	if d.links, err = nodes.ReadDiskLinks(o.Ctx, o.Nodes.Shell(node)); err != nil {
@@ -36,6 +35,20 @@ func Read(o *op.Op, node string) (d Inventory, err error) {
 		err = op.Advise(err, node, "run `lvs` and `dmesg -T` on this node to find out why LVM fails")
 	}
 	return d, err
+}
+
+// list returns an Inventory without links and volumes.
+func list(o *op.Op, node string) (d Inventory, err error) {
+	d.Node = node
+	if d.Disks, err = op.Read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1"); err != nil {
+		return d, err
+	}
+	err = d.ProbeEmpty(o)
+	return d, err
+}
+
+func listWithPartitions(o *op.Op, node string) ([]pve.Disk, error) {
+	return op.Read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1&include-partitions=1")
 }
 
 // SerialOf returns the serial number of a disk, or "" if it has none.
@@ -82,8 +95,6 @@ func (d Inventory) hasLink(disk pve.Disk, link string) bool {
 	// Inventory.Named refuses it as not unique.
 	return link == disk.ByID
 }
-
-func isLink(name string) bool { return strings.HasPrefix(name, ByIDFolder) }
 
 // wwnLink returns the World Wide Name of a disk as a link, or "" if it has none.
 func wwnLink(disk pve.Disk) string {
@@ -145,6 +156,25 @@ func (d Inventory) VolumesOn(disk pve.Disk) []nodes.OSDVolume {
 // VolumesOf returns the volumes of the OSD with a UUID.
 func (d Inventory) VolumesOf(uuid string) []nodes.OSDVolume {
 	return slices.DeleteFunc(slices.Clone(d.Volumes), func(v nodes.OSDVolume) bool { return v.UUID != uuid })
+}
+
+// hasOnlyOSDs returns whether all logical volumes in the volume group of p belong to OSDs and are on p.
+func (d Inventory) hasOnlyOSDs(p nodes.PhysicalVolume) bool {
+	count := 0
+	for _, v := range d.Volumes {
+		if slices.Contains(v.Devices, p.Device) {
+			count++
+		}
+	}
+	return count > 0 && count == p.Volumes
+}
+
+// SharesID returns whether another OSD with the same ID as that of v runs on the node. ceph-volume must not erase v
+// then, because it first unmounts /var/lib/ceph/osd/ceph-ID.
+func (d Inventory) SharesID(v nodes.OSDVolume) bool {
+	return slices.ContainsFunc(d.Volumes, func(other nodes.OSDVolume) bool {
+		return other.OSD == v.OSD && other.UUID != v.UUID && other.Open
+	})
 }
 
 // Under returns the disk on which a volume is. partition is the suffix of its partition, such as "3" or "p3", or "" for the whole disk.

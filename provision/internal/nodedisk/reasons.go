@@ -7,6 +7,7 @@ const (
 	NoSuchDisk        cluster.Code = "NoSuchDisk"
 	DiskNameNotUnique cluster.Code = "DiskNameNotUnique"
 	diskOfSystem      cluster.Code = "DiskOfSystem"
+	diskInUse         cluster.Code = "DiskInUse"
 	osdOnPartition    cluster.Code = "OSDOnPartition"
 	osdIDInUse        cluster.Code = "OSDIDInUse"
 )

@@ -23,7 +23,7 @@ type Uses struct {
 // ReadUses reads the partitions of a node and its physical volumes of LVM. osds is the OSD map of this cluster.
 func ReadUses(o *op.Op, disks Inventory, osds ceph.OSDMap) (Uses, error) {
 	u := Uses{Inventory: disks, osds: osds}
-	all, err := op.Read[[]pve.Disk](o, disks.Node, "/nodes/"+disks.Node+"/disks/list?skipsmart=1&include-partitions=1")
+	all, err := listWithPartitions(o, disks.Node)
 	if err != nil {
 		return u, err
 	}
@@ -113,10 +113,10 @@ func (u Uses) volumeText(v nodes.OSDVolume) string {
 func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
 	i := slices.IndexFunc(u.Physical, func(p nodes.PhysicalVolume) bool { return p.Device == d.Dev && p.Group != "" })
 	inVolumeGroup := i >= 0
-	isBlankOrLVM := slices.Contains([]pve.Text{"", "LVM", "LVM2_member", "Device Mapper"}, d.Used)
+	isBlankOrLVM := slices.Contains([]pve.Text{"", "LVM", "LVM2_member", "Device Mapper", readErrors}, d.Used)
 
 	switch {
-	case inVolumeGroup && u.hasOnlyOSDs(u.Physical[i]):
+	case inVolumeGroup && u.Inventory.hasOnlyOSDs(u.Physical[i]):
 		return ""
 	case inVolumeGroup:
 		return fmt.Sprintf("the volume group %s on %s", u.Physical[i].Group, d.Dev)
@@ -132,15 +132,4 @@ func (u Uses) deviceText(d pve.Disk, ofOSD bool) string {
 		return "the partition " + d.Dev
 	}
 	return ""
-}
-
-// hasOnlyOSDs returns whether all logical volumes in the volume group of p belong to OSDs and are on p.
-func (u Uses) hasOnlyOSDs(p nodes.PhysicalVolume) bool {
-	count := 0
-	for _, v := range u.Inventory.Volumes {
-		if slices.Contains(v.Devices, p.Device) {
-			count++
-		}
-	}
-	return count > 0 && count == p.Volumes
 }

@@ -257,6 +257,9 @@ func (a *NodeAddition) planOSDs(o *op.Op, v nodeView) ([]engine.Change, error) {
 		}
 	}
 	if len(v.ceph.osds)+len(found.Present()) == 0 {
+		if err := found.ProbeEmpty(o); err != nil {
+			return nil, err
+		}
 		a.addAdvice(a.node + " has no OSDs, and " + found.EmptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
 	}
 	return changes, err

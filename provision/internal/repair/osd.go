@@ -416,6 +416,11 @@ func (r *OSDReplacement) planErase(o *op.Op, v osdView) ([]engine.Change, error)
 
 	slices.Sort(places)
 	list := strings.Join(places, "; ")
+	if slices.ContainsFunc(v.disks.VolumesOf(v.UUID), v.disks.SharesID) { // a dead disk can come back at a boot
+		text := "the old volumes (" + list + ") are not erased, because another OSD with their ID runs on the node"
+		return []engine.Change{infoLine(v.Node, cephop.OSDName(r.ID)+"/volumes", text)}, nil
+	}
+
 	summary := "erase the volumes of " + cephop.OSDName(r.ID)
 	return []engine.Change{{
 		Node: v.Node, Text: summary + " (" + list + ")", Summary: summary, Path: cephop.OSDName(r.ID) + "/volumes",

@@ -220,7 +220,7 @@ func (r *OSDReplacement) newOSDChange(o *op.Op, v osdView) engine.Change {
 }
 
 // create creates the new OSD, and waits until it is up and in. It looks the disks up again by their serial numbers, because device names
-// can change. It need not check that the disk is empty: Proxmox VE refuses one that is not.
+// can change.
 func (r *OSDReplacement) create(o *op.Op, v osdView) error {
 	disks, err := nodedisk.Read(o, v.Node)
 	if err != nil {
@@ -234,6 +234,16 @@ func (r *OSDReplacement) create(o *op.Op, v osdView) error {
 	if len(why) > 0 {
 		return op.ErrorOf(why)
 	}
+
+	if !disk.Empty() {
+		return fmt.Errorf("the new disk is not empty any more (%s); name another disk", disk.Used)
+	}
+	for _, place := range r.dbPlaces(v.osdRecord, disks) {
+		if why, err := nodedisk.WhyNoDB(o, v.Node, place.device()); err != nil || len(why) > 0 {
+			return cmp.Or(err, op.ErrorOf(why))
+		}
+	}
+
 	if err := o.Start(v.Node, "POST", "/nodes/"+v.Node+"/ceph/osd", p); err != nil {
 		return err
 	}

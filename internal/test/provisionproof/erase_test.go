@@ -1,0 +1,114 @@
+package provisionproof
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+	"github.com/quorate/quorate/provision/steps"
+)
+
+// applyOSDs applies only the step for OSDs, with --allow-wipe. saved can be nil.
+func applyOSDs(saved *engine.Plan) command {
+	return func(ctx context.Context, s *provision.Session) (int, error) {
+		s.AllowWipe = true
+		s.Options.Target = []string{"ceph-osds"}
+		return s.Apply(ctx, saved)
+	}
+}
+
+// planOSDs returns the plan of applyOSDs.
+func planOSDs(t *testing.T, w *World, set nodes.Set) *engine.Plan {
+	t.Helper()
+	e := w.env(nodes.ReadOnly(set))
+	e.AllowWipe = true
+	plan, err := engine.MakePlan(t.Context(), steps.All(e), engine.Options{Cluster: e.Name(), Target: []string{"ceph-osds"}})
+	must(t, err)
+	return plan
+}
+
+func TestOnlyTheDiskOfThePlanIsErased(t *testing.T) {
+	w := smallCluster(t, 3, oneOSD)
+	fleet, err := w.Fleet()
+	must(t, err)
+	defer fleet.Close()
+	for _, dev := range []string{"/dev/sdc", "/dev/sdd"} {
+		must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: dev, Used: "ext4"}))
+	}
+	w.Spec.Spec.Nodes[0].OSDs = []spec.OSD{{Dev: "/dev/sdc", Wipe: true}}
+	saved := planOSDs(t, w, fleet)
+	swap := func() { w.Fake.SwapDiskNames(1, "/dev/sdc", "/dev/sdd") }
+
+	swap()
+	refused(t, w, applyOSDs(saved), engine.ErrChanged.Error())
+	swap()
+
+	// A run makes three plans: for the user, with the lock, and at the start of the step.
+	for after := 1; after <= 3; after++ {
+		plans := 0
+		o := start(t.Context(), t, w, applyOSDs(saved), func(what string, _ bool) error {
+			if strings.Contains(what, "perl - /dev/sdc") {
+				if plans++; plans == after {
+					swap()
+				}
+			}
+			return nil
+		})
+		if o.code == engine.ExitOK || sent(w.Writes(), "wipedisk") >= 0 {
+			t.Fatalf("the names have changed after plan %d:\n%s", after, o.said)
+		}
+		swap()
+	}
+
+	saved.Steps[0].Changes[0].From = "used: ext4" // as 0.9.0 has saved it
+	expect(t, w, applyOSDs(saved), engine.ExitOK, "ext4 on S00102")
+	osdOn(t, w, "S00102")
+}
+
+func TestALaterPlanOfARunErasesNoOtherDisk(t *testing.T) {
+	w := smallCluster(t, 3, oneOSD)
+	fleet, err := w.Fleet()
+	must(t, err)
+	defer fleet.Close()
+	must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdd", Used: "ext4"}))
+	w.Spec.Spec.Nodes[0].OSDs = []spec.OSD{{Dev: "/dev/sdc", Wipe: true}}
+	e := w.env(fleet)
+	e.AllowWipe = true
+
+	_, err = engine.Apply(t.Context(), steps.All(e), nil, engine.Options{Target: []string{"ceph-osds"}, OnEvent: func(e engine.Event) {
+		if e.Event == engine.EventStart {
+			w.Fake.SwapDiskNames(1, "/dev/sdc", "/dev/sdd")
+		}
+	}})
+	if err == nil || !strings.Contains(err.Error(), "the disks have changed since the plan") || sent(w.Writes(), "wipedisk") >= 0 {
+		t.Errorf("error %v", err)
+	}
+}
+
+func TestTheDiskOfAGuestIsNotEmpty(t *testing.T) {
+	w := smallCluster(t, 3, oneOSD)
+	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/hda", Serial: "GUEST", Guest: "100"})
+	pve1 := &w.Spec.Spec.Nodes[0]
+
+	refused(t, w, replace(0, "GUEST"), "it has data of guest 100 on /dev/hda")
+	pve1.OSDs = []spec.OSD{{Dev: "/dev/hda", Wipe: true}}
+	refused(t, w, applyOSDs(nil), "guest 100 uses this disk")
+	pve1.OSDs = []spec.OSD{{Dev: "/dev/sdc", DB: "/dev/hda"}}
+	refused(t, w, applyOSDs(nil), "/dev/hda cannot get a DB or WAL: it has data of guest 100")
+
+	pve1.OSDs = []spec.OSD{{Match: &spec.Match{Count: 2}}}
+	expect(t, w, applyOSDs(nil), engine.ExitOK, "create an OSD on /dev/sdc").mustNotSay(t, "hda")
+
+	pve1.OSDs = []spec.OSD{{Dev: "/dev/sdd"}}
+	start(t.Context(), t, w, applyOSDs(nil), func(what string, _ bool) error {
+		if strings.Contains(what, "skipsmart") { // the last check
+			return w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdd", Guest: "101"})
+		}
+		return nil
+	}).must(t, engine.ExitError, "not empty any more (data of guest 101)")
+}
