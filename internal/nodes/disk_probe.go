@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // diskProbeScript is in Perl, which each node has, because a shell cannot open a device exclusively.
@@ -35,7 +37,8 @@ func ProbeDisks(ctx context.Context, s Shell, devices ...string) ([]DiskProbe, e
 		return nil, nil
 	}
 
-	c := Query(append([]string{"perl", "-"}, devices...)...)
+	// With /etc/pve as an argument, the command fails while pmxcfs restarts, instead of finding no guests.
+	c := Query(append([]string{"perl", "-", pve.DefaultFilesRoot}, devices...)...)
 	c.Stdin = []byte(diskProbeScript)
 	found := runAndParse(ctx, s, func(out string) ([]DiskProbe, error) { return parseDiskProbes(out, len(devices)) }, c)
 	if err := found.Err(); err != nil {

@@ -1,9 +1,11 @@
-# Prints what uses each disk or partition in the arguments, and what is on it. It writes to no device.
-# A line has a key, a space and a value. The key "device" begins the answer for the next argument.
+# Prints what uses disks or partitions, and what is on them: perl - /etc/pve DEVICE... It writes to no device.
+# A line has a key, a space and a value. The key "device" begins the answer for the next device.
 use strict;
 use warnings;
 use Cwd qw(realpath);
 use Fcntl qw(O_ACCMODE O_EXCL O_NONBLOCK O_RDONLY);
+
+my ($cluster_files, @devices) = @ARGV;
 
 sub lines_of_file {
     open(my $file, '<', $_[0]) or return;
@@ -37,14 +39,14 @@ for my $file (glob '/sys/block/loop*/loop/backing_file') {
     push @{ $users{$_} }, 'claimed' for lines_of_file($file);
 }
 
-for my $file (glob '/etc/pve/{qemu-server,lxc}/*.conf') {
+for my $file (glob "$cluster_files/{qemu-server,lxc}/*.conf") {
     my ($vmid) = $file =~ m{/(\d+)\.conf$} or next;
     for my $path (map { m{[\s=](/dev/[^\s,]+)}g } grep { !/^#/ } lines_of_file($file)) {
         push @{ $users{ realpath($path) // $path } }, "guest $vmid";
     }
 }
 
-for my $argument (@ARGV) {
+for my $argument (@devices) {
     my $device = realpath($argument) // $argument;
     my $name = $device =~ s{^/dev/}{}r =~ tr{/}{!}r;
     my @partitions = map { '/dev/' . (split m{/})[-2] =~ tr{!}{/}r } glob "/sys/class/block/$name/*/partition";

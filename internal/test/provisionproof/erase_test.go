@@ -52,7 +52,7 @@ func TestOnlyTheDiskOfThePlanIsErased(t *testing.T) {
 	for after := 1; after <= 3; after++ {
 		plans := 0
 		o := start(t.Context(), t, w, applyOSDs(saved), func(what string, _ bool) error {
-			if strings.Contains(what, "perl - /dev/sdc") {
+			if strings.Contains(what, "perl - /etc/pve /dev/sdc") {
 				if plans++; plans == after {
 					swap()
 				}

@@ -51,7 +51,7 @@ func osdCommands() (all []command) {
 	}{
 		{`lvs --reportformat json --options lv_uuid,lv_attr,lv_tags,devices`, listVolumes},
 		{`pvs --reportformat json --units b --nosuffix --options pv_name,vg_name,lv_count,vg_free`, listPhysicalVolumes},
-		{`perl - (/dev/.+)`, probeDisks},
+		{`perl - /etc/pve (/dev/.+)`, probeDisks},
 		{`readlink (/etc/ceph/ceph\.conf)`, readCephConfLink},
 		{`ip address show to (\S+) up`, func(s *shell) string { return strings.Join(s.addressesIn(s.args[1]), "\n") }},
 		{`vgcreate (\S+) (/dev/\S+)`, do(createVolumeGroup)},
