@@ -29,6 +29,18 @@ func parts() map[string][]part {
 			"ceph_daemon:ceph_osd_commit_latency_ms:avg10m", "cluster:ceph_osd_commit_latency_ms:avg", "cluster:ceph_osd_use:max",
 			"cluster:ceph_pg_failed_repair:sum", "quorate:ceph_unfound", "pool:ceph_pool_*",
 		}}},
+		// The times at which pools were seen must be from one evaluation, or a pool would count as removed. So each group has its own.
+		"quorate-local-pools": {{
+			name: "other",
+			copies: []string{
+				"quorate:pools_complete:seen_at", "quorate:md_array_state:seen_at", "quorate:md_array_removed",
+				"quorate:thin_pool:seen_at", "quorate:thin_pool_removed",
+			},
+			rules: []string{
+				"quorate:md_array_state", "quorate:md_array_degraded:*", "quorate:md_array_failed:*",
+				"quorate:thin_pool_metadata:ratio", "quorate:thin_pool_near_full*", "quorate:thin_pool_full*",
+			},
+		}},
 		"quorate-ha": {{name: "failovers", rules: []string{
 			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover*", "HAFailoverLate",
 		}}},

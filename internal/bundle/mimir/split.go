@@ -28,13 +28,16 @@ const maxRules = 20
 // more groups than Mimir allows.
 const lastKnownFile = "last-known.yaml"
 
+// targetsGroup has a single rule with the interval of the last known values. It joins them, which saves one more group.
+const targetsGroup = "quorate-targets"
+
 // Split returns the same rules in smaller groups. A group that is split keeps its name, and is followed by its parts.
 func Split(groups []alerts.Group) []alerts.Group {
 	var all []alerts.Group
 	memory := alerts.Group{File: lastKnownFile}
 	byGroup := parts()
 	for _, g := range groups {
-		if strings.HasSuffix(g.Name, rulegen.MemoryGroupSuffix) {
+		if strings.HasSuffix(g.Name, rulegen.MemoryGroupSuffix) || g.Name == targetsGroup {
 			memory.Interval = g.Interval
 			memory.Rules = append(memory.Rules, g.Rules...)
 		} else {
