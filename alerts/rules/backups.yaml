@@ -437,14 +437,7 @@ groups:
   - name: quorate-storage-space
     interval: 1m
     rules:
-      # Proxmox VE counts the blocks that ext4 reserves for root as free, so it shows about 95% when other users cannot write.
-      - record: quorate:root_used_by_api:ratio
-        expr: |-
-          max by (cluster, node) (
-            label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
-          )
-
-      # The node's exporter leaves out the reserved blocks. Its last value counts while it is higher than that of Proxmox VE, so
+      # The node's exporter leaves out the reserve of ext4. Its last value counts while it is higher than that of Proxmox VE, so
       # that an exporter that fails ends no alert.
       - record: quorate:root_used_by_node:ratio
         expr: max by (cluster, node) (quorate_root_used_ratio{job=~"proxmox|ceph|quorate-ceph"})
@@ -484,7 +477,11 @@ groups:
           )
           or
           label_replace(
-            (last_over_time(quorate:root_used_by_node:ratio[2h]) or last_over_time(quorate:root_used_by_node:ratio:last_7d[2h])) > quorate:root_used_by_api:ratio or quorate:root_used_by_api:ratio,
+            (last_over_time(quorate:root_used_by_node:ratio[2h]) or last_over_time(quorate:root_used_by_node:ratio:last_7d[2h])) > max by (cluster, node) (
+            label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
+          ) or max by (cluster, node) (
+            label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
+          ),
             "storage", "/", "", ""
           )
 

@@ -5,6 +5,13 @@ macros:
     text: >-
       {{ with printf "group by (job_node) (quorate_guest_backup_job_elsewhere_info{cluster=%q, id=%q})" (or $labels.cluster "") $labels.id | query | sortByLabel "job_node" }}
 
+  # Proxmox VE counts the blocks that ext4 reserves for root as free, so it shows about 95% when other users cannot write.
+  - name: root_used_by_api
+    text: |
+      max by (cluster, node) (
+        label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes{id=~"node/.+"} > 0), "node", "$1", "id", "node/(.+)")
+      )
+
   - name: without_numbers
     text: pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+"} and pve_disk_size_bytes{id=~"storage/.+"} > 0)
 
@@ -406,14 +413,7 @@ groups:
   - name: quorate-storage-space
     interval: 1m
     rules:
-      # Proxmox VE counts the blocks that ext4 reserves for root as free, so it shows about 95% when other users cannot write.
-      - record: quorate:root_used_by_api:ratio
-        expr: |
-          max by (cluster, node) (
-            label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes{id=~"node/.+"} > 0), "node", "$1", "id", "node/(.+)")
-          )
-
-      # The node's exporter leaves out the reserved blocks. Its last value counts while it is higher than that of Proxmox VE, so
+      # The node's exporter leaves out the reserve of ext4. Its last value counts while it is higher than that of Proxmox VE, so
       # that an exporter that fails ends no alert.
       - record: quorate:root_used_by_node:ratio
         expr: max by (cluster, node) (quorate_root_used_ratio)
@@ -453,7 +453,7 @@ groups:
           )
           or
           label_replace(
-            $last_known(quorate:root_used_by_node:ratio, 7d) > quorate:root_used_by_api:ratio or quorate:root_used_by_api:ratio,
+            $last_known(quorate:root_used_by_node:ratio, 7d) > $root_used_by_api() or $root_used_by_api(),
             "storage", "/", "", ""
           )
 
