@@ -494,7 +494,7 @@ groups:
         annotations:
           description: Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataFull.md
-          summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Thin pool {{ $labels.pool }} on {{ $labels.node }} has failed, or its metadata is full{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # The fault that LocalPoolFull reports.
       - record: quorate:local_pool_full

@@ -478,8 +478,8 @@ groups:
         severity: critical
         object: [pool]
         short: 'Thin pool: metadata full, or failed'
-        title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged
-        end: the metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is no longer full or damaged
+        title: Thin pool {{ $labels.pool }} on {{ $labels.node }} has failed, or its metadata is full
+        end: thin pool {{ $labels.pool }} on {{ $labels.node }} no longer reports a failure or full metadata
         description: >-
           Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
 

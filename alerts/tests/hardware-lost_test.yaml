@@ -218,7 +218,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: hardware, node: 'pve1', pool: 'pve/data'}
             exp_annotations:
-              summary: 'The metadata of thin pool pve/data on pve1 is full or damaged'
+              summary: 'Thin pool pve/data on pve1 has failed, or its metadata is full'
               description: 'Writes of guests with disks in pve/data fail now or soon, even if the storage shows free space.'
       - eval_time: 60m
         alertname: ThinPoolMetadataFull

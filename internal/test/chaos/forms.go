@@ -100,7 +100,7 @@ func otherForms() []form {
 		says(`{X} guests? with disks there (hangs or gets|hang or get) I/O errors: {G}`, countsGuests, guestsHang),
 		says(`Storage local of {N} is full|storage local on {N} is full: {X} % of {X} TiB are used`, alert("StorageFull")),
 		says(`ZFS pool tank on {N} is (not available|suspended)`, alert("ZFSPoolUnavailable")),
-		says(`The metadata of thin pool pve/data on {N} is full or damaged|thin pool pve/data on {N} has failed, or its metadata is full`,
+		says(`Thin pool pve/data on {N} has failed, or its metadata is full|thin pool pve/data on {N} has failed, or its metadata is full`,
 			alert("ThinPoolMetadataFull")),
 		says(`The metadata of thin pool pve/data on {N} is nearly full`, alert("ThinPoolMetadataNearFull")),
 		says(`A backup on node {N} failed( for {G})?`, alert("BackupFailed")),
