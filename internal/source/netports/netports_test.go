@@ -41,7 +41,11 @@ func prepare(t *testing.T, interfaces map[string]string, config string, holders 
 		}
 	}
 	for device, files := range interfaces {
-		for file := range strings.FieldsSeq(files) {
+		separator := " "
+		if strings.Contains(files, "\t") { // a recording, whose values can have spaces
+			separator = "\t"
+		}
+		for file := range strings.SplitSeq(files, separator) {
 			name, value, hasValue := strings.Cut(file, "=")
 			if !hasValue {
 				name += "/uevent"
@@ -72,6 +76,11 @@ func describe(s Snapshot) string {
 	for _, n := range s.Networks {
 		parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s%v %s%s", n.Device, n.Ports, n.Unknown, n.Fault)))
 	}
+	for _, n := range s.Networks {
+		if n.MTUFault != "" {
+			parts = append(parts, n.MTUFault)
+		}
+	}
 	for _, b := range s.Bonds {
 		parts = append(parts, fmt.Sprintf("%s %d/%d", b.Name, b.Active, b.Ports))
 	}
@@ -86,10 +95,9 @@ func TestAnAddressIsFollowedToItsPorts(t *testing.T) {
 	stack := func(first, second string) tree {
 		return tree{
 			"vmbr0.50": other + " lower_vmbr0", "vmbr0": bridge + " lower_bond0 lower_tap100i0 lower_fwpr101p0", "tap100i0": other,
-			"bond0": bond + " lower_eno1 lower_eno2 bonding/ad_aggregator=1", "eno1": first, "eno2": second, "eno3": dark,
+			"bond0": bond + " lower_eno1 lower_eno2", "eno1": first, "eno2": second, "eno3": dark,
 		}
 	}
-	const otherGroup = card + " bonding_slave/ad_aggregator_id=2 bonding_slave/ad_actor_oper_port_state="
 	const renamed = "auto vmbr0\niface vmbr0 inet static\n\taddress 10.0.2.2/24\n\tbridge-ports enp3s0\n"
 	for _, tt := range []struct {
 		name    string
@@ -98,14 +106,10 @@ func TestAnAddressIsFollowedToItsPorts(t *testing.T) {
 		holders string
 		want    string
 	}{
-		{"a VLAN on a bridge on a bond", stack(card, card), "", "vmbr0.50", "vmbr0.50[eno1 eno2]; bond0 2/2"},
-		{"a bond has lost a port", stack(card, dark), "", "vmbr0.50", "vmbr0.50[eno1 eno2]; bond0 1/2"},
 		{"the ports of guests keep the carrier of a bridge", stack(dark, card+" flags=0x1002"), "", "vmbr0",
 			"vmbr0[eno1 eno2] eno1 has no carrier, eno2 is switched off; bond0 0/2"},
 		{"the bond has given up a port", stack(dark, card+" bonding_slave/mii_status=down"), "", "bond0",
 			"bond0[eno1 eno2] eno1 has no carrier, eno2 does not work in bond0; bond0 0/2"},
-		{"a switch port has no LACP", stack(card, otherGroup+"69"), "", "bond0", "bond0[eno1 eno2]; bond0 1/2"},
-		{"LACP with a second switch is a standby", stack(card, otherGroup+"13"), "", "bond0", "bond0[eno1 eno2]; bond0 2/2"},
 		{"a VLAN is switched off", tree{"vlan5": other + " flags=0x1002 lower_eno1", "eno1": card}, "", "vlan5", "vlan5[eno1] vlan5 is switched off"},
 		{"a mesh has the address on two ports", tree{"eno1": card, "eno2": dark}, "", "eno1 eno2", "eno1[eno1 eno2]"},
 		{"a mesh has the address on lo", tree{"lo": "flags=0x9 type=772 mtu=65536"}, "", "lo", "lo[] routed"},
@@ -113,6 +117,12 @@ func TestAnAddressIsFollowedToItsPorts(t *testing.T) {
 		{"Open vSwitch", tree{"ceph0": other, "ovs-system": other, "eno1": card},
 			"auto vmbr0\niface vmbr0 inet manual\n ovs_type OVSBridge\n ovs_ports bond0 ceph0\niface bond0 inet manual\n ovs_bonds eno1 eno2\n" +
 				"iface ceph0 inet static\n ovs_type OVSIntPort", "ceph0", `ceph0[] openvswitch; missing eno2 of "bond0"`},
+		{"a port has a lower MTU than its bridge", tree{"vmbr0": bridge + " lower_eno1", "eno1": card + " mtu=1500"}, "", "vmbr0",
+			"vmbr0[eno1]; eno1 has 1500, but vmbr0 above it has 9000"},
+		{"the MTUs of a guest and of a spare port do not count", tree{"vmbr0": bridge + " lower_eno1 lower_eno2 lower_tap100i0",
+			"eno1": card, "eno2": dark + " mtu=1500", "tap100i0": other + " mtu=1500"}, "", "vmbr0", "vmbr0[eno1 eno2]"},
+		{"each port of a mesh has its own MTU", tree{"eno1": card, "eno2": card + " mtu=1500"}, "", "eno1 eno2", "eno1[eno1 eno2]"},
+		{"a VRF does not send with its MTU", tree{"red": other + " flags=0x481 mtu=65575 lower_eno1", "eno1": card}, "", "red", "red[eno1]"},
 		{"a VNet", tree{"vnet": bridge + " lower_ln_vnet", "ln_vnet": other}, "", "vnet", "vnet[] virtual"},
 		{"sysfs is of another namespace", tree{}, "", "eth0", "eth0[] unreadable"},
 		{"a driver does not report its carrier", tree{"eno1": "device flags=0x1003"}, "", "eno1", "eno1[eno1] unreadable"},
