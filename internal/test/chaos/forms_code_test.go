@@ -26,16 +26,18 @@ type codeText struct {
 	file  string // below internal/
 	owner string // the function that has it, or ""
 	text  string
+	codes []string // of the problems that are made beside it
 }
 
-// A text passes if a form has it with one word or slot in each hole. All other texts need a line in reviewedTexts.
+// A text passes if a form has it with one word or slot in each hole. So does the text of a problem whose alert has no claim.
+// All other texts need a line in reviewedTexts.
 func TestEachSentenceInTheCodeHasAForm(t *testing.T) {
 	b := testBundle(t)
 	reviews := readReviews(t)
 	check := func(g *grammar, texts ...[]codeText) {
 		shapes := shapesOf(t, g)
 		for _, c := range slices.Concat(texts...) {
-			if !c.isIn(shapes) && !reviews.cover(t, g, c) {
+			if !c.isIn(shapes) && !reviews.cover(t, g, c) && !areOutsideModel(b, c.codes) {
 				t.Errorf("add a form to forms*.go, or a line to %s (function %s), for:\n%s: %s", reviewedTexts, c.owner, c.file, c.text)
 			}
 		}
@@ -128,7 +130,9 @@ func textsOfPackage(t *testing.T, dir string) (all []codeText) {
 			if f, isFunc := decl.(*ast.FuncDecl); isFunc {
 				c.owner = f.Name.Name
 			}
+			codes := codesByText(decl)
 			for _, text := range textsOf(decl) {
+				c.codes = codes[text]
 				all = append(all, c.split(text)...)
 			}
 		}
