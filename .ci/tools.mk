@@ -1,7 +1,7 @@
 # The rare targets: single generators, further tests and measurements, and pictures.
 
 GO_TOOLS := rules dashboards reference api-snapshot chaos-alerts chaos-operations mutants fuzz goceph bench-more \
-            pictures page-pictures dashboards-table
+            pictures page-pictures dashboards-table test-alert
 
 .PHONY: $(GO_TOOLS) help-all demo-empty chaos test-on recordings
 $(GO_TOOLS): export GOFLAGS = $(TESTFLAGS)
@@ -41,6 +41,19 @@ recordings: ## pack recordings of real daemons for the tests: make recordings FR
 	@.ci/recordings "$(FROM)"
 
 # ---- Further tests and measurements
+
+ALERT_CONVENTIONS := ^Test(Rules(Are|All|Do|Have|Keep|Name|Read|Say|Use)|RuleTests|Messages|FastRules|OnlyTheGen|Named)
+ALERT_READERS     := AreCurrent$$|HasItsText$$|KeepTheComments|OrPromised$$|EachObject|WholeFirstStep$$|^TestExemptionsUse|HasAForm$$
+ALERT_FILES        = $(if $(ALERT),$(shell cd alerts/tests && grep -lw '$(ALERT)' * | paste -sd '|'))
+ALERT_CASES        = ^TestRulesPassTheirTests$$/^($(ALERT_FILES))$$|^TestAlertsEnd//^$(ALERT)$$|^TestSlowEval/^$(ALERT)$$
+
+test-alert: ## test one alert, the conventions of all alerts, and the verdict: make test-alert ALERT=NodeServiceDown
+	@[ -n '$(ALERT_FILES)' ] || { echo 'Set ALERT to an alert that has a case in alerts/tests.'; exit 2; }
+	@.ci/deps build
+	QUORATE_LAB=required $(SELECT) -vet=off ./alerts -run '$(ALERT_CONVENTIONS)|$(ALERT_CASES)'
+	$(SELECT) -vet=off -short ./internal/cluster/verdict
+	$(SELECT) -vet=off -run '$(ALERT_READERS)' \
+	  ./internal/rulegen ./internal/pager/client ./internal/pager/install/alertconfig ./internal/test/chaos
 
 # The flags after -args go to the test. Before it, go test would take -list for itself, and run nothing.
 CHAOS = @$(TIED) $(SELECT) -vet=off -count=1 -timeout 0 -v $(1) -run '^TestChaos$$' -args \
