@@ -437,8 +437,8 @@ groups:
   - name: quorate-storage-space
     interval: 1m
     rules:
-      # The node's exporter leaves out the reserve of ext4. Its last value counts while it is higher than that of Proxmox VE, so
-      # that an exporter that fails ends no alert.
+      # The node's exporter leaves out the reserve of ext4. An exporter that fails must end no alert, so its last value counts
+      # until Proxmox VE shows 10% less, which is more than the reserve.
       - record: quorate:root_used_by_node:ratio
         expr: max by (cluster, node) (quorate_root_used_ratio{job=~"proxmox|ceph|quorate-ceph"})
 
@@ -477,7 +477,10 @@ groups:
           )
           or
           label_replace(
-            (last_over_time(quorate:root_used_by_node:ratio[2h]) or last_over_time(quorate:root_used_by_node:ratio:last_7d[2h])) > max by (cluster, node) (
+            (quorate:root_used_by_node:ratio or (last_over_time(quorate:root_used_by_node:ratio[2h]) or last_over_time(quorate:root_used_by_node:ratio:last_7d[2h])) < max by (cluster, node) (
+            label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
+          ) + 0.1)
+            > max by (cluster, node) (
             label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
           ) or max by (cluster, node) (
             label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")

@@ -413,8 +413,8 @@ groups:
   - name: quorate-storage-space
     interval: 1m
     rules:
-      # The node's exporter leaves out the reserve of ext4. Its last value counts while it is higher than that of Proxmox VE, so
-      # that an exporter that fails ends no alert.
+      # The node's exporter leaves out the reserve of ext4. An exporter that fails must end no alert, so its last value counts
+      # until Proxmox VE shows 10% less, which is more than the reserve.
       - record: quorate:root_used_by_node:ratio
         expr: max by (cluster, node) (quorate_root_used_ratio)
 
@@ -453,7 +453,8 @@ groups:
           )
           or
           label_replace(
-            $last_known(quorate:root_used_by_node:ratio, 7d) > $root_used_by_api() or $root_used_by_api(),
+            (quorate:root_used_by_node:ratio or $last_known(quorate:root_used_by_node:ratio, 7d) < $root_used_by_api() + 0.1)
+            > $root_used_by_api() or $root_used_by_api(),
             "storage", "/", "", ""
           )
 

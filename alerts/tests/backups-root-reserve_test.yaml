@@ -24,3 +24,12 @@ tests:
             exp_annotations:
               description: '100% of the space …. Without free ….'
       - {eval_time: 22m, alertname: StorageFull, exp_alerts: []}
+
+  - name: the root file system gets space while only Proxmox VE measures it
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x30'}
+      - {series: 'pve_disk_size_bytes{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '100x30'}
+      - {series: 'pve_disk_usage_bytes{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '95x19 40x10'}
+      - {series: 'quorate_root_used_ratio{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale'}
+    alert_rule_test:
+      - {eval_time: 22m, alertname: StorageFull, exp_alerts: []}
