@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // An Array is a software RAID of the Linux driver md.
@@ -44,6 +46,10 @@ func (r *PoolReader) readArrays() ([]Array, error) {
 			continue
 		}
 
+		if status.onGuestDisks {
+			continue
+		}
+
 		state := status.state()
 		if status.mayBeInFirstSync() && !r.builtArrays[status.uuid] {
 			state = ArrayBuilding
@@ -65,13 +71,19 @@ type arrayStatus struct {
 	mode     string // array_state: clear, inactive, broken, or one of the modes of an array that works
 	level    string // raid1, linear, …
 	degraded int    // the number of disks that the kernel misses
+	action   string // sync_action: idle, resync, recover, check, …
+	layout   int
+
+	onGuestDisks bool // udev has assembled the array of a guest, often from only a part of its disks
 
 	// The numbers of members by state.
 	working int
 	lost    int // the disk is gone, but the array has not accessed it since
 	faulty  int
-	spare   int // includes those that are being rebuilt
 }
+
+// guestDisk matches a member that is a ZFS volume, an RBD or NBD device, and the name of a guest's logical volume.
+var guestDisk = lazyregexp.New(`^dev-(zd|rbd|nbd)\d|-(vm|base)--\d+--disk`)
 
 // readArrayStatus reads an array. device is its directory in /sys/block.
 func readArrayStatus(device string) (arrayStatus, error) {
@@ -93,8 +105,14 @@ func readArrayStatus(device string) (arrayStatus, error) {
 		return a, fmt.Errorf("%s: %w", filepath.Base(device), err)
 	}
 
+	a.action = readText(dir, "sync_action")
+	a.layout, _ = strconv.Atoi(readText(dir, "layout")) // 0 during a reshape, when the file has two numbers
+
 	members, err := namesIn(dir, "dev-")
 	for _, member := range members {
+		if guestDisk.MatchString(member) || guestDisk.MatchString(readText(dir, member, "block/dm/name")) {
+			a.onGuestDisks = true
+		}
 		a.countMember(filepath.Join(dir, member))
 	}
 	return a, err
@@ -104,9 +122,7 @@ func (a *arrayStatus) countMember(dir string) {
 	switch flags := strings.Split(readText(dir, "state"), ","); {
 	case slices.Contains(flags, "faulty"):
 		a.faulty++
-	case slices.Contains(flags, "spare"):
-		a.spare++
-	case !slices.Contains(flags, "in_sync"): // a journal, or a member that has just been removed
+	case !slices.Contains(flags, "in_sync"): // a spare, a journal, or a member that has just been removed
 	case isDeviceLost(filepath.Join(dir, "block")):
 		a.lost++
 	default:
@@ -139,6 +155,11 @@ func (a arrayStatus) hasTooFewDisks() bool {
 		return missing > 1
 	case "raid6":
 		return missing > 2
+	case "raid10":
+		near, far := a.layout&0xff, a.layout>>8&0xff
+		if copies := near * far; copies > 0 {
+			return a.working*copies < a.working+missing
+		}
 	}
 	return missing > 0 && a.working == 0
 }
@@ -147,5 +168,5 @@ func (a arrayStatus) hasTooFewDisks() bool {
 // spare. The rebuild after the replacement of a disk looks the same.
 func (a arrayStatus) mayBeInFirstSync() bool {
 	hasSingleParity := a.level == "raid4" || a.level == "raid5"
-	return hasSingleParity && a.state() == ArrayDegraded && a.spare > 0 && a.faulty+a.lost == 0
+	return hasSingleParity && a.state() == ArrayDegraded && a.action == "recover" && a.faulty+a.lost == 0
 }
