@@ -1,6 +1,7 @@
 package bootreason
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -40,17 +41,28 @@ func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 	return pve.GuestID{}, false
 }
 
-// failedRequest matches the one line that the block layer logs for a request that has failed after all retries. Drivers
+// failedRequest matches the one line that the block layer logs for a request that has failed. Drivers
 // and file systems log more lines about the same request. A good disk can reject other operations, such as DISCARD, and
 // can give other results, such as "operation not supported" and "reservation conflict".
 var failedRequest = lazyregexp.New(`^(?:\w+: )?` +
 	`(?:I/O|timeout|critical (?:medium|target|space allocation)|recoverable transport|protection|device offline) error, ` +
-	`dev (sd[a-z]+|nvme\d+(?:c\d+)?n\d+), sector \d+ op \w+:\((?:READ|WRITE|FLUSH|ZONE_APPEND)\)`)
+	`dev (sd[a-z]+|nvme\d+(?:c\d+)?n\d+), sector \d+ op \w+:\((?:READ|WRITE|FLUSH|ZONE_APPEND)\) flags 0x(\w+)`)
+
+// readAheadFlag is REQ_RAHEAD of the kernel.
+const readAheadFlag = 1 << 19
 
 // FailedDisk returns the block device, such as sda or nvme0n1, for which an entry reports a failed read or write.
 func FailedDisk(e journal.Entry) (device string, failed bool) {
-	if found := failedRequest.FindStringSubmatch(e.Message); found != nil && e.Kernel {
-		return found[1], true
+	found := failedRequest.FindStringSubmatch(e.Message)
+	if found == nil || !e.Kernel {
+		return "", false
 	}
-	return "", false
+
+	// The kernel does not retry a read-ahead, so one also fails on a good disk, as during a reset of its link. If the
+	// data is needed, a normal read follows.
+	flags, _ := strconv.ParseUint(found[2], 16, 64)
+	if flags&readAheadFlag != 0 && !strings.Contains(e.Message, "critical medium") {
+		return "", false
+	}
+	return found[1], true
 }
