@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -204,11 +205,19 @@ func (r *DiskReader) read(ctx context.Context) ([]Disk, error) {
 	return disks, err
 }
 
-// scan returns the devices that smartctl finds.
+// scan returns the devices that smartctl finds, and the USB disks. smartctl leaves out those whose adapter it does not know.
 func (r *DiskReader) scan(ctx context.Context) ([]scannedDevice, error) {
 	list, _, err := r.run(ctx, "", "--scan")
 	if err != nil {
 		return nil, fmt.Errorf("list the disks: %w", err)
+	}
+
+	for _, disk := range r.kernelDisks() {
+		name := "/dev/" + disk
+		isListed := slices.ContainsFunc(list.Devices, func(d scannedDevice) bool { return d.Name == name })
+		if _, err := os.Stat(filepath.Join(r.root, name)); err == nil && !isListed && isUSB(r.busOf(disk)) {
+			list.Devices = append(list.Devices, scannedDevice{Name: name, Type: "scsi"})
+		}
 	}
 	if len(list.Devices) == 0 {
 		return nil, r.checkNoDisks()

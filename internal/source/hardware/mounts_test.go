@@ -54,7 +54,8 @@ func TestAUSBDiskIsMissingOnlyWhileItIsMounted(t *testing.T) {
 		m := withUSBDisk(t, "")
 		m.write("proc/1/mountinfo", backupMount)
 		m.write("dev/sdb", "")
-		m.expect("sdb  virtual", "sdb", unknownBridge)
+		m.write("answers/sdb", unknownBridge)
+		m.expect("sdb  virtual") // the scan of smartctl does not list it
 		m.remove("sys/block/sdb", "dev/sdb")
 		return m
 	}

@@ -100,9 +100,8 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 		kind = "auto" // let smartctl detect the type: the device can be behind a USB bridge, for example
 	}
 
-	bus, _ := filepath.EvalSymlinks(filepath.Join(r.root, "sys/block", p.Device))
-	bus = strings.TrimPrefix(bus, filepath.Join(r.root, "sys"))
-	p.usb = strings.Contains(bus, "/usb")
+	bus := r.busOf(p.Device)
+	p.usb = isUSB(bus)
 	p.controller = r.controllerOf(p.Device)
 	p.Model, p.kernelSerial = r.kernelIdentity(p.Device)
 	p.Serial = p.kernelSerial
@@ -144,6 +143,14 @@ func (r *DiskReader) probe(ctx context.Context, device scannedDevice, all []scan
 	}
 	return p
 }
+
+// busOf returns the path of a disk in /sys, which shows how it is connected.
+func (r *DiskReader) busOf(device string) string {
+	path, _ := filepath.EvalSymlinks(filepath.Join(r.root, "sys/block", device))
+	return strings.TrimPrefix(path, filepath.Join(r.root, "sys"))
+}
+
+func isUSB(bus string) bool { return strings.Contains(bus, "/usb") }
 
 // setReport takes the state and the names from the output of smartctl for a device that it could open.
 func (p *probe) setReport(output []byte) {
