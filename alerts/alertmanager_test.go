@@ -359,6 +359,11 @@ var faults = []fault{
 		told:  []string{"CorosyncLinkDown"},
 	},
 	{
+		name:  "SMART and the kernel report one bad sector",
+		fires: []string{`DiskErrors{node="pve1",serial="A",type="media"}`, `DiskErrors{node="pve1",serial="A",type="io"}`},
+		told:  []string{`DiskErrors{node="pve1",serial="A",type="media"}`},
+	},
+	{
 		name: "a root file system fails",
 		fires: []string{`RootFileSystemFailed{node="pve1"}`, `QuorateSourceDown{node="pve1",source="pve"}`,
 			`QuorateCollectorFailing{node="pve1",collector="boot"}`, `QuorateFaultsNotSaved{node="pve1"}`},

@@ -72,7 +72,7 @@ groups:
           severity: warning
           subject: hardware
         annotations:
-          description: '{{ $labels.path }} does not answer, or the node no longer has it. {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }} {{- with query $down | sortByLabel "ceph_daemon" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }} {{ .Labels.ceph_daemon }} is down.{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " … and %d more." }}{{ end }}{{ end }}{{ end }} If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, delete its file in /var/lib/quorate-exporter/disks on {{ $labels.node }}.'
+          description: '{{ $labels.path }} does not answer, or the node no longer has it. {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }} {{- with query $down | sortByLabel "ceph_daemon" }}{{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }} {{ .Labels.ceph_daemon }} is down.{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " … and %d more." }}{{ end }}{{ end }}{{ end }} If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, unmount it and delete its file in /var/lib/quorate-exporter/disks on {{ $labels.node }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskLost.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is lost: {{ $labels.path }}, {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 

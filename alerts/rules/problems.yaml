@@ -237,6 +237,9 @@ groups:
               quorate:alert:since{alertname=~"DiskErrors|DiskDamaged|DiskSpareLow|DiskWearOut"}
               and on (cluster, node, serial) quorate:alert:since{alertname="DiskFailing"}
               or
+              quorate:alert:since{alertname="DiskErrors", type="io"}
+              and on (cluster, node, serial) quorate:alert:since{alertname="DiskErrors", type="media"}
+              or
               quorate:alert:since{alertname="DiskDamaged"}
               and on (cluster, node, serial) quorate:alert:since{alertname="DiskErrors", type="media"}
               or

@@ -96,7 +96,7 @@ groups:
           {{ $labels.path }} does not answer, or the node no longer has it.
           {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }}
           {{- with query $down | sortByLabel "ceph_daemon" }}$first_five() {{ .Labels.ceph_daemon }} is down.$rest(" … and %d more."){{ end }}
-          If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, delete its file in
+          If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, unmount it and delete its file in
           /var/lib/quorate-exporter/disks on {{ $labels.node }}.
 
       # The 4 minutes give an OSD time to start when its disk is back.

@@ -22,7 +22,7 @@ tests:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader', pool: 'rpool'}
             exp_annotations:
               summary: 'Disk of ZFS pool rpool, boot loader on pve1 is lost: /dev/sda, M, serial A'
-              description: '/dev/sda does not answer, or the node no longer has it. If you have removed it on purpose, delete its file in /var/lib/quorate-exporter/disks on pve1.'
+              description: '/dev/sda does not answer, or the node no longer has it. If you have removed it on purpose, unmount it and delete its file in /var/lib/quorate-exporter/disks on pve1.'
       - eval_time: 51m
         alertname: DiskLost
         exp_alerts:

@@ -242,7 +242,7 @@ func (r *DiskReader) readAll(ctx context.Context) ([]Disk, error) {
 		if errors.Is(p.err, errNotStarted) {
 			return nil, fmt.Errorf("read the disks: %w", p.err)
 		}
-		p.ioErrors = r.ioErrorsOf(p.Device, r.logged())
+		p.blockNames = r.blockNames(p.Device)
 		p.Use, err = r.findUse(p.Device, osds, mountPoints)
 		if slices.Contains(before, p.Device) && !slices.Contains(r.kernelDisks(), p.Device) {
 			continue // the disk has disappeared during this reading, so its bus and its use could not be read
@@ -257,6 +257,7 @@ func (r *DiskReader) readAll(ctx context.Context) ([]Disk, error) {
 			p.partialUse = true
 			useErr = fmt.Errorf("find what the disks are used for (install the unit quorate.service of this version): %w", err)
 		}
+		p.harmlessErrors = r.hasHarmlessErrors(p)
 		probes = append(probes, p)
 		if p.denied != "" {
 			denied = fmt.Errorf("read the disks: %s (run the exporter as root, with the unit quorate.service of this version)", p.denied)
@@ -268,7 +269,7 @@ func (r *DiskReader) readAll(ctx context.Context) ([]Disk, error) {
 	}
 	r.allowRemovals()
 	r.markLeftMounts()
-	disks, err := r.inventory.update(probes, r.now())
+	disks, err := r.inventory.update(probes, r.logged(), r.now())
 	r.logReasons()
 	return disks, errors.Join(denied, useErr, err)
 }

@@ -16,6 +16,7 @@ type inventory struct {
 	dir     string // the directory with a file for each permanent disk; "" if the inventory is only in memory
 	loaded  bool
 	entries []*entry
+	owners  map[string][]nameOwner // by the name of a block device
 }
 
 // An entry is a disk in the inventory. The exported fields are stored in the disk's file.
@@ -36,20 +37,21 @@ type entry struct {
 	WorkedWith time.Time    `json:"worked_with,omitzero"`
 	IOErrors   ioErrorCount `json:"io_errors,omitzero"`
 
-	readAt     time.Time // the time of the last report; stored as the modification time of the file
-	state      DiskState
-	report     []byte
-	denied     bool
-	usb        bool
-	probeErr   error
-	leftMount  bool // the disk is gone, and its file system is still mounted
-	controller string
-	file       savedFile
+	readAt         time.Time // the time of the last report; stored as the modification time of the file
+	state          DiskState
+	report         []byte
+	denied         bool
+	usb            bool
+	harmlessErrors bool
+	probeErr       error
+	leftMount      bool // the disk is gone, and its file system is still mounted
+	controller     string
+	file           savedFile
 }
 
 // update takes the probes of a reading, and returns all disks, including the missing ones. An error is only about the files of the
 // inventory: the returned disks are valid anyway.
-func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
+func (inv *inventory) update(probes []probe, logged KernelErrors, now time.Time) ([]Disk, error) {
 	loadErr := inv.load()
 	for _, e := range inv.entries {
 		e.state = DiskMissing
@@ -68,10 +70,13 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 			e = &entry{Model: p.Model, Serial: p.Serial, Added: now}
 			inv.entries = append(inv.entries, e)
 		} else if e.state != DiskMissing {
+			inv.noteNames(e, p.blockNames)
 			continue // a second path to the disk, for example through a RAID controller
 		}
 		e.update(p, now)
+		inv.noteNames(e, p.blockNames)
 	}
+	inv.countIOErrors(logged, now)
 	inv.noteSignsOfLife()
 
 	var kept, forgotten []*entry
@@ -187,7 +192,7 @@ func (e *entry) update(p probe, now time.Time) {
 	e.controller = p.controller
 	e.state = e.stateAfter(p)
 	e.probeErr = p.err
-	e.IOErrors.update(p, now)
+	e.harmlessErrors = p.harmlessErrors
 
 	// Keep the old use if the new one can be incomplete. The volumes of a dead disk can disappear before the disk does.
 	isUseReliable := e.state != DiskUnreadable && !p.partialUse
@@ -264,7 +269,7 @@ func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 		isNew := other.Added.After(e.readAt) && other.Added.After(e.Added) && other.Added.After(e.WorkedWith)
 		isInSamePlace := other.Path == e.Path && !other.usb // a USB disk gets the first free name, so its path proves nothing
 		hasUseOrSamePlace := e.Use != "" || isInSamePlace
-		if works && isNew && other.Use == e.Use && hasUseOrSamePlace {
+		if works && isNew && isSameUse(e.Use, other.Use) && hasUseOrSamePlace {
 			other.Added = time.Time{}
 			return true
 		}

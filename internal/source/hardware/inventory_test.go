@@ -295,11 +295,11 @@ func TestADirectoryThatCannotBeReadIsAnErrorAndChangesNoUse(t *testing.T) {
 func TestAKnownDiskStaysInTheListWithoutAccess(t *testing.T) {
 	var inv inventory
 	read := probe{Disk: Disk{Path: "/dev/sda", Serial: "A", State: DiskOK, Report: []byte("{}")}}
-	if _, err := inv.update([]probe{read}, time.Unix(100, 0)); err != nil {
+	if _, err := inv.update([]probe{read}, KernelErrors{}, time.Unix(100, 0)); err != nil {
 		t.Fatal(err)
 	}
 	denied := probe{Disk: Disk{Path: "/dev/sda", State: DiskUnreadable}, denied: "Permission denied"}
-	disks, err := inv.update([]probe{denied}, time.Unix(400, 0))
+	disks, err := inv.update([]probe{denied}, KernelErrors{}, time.Unix(400, 0))
 	if err != nil || len(disks) != 1 || disks[0].State != DiskDenied || disks[0].Serial != "A" {
 		t.Errorf("got %+v, %v", disks, err)
 	}

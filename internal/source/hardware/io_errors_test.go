@@ -56,11 +56,14 @@ func TestANewDiskDoesNotGetTheIOErrorsOfItsName(t *testing.T) {
 	m.expectErrors(1, "sda", m.bootWithErrors("sda", time.Minute, 2*time.Minute))
 }
 
-func TestIOErrorsOfLUNsAndUnusedUSBDisksDoNotCount(t *testing.T) {
+func TestIOErrorsOfLUNsDoNotCount(t *testing.T) {
 	const lun = "sys/devices/host7/session1/target7:0:0/sdb"
 	withLUN := newMachine(t, map[string]string{lun + "/dev": "", "sys/block/sdb": "-> " + lun})
 	withLUN.udev("sdb", backupPool)
-	for _, m := range []*machine{withUSBDisk(t, ""), withLUN} {
+	withArray := newMachine(t, map[string]string{
+		"sys/block/sdb/holders/dm-0": "", "sys/block/dm-0/dm/uuid": "mpath-36", "sys/block/sdb/device/access_state": "standby",
+	})
+	for _, m := range []*machine{withArray, withLUN} {
 		m.expectErrors(0, "sdb", m.bootWithErrors("sdb", time.Minute))
 	}
 }
@@ -70,5 +73,28 @@ func TestWithoutTheKernelsLogOnlyEarlierIOErrorsAreKnown(t *testing.T) {
 	m.reader.last.Store(&result{disks: []Disk{{State: DiskOK}, {State: DiskOK, IOErrors: 1}}, at: m.now})
 	if disks, err := m.reader.Disks(t.Context()); err != nil || disks[0].IOErrorsKnown || !disks[1].IOErrorsKnown {
 		t.Errorf("got %+v, %v", disks, err)
+	}
+}
+
+func TestIOErrorsOfAnUnusedUSBDeviceCountOnlyIfItHasHealthData(t *testing.T) {
+	m := withUSBDisk(t, "")
+	logged := m.bootWithErrors("sdb", time.Minute)
+	m.expectErrors(1, "sdb", logged)
+
+	m = withUSBDisk(t, "")
+	m.reader.CountErrorsFrom(func() KernelErrors { return logged })
+	m.expect("sdb  virtual", "sdb", unknownBridge)
+	if got := m.reader.inventory.disks()[0].IOErrors; got != 0 {
+		t.Errorf("a card reader has %d I/O errors", got)
+	}
+}
+
+func TestADiskThatWasGoneForAMomentKeepsItsIOErrors(t *testing.T) {
+	for _, newName := range []string{"sda", "sdb"} {
+		m := newMachine(t, nil)
+		m.expectErrors(0, "sda", KernelErrors{})
+		m.udev(newName, "I:90000000\n")
+		m.expectErrors(0, newName, KernelErrors{}) // the journal is read later
+		m.expectErrors(1, newName, m.bootWithErrors("sda", time.Minute))
 	}
 }

@@ -88,3 +88,10 @@ func TestADamagedLineOfMountsCostsNoOther(t *testing.T) {
 		}
 	}
 }
+
+func TestAMountedDiskReplacesOneThatWasStoredWithoutItsMount(t *testing.T) {
+	m := newMachine(t, map[string]string{"dev/sdb": ""})
+	m.expect("sdb A ok", "sdb", healthy("A"))
+	m.write("proc/1/mountinfo", backupMount)
+	m.expect("sdb N ok", "sdb", healthy("N"))
+}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
@@ -74,14 +75,15 @@ const exitNotLoaded = 127
 // A probe is the result of asking one device with smartctl. If there is no Report, Model and Serial come from the kernel.
 type probe struct {
 	Disk
-	kernelSerial string
-	usb          bool
-	remote       bool  // the device is on a storage server
-	err          error // why there is no health data
-	ioErrors     []ioError
-	controller   string // the PCI address of the disk's controller
-	partialUse   bool   // a directory could not be read, so Use can be wrong
-	denied       string // the message of smartctl if the exporter may not open the device, otherwise ""
+	kernelSerial   string
+	usb            bool
+	remote         bool  // the device is on a storage server
+	err            error // why there is no health data
+	blockNames     map[string]time.Duration
+	harmlessErrors bool
+	controller     string // the PCI address of the disk's controller
+	partialUse     bool   // a directory could not be read, so Use can be wrong
+	denied         string // the message of smartctl if the exporter may not open the device, otherwise ""
 }
 
 // probe runs smartctl for one device, and derives the state of the disk. all is the whole result of smartctl --scan.

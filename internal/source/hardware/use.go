@@ -28,6 +28,14 @@ const (
 	useMount = "file system "
 )
 
+// isSameUse reports whether a disk has the stored use of a missing one. Earlier releases stored no arrays and mounts.
+func isSameUse(stored, current string) bool {
+	withoutThem := slices.DeleteFunc(strings.Split(current, ", "), func(use string) bool {
+		return strings.HasPrefix(use, useArray) || strings.HasPrefix(use, useMount)
+	})
+	return stored == current || stored == strings.Join(withoutThem, ", ")
+}
+
 // namesIn returns the names in a directory that begin with prefix. A directory that does not exist is empty. Unlike filepath.Glob,
 // it returns an error if the directory cannot be read.
 func namesIn(dir, prefix string) ([]string, error) {
