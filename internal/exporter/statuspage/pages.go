@@ -55,6 +55,9 @@ func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) 
 	state, facts := c.Scraper.Scrape(ctx, collector.Filter{}).State(time.Now())
 	wg.Wait()
 
+	if pager == nil { // no alert reports the guests that the OOM killer or a failure of this node has ended
+		facts.AddGuestEnds(&state)
+	}
 	state.SetPager(pager)
 	state.Unread[cluster.PartPager] = pagerErr
 	return state, facts
