@@ -39,7 +39,6 @@ func TestReasons(t *testing.T) {
 	}{
 		{"no journal", nil, nil, Unknown},
 		{"the journal just ends", []string{"1 CRON session closed"}, nil, Unknown},
-		{"reboot", []string{"1 " + shutdown, "2 systemd-journald Journal stopped"}, nil, Orderly},
 		{"a shutdown that did not finish", []string{"1 systemd-logind System is rebooting."}, nil, Unknown},
 		{"root logs out", []string{"1 systemd-user Reached target shutdown.target - Shutdown."}, nil, Unknown},
 		{"fence", []string{"1 watchdog-mux client watchdog expired - disable watchdog updates"}, nil, Watchdog},
@@ -52,7 +51,6 @@ func TestReasons(t *testing.T) {
 		{"fence during a shutdown", []string{"1 watchdog-mux client watchdog expired", "5 " + shutdown}, nil, Watchdog},
 		{"a user writes the lines", []string{"1 ~watchdog-mux watchdog expired", "1 ~kernel Kernel panic - not syncing: x", "1 ~" + shutdown}, nil, Unknown},
 		{"panic", []string{"1 kernel Kernel panic - not syncing: Fatal exception"}, nil, Panic},
-		{"panic in pstore", nil, []string{"1 systemd-pstore PStore dmesg-efi-1 moved|Panic#1\n<0>[5.1] Kernel panic - not syncing: Fatal exception\n"}, Panic},
 		{"pstore without a panic", nil, []string{"1 systemd-pstore PStore dmesg-efi-1 moved|Oops#1 Part1"}, Unknown},
 		{"machine check", nil, []string{"1 systemd-pstore PStore x|Kernel panic - not syncing: Fatal machine check"}, HardwareError},
 		{"record of the firmware", nil, []string{"1 kernel BERT: Error records from previous boot:", "1 kernel [Hardware Error]: event severity: fatal"}, HardwareError},

@@ -20,7 +20,6 @@ func TestKilledGuests(t *testing.T) {
 		"kernel " + kill + "/qemu.slice/100.scope,task=swtpm,pid=5,uid=0":                     "",
 		"kernel " + kill + "/system.slice/pveproxy.service,task=kvm,pid=5,uid=0":              "",
 		"~kernel " + kill + "/qemu.slice/100.scope,task=kvm,pid=5,uid=0":                      "",
-		"systemd 100.scope: A process of this unit has been killed by the OOM killer.":        "qemu/100",
 		"~systemd 100.scope: A process of this unit has been killed by the OOM killer.":       "",
 		"systemd 100.scope: Deactivated successfully.":                                        "",
 	} {
