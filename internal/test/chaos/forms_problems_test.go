@@ -23,24 +23,30 @@ func areOutsideModel(b *bundle, codes []string) bool {
 	return len(codes) > 0 && !slices.ContainsFunc(codes, func(code string) bool { return !unclaimed[code] })
 }
 
-// codesByText returns for each text below a node the codes of the innermost block around it that sets any.
+// codesByText returns for each text below a node the codes of the innermost block around it that sets one itself.
 func codesByText(root ast.Node) map[string][]string {
 	all := map[string][]string{}
 	for n := range ast.Preorder(root) {
-		switch n.(type) {
-		case *ast.BlockStmt, *ast.CaseClause:
-			if codes := codesIn(n); codes != nil {
-				for _, text := range textsOf(n) {
-					all[text] = codes
-				}
-			}
+		if !isBlock(n) || codesIn(n, false) == nil {
+			continue
+		}
+		for _, text := range textsOf(n) {
+			all[text] = codesIn(n, true)
 		}
 	}
 	return all
 }
 
+func isBlock(n ast.Node) bool {
+	switch n.(type) {
+	case *ast.BlockStmt, *ast.CaseClause:
+		return true
+	}
+	return false
+}
+
 // codesIn returns the values that a block gives to the field Code, except in the cause of a problem.
-func codesIn(block ast.Node) (codes []string) {
+func codesIn(block ast.Node, withInnerBlocks bool) (codes []string) {
 	name := func(e ast.Expr) string {
 		whole := types.ExprString(e)
 		return whole[strings.LastIndex(whole, ".")+1:]
@@ -59,7 +65,7 @@ func codesIn(block ast.Node) (codes []string) {
 				codes = append(codes, name(n.Rhs[0]))
 			}
 		}
-		return true
+		return n == block || withInnerBlocks || !isBlock(n)
 	})
 	return codes
 }
@@ -72,7 +78,7 @@ func TestOnlyAProblemOutsideTheModelNeedsNoForm(t *testing.T) {
 		if c { add(cluster.Problem{Code: cluster.NotRead, Text: "no alert"}) }
 		if d { add(cluster.Problem{Code: cluster.NodeAway, Text: "inhibitor"}) }
 		if e { p.Cause = cluster.Cause{Code: cluster.DiskHot}; p.Text = "effect" }
-		switch { case f: p.Code = cluster.DiskHot; p.Text = "unclaimed case" }
+		switch { case f: p.Code = cluster.DiskHot; p.Text = "unclaimed case"; default: p.Text = "other case" }
 	}`)
 	if err != nil {
 		t.Fatal(err)
