@@ -16,26 +16,46 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/test/diskguest"
+	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/provision"
 )
 
 //go:embed testdata/disks.sh
 var diskFunctions string
 
-// realDisks gives pve1 of a World the disks of a guest. Ceph stays simulated, with disks that have the same serial numbers.
+// stopDaemons saves the CPU time of programs that the tests of disks do not need.
+const stopDaemons = "systemctl stop quorate corosync pve-cluster"
+
+var host vm.Host
+
+func TestMain(m *testing.M) { host.Main(m) }
+
+// realDisks gives pve1 of a World the disks of a virtual machine. Ceph stays simulated, with disks that have the same serial numbers.
 type realDisks struct {
 	nodes.Set
 	t       *testing.T
 	w       *World
-	guest   *diskguest.Guest
-	answers sync.Map   // by script, since the last change: the guest is slow
-	created pve.Params // the request for the new OSD
+	machine *vm.Machine // nil if all answers are recorded
+	created pve.Params  // the request for the new OSD
+
+	mu      sync.Mutex
+	answers map[string]string // by script, since the last change: the machine is slow
+}
+
+// newRealDisks builds a simulated cluster with these OSDs on each node.
+func newRealDisks(t *testing.T, m *vm.Machine, osds string) *realDisks {
+	w := smallCluster(t, 3, osds)
+	fleet, err := w.Fleet()
+	must(t, err)
+	t.Cleanup(func() { must(t, fleet.Close()) })
+	return &realDisks{Set: fleet, t: t, w: w, machine: m, answers: map[string]string{}}
 }
 
 // with returns a command that runs on the real disks.
 func (r *realDisks) with(run command) command {
 	return func(ctx context.Context, s *provision.Session) (int, error) {
+		fleet := r.Set
+		defer func() { r.Set = fleet }()
 		r.Set = s.Nodes
 		s.Nodes = r
 		return run(ctx, s)
@@ -56,21 +76,27 @@ func (r *realDisks) Shell(node string) nodes.Shell {
 	return r.Set.Shell(node)
 }
 
-func (r *realDisks) inGuest(script string, reads bool) (string, error) {
+func (r *realDisks) inMachine(script, stdin string, reads bool) (string, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if !reads {
-		defer r.answers.Clear()
+		defer clear(r.answers)
 		script += "\nudevadm settle"
-	} else if answer, known := r.answers.Load(script); known {
-		return answer.(string), nil
+	} else if answer, known := r.answers[script]; known {
+		return answer, nil
 	}
-	result, err := r.guest.Run(script)
+	if r.machine == nil {
+		return "", fmt.Errorf("`%s` is not recorded; run `make test-vm` with QUORATE_VM_RECORD=1", script)
+	}
+
+	result, err := r.machine.Try(r.t.Context(), "set -e\n"+script, stdin)
 	if err != nil {
 		return "", err
 	}
 	if result.Code != 0 {
 		return "", &nodes.CommandError{Command: strings.TrimPrefix(script, diskFunctions), Code: result.Code, Stderr: result.Stderr}
 	}
-	r.answers.Store(script, result.Stdout)
+	r.answers[script] = result.Stdout
 	return result.Stdout, nil
 }
 
@@ -82,21 +108,18 @@ func (r *realDisks) forOSD(encrypted bool, script string) (string, error) {
 	if encrypted {
 		flag = 1
 	}
-	return r.inGuest(fmt.Sprintf("%suuid=%s encrypted=%d\n%s", diskFunctions, uuid, flag, script), false)
+	return r.inMachine(fmt.Sprintf("%suuid=%s encrypted=%d\n%s", diskFunctions, uuid, flag, script), "", false)
 }
 
 func (r *realDisks) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
 	simulated := r.Set.Shell("pve1")
-	if !regexp.MustCompile(`^(lvs|pvs|vgcreate|ceph-volume|find /dev) `).MatchString(c.String()) {
+	if !regexp.MustCompile(`^(lvs|pvs|vgcreate|ceph-volume|find /dev|perl -) `).MatchString(c.String()) {
 		return simulated.Run(ctx, c)
 	}
 	if !c.Reads() {
 		r.t.Log(c)
 	}
-	out, err := r.inGuest(c.String(), c.Reads())
-	if err == nil && c.Argv[0] == "ceph-volume" {
-		_, err = simulated.Run(ctx, c)
-	}
+	out, err := r.inMachine(c.String(), string(c.Stdin), c.Reads())
 	return nodes.Output{Stdout: out}, err
 }
 
@@ -107,7 +130,8 @@ func (r *realDisks) Do(ctx context.Context, method, path string, p pve.Params, o
 		if err != nil {
 			return err
 		}
-		text, err := json.Marshal(slices.Collect(maps.Values(disks)))
+		byDevice := func(a, b listedDisk) int { return strings.Compare(a.Dev, b.Dev) }
+		text, err := json.Marshal(slices.SortedFunc(maps.Values(disks), byDevice))
 		return errors.Join(err, json.Unmarshal(text, out))
 	case method == "POST" && path == "/nodes/pve1/ceph/osd":
 		script, err := r.creation(ctx, p)
@@ -127,19 +151,21 @@ func (r *realDisks) Do(ctx context.Context, method, path string, p pve.Params, o
 
 // A listedDisk is a row of disks/list.
 type listedDisk struct {
-	Dev    string `json:"devpath"`
-	Parent string `json:"parent,omitempty"`
-	Serial string `json:"serial,omitempty"`
-	Used   string `json:"used,omitempty"`
-	Size   int64  `json:"size"`
-	GPT    bool   `json:"gpt"`
+	Dev     string `json:"devpath"`
+	Parent  string `json:"parent,omitempty"`
+	Serial  string `json:"serial,omitempty"`
+	Used    string `json:"used,omitempty"`
+	Size    int64  `json:"size"`
+	GPT     int    `json:"gpt"`
+	Mounted int    `json:"mounted,omitempty"`
+	OSD     int    `json:"osdid"`
 }
 
 // A blockDevice is a row of lsblk.
 type blockDevice struct {
-	Path, Type, Serial, FSType, PartType, PTType string
-	Size                                         int64
-	Children                                     []blockDevice
+	Path, Type, Serial, FSType, PartType, PTType, MountPoint string
+	Size                                                     int64
+	Children                                                 []blockDevice
 }
 
 // use has the conditions of get_disks in PVE::Diskmanage, for a device without partitions.
@@ -149,10 +175,21 @@ func (d blockDevice) use(physical []nodes.PhysicalVolume) string {
 		return "LVM"
 	case d.PartType == "e6d6d379-f507-44c2-a23c-238f2a3df928":
 		return "LVM"
+	case d.PartType == "6a898cc3-1dd2-11b2-99a6-080020736631":
+		return "ZFS"
+	case d.PartType == "6a945a3b-1dd2-11b2-99a6-080020736631":
+		return "ZFS reserved"
 	case d.FSType == "" && len(d.Children) > 0:
 		return "Device Mapper"
 	}
 	return d.FSType
+}
+
+func (d blockDevice) mounted() int {
+	if strings.HasPrefix(d.MountPoint, "/") { // not [SWAP]
+		return 1
+	}
+	return 0
 }
 
 // list returns the disks as Proxmox VE lists them, by path.
@@ -161,22 +198,36 @@ func (r *realDisks) list(ctx context.Context, withPartitions bool) (map[string]l
 	if err != nil {
 		return nil, err
 	}
-	text, err := r.inGuest("lsblk --json --bytes --output name,path,type,serial,fstype,parttype,pttype,size", true)
+	volumes, err := nodes.ReadOSDVolumes(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	text, err := r.inMachine("lsblk --json --bytes --output name,path,type,serial,fstype,parttype,pttype,size,mountpoint", "", true)
 	var tree struct{ BlockDevices []blockDevice }
 	if err := errors.Join(err, json.Unmarshal([]byte(text), &tree)); err != nil {
 		return nil, err
 	}
 	all := map[string]listedDisk{}
 	for _, d := range tree.BlockDevices {
-		if d.Type != "disk" {
+		if d.Type != "disk" || d.Serial == "" {
 			continue
 		}
-		disk := listedDisk{Dev: d.Path, Serial: d.Serial, Used: d.use(physical), Size: d.Size, GPT: d.PTType == "gpt"}
+		disk := listedDisk{Dev: d.Path, Serial: d.Serial, Used: d.use(physical), Size: d.Size, OSD: -1}
+		if d.PTType == "gpt" {
+			disk.GPT = 1
+		}
+		disk.Mounted = d.mounted()
+		for _, v := range volumes {
+			if _, on := v.On(d.Path); on && v.Kind == "block" {
+				disk.OSD = v.OSD
+			}
+		}
+
 		if len(d.Children) > 0 && d.Children[0].Type == "part" {
 			disk.Used = "partitions"
 			for _, p := range slices.Backward(d.Children) {
 				if use := p.use(physical); withPartitions {
-					all[p.Path] = listedDisk{Dev: p.Path, Parent: d.Path, Used: use, Size: p.Size, GPT: disk.GPT}
+					all[p.Path] = listedDisk{Dev: p.Path, Parent: d.Path, Used: use, Size: p.Size, GPT: disk.GPT, Mounted: p.mounted(), OSD: -1}
 				} else if use != "" {
 					disk.Used = use
 				}

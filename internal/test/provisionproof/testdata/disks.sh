@@ -1,6 +1,6 @@
-# Functions for the guest of TestLabReplaceOnRealDisks. The caller sets uuid, and encrypted to 0 or 1.
+# Functions for the machine of TestVMReplaceOnRealDisks. The caller sets uuid, and encrypted to 0 or 1.
 data=/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_S00101
-new=/dev/disk/by-id/nvme-QEMU_NVMe_Ctrl_S00102
+new=/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_S00102
 db=/dev/disk/by-id/nvme-QEMU_NVMe_Ctrl_S00103
 
 data_device() { echo "/sys/block/$(basename "$(realpath $data)")/device"; }
@@ -8,7 +8,7 @@ data_device() { echo "/sys/block/$(basename "$(realpath $data)")/device"; }
 empty_disks() {
   umount --quiet /var/lib/ceph/osd/* || true
   [ ! -e $data ] || echo running >"$(data_device)/state"
-  for host in /sys/bus/virtio/devices/*/host*/scsi_host/*; do echo '0 0 0' >"$host/scan"; done
+  for host in /sys/bus/virtio/devices/*/host*/scsi_host/*; do echo '0 1 0' >"$host/scan"; done
   udevadm settle
   dmsetup remove_all # after the scan: udev activates the volumes of a disk that comes back
   udevadm settle
@@ -57,4 +57,4 @@ die() { echo 1 >"$(data_device)/delete"; }
 hang() { echo offline >"$(data_device)/state"; }
 
 # writes counts the sectors that were written to each disk.
-writes() { awk '{print $7}' /sys/block/{sd,nvme}*/stat; }
+writes() { awk '{print $7}' $(realpath $data $new $db | sed 's|/dev\(.*\)|/sys/block\1/stat|'); }

@@ -8,26 +8,28 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/test/diskguest"
-	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// A diskLayout is how osd.0 lies on the disks of the guest.
+// A diskLayout is how osd.0 lies on the disks of the machine.
 type diskLayout struct {
 	name, script        string // see diskFunctions
 	db, encrypted, dead bool
+	boots               bool // between the destruction of the old OSD and the creation of the new one
 	refusal             string
 }
 
-// TestLabReplaceOnRealDisks runs the command lines of `osd replace` on real LVM, udev, dm-crypt and ceph-volume. The volumes have
+// TestVMReplaceOnRealDisks runs the command lines of `osd replace` on real LVM, udev, dm-crypt and ceph-volume. The volumes have
 // no BlueStore data.
-func TestLabReplaceOnRealDisks(t *testing.T) {
-	lab.Soak(t)
-	lab.Need(t, true)
+func TestVMReplaceOnRealDisks(t *testing.T) {
+	m := host.Start(t)
+	m.Run(t, stopDaemons)
 	const size = 900 << 30
-	guest := diskguest.Start(t, diskguest.Disk{Serial: "S00101", Bytes: size},
-		diskguest.Disk{Serial: "S00102", Bytes: size, NVMe: true}, diskguest.Disk{Serial: "S00103", Bytes: size, NVMe: true})
+	m.Plug(t, vm.Disk{Serial: "S00101", Bytes: size, Options: "scsi-id=1"})
+	m.Plug(t, vm.Disk{Serial: "S00102", Bytes: size, Options: "scsi-id=0"}) // a boot finds this one first
+	m.Plug(t, vm.Disk{Serial: "S00103", Bytes: size, Bus: vm.NVMe})
+
 	const (
 		onDisk      = "data_on $data; db_on $db"
 		onPartition = "data_on $data; partitions $db 8E00; db_on $db-part1; vgcreate ceph-other $db-part2; neighbour ceph-other db"
@@ -36,7 +38,7 @@ func TestLabReplaceOnRealDisks(t *testing.T) {
 		{name: "whole disk", script: "data_on $data"},
 		{name: "whole disk, encrypted, unreadable", script: "data_on $data; hang", encrypted: true, dead: true},
 		{name: "DB on a disk, encrypted", script: onDisk, db: true, encrypted: true},
-		{name: "DB on a full shared disk, dead", script: onDisk + "; neighbour ceph-db db; die", db: true, dead: true},
+		{name: "DB on a full shared disk, dead", script: onDisk + "; neighbour ceph-db db; die", db: true, dead: true, boots: true},
 		{name: "DB on a partition", script: onPartition, db: true},
 		{name: "DB on a partition, encrypted, dead", script: onPartition + "; die", db: true, encrypted: true, dead: true},
 
@@ -46,8 +48,8 @@ func TestLabReplaceOnRealDisks(t *testing.T) {
 		{name: "group on two disks", script: "data_on $data; vgextend ceph-$uuid $db", refusal: "the volume group of the data is on both"},
 	} {
 		t.Run(l.name, func(t *testing.T) {
-			r := l.build(t, guest)
-			run := r.with(replace(0, "/dev/disk/by-id/nvme-QEMU_NVMe_Ctrl_S00102"))
+			r := l.build(t, m)
+			run := r.with(replace(0, "/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_S00102"))
 			if l.refusal != "" {
 				l.proveRefused(t, r, run)
 			} else {
@@ -57,21 +59,17 @@ func TestLabReplaceOnRealDisks(t *testing.T) {
 	}
 }
 
-func (l diskLayout) build(t *testing.T, guest *diskguest.Guest) *realDisks {
+func (l diskLayout) build(t *testing.T, m *vm.Machine) *realDisks {
 	osd := fmt.Sprint("byId: ata-FAKE_SSD_S00N01, encrypted: ", l.encrypted)
 	if l.db {
 		osd += ", db: /dev/sdd, dbSize: 60G"
 	}
-	w := smallCluster(t, 3, "{"+osd+"}")
-	fleet, err := w.Fleet()
-	must(t, err)
-	t.Cleanup(func() { must(t, fleet.Close()) })
-	r := &realDisks{Set: fleet, t: t, w: w, guest: guest}
-	_, err = r.forOSD(l.encrypted, "empty_disks; "+l.script)
+	r := newRealDisks(t, m, "{"+osd+"}")
+	_, err := r.forOSD(l.encrypted, "empty_disks; "+l.script)
 	must(t, err)
 	if l.dead {
-		must(t, w.Fake.CrashOSD(0, false))
-		w.Fake.Advance(time.Minute)
+		must(t, r.w.Fake.CrashOSD(0, false))
+		r.w.Fake.Advance(time.Minute)
 	}
 	return r
 }
@@ -88,6 +86,12 @@ func (l diskLayout) proveRefused(t *testing.T, r *realDisks, run command) {
 func (l diskLayout) proveReplaced(t *testing.T, r *realDisks, run command) {
 	before, err := nodes.ReadOSDVolumes(t.Context(), r)
 	must(t, err)
+	if l.boots { // the dead disk comes back
+		expect(t, r.w, r.with(replace(0, "")), engine.ExitOK, "the node does not see it any more")
+		r.machine.Reboot(t)
+		_, err = r.forOSD(false, stopDaemons)
+		must(t, err)
+	}
 	expect(t, r.w, run, engine.ExitOK)
 	if (r.created["encrypted"] != nil) != l.encrypted || (r.created["db_dev"] != nil) != l.db {
 		t.Errorf("the new OSD has other settings: %v", r.created)
@@ -106,7 +110,7 @@ func (l diskLayout) proveReplaced(t *testing.T, r *realDisks, run command) {
 	disks, err := r.list(t.Context(), true)
 	must(t, err)
 	for _, d := range disks {
-		if d.Serial == "S00101" && !l.dead && d.Used != "" {
+		if d.Serial == "S00101" && (!l.dead || l.boots) && d.Used != "" {
 			t.Errorf("the old disk is not empty: %+v", d)
 		}
 		if d.Serial == "S00102" && d.Dev != r.created["dev"] {
