@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -75,6 +76,7 @@ func TestVMOnlyUnusedDisksAreErased(t *testing.T) {
 			m.Plug(t, vm.Disk{Serial: use.serial, Bytes: 8 << 30, Options: fmt.Sprint("scsi-id=", len(uses)-i)})
 		}
 	})
+	step("monitor", func(t *testing.T) { call(t, "start_monitor") })
 	step("prepare", func(t *testing.T) { call(t, "prepare_osd") })
 	step("format", func(t *testing.T) { call(t, "format_disks; use_disks") })
 	step("ZFS", func(t *testing.T) {
@@ -143,12 +145,12 @@ func TestDiskChecksOnRecordedDisks(t *testing.T) {
 	// get_disks of libpve-storage-perl 9.1.7 has returned this list in the same machine.
 	text, err = os.ReadFile("testdata/disk_list.json")
 	must(t, err)
-	var listed []listedDisk
+	var listed []pve.Disk
 	must(t, json.Unmarshal(text, &listed))
 	for _, want := range listed {
-		have := r.disk(t, want.Serial)
-		want.Dev = have.Dev
-		if have != want {
+		have := r.disk(t, string(want.Serial))
+		sameUse := have.Used == string(want.Used) && int64(have.OSD) == want.OSD.V && (have.Mounted == 1) == want.Mounted.V
+		if !sameUse || have.Size != want.Size.V || (have.GPT == 1) != want.GPT.V {
 			t.Errorf("the stand-in lists %+v, but Proxmox VE lists %+v", have, want)
 		}
 	}
@@ -164,7 +166,6 @@ func (r *realDisks) checkUses(t *testing.T) {
 		})
 	}
 
-	// The disk of an OSD with a DB outside of LVM is replaced by hand, but the simulated Ceph reports no such DB.
 	o := expect(t, r.w, r.with(replace(0, "GUEST")), engine.ExitError, "it has data of guest 900")
 	_, offered, _ := strings.Cut(o.said, "its empty disks: ")
 	offered, _, _ = strings.Cut(offered, "\n")

@@ -2,12 +2,16 @@
 d=/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_
 former=(--addtag ceph.osd_id=9 --addtag ceph.osd_fsid=former --addtag ceph.type=block)
 
-# prepare_osd runs a monitor only for ceph-volume. The OSD has its DB on a partition without LVM, and stays stopped.
-prepare_osd() {
+# start_monitor starts a monitor that only ceph-volume uses.
+start_monitor() {
   local fsid=11111111-1111-4111-8111-111111111111
   printf '%s\n' '[global]' "fsid = $fsid" 'mon_host = v2:127.0.0.1:3300' auth_{cluster,service,client}_required=none >/etc/ceph/ceph.conf
   ceph-mon --id a --mkfs --public-addr v2:127.0.0.1:3300
   ceph-mon --id a --pid-file /run/mon.pid &>/dev/null
+}
+
+# prepare_osd makes an OSD that has its DB on a partition, and stays stopped.
+prepare_osd() {
   sgdisk -n 1:0:0 -t 1:F806 ${d}PLAINDB
   udevadm settle
   ceph-volume lvm prepare --osd-fsid "$uuid" --data "$(realpath ${d}OSD)" --block.db "$(realpath ${d}PLAINDB-part1)"
