@@ -39,19 +39,27 @@ for my $file (glob '/sys/block/loop*/loop/backing_file') {
     push @{ $users{$_} }, 'claimed' for lines_of_file($file);
 }
 
-for my $file (glob "$cluster_files/{qemu-server,lxc}/*.conf") {
-    my ($vmid) = $file =~ m{/(\d+)\.conf$} or next;
-    for my $path (map { m{[\s=](/dev/[^\s,]+)}g } grep { !/^#/ } lines_of_file($file)) {
-        push @{ $users{ realpath($path) // $path } }, "guest $vmid";
+sub note_guests {
+    my ($directory, $pattern) = @_;
+    for my $file (glob "$directory/{qemu-server,lxc}/*.conf") {
+        my ($vmid) = $file =~ m{/(\d+)\.conf$} or next;
+        for my $path (map { m{[\s=](/dev/[^\s,]+)}g } grep { !/^#/ } lines_of_file($file)) {
+            push @{ $users{ realpath($path) // $path } }, "guest $vmid" if $path =~ $pattern;
+        }
     }
 }
+
+# A guest of another node can use a shared disk. Only a worldwide name means the same disk there.
+note_guests($cluster_files, qr{^/dev/});
+note_guests("$cluster_files/nodes/*", qr{^/dev/disk/by-id/(wwn-|scsi-3|nvme-eui\.)});
 
 for my $argument (@devices) {
     my $device = realpath($argument) // $argument;
     my $name = $device =~ s{^/dev/}{}r =~ tr{/}{!}r;
     my @partitions = map { '/dev/' . (split m{/})[-2] =~ tr{!}{/}r } glob "/sys/class/block/$name/*/partition";
+    my @parent = -e "/sys/class/block/$name/partition" ? '/dev/' . (split m{/}, readlink "/sys/class/block/$name")[-2] : ();
     print "device $device\n";
-    print "$_\n" for map { @{ $users{$_} // [] } } $device, @partitions;
+    print "$_\n" for map { @{ $users{$_} // [] } } $device, @partitions, @parent;
 
     # An exclusive open of a disk also fails if only one of its partitions is claimed.
     if (sysopen(my $exclusive, $device, O_RDONLY | O_EXCL)) {
