@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
@@ -87,6 +88,21 @@ func TestALaterPlanOfARunErasesNoOtherDisk(t *testing.T) {
 	}})
 	if err == nil || !strings.Contains(err.Error(), "the disks have changed since the plan") || sent(w.Writes(), "wipedisk") >= 0 {
 		t.Errorf("error %v", err)
+	}
+}
+
+func TestTheTaskOfAnInterruptedRunIsNoUseOfItsDisk(t *testing.T) {
+	w := smallCluster(t, 3, oneOSD)
+	fleet, err := w.Fleet()
+	must(t, err)
+	defer fleet.Close()
+	var upid string
+	must(t, fleet.API("pve1").Do(t.Context(), "POST", "/nodes/pve1/ceph/osd", pve.Params{"dev": "/dev/sdc"}, &upid))
+	must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdc", Used: "LVM"})) // the task has made its volume group
+
+	w.Spec.Spec.Nodes[0].OSDs = []spec.OSD{{Dev: "/dev/sdc"}}
+	if plan := planOSDs(t, w, fleet); plan.Blocked() != nil || plan.Writes() != 1 {
+		t.Errorf("the plan is %+v", plan.Steps)
 	}
 }
 

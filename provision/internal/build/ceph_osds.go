@@ -92,7 +92,7 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 
 	n, _ := o.Spec.Node(node)
 	if lacksOSDs(n.OSDs, have.Disks) {
-		if err := have.ProbeEmpty(o); err != nil {
+		if err := probeUnlessBusy(o, &have.Inventory); err != nil {
 			return nil, err
 		}
 	}
@@ -117,6 +117,29 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 		}
 	}
 	return changes, nil
+}
+
+// probeUnlessBusy probes the unused disks, unless a task of an interrupted run still writes to one. That disk is then
+// planned as empty. The step waits for the task, and plans again before it changes anything.
+func probeUnlessBusy(o *op.Op, have *nodedisk.Inventory) error {
+	tasks, err := op.OfNode(o, have.Node, pve.RunningTasks)
+	if err != nil {
+		return err
+	}
+
+	busy := false
+	for _, task := range tasks {
+		i := slices.IndexFunc(have.Disks, func(d pve.Disk) bool { return d.Dev == "/dev/"+string(task.ID) })
+		writesDisk := task.Type == "cephcreateosd" || task.Type == "wipedisk"
+		if writesDisk && i >= 0 {
+			have.Disks[i].Used = ""
+			busy = true
+		}
+	}
+	if busy {
+		return nil
+	}
+	return have.ProbeEmpty(o)
 }
 
 // lacksOSDs returns whether the entries of the cluster file select a disk that has no OSD yet.
