@@ -42,7 +42,8 @@ func TestEachSentenceInTheCodeHasAForm(t *testing.T) {
 			}
 		}
 	}
-	check(b.present, textsOfPackage(t, "cluster"), textsOfPackage(t, "pager/relay"), textsOfPageHead(t))
+	check(b.present, textsOfPackage(t, "cluster"), textsOfPackage(t, "cluster/forecast"), textsOfPackage(t, "cluster/verdict"),
+		textsOfPackage(t, "pager/relay"), textsOfPageHead(t))
 	check(b.past, textsOfPackage(t, "pager/history"))
 
 	for _, r := range reviews {
