@@ -14,12 +14,22 @@ const (
 // followBond follows all ports of a bond, and adds the bond to the Snapshot.
 func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 	b := Bond{Name: bond, Ports: len(lower)}
+	var chosen path // the ports of the active aggregator
 	for _, name := range lower {
 		port := w.follow(name, bond, depth+1)
 		if port.works {
 			b.Active++
 		}
+		if w.isInActiveAggregator(name, bond) {
+			chosen.join(port)
+		}
 		p.join(port)
+	}
+
+	// An LACP bond sends only through these ports. It does not change to a standby while their switch answers.
+	if chosen.ports != nil {
+		p.works = chosen.works
+		p.unknown = chosen.unknown
 	}
 
 	// A bond in broadcast mode is a mesh: the cable of each port ends at another node.
@@ -63,15 +73,15 @@ func (w *walk) readBondState(p *Port) {
 	switch {
 	case !*p.LACPPartner:
 		p.Fault = p.Name + " gets no LACP answer from the switch"
-	case *state&lacpDistributing == 0 && w.isInActiveAggregator(*p):
+	case *state&lacpDistributing == 0 && w.isInActiveAggregator(p.Name, p.Bond):
 		p.Fault = p.Name + " is not in sync with its LACP partner"
 	}
 }
 
 // isInActiveAggregator reports whether an LACP bond has chosen the group of a port for its traffic. A port of another
 // group can lead to a second switch, and be a standby on purpose.
-func (w *walk) isInActiveAggregator(p Port) bool {
-	own := w.number(p.Name, "bonding_slave/ad_aggregator_id")
-	active := w.number(p.Bond, "bonding/ad_aggregator")
+func (w *walk) isInActiveAggregator(port, bond string) bool {
+	own := w.number(port, "bonding_slave/ad_aggregator_id")
+	active := w.number(bond, "bonding/ad_aggregator")
 	return own != nil && active != nil && *own == *active
 }

@@ -32,7 +32,8 @@ type path struct {
 	unknown Unknown  // why some ports could not be found or read; "" if all could
 	faults  []string // a text for each port or interface that carries no traffic
 
-	lowestMTU deviceMTU // of all interfaces on the way; of several with this MTU, the topmost
+	lowestMTU  deviceMTU // of all interfaces on the way; of several with this MTU, the topmost
+	mtuUnknown bool      // no port of a bridge works, and their MTUs differ
 }
 
 // join adds a parallel path to p, such as another port of the same bond.
@@ -48,6 +49,7 @@ func (p *path) join(other path) {
 		}
 	}
 	p.lowestMTU = lowerMTU(p.lowestMTU, other.lowestMTU)
+	p.mtuUnknown = p.mtuUnknown || other.mtuUnknown
 	p.works = p.works || other.works
 	p.faults = append(p.faults, other.faults...)
 	if other.unknown != "" {
@@ -95,7 +97,7 @@ func (w *walk) follow(device, bond string, depth int) path {
 		p.lowestMTU = lowerMTU(deviceMTU{device, *a.MTU}, p.lowestMTU)
 	}
 	if *a.Flags&flagUp == 0 {
-		return path{ports: p.ports, lowestMTU: p.lowestMTU, faults: []string{device + " is switched off"}}
+		return path{ports: p.ports, lowestMTU: p.lowestMTU, mtuUnknown: p.mtuUnknown, faults: []string{device + " is switched off"}}
 	}
 	return p
 }
@@ -104,12 +106,14 @@ func (w *walk) follow(device, bond string, depth int) path {
 func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 	hasVirtual := false
 	var lowestInUse deviceMTU
+	portMTUs := map[int64]bool{}
 	for _, name := range lower {
 		switch {
 		case guestPort.MatchString(name):
 		case w.has(name, "device") || w.has(name, "bonding") || w.lower(name) != nil:
 			port := w.follow(name, "", depth+1)
 			p.join(port)
+			portMTUs[port.lowestMTU.bytes] = true
 			if port.works {
 				lowestInUse = lowerMTU(lowestInUse, port.lowestMTU)
 			}
@@ -120,6 +124,8 @@ func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 	p.join(w.addMissing(bridge))
 	if p.works { // a further port can have no cable on purpose, so its MTU does not count
 		p.lowestMTU = lowestInUse
+	} else if len(portMTUs) > 1 {
+		p.mtuUnknown = true
 	}
 
 	switch {

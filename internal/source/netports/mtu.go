@@ -25,7 +25,7 @@ func lowerMTU(a, b deviceMTU) deviceMTU {
 // to the sender.
 func (w *walk) compareMTUs(n *Network, device string, p path) {
 	a := w.attributes(device, "flags", "mtu")
-	if a.Flags == nil || a.MTU == nil || p.ports == nil || p.unknown == Unreadable {
+	if a.Flags == nil || a.MTU == nil || p.ports == nil || p.unknown == Unreadable || p.mtuUnknown {
 		return
 	}
 	if *a.Flags&flagNoARP != 0 { // a VRF has an MTU of 64 KiB, but routes with the MTUs of its ports

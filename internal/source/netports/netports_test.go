@@ -229,3 +229,48 @@ func TestAnyConfigurationHasOnlyPortsWithPlainNames(t *testing.T) {
 		t.Error("no configuration has a port")
 	}
 }
+
+func TestOnlyTheActiveAggregatorCarriesTraffic(t *testing.T) {
+	const (
+		inUse      = card + " bonding_slave/ad_actor_oper_port_state=61"
+		waiting    = card + " bonding_slave/ad_actor_oper_port_state=13"
+		unanswered = card + " bonding_slave/ad_actor_oper_port_state=69"
+		notInSync  = "bond0[eno1 eno2] eno1 is not in sync with its LACP partner"
+	)
+	for _, tt := range []struct{ name, active, second, want string }{
+		{"in use, with a standby", inUse, waiting, "bond0[eno1 eno2]; bond0 2/2"},
+		{"not in sync, with a standby", waiting, waiting, notInSync + "; bond0 1/2"},
+		{"not in sync, and no answer on the second port", waiting, unanswered,
+			notInSync + ", eno2 gets no LACP answer from the switch; bond0 0/2"},
+		{"no answer, and no cable in the second port", unanswered, dark, "bond0[eno1 eno2] lacp; bond0 0/2"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s, err := prepare(t, map[string]string{
+				"bond0": bond + " carrier=1 lower_eno1 lower_eno2 bonding/ad_aggregator=1",
+				"eno1":  tt.active + " bonding_slave/ad_aggregator_id=1",
+				"eno2":  tt.second + " bonding_slave/ad_aggregator_id=2",
+			}, "", "bond0").Read(cephUse())
+			if got := describe(s); err != nil || got != tt.want {
+				t.Errorf("got  %s (%v)\nwant %s", got, err, tt.want)
+			}
+		})
+	}
+}
+
+func TestASparePortCausesNoMTUFaultWhenTheUplinkFails(t *testing.T) {
+	for _, tt := range []struct {
+		uplinkMTU string
+		wantFault bool
+	}{{"9000", false}, {"1500", true}} {
+		s, err := prepare(t, map[string]string{
+			"vmbr0.5": other + " lower_vmbr0",
+			"vmbr0":   bridge + " lower_eno1 lower_eno2",
+			"eno1":    dark + " mtu=" + tt.uplinkMTU,
+			"eno2":    dark + " mtu=1500",
+		}, "", "vmbr0.5").Read(cephUse())
+		// If the MTUs of the ports differ, it is unknown which one counts.
+		if n := s.Networks[0]; err != nil || n.MTUCompared != tt.wantFault || (n.MTUFault != "") != tt.wantFault {
+			t.Errorf("the uplink has %s: %+v (%v)", tt.uplinkMTU, n, err)
+		}
+	}
+}
