@@ -102,6 +102,7 @@ func runOnHost(t testing.TB, dir, program string, args ...string) string {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = dir
 	cmd.Stderr = &stderr
+	cmd.WaitDelay = 10 * time.Second // its children can keep the output open
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("build the machine (needs root and `.ci/deps build vm`): %v\n%s", err, &stderr)
