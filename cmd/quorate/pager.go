@@ -37,7 +37,7 @@ import (
 
 func newPagerCommands(app *kingpin.Application) []subcommand {
 	c := app.Command("pager", "Send alerts from the nodes of the cluster, with Prometheus and Alertmanager.")
-	return []subcommand{newPagerInstall(c), newPagerTest(c), newPagerRelay(c), newPagerTargets(c)}
+	return []subcommand{newPagerInstall(c), newPagerTest(c), newPagerRelay(c), newPagerTargets(c), newPagerRepairSilences(c)}
 }
 
 func newPagerInstall(parent *kingpin.CmdClause) subcommand {
@@ -246,6 +246,19 @@ func newPagerTargets(parent *kingpin.CmdClause) subcommand {
 		log := slog.New(slog.NewTextHandler(stderr, nil))
 		install.Follower{File: install.TargetsFile, Members: pve.FromFiles("/etc/pve", pve.ReadMembersFile), Log: log}.Run(ctx)
 		return 0, nil
+	}}
+}
+
+// newPagerRepairSilences adds the hidden command that quorate-alertmanager.service runs after each end of Alertmanager.
+func newPagerRepairSilences(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("repair-silences", "Repair a file of silences that a full disk has cut off.").Hidden()
+	file := c.Arg("file", "Alertmanager's file of silences.").Required().String()
+	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
+		repaired, err := install.RepairSilences(*file)
+		if repaired {
+			fmt.Fprintln(stdout, "The file of silences was cut off, and is repaired. Some may be lost: check `quorate silence list`.")
+		}
+		return 0, err
 	}}
 }
 

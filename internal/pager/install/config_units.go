@@ -134,6 +134,8 @@ func (c Config) alertmanagerService(self Node) []byte {
 			// Alertmanager saves its silences only at this interval, by default 15 minutes. A reset of all pagers loses the newer ones.
 			" --data.maintenance-interval=30s"+
 			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip,
+		"# Alertmanager does not start with a file of silences that a full disk has cut off.",
+		"ExecStopPost=-"+c.Program+" pager repair-silences /var/lib/quorate-alertmanager/silences",
 		"ExecReload=/bin/kill -HUP $MAINPID")
 }
 

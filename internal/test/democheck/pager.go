@@ -22,6 +22,7 @@ func pagerEntries() []Entry {
 		{Command: "pager test", Run: func(t *testing.T, d *Demo) { testPagers(t, d, lab.DemoAddress) }},
 		{Command: "pager relay", Run: checkRelay, Indirect: true},
 		{Command: "pager targets", Run: checkTargets, Indirect: true},
+		{Command: "pager repair-silences", Run: checkRepairSilences},
 		{Command: "silence add", Run: checkSilenceAdd},
 		{Command: "silence list", Run: checkSilenceList},
 		{Command: "silence end", Run: checkSilenceEnd},
@@ -95,6 +96,12 @@ func checkTargets(t *testing.T, d *Demo) {
 		t.Fatal(err)
 	}
 	poll.Eventually(t, func() error { return Lacks(read(), "pve3:9921") })
+}
+
+func checkRepairSilences(t *testing.T, d *Demo) {
+	const file = "/run/cut-silences"
+	d.onNode(t, 1, "sh", "-c", `printf '\001a\005b' >`+file)
+	d.QuorateOn(t, 1, "pager", "repair-silences", file).Want(t, 0, "is repaired")
 }
 
 // addSilence silences pve2, and returns the ID.

@@ -52,6 +52,13 @@ func TestVMPagerSurvivesAPowerCut(t *testing.T) {
 	waitForOutput(t, m, units, active)
 	waitForOutput(t, m, "quorate silence list", comment)
 	waitForOutput(t, m, "cat /run/messages", "Quorum was lost on pve1")
+
+	// A full disk leaves the file of silences with a part of an entry at its end.
+	m.Run(t, `systemctl stop quorate-alertmanager
+printf '\177part' >>/var/lib/quorate-alertmanager/silences
+systemctl start quorate-alertmanager`)
+	waitForOutput(t, m, "journalctl --boot --unit quorate-alertmanager", "The file of silences was cut off")
+	waitForOutput(t, m, "curl --silent 127.0.0.1:9923/api/v2/silences", comment)
 }
 
 // waitForOutput repeats a script until its output has a text.
