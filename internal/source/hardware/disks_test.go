@@ -27,12 +27,30 @@ func TestWithoutSmartctlDisksAreUnknownAndLostOnesStayLost(t *testing.T) {
 	}
 }
 
+// recordedAnswer returns an output of smartctl 7.4 for a disk of QEMU.
+func recordedAnswer(t *testing.T, name string) string {
+	answer := readText("testdata/smartctl", name+".json")
+	if answer == "" {
+		t.Fatalf("there is no recording %s", name)
+	}
+	return answer
+}
+
+func TestTheStatesOfRecordedDisks(t *testing.T) {
+	withUSBDisk(t, "").expect("nvme0 OSD ok, sda ROOT ok, sdb  virtual, sdc  unreadable, sde PLAIN no_data with report",
+		"nvme0", recordedAnswer(t, "nvme"),
+		"sda", recordedAnswer(t, "sata"),
+		"sdb", recordedAnswer(t, "usb-stick"),
+		"sdc", recordedAnswer(t, "offline"),
+		"sde", recordedAnswer(t, "scsi-without-health"))
+}
+
 func TestTheReasonForAnUnreadableDiskIsLoggedOnce(t *testing.T) {
 	var log strings.Builder
 	m := newMachine(t, nil)
 	m.reader.LogTo(slog.New(slog.NewTextHandler(&log, nil)))
-	m.expect("sda  unreadable", "sda", noDevice)
-	m.expect("sda  unreadable", "sda", noDevice)
+	m.expect("sda  unreadable", "sda", recordedAnswer(t, "offline"))
+	m.expect("sda  unreadable", "sda", recordedAnswer(t, "offline"))
 	m.expect("sda A ok", "sda", healthy("A"))
 
 	for _, want := range []string{`"disk is unreadable" disk=/dev/sda`, "failed: No such device", "disk answers again"} {

@@ -54,7 +54,7 @@ func TestAUSBDiskIsMissingOnlyWhileItIsMounted(t *testing.T) {
 		m := withUSBDisk(t, "")
 		m.write("proc/1/mountinfo", backupMount)
 		m.write("dev/sdb", "")
-		m.write("answers/sdb", unknownBridge)
+		m.write("answers/sdb", recordedAnswer(t, "usb-stick"))
 		m.expect("sdb  virtual") // the scan of smartctl does not list it
 		m.remove("sys/block/sdb", "dev/sdb")
 		return m

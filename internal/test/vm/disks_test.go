@@ -182,9 +182,11 @@ func aDeadBootDiskIsNamed(t *testing.T, m *vm.Machine) {
 	stays := []string{diskInState("OSD", "missing", "osd.4"), `quorate_disk_io_errors{serial="BAD"} 1`}
 	m.WaitMetrics(t, "disk", stays...)
 
-	// As on a node that has run for weeks, the cache has only what is in use.
+	// As on a node that has run for weeks, the cache has only what is in use. The exporter then reads its own program again.
 	m.Run(t, `sync; echo 3 >/proc/sys/vm/drop_caches
-		until [ $(fincore -nbo RES /usr/bin/quorate) -ge $(stat -c %s /usr/bin/quorate) ]; do sleep 5; done`)
+		io=/proc/$(pgrep -f "half=[r]oot")/io
+		read -r _ before <$io
+		until read -r _ now <$io; ((now - before >= $(stat -c %s /usr/bin/quorate))); do sleep 3; done`)
 	disk := filepath.Base(m.Device(t, "ROOT"))
 	m.Run(t, "(sleep 3; echo offline >/sys/block/"+disk+"/device/state; echo test >/file) </dev/null &>/dev/null &")
 	m.WaitMetrics(t, "pools", "quorate_root_filesystem_failed 1")
