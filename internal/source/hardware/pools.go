@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -126,6 +127,13 @@ func (r *PoolReader) read(ctx context.Context) (Pools, error) {
 // readRootSpace measures the root file system as df does. Proxmox VE counts the blocks that ext4 reserves for root as free,
 // but the monitor of Ceph and the pager cannot use them.
 func (r *PoolReader) readRootSpace() (Space, error) {
+	// The root of a container of Docker or Podman can be on another disk than that of the node.
+	for _, marker := range []string{".dockerenv", "run/.containerenv"} {
+		if _, err := os.Stat(filepath.Join(r.root, marker)); err == nil {
+			return Space{}, nil
+		}
+	}
+
 	var stat unix.Statfs_t
 	if err := unix.Statfs(r.root, &stat); err != nil {
 		return Space{}, fmt.Errorf("read the free space of %s: %w", r.root, err)

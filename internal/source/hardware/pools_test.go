@@ -62,3 +62,12 @@ func TestDevicesThatCannotBeListedAreNotANodeWithoutThinPools(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRootOfAContainerIsNotMeasured(t *testing.T) {
+	for _, marker := range []string{".dockerenv", "run/.containerenv"} {
+		got, err := poolReader(t, map[string]string{marker: ""}).read(t.Context())
+		if err != nil || got.RootSpace != (Space{}) {
+			t.Errorf("with %s: %+v, %v", marker, got.RootSpace, err)
+		}
+	}
+}

@@ -31,6 +31,8 @@ fi
 for pair in etc:/etc/corosync ceph-etc:/etc/ceph pve:/etc/pve pve-tasks:/var/log/pve/tasks journal:/var/log/journal; do
 	if [ -d "$dir/${pair%%:*}" ] && [ -d "${pair#*:}" ]; then mount --bind "$dir/${pair%%:*}" "${pair#*:}"; fi
 done
+# As in a container, the exporter must not take a full disk of the machine for that of the node.
+touch "$dir/run/.containerenv"
 mount --bind "$dir/run" /run # the last one, because the script uses paths below /run
 echo "$ready"
 exec sleep infinity
