@@ -4,11 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"os"
+	"regexp"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/rulecases"
 )
 
 // A testFile is a file for promtool. A case is of the type C.
@@ -42,7 +46,7 @@ type alertCheck struct {
 	Expected []testedAlert  `yaml:"exp_alerts"`
 }
 
-// A testedAlert is an alert that a case expects, or that has fired in it.
+// A testedAlert is an alert that a case expects.
 type testedAlert struct {
 	Labels map[string]string `yaml:"exp_labels,flow"`
 	Texts  map[string]string `yaml:"exp_annotations,omitempty"`
@@ -59,7 +63,29 @@ type promtoolSample struct {
 	Value  float64 `yaml:"value"`
 }
 
-// unitTests reads the files in the folder tests. By default, a file tests all rules, with one evaluation in a minute.
+var firingQuery = regexp.MustCompile(`^ALERTS\{alertname="(\w+)", ?alertstate="firing"\}$`)
+
+// alertChecks returns the entries of alert_rule_test and the queries for one firing alert, the earliest first.
+func (c promtoolCase) alertChecks(t *testing.T) []alertCheck {
+	t.Helper()
+	all := slices.Clone(c.Alerts)
+	for _, query := range c.Checks {
+		match := firingQuery.FindStringSubmatch(query.Expr)
+		if match == nil {
+			continue
+		}
+		check := alertCheck{At: query.At, Name: match[1]}
+		for _, sample := range query.Want {
+			check.Expected = append(check.Expected, testedAlert{Labels: rulecases.Labels(t, sample.Labels)})
+		}
+		all = append(all, check)
+	}
+
+	slices.SortStableFunc(all, func(a, b alertCheck) int { return cmp.Compare(a.At, b.At) })
+	return all
+}
+
+// unitTests reads the files in the folder tests.
 func unitTests(t *testing.T) []unitTest {
 	t.Helper()
 	var all []unitTest
@@ -69,15 +95,15 @@ func unitTests(t *testing.T) []unitTest {
 			t.Fatal(err)
 		}
 
-		u := unitTest{file: name, Rules: []string{"../rules/*.yaml"}, Step: model.Duration(time.Minute)}
+		u := unitTest{file: name, Step: model.Duration(time.Minute)}
 		decoder := yaml.NewDecoder(bytes.NewReader(text))
 		decoder.KnownFields(true)
 		if err := decoder.Decode(&u); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 
-		for i, c := range u.Tests {
-			u.Tests[i].Interval = cmp.Or(c.Interval, u.Step)
+		if len(u.Rules) == 0 || slices.ContainsFunc(u.Tests, func(c promtoolCase) bool { return c.Interval == 0 }) {
+			t.Fatalf("%s: give the file rule_files, and each case an interval", name)
 		}
 		all = append(all, u)
 	}

@@ -15,8 +15,8 @@
 //     They name a guest as vm:100 (mail), or as vm:100. The annotation first_step is added from the runbook
 //     when the rules are written for a pager or a bundle.
 //   - The key "for", even if it is 0s, with a comment above it or beside it that gives the reason for its value.
-//   - A promtool test in which it fires and one in which it stays silent, with the full labels. Only one case writes out
-//     a wording. The input series have the labels that the exporter gives them.
+//   - A promtool test in which it fires and one in which it stays silent, with the full labels. One case pins
+//     each wording. The input series have the labels that the exporter gives them.
 //   - Metrics and labels that exist. Names of recording rules have a colon.
 //   - Series of different clusters are never combined: each by (…) and on (…) has the label cluster, which may be absent
 //     from all series. A value that several exporters report is aggregated, so that it gives one alert.

@@ -104,7 +104,7 @@ func firings(t *testing.T, files []unitTest, alert Rule) []firing {
 	var all []firing
 	for _, u := range files {
 		for _, test := range u.Tests {
-			for _, a := range test.Alerts {
+			for _, a := range test.alertChecks(t) {
 				if a.Name != alert.Alert || len(a.Expected) == 0 || strings.Contains(u.file, "copied") {
 					continue
 				}

@@ -38,42 +38,40 @@ func TestRulesPassTheirTests(t *testing.T) {
 				runPromtool(t, promtool, u.file)
 				return
 			}
-			for _, difference := range playCases(t, promtool, u, graph) {
-				t.Error(difference)
-			}
-		})
-	}
-}
 
-func runPromtool(t *testing.T, promtool string, files ...string) {
-	t.Helper()
-	if out, err := promtoolOutput(t, promtool, files); err != nil {
-		t.Errorf("promtool test rules: %v\n%s", err, out)
+			loaded := inFiles(t, graph, u.Rules)
+			var files []string
+			for _, c := range u.Tests {
+				files = append(files, writeCase(t, rulesOfCase(t, c, loaded, u.Order), u.Step, c))
+			}
+			runPromtool(t, promtool, files...)
+		})
 	}
 }
 
 var promtoolProgress = regexp.MustCompile(`(?m)^(Unit Testing:.*|  SUCCESS|  FAILED:|)\n`)
 
-// promtoolOutput runs test files, and returns what promtool prints about their failures.
-func promtoolOutput(t *testing.T, promtool string, files []string) (string, error) {
+func runPromtool(t *testing.T, promtool string, files ...string) {
+	t.Helper()
 	cmd := exec.CommandContext(t.Context(), promtool, append([]string{"test", "rules"}, files...)...)
 	// The tests run in parallel themselves, and garbage collection takes a fifth of their time.
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
-	out, err := cmd.CombinedOutput()
-	return promtoolProgress.ReplaceAllString(string(out), ""), err
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("promtool test rules: %v\n%s", err, promtoolProgress.ReplaceAll(out, nil))
+	}
 }
 
 // rulesOfCase returns those of the loaded rules on which the checks of a case depend.
 func rulesOfCase(t *testing.T, c promtoolCase, loaded []*ruleNode, order []string) []Group {
 	t.Helper()
 	var wanted, withTexts []*ruleNode
-	for _, check := range c.Alerts {
+	for _, check := range c.alertChecks(t) {
 		rules := slices.DeleteFunc(slices.Clone(loaded), func(r *ruleNode) bool { return r.Alert != check.Name })
 		if len(rules) == 0 {
 			t.Errorf("%s: rule_files have no alert %s: run make rules, or add its file", c.Name, check.Name)
 		}
 		wanted = append(wanted, rules...)
-		if slices.ContainsFunc(check.Expected, func(a testedAlert) bool { return len(a.Texts) > 0 }) {
+		if slices.ContainsFunc(c.Alerts, func(a alertCheck) bool { return a.Name == check.Name && len(a.Expected) > 0 }) {
 			withTexts = append(withTexts, rules...)
 		}
 	}

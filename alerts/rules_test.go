@@ -250,7 +250,7 @@ func TestRulesAllHaveTwoTests(t *testing.T) {
 			if test.Name == "" {
 				t.Errorf("%s: a test has no name: say in the key name what happens", u.file)
 			}
-			for _, a := range test.Alerts {
+			for _, a := range test.alertChecks(t) {
 				if len(a.Expected) > 0 {
 					fires[a.Name] = true
 				} else {
@@ -300,7 +300,7 @@ func TestRulesAreKeptSilentByWhatTheyRead(t *testing.T) {
 				}
 				have[name] = true
 			}
-			for _, a := range test.Alerts {
+			for _, a := range test.alertChecks(t) {
 				if metrics, ok := reads[a.Name]; ok && len(a.Expected) == 0 && !slices.ContainsFunc(metrics, func(m string) bool { return have[m] }) {
 					t.Errorf("%s: %s: nothing that %s reads is there: add its metric with a healthy value", u.file, test.Name, a.Name)
 				}
@@ -348,7 +348,7 @@ func TestRulesNameLabelsThatTheAlertHas(t *testing.T) {
 	has := map[string]map[string]bool{}
 	for _, u := range unitTests(t) {
 		for _, test := range u.Tests {
-			for _, a := range test.Alerts {
+			for _, a := range test.alertChecks(t) {
 				for _, e := range a.Expected {
 					for l := range e.Labels {
 						if has[a.Name] == nil {

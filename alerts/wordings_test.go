@@ -1,90 +1,75 @@
 package alerts
 
 import (
-	"cmp"
+	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 )
 
-// omission stands for fixed words in an expected text.
-const omission = "…"
+// reasonToRepeat begins the comment above a check that needs the texts of an alert, although another check pins their wording.
+const reasonToRepeat = "# Only in the text: "
 
-// fixedTexts are the parts of a template between its actions.
-type fixedTexts []string
+// A wording is a part of an annotation between two actions of its template.
+type wording struct{ annotation, words string }
 
-var (
-	templateAction = regexp.MustCompile(`(?s)(\s*\{\{- |\{\{).*?( -\}\}\s*|\}\})`)
-	sentenceBreak  = regexp.MustCompile(`\.\s+`)
-)
+var templateAction = regexp.MustCompile(`(?s)\{\{.*?\}\}`)
 
-// fixedTextsOf returns the fixed texts of the summary and the description, from all rules of an alert.
-func fixedTextsOf(graph []*ruleNode, alert string) map[string]fixedTexts {
-	all := map[string]fixedTexts{}
-	for _, r := range graph {
-		if r.Alert != alert {
-			continue
-		}
-		for _, name := range []string{"summary", "description"} {
-			all[name] = append(all[name], templateAction.Split(r.Annotations[name], -1)...)
+// wordingsByAlert returns the wordings of the summaries and the descriptions.
+func wordingsByAlert(rules []located) map[string][]wording {
+	all := map[string][]wording{}
+	for _, r := range rules {
+		for _, annotation := range []string{"summary", "description"} {
+			for _, part := range templateAction.Split(r.Annotations[annotation], -1) {
+				if words := strings.Trim(part, " \n.,:;()"); words != "" {
+					all[r.Alert] = append(all[r.Alert], wording{annotation, words})
+				}
+			}
 		}
 	}
 	return all
 }
 
-// matches compares a text with a pattern. Each omission in the pattern stands for a part of one fixed text. So it hides neither a value
-// nor a further branch of the template.
-func (f fixedTexts) matches(pattern, text string) bool {
-	start, rest, hasOmission := strings.Cut(pattern, omission)
-	if !hasOmission {
-		return pattern == text
-	}
-	text, hasStart := strings.CutPrefix(text, start)
-	if !hasStart {
-		return false
-	}
+// A pin is a check that has the texts of an alert, and gives no reason to repeat them.
+type pin struct {
+	place    string
+	expected []testedAlert
+}
 
-	for end := 1; end <= len(text) && f.contains(text[:end]); end++ {
-		if f.matches(rest, text[end:]) {
-			return true
+func (p pin) has(w wording) bool {
+	return slices.ContainsFunc(p.expected, func(a testedAlert) bool { return strings.Contains(a.Texts[w.annotation], w.words) })
+}
+
+func pinsByAlert(t *testing.T) map[string][]pin {
+	t.Helper()
+	all := map[string][]pin{}
+	for _, u := range unitTests(t) {
+		if u.file == "tests/copied_test.yaml" {
+			continue
 		}
-	}
-	return false
-}
 
-func (f fixedTexts) contains(part string) bool {
-	return slices.ContainsFunc(f, func(text string) bool { return strings.Contains(text, part) })
-}
-
-// wordings returns the sentences and parts of sentences that have at least four words, the longest first. Shorter ones, such as
-// "HA restarts", are what a case needs to name a branch.
-func (f fixedTexts) wordings() (all []string) {
-	const leastWords = 4
-	for _, text := range f {
-		for _, part := range sentenceBreak.Split(text, -1) {
-			if part = strings.Trim(part, " \n.,:;()"); len(strings.Fields(part)) >= leastWords {
-				all = append(all, part)
+		var withComments struct {
+			Tests []struct {
+				Alerts []yaml.Node `yaml:"alert_rule_test"`
 			}
 		}
-	}
-	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
-	return slices.Compact(all)
-}
+		text, err := os.ReadFile(u.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := yaml.Unmarshal(text, &withComments); err != nil {
+			t.Fatalf("%s: %v", u.file, err)
+		}
 
-// An expectedText is a text of an alert in a case.
-type expectedText struct{ place, text string }
-
-// expectedTexts returns what the cases expect of one annotation, by alert.
-func expectedTexts(files []unitTest, annotation string) map[string][]expectedText {
-	all := map[string][]expectedText{}
-	for _, u := range files {
-		for _, c := range u.Tests {
-			for _, check := range c.Alerts {
-				for _, a := range check.Expected {
-					if text, has := a.Texts[annotation]; has {
-						all[check.Name] = append(all[check.Name], expectedText{u.file + ": " + c.Name, text})
-					}
+		for i, c := range u.Tests {
+			for j, check := range c.Alerts {
+				node := withComments.Tests[i].Alerts[j]
+				if len(check.Expected) > 0 && !strings.Contains(node.HeadComment, reasonToRepeat) {
+					all[check.Name] = append(all[check.Name], pin{fmt.Sprintf("%s:%d", u.file, node.Line), check.Expected})
 				}
 			}
 		}
@@ -94,59 +79,21 @@ func expectedTexts(files []unitTest, annotation string) map[string][]expectedTex
 
 // A change of a wording must not fail the cases that are about something else.
 func TestRuleTestsPinEachWordingOnce(t *testing.T) {
-	graph := ruleGraph(t)
-	files := slices.DeleteFunc(unitTests(t), func(u unitTest) bool { return u.file == "tests/copied_test.yaml" })
-	alerts := map[string]bool{}
-	for _, a := range alertRules(t) {
-		alerts[a.Alert] = true
-	}
-
-	for _, annotation := range []string{"summary", "description"} {
-		texts := expectedTexts(files, annotation)
-		for alert := range alerts {
-			if !slices.ContainsFunc(texts[alert], func(e expectedText) bool { return !strings.Contains(e.text, omission) }) {
-				t.Errorf("%s: no case has its whole %s: add it to exp_annotations in one case", alert, annotation)
-			}
-
-			for _, wording := range fixedTextsOf(graph, alert)[annotation].wordings() {
-				if places := takeWording(texts[alert], wording); len(places) > 1 {
-					t.Errorf("%s: several cases have %q. Keep it in one. In the others, leave out the %s, or write %s for these words:\n%s",
-						alert, wording, annotation, omission, strings.Join(places, "\n"))
-				}
-			}
+	pins := pinsByAlert(t)
+	for alert, wordings := range wordingsByAlert(alertRules(t)) {
+		if len(pins[alert]) == 0 {
+			t.Errorf("%s: no case pins its texts: add a check with exp_alerts and exp_annotations", alert)
 		}
-	}
-}
 
-// takeWording returns the cases that have a wording. It removes the wording from their texts, because it may contain a shorter one.
-func takeWording(texts []expectedText, wording string) (places []string) {
-	for i, expected := range texts {
-		if strings.Contains(expected.text, wording) {
-			places = append(places, expected.place)
-			texts[i].text = strings.ReplaceAll(expected.text, wording, omission)
-		}
-	}
-	return slices.Compact(places)
-}
-
-func TestAnOmissionHidesOnlyFixedWords(t *testing.T) {
-	const (
-		template = `The disk has {{ $value }} errors. {{- if .A }} Replace it now.{{ else }} Watch it.{{ end }}`
-		text     = "The disk has 5 errors. Replace it now."
-	)
-	fixed := fixedTexts(templateAction.Split(template, -1))
-	for pattern, want := range map[string]bool{
-		text:                   true,
-		"… 5 …. Replace ….":    true,
-		"… 6 …. Replace ….":    false,
-		"… 5 …. Watch ….":      false,
-		"… 5 ….":               false,
-		"… errors. Replace ….": false,
-		text + "…":             false,
-		"The disk":             false,
-	} {
-		if got := fixed.matches(pattern, text); got != want {
-			t.Errorf("%q matches: %t, want %t", pattern, got, want)
+		for i, p := range pins[alert] {
+			others := slices.Concat(pins[alert][:i], pins[alert][i+1:])
+			isOnlyHere := func(w wording) bool {
+				return p.has(w) && !slices.ContainsFunc(others, func(other pin) bool { return other.has(w) })
+			}
+			if len(others) > 0 && !slices.ContainsFunc(wordings, isOnlyHere) {
+				t.Errorf("%s: other checks pin these wordings of %s too. Check ALERTS in promql_expr_test instead. "+
+					"If no label and no record has what the case is about, write %q above the check.", p.place, alert, reasonToRepeat+"WHAT.")
+			}
 		}
 	}
 }

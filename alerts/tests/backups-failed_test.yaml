@@ -21,15 +21,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: '… pve1 failed for ct:101, vm:100 (db)'
+              summary: 'A backup on node pve1 failed for ct:101, vm:100 (db)'
               description: '2 backups have not succeeded since then: ct:101 to pbs, vm:100 (db) to pbs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - eval_time: 5m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: '… pve1 failed for vm:100 (db)'
-              description: '1 backup has not succeeded …: vm:100 (db) to pbs.'
+              summary: 'A backup on node pve1 failed for vm:100 (db)'
+              description: '1 backup has not succeeded since then: vm:100 (db) to pbs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - {eval_time: 7m, alertname: BackupFailed}
       - {eval_time: 12m, alertname: BackupFailed}
 
@@ -41,27 +43,33 @@ tests:
       - {series: 'pve_vm_migrate_total{job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x9 stale _ _ 0x9'}
       - {series: 'quorate_node_backup_failed{job="proxmox",instance="pve1:9921",node="pve1"}', values: '_x14 1x2 0x4'}
     alert_rule_test:
+      # Only in the text: no guest is known.
       - eval_time: 11m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: '… pve1 failed'
-              description: 'Some guests of pve1 may have ….'
+              summary: 'A backup on node pve1 failed'
+              description: 'Some guests of pve1 may have no new backup.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+      # Only in the text: the number of failed tasks.
       - eval_time: 13m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: '… pve1 failed'
-              description: 'Failed backup …: 1. Some guests of pve1 may have ….'
+              summary: 'A backup on node pve1 failed'
+              description: 'Failed backup tasks in the last day: 1. Some guests of pve1 may have no new backup.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+      # Only in the text: no guest is known.
       - eval_time: 15m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: '… pve1 failed'
-              description: 'Some guests of pve1 may have ….'
+              summary: 'A backup on node pve1 failed'
+              description: 'Some guests of pve1 may have no new backup.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - {eval_time: 17m, alertname: BackupFailed}
 
   - name: 50 guests are one alert
@@ -119,10 +127,12 @@ tests:
       - {series: 'quorate_guest_backup_failed{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/148",storage="pbs"}', values: '1x2'}
       - {series: 'quorate_guest_backup_failed{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/149",storage="pbs"}', values: '1x2'}
     alert_rule_test:
+      # Only in the text: the list is cut.
       - eval_time: 2m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
-              summary: '… pve1 failed for vm:100, vm:101, vm:102, vm:103, vm:104 and 45 more'
-              description: '50 backups have not succeeded …: vm:100 to pbs, vm:101 to pbs, vm:102 to pbs, vm:103 to pbs, vm:104 to pbs and 45 more.'
+              summary: 'A backup on node pve1 failed for vm:100, vm:101, vm:102, vm:103, vm:104 and 45 more'
+              description: '50 backups have not succeeded since then: vm:100 to pbs, vm:101 to pbs, vm:102 to pbs, vm:103 to pbs, vm:104 to pbs and 45 more.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md

@@ -40,6 +40,7 @@ tests:
             exp_annotations:
               summary: 'Guests on pve2 have lost their storage nas'
               description: 'Storage nas is not available on pve2. 1 guest with disks there hangs or gets I/O errors: vm:101 (web).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
     promql_expr_test:
       - expr: 'group by (alertname, node) (ALERTS{alertname=~".*Storage.*", alertstate="firing"})'
         eval_time: 26m

@@ -23,4 +23,5 @@ tests:
           - exp_labels: {severity: warning, subject: backups, id: '100-0'}
             exp_annotations:
               summary: 'Replication job 100-0 fails'
-              description: 'The job is more than an hour behind its schedule, ….'
+              description: 'The job is more than an hour behind its schedule, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md

@@ -48,15 +48,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: '… vm:100 on pbs is too old'
+              summary: 'The last backup of guest vm:100 on pbs is too old'
               description: 'A scheduled run of its backup job has not saved vm:100 to pbs. The last backup task that did is 1d 0h 0m 0s old.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - eval_time: 140m
         alertname: GuestBackupOld
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: '… vm:100 on pbs is missing or too old'
-              description: 'A scheduled … vm:100 to pbs.'
+              summary: 'The last backup of guest vm:100 on pbs is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:100 to pbs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - {eval_time: 160m, alertname: GuestBackupOld, exp_alerts: []}
 
   - name: one guest was never saved, one is new in its job, and one has the VMID of a guest that another node saved
@@ -91,17 +93,20 @@ tests:
       - {series: 'quorate_guest_backup_timestamp_seconds{job="proxmox",instance="pve2:9221",id="qemu/103"}', values: '-5000x30'}
       - {series: 'quorate_guest_created_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/103"}', values: '800x30'}
     alert_rule_test:
+      # Only in the text: no age is given.
       - eval_time: 2h
         alertname: GuestBackupOld
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: '… vm:100 on pbs is missing or too old'
-              description: 'A scheduled … vm:100 to pbs.'
+              summary: 'The last backup of guest vm:100 on pbs is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:100 to pbs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/102', storage: 'pbs'}
             exp_annotations:
-              summary: '… vm:102 on pbs is missing or too old'
-              description: 'A scheduled … vm:102 to pbs.'
+              summary: 'The last backup of guest vm:102 on pbs is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:102 to pbs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
     promql_expr_test:
       - {expr: 'quorate:guest_backup_timestamp_seconds:max', eval_time: 2h, exp_samples: []}
 
@@ -127,13 +132,15 @@ tests:
       - {series: 'quorate_guest_backup_due_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/101",storage="pbs"}', values: '_x20 0x20'}
       - {series: 'quorate_guest_backup_scheduled_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/101",storage="pbs"}', values: '_x20 6000x20'}
     alert_rule_test:
+      # Only in the text: no age is given.
       - eval_time: 90m
         alertname: GuestBackupOld
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/101', storage: 'nas'}
             exp_annotations:
-              summary: '… vm:101 on nas is missing or too old'
-              description: 'A scheduled … vm:101 to nas.'
+              summary: 'The last backup of guest vm:101 on nas is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:101 to nas.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - {eval_time: 2h, alertname: GuestBackupOld, exp_alerts: []}
 
   - name: a running guest is only in a disabled job, and so is one that is off
@@ -155,12 +162,14 @@ tests:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
             exp_annotations:
               summary: 'Guest vm:100 is in no enabled backup job'
-              description: 'vm:100 runs, but … an enabled backup job for …. ….'
+              description: 'vm:100 runs, but has not been in an enabled backup job for a day. If its data is lost, you cannot restore it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
       - eval_time: 1480m # a job was enabled, but it is limited to another node
         alertname: GuestNotBackedUp
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
             exp_annotations:
               summary: 'Guest vm:100 is in no backup job for its node'
-              description: 'The backup job of vm:100 runs only on pve2, and the guest is on another node. ….'
+              description: 'The backup job of vm:100 runs only on pve2, and the guest is on another node. If its data is lost, you cannot restore it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
       - {eval_time: 1510m, alertname: GuestNotBackedUp, exp_alerts: []}

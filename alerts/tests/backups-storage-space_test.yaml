@@ -144,14 +144,17 @@ tests:
             exp_annotations:
               summary: 'Storage nas is nearly full'
               description: '95% of the space is used. If the rest is used up, guests with disks there stop, and backups to it fail.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
           - exp_labels: {severity: warning, subject: backups, storage: "/", node: pve1}
             exp_annotations:
               summary: 'The root file system of pve1 is nearly full'
-              description: '92.5% of the space …. …, services of the node fail.'
+              description: '92.5% of the space is used. If the rest is used up, services of the node fail.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
           - exp_labels: {severity: warning, subject: backups, storage: local-lvm, node: pve2} # StorageFull suppresses it
             exp_annotations:
               summary: 'Storage local-lvm of pve2 is nearly full'
-              description: '99% of the space …. …, guests with ….'
+              description: '99% of the space is used. If the rest is used up, guests with disks there stop, and backups to it fail.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
       - {eval_time: 1h, alertname: StorageFull, exp_alerts: []}
       - eval_time: 1h30m
         alertname: StorageFull
@@ -160,6 +163,7 @@ tests:
             exp_annotations:
               summary: 'Storage local-lvm of pve2 is full'
               description: '99% of the space is used. Guests with disks there stop when no space is left, and can lose data.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
       - {eval_time: 3d, alertname: StorageGrowth, exp_alerts: []}
 
   - name: a full storage on an external Ceph cluster, beside a pool of the own one
@@ -178,14 +182,12 @@ tests:
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1",name="pve1"}', values: '1x20'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x20'}
       - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0.4x20'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 2h
-        alertname: StorageFull
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: backups, storage: external}
-            exp_annotations:
-              summary: 'Storage external is full'
-              description: '99% of the space …. Guests with ….'
+        expr: 'ALERTS{alertname="StorageFull", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="StorageFull", alertstate="firing", severity="critical", subject="backups", storage="external"}', value: 1}
+      - {eval_time: 2h, expr: 'round(100 * max(quorate:storage_full:seen{storage="external"}))', exp_samples: [{labels: '{}', value: 99}]}
 
   - name: a storage that grows every day, one that grew once, and one whose backups come and go
     interval: 30m
@@ -229,4 +231,5 @@ tests:
             exp_annotations:
               summary: 'Storage tank of pve1 fills up'
               description: 'It has grown for two days. At this rate it is full in 3d 1h 20m 0s.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
       - {eval_time: 60h, alertname: StorageNearFull, exp_alerts: []}

@@ -20,6 +20,7 @@ tests:
             exp_annotations:
               summary: 'A backup on node pve1 failed (east)'
               description: 'Failed backup tasks in the last day: 1. Some guests of pve1 may have no new backup.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
 
   - name: an exporter that restarts, and other tasks that fail
     interval: 15s
@@ -43,6 +44,7 @@ tests:
       - {series: 'pve_guest_info{node="pve1",cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100"}', values: '_x3 1x400'}
     alert_rule_test:
       - {eval_time: 24h10m, alertname: GuestNotBackedUp, exp_alerts: []}
+      # Only in the text: the guest is in no job at all.
       - eval_time: 24h15m
         alertname: GuestNotBackedUp
         exp_alerts:
@@ -50,6 +52,7 @@ tests:
             exp_annotations:
               summary: 'Guest vm:100 is in no backup job (east)'
               description: 'vm:100 runs, but has not been in a backup job for a day. If its data is lost, you cannot restore it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
 
   - name: a guest that was put into a job within the day
     interval: 5m
@@ -75,6 +78,7 @@ tests:
             exp_annotations:
               summary: "The backup of the cluster's configuration is too old (east)"
               description: 'The last complete archive of `quorate backup` is at least 2d 2h 0m 0s old. Backups of guests are not affected.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterBackupOld.md
 
   - name: a replication job that fails again
     interval: 5m
@@ -92,6 +96,7 @@ tests:
             exp_annotations:
               summary: 'Replication job 100-0 of vm:100 (mail) to pve2 fails (east)'
               description: 'The job failed 2 times in a row, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
 
   - name: a replication job that failed once and then succeeded
     interval: 5m
@@ -114,14 +119,11 @@ tests:
       - {series: 'pve_not_backed_up_info{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x300'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x300'}
       - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1",name="x",type="qemu",template="0"}', values: '1x300'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 24h10m
-        alertname: GuestNotBackedUp
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
-            exp_annotations:
-              summary: 'Guest vm:100 is in no backup job'
-              description: 'vm:100 runs, but … a backup job for …. ….'
+        expr: 'ALERTS{alertname="GuestNotBackedUp", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestNotBackedUp", alertstate="firing", severity="warning", subject="backups", id="qemu/100"}', value: 1}
 
   - name: storages that are away on some nodes, and those of nodes that are off
     interval: 5m
@@ -176,23 +178,25 @@ tests:
       - {series: 'pve_up{job="proxmox",instance="pve2:9221",id="storage/pve1/tank"}', values: '_x40'}
     alert_rule_test:
       - {eval_time: 10m, alertname: StorageUnavailable, exp_alerts: []}
-      - eval_time: 25m
+      - eval_time: 40m
         alertname: StorageUnavailable
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, storage: usb, node: pve2}
             exp_annotations:
               summary: 'Storage usb is not available on pve2'
               description: 'pve2 has no access to storage usb. Guests with disks there may hang, and backups to it fail.'
-      - eval_time: 40m
-        alertname: StorageUnavailable
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: backups, storage: usb, node: pve2}
-            exp_annotations:
-              description: 'pve2 has … usb. ….'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
           - exp_labels: {severity: warning, subject: backups, storage: pbs}
             exp_annotations:
               summary: 'Storage pbs is not available'
-              description: '2 nodes have … pbs. ….'
+              description: '2 nodes have no access to storage pbs. Guests with disks there may hang, and backups to it fail.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
+    promql_expr_test:
+      - eval_time: 25m
+        expr: 'ALERTS{alertname="StorageUnavailable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="StorageUnavailable", alertstate="firing", severity="warning", subject="backups", storage="usb", node="pve2"}', value: 1}
+      - {eval_time: 25m, expr: 'max(quorate:storage_away:seen{storage="usb", node="pve2"})', exp_samples: [{labels: '{}', value: 1}]}
 
   - name: a node that made the last backup is off, and the new node of the guest has an old one
     interval: 5m
@@ -225,3 +229,4 @@ tests:
             exp_annotations:
               summary: 'The last backup of guest vm:100 is too old (east)'
               description: 'The last successful backup of vm:100 is 2d 2h 0m 0s old, which is longer than its usual interval.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md

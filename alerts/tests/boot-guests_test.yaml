@@ -19,7 +19,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              description: 'It should … pve1, and no task …. The kernel of pve1 killed it for lack of memory.'
+              summary: 'Guest vm:100 (web) does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   - name: the start after the kill has failed
     interval: 1m
@@ -39,7 +41,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              description: 'It should … pve1, and no task …. Its start on pve1 failed, class of the error: memory. `quorate status` shows the error.'
+              summary: 'Guest vm:100 (web) does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. Its start on pve1 failed, class of the error: memory. `quorate status` shows the error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   - name: a kill before the last start is not the reason
     interval: 1m
@@ -53,12 +57,15 @@ tests:
       - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="web",cause="onboot"}', values: '60x40'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
+      # Only in the text: the reason.
       - eval_time: 6m
         alertname: GuestDown
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              description: 'It should … pve1, and no task …. It crashed, ….'
+              summary: 'Guest vm:100 (web) does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   - name: the failed start of a migration on another node is not the reason
     interval: 1m
@@ -73,12 +80,15 @@ tests:
       - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="web",cause="onboot"}', values: '60x40'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
+      # Only in the text: the reason.
       - eval_time: 6m
         alertname: GuestDown
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              description: 'It should … pve1, and no task …. It crashed, ….'
+              summary: 'Guest vm:100 (web) does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   - name: a guest without a name has only its ID
     interval: 1m
@@ -88,13 +98,15 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1:9921",condition="error",id="qemu/100",node=""}', values: '0 1x40'}
     alert_rule_test:
+      # Only in the text: the name of the guest.
       - eval_time: 2m
         alertname: HAServiceError
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest vm:100 on pve2 … (a)'
-              description: '… vm:100, ….'
+              summary: 'HA guest vm:100 on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
   - name: a container can have the name CT01, which has no VMID
     interval: 1m
@@ -104,13 +116,15 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1:9921",condition="error",id="lxc/101",node=""}', values: '0 1x40'}
     alert_rule_test:
+      # Only in the text: the name of the guest.
       - eval_time: 2m
         alertname: HAServiceError
         exp_alerts:
           - exp_labels: {cluster: a, id: lxc/101, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest ct:101 (CT01) on pve2 … (a)'
-              description: '… ct:101, ….'
+              summary: 'HA guest ct:101 (CT01) on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move ct:101, and has given up. It ignores this guest until you disable it and start it again.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
   - name: HA has moved a guest away from its disk, and has given up
     interval: 1m
@@ -129,8 +143,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest vm:100 (web) on pve2 … (a)'
-              description: '… vm:100, …. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
+              summary: 'HA guest vm:100 (web) on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
   - name: the kernel kills an HA guest again and again
     interval: 1m
@@ -149,6 +164,7 @@ tests:
             exp_annotations:
               summary: 'HA guest vm:100 (web) ends again and again (a)'
               description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time. The kernel of pve1 killed it for lack of memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
 
   - name: a start that was refused while the guest ran is not the reason for its later crash
     interval: 1m
@@ -180,6 +196,7 @@ tests:
             exp_annotations:
               summary: 'The kernel of pve1 killed vm:100 (web) for lack of memory (a)'
               description: 'The guest has lost its unsaved data. This can happen again until the node or the container has more free memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestKilledForMemory.md
       - {eval_time: 62m, alertname: GuestKilledForMemory}
 
   - name: the node has rebooted since the kill
@@ -190,9 +207,12 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x9'}
       - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",cause="oom_kill"}', values: '10x9'}
     alert_rule_test:
+      # Only in the text: the reason.
       - eval_time: 6m
         alertname: GuestDown
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              description: 'It should … pve1, and no task …. The kernel of pve1 killed it ….'
+              summary: 'Guest vm:100 (web) does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md

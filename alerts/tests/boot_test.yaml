@@ -16,15 +16,17 @@ tests:
             exp_annotations:
               summary: 'Node pve1 was reset by the HA watchdog (a)'
               description: 'pve1 has booted again. In the last 3 minutes of its journal, a network driver hung.'
-      - eval_time: 18m
-        alertname: NodeRebootedUnexpectedly
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, boot: '4000000001', reason: ha_watchdog, before: network_driver, severity: warning, subject: boot}
-      - eval_time: 64m
-        alertname: NodeRebootedUnexpectedly
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, boot: '4000000001', reason: ha_watchdog, before: network_driver, severity: warning, subject: boot}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
       - {eval_time: 65m, alertname: NodeRebootedUnexpectedly}
+    promql_expr_test:
+      - eval_time: 18m
+        expr: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing", cluster="a", node="pve1", boot="4000000001", reason="ha_watchdog", before="network_driver", severity="warning", subject="boot"}', value: 1}
+      - eval_time: 64m
+        expr: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing", cluster="a", node="pve1", boot="4000000001", reason="ha_watchdog", before="network_driver", severity="warning", subject="boot"}', value: 1}
 
   - name: two power cuts are two alerts
     interval: 1m
@@ -39,14 +41,13 @@ tests:
             exp_annotations:
               summary: 'Node pve1 rebooted without a shutdown (a)'
               description: 'pve1 has booted again. Its journal shows no reason: a power loss, a reset or a freeze.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
+    promql_expr_test:
       - eval_time: 6m
-        alertname: NodeRebootedUnexpectedly
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, boot: '7', reason: unknown, severity: warning, subject: boot}
-          - exp_labels: {cluster: a, node: pve1, boot: '8', reason: unknown, severity: warning, subject: boot}
-            exp_annotations:
-              summary: 'Node pve1 rebooted without … (a)'
-              description: 'pve1 has booted again. Its journal ….'
+        expr: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing", cluster="a", node="pve1", boot="7", reason="unknown", severity="warning", subject="boot"}', value: 1}
+          - {labels: 'ALERTS{alertname="NodeRebootedUnexpectedly", alertstate="firing", cluster="a", node="pve1", boot="8", reason="unknown", severity="warning", subject="boot"}', value: 1}
 
   - name: a panic and a hardware error
     interval: 1m
@@ -63,10 +64,12 @@ tests:
             exp_annotations:
               summary: 'Node pve1 rebooted after a kernel panic (a)'
               description: 'pve1 has booted again.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
           - exp_labels: {cluster: a, node: pve2, boot: '8', reason: hardware_error, before: hardware_error, severity: warning, subject: boot}
             exp_annotations:
               summary: 'Node pve2 rebooted after a hardware error (a)'
-              description: 'pve2 has booted again. In the last …, the kernel logged a hardware error.'
+              description: 'pve2 has booted again. In the last 3 minutes of its journal, the kernel logged a hardware error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
 
   - name: an orderly reboot, a first boot and a journal that cannot be read are no alert
     interval: 1m
@@ -111,11 +114,13 @@ tests:
             exp_annotations:
               summary: 'The HA watchdog nearly reset node pve1 (a)'
               description: 'HA did not update the watchdog of pve1 for more than 50 s. After 60 s, the node and its guests are reset. The usual cause is a loss of quorum, or a node that hangs.'
-      - eval_time: 60m
-        alertname: WatchdogNearlyExpired
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, severity: warning, subject: boot}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/WatchdogNearlyExpired.md
       - {eval_time: 65m, alertname: WatchdogNearlyExpired}
+    promql_expr_test:
+      - eval_time: 60m
+        expr: 'ALERTS{alertname="WatchdogNearlyExpired", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="WatchdogNearlyExpired", alertstate="firing", cluster="a", node="pve1", severity="warning", subject="boot"}', value: 1}
 
   - name: an old near miss is no alert
     interval: 1m

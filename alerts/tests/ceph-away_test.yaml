@@ -34,12 +34,22 @@ tests:
             exp_annotations:
               summary: 'Ceph daemons of the kind mon are missing only on nodes that are off (a)'
               description: Alerts that follow from the loss of these daemons are not sent.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
           - exp_labels: {cluster: a, daemon: osd, severity: info, subject: ceph}
+            exp_annotations:
+              summary: 'Ceph daemons of the kind osd are missing only on nodes that are off (a)'
+              description: 'Alerts that follow from the loss of these daemons are not sent.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
           - exp_labels: {cluster: a, daemon: mgr, severity: info, subject: ceph}
+            exp_annotations:
+              summary: 'Ceph daemons of the kind mgr are missing only on nodes that are off (a)'
+              description: 'Alerts that follow from the loss of these daemons are not sent.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
+    promql_expr_test:
       - eval_time: 12m
-        alertname: CephDaemonsAway
-        exp_alerts:
-          - exp_labels: {cluster: a, daemon: mgr, severity: info, subject: ceph}
+        expr: 'ALERTS{alertname="CephDaemonsAway", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephDaemonsAway", alertstate="firing", cluster="a", daemon="mgr", severity="info", subject="ceph"}', value: 1}
 
   - name: a node without Ceph explains nothing
     interval: 15s

@@ -10,13 +10,13 @@ tests:
       - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x4 16x29 0x5'}
     alert_rule_test:
       - {eval_time: 24m, alertname: CephPGsDegraded, exp_alerts: []}
-      - eval_time: 25m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, cluster: a}
-            exp_annotations:
-              description: '…. Number of …: 16.'
       - {eval_time: 36m, alertname: CephPGsDegraded, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 25m
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph", cluster="a"}', value: 1}
+      - {eval_time: 25m, expr: 'max(quorate:ceph_degraded_pgs{cluster="a"})', exp_samples: [{labels: '{}', value: 16}]}
 
   - name: a slow reboot
     interval: 1m
@@ -39,12 +39,12 @@ tests:
     alert_rule_test:
       - {eval_time: 29m, alertname: CephPGsDegraded, exp_alerts: []}
       - {eval_time: 60m, alertname: CephPGsDegraded, exp_alerts: []}
+    promql_expr_test:
       - eval_time: 90m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, cluster: a}
-            exp_annotations:
-              description: '…. Number of …: 4.'
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph", cluster="a"}', value: 1}
+      - {eval_time: 90m, expr: 'max(quorate:ceph_degraded_pgs{cluster="a"})', exp_samples: [{labels: '{}', value: 4}]}
 
   - name: a node is off in the maintenance mode of HA
     interval: 1m
@@ -70,15 +70,18 @@ tests:
       - {series: 'ceph_pg_creating{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x35'}
       - {series: 'ceph_pg_stale{cluster="a",job="proxmox",instance="pve1",pool_id="1"}', values: '0x35'}
     alert_rule_test:
-      - eval_time: 29m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, cluster: a}
-            exp_annotations:
-              description: '…. Number of …: 16.'
+      # Only in the text: no number is given.
       - eval_time: 33m
         alertname: CephPGsDegraded
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, cluster: a}
             exp_annotations:
-              description: '….'
+              summary: 'Placement groups in Ceph are degraded (a)'
+              description: 'The data in a degraded placement group (PG) has too few copies.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+    promql_expr_test:
+      - eval_time: 29m
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph", cluster="a"}', value: 1}
+      - {eval_time: 29m, expr: 'max(quorate:ceph_degraded_pgs{cluster="a"})', exp_samples: [{labels: '{}', value: 16}]}

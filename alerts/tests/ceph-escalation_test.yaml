@@ -28,7 +28,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              description: '…). No manager counts them, but OSDs are down on more hosts than a pool can lose. ….'
+              summary: 'Guests cannot read or write some of the data in Ceph'
+              description: 'Guests hang when they use data in an inactive placement group (PG). No manager counts them, but OSDs are down on more hosts than a pool can lose. Ceph itself may report only a warning.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
 
   - name: without a manager, two of four hosts are down, and the pool has four copies
     interval: 1m

@@ -34,12 +34,12 @@ tests:
       - eval_time: 4h
         alertname: CephMonQuorumAtRisk
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 5h
-        alertname: CephMonQuorumAtRisk
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              description: 'Only 2 monitors are …. ….'
+        expr: 'ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
+      - {eval_time: 5h, expr: 'max(quorate:ceph_mons_at_risk)', exp_samples: [{labels: '{}', value: 2}]}
 
   - name: 'flags are left set'
     interval: 1m
@@ -80,20 +80,24 @@ tests:
       - eval_time: 3h
         alertname: CephFlagsLeftSet
         exp_alerts: []
-      - eval_time: 4h1m
+      - eval_time: 6h
         alertname: CephFlagsLeftSet
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, flag: noout}
             exp_annotations:
               summary: 'OSD flag noout has been set for over 4 hours'
               description: 'Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice that an OSD has failed.'
-      - eval_time: 6h
-        alertname: CephFlagsLeftSet
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, flag: noout}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
           - exp_labels: {severity: warning, subject: ceph, flag: 'of a host or OSD'}
             exp_annotations:
-              summary: 'An OSD flag of a host or OSD …'
+              summary: 'An OSD flag of a host or OSD has been set for over 4 hours'
+              description: 'Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice that an OSD has failed.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
+    promql_expr_test:
+      - eval_time: 4h1m
+        expr: 'ALERTS{alertname="CephFlagsLeftSet", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephFlagsLeftSet", alertstate="firing", severity="warning", subject="ceph", flag="noout"}', value: 1}
 
   - name: 'a maintenance ends'
     interval: 1m

@@ -17,6 +17,7 @@ tests:
             exp_annotations:
               summary: Ceph daemon mon.pve2 fails again and again
               description: It failed at least 4 times. Read its journal on pve2.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonFlapping.md
       - {eval_time: 5m, alertname: CephDaemonFlapping}
 
   - name: 'CephOSDFlapping fires from the fourth period until the exporter reports the end'
@@ -33,7 +34,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, node: pve2, ceph_daemon: osd.3}
             exp_annotations:
+              summary: 'osd.3 repeatedly goes down and comes back'
               description: osd.3 on pve2 went down at least 4 times in 5 hours.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md
       - {eval_time: 5m, alertname: CephOSDFlapping}
 
   - name: 'an OSD that fails every 13 minutes keeps its alert until the fourth period'

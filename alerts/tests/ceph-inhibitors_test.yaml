@@ -19,6 +19,7 @@ tests:
             exp_annotations:
               summary: Prometheus has no current data of Ceph
               description: Alerts about the last known state of Ceph are not sent.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNotRead.md
 
   - name: quorum is lost from minute 1 to minute 3
     interval: 15s
@@ -36,3 +37,4 @@ tests:
             exp_annotations:
               summary: An outage of the cluster can delay requests to Ceph
               description: Alerts about slow requests and missing daemons are not sent until 2 minutes after the outage.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephInOutage.md

@@ -38,6 +38,7 @@ tests:
             exp_annotations:
               summary: 'Ceph uses or allows keys of an insecure type'
               description: 'Ceph reports AUTH_INSECURE checks about keys of the type aes. They do not affect guests, even if the status is HEALTH_ERR. Change the keys with pve-cephx-rotate-service-keys and quorate setup.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephKeysInsecure.md
 
   - name: they hide no other check
     interval: 1m

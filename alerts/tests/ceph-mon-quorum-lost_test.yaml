@@ -23,5 +23,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Ceph monitors …'
-              description: 'No node can reach …. 1 node with OSDs does not answer: pve2. If one of them is down, all guests with disks in Ceph hang. 1 guest has disks in Ceph: vm:100 (mail). The values ….'
+              summary: 'Ceph monitors do not answer or have no quorum'
+              description: 'No node can reach Ceph monitors that have quorum. No guest can start or migrate. 1 node with OSDs does not answer: pve2. If one of them is down, all guests with disks in Ceph hang. 1 guest has disks in Ceph: vm:100 (mail). The values in Ceph''s own dashboard are old.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md

@@ -16,6 +16,7 @@ tests:
       - eval_time: 6m
         alertname: CephMonitorsUnreachable
         exp_alerts: []
+      # Only in the text: no cause is named.
       - eval_time: 8m
         alertname: CephMonitorsUnreachable
         exp_alerts:
@@ -23,6 +24,7 @@ tests:
             exp_annotations:
               summary: 'Ceph monitors do not answer or have no quorum (east)'
               description: 'No node can reach Ceph monitors that have quorum. No guest can start or migrate. Running guests hang if an OSD is lost, and Ceph cannot report that now. The values in Ceph''s own dashboard are old.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
   - name: 'the monitors refuse the key, and later they fail'
     interval: 1m
     input_series:
@@ -38,6 +40,7 @@ tests:
             exp_annotations:
               summary: 'The exporters cannot log in to Ceph'
               description: 'On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
     promql_expr_test:
       - {expr: 'quorate:ceph_no_login', eval_time: 10m, exp_samples: []}
   - name: 'two of three exporters do not reach the monitors'
@@ -52,20 +55,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Ceph monitors …'
-              description: 'Only 33.33% of the nodes can reach …. Running guests …. The values ….'
+              summary: 'Ceph monitors do not answer or have no quorum'
+              description: 'Only 33.33% of the nodes can reach Ceph monitors that have quorum. No guest can start or migrate. Running guests hang if an OSD is lost, and Ceph cannot report that now. The values in Ceph''s own dashboard are old.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
   - name: 'the only exporter there is does not reach the monitors'
     interval: 1m
     input_series:
       - {series: 'quorate_source_up{job="proxmox",instance="pve1:9221",source="ceph"}', values: '0x20'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 5m
-        alertname: CephMonitorsUnreachable
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              summary: 'Ceph monitors …'
-              description: 'No node can reach …. Running guests …. The values ….'
+        expr: 'ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
   - name: 'one exporter of three reaches no monitor, which is its own trouble'
     interval: 1m
     input_series:
@@ -124,6 +125,7 @@ tests:
             exp_annotations:
               summary: 'Ceph monitor mon.pve3 is not in quorum'
               description: 'mon.pve3 on pve3 is in the monitor map, but not in quorum. The other monitors have quorum, so guests are not affected.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
       - eval_time: 19m
         alertname: CephMonQuorumAtRisk
         exp_alerts: []
@@ -134,6 +136,7 @@ tests:
             exp_annotations:
               summary: 'Ceph loses quorum if one more monitor fails'
               description: 'Only 2 monitors are in quorum. If one more fails, no guest can start or migrate, and running guests hang as soon as an OSD fails.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonQuorumAtRisk.md
   - name: 'one of five monitors is down, another may follow'
     interval: 1m
     input_series:
@@ -171,10 +174,11 @@ tests:
       - eval_time: 60m
         alertname: CephMonQuorumAtRisk
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 60m
-        alertname: CephMonDown
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'mon.pve3', node: pve3}
+        expr: 'ALERTS{alertname="CephMonDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonDown", alertstate="firing", severity="warning", subject="ceph", ceph_daemon="mon.pve3", node="pve3"}', value: 1}
   - name: 'two of five monitors are down, in one of two clusters with one exporter each'
     interval: 1m
     input_series:
@@ -194,18 +198,17 @@ tests:
       - {series: 'ceph_mon_metadata{cluster="west",job="proxmox",instance="pve1:9221",ceph_daemon="mon.pve2",hostname="pve2.lan",public_addr="10.0.0.2",rank="1",ceph_version="ceph version 18.2.7"}', values: '1x90'}
       - {series: 'ceph_mon_quorum_status{cluster="west",job="proxmox",instance="pve1:9221",ceph_daemon="mon.pve3"}', values: '1x90'}
       - {series: 'ceph_mon_metadata{cluster="west",job="proxmox",instance="pve1:9221",ceph_daemon="mon.pve3",hostname="pve3.lan",public_addr="10.0.0.3",rank="2",ceph_version="ceph version 18.2.7"}', values: '1x90'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 60m
-        alertname: CephMonQuorumAtRisk
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph, cluster: east}
-            exp_annotations:
-              description: 'Only 3 monitors are …. ….'
+        expr: 'ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing", severity="critical", subject="ceph", cluster="east"}', value: 1}
+      - {eval_time: 60m, expr: 'max(quorate:ceph_mons_at_risk{cluster="east"})', exp_samples: [{labels: '{}', value: 3}]}
       - eval_time: 60m
-        alertname: CephMonDown
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, cluster: east, ceph_daemon: 'mon.pve3', node: pve3}
-          - exp_labels: {severity: warning, subject: ceph, cluster: east, ceph_daemon: 'mon.pve4', node: pve4}
+        expr: 'ALERTS{alertname="CephMonDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonDown", alertstate="firing", severity="warning", subject="ceph", cluster="east", ceph_daemon="mon.pve3", node="pve3"}', value: 1}
+          - {labels: 'ALERTS{alertname="CephMonDown", alertstate="firing", severity="warning", subject="ceph", cluster="east", ceph_daemon="mon.pve4", node="pve4"}', value: 1}
   - name: 'a monitor is restarted'
     interval: 1m
     input_series:
@@ -253,6 +256,7 @@ tests:
             exp_annotations:
               summary: 'The clocks of the Ceph monitors differ'
               description: 'The clock of at least one monitor differs by more than 50 ms (mon_clock_drift_allowed). If the difference grows, the monitors lose quorum.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonClockSkew.md
       - eval_time: 9m
         alertname: CephMonClockSkew
         exp_alerts: []
@@ -289,6 +293,7 @@ tests:
             exp_annotations:
               summary: 'A Ceph monitor is running out of disk space'
               description: 'The file system of a monitor has less than 30% free space. A monitor stops when less than 5% is free.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskLow.md
       - eval_time: 20m
         alertname: CephMonDiskCritical
         exp_alerts: []
@@ -314,6 +319,7 @@ tests:
             exp_annotations:
               summary: 'A Ceph monitor is about to stop because its disk is almost full'
               description: 'The file system of a monitor has less than 5% free space. The monitor stops itself to protect its database. If the disks of other nodes fill up too, Ceph loses quorum.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskCritical.md
       - eval_time: 20m
         alertname: CephHealthError
         exp_alerts: []
@@ -337,6 +343,7 @@ tests:
             exp_annotations:
               summary: 'No Ceph manager answers'
               description: 'This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost data and full pools cannot fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md
       - eval_time: 30m
         alertname: CephMonitorsUnreachable
         exp_alerts: []
@@ -353,13 +360,11 @@ tests:
       - eval_time: 30m
         alertname: CephNoActiveMgr
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 30m
-        alertname: CephMonitorsUnreachable
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              summary: 'Ceph monitors …'
-              description: 'No node can reach …. Running guests …. The values ….'
+        expr: 'ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
   - name: 'a standby takes over and stays alone'
     interval: 1m
     input_series:
@@ -389,6 +394,7 @@ tests:
             exp_annotations:
               summary: 'A Ceph manager is missing'
               description: 'The manager on pve1 is missing. If the last manager fails, Ceph no longer updates its numbers about data and space.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
   - name: 'there never was more than one manager'
     interval: 1m
     input_series:
@@ -413,6 +419,7 @@ tests:
             exp_annotations:
               summary: 'A module of the Ceph manager has failed'
               description: 'Health check MGR_MODULE_ERROR: a manager module does not work. Its task is not done, for example balancing, autoscaling, crash reports or scheduled snapshots.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrModuleFailed.md
       - eval_time: 20m
         alertname: CephHealthError
         exp_alerts: []
@@ -450,6 +457,7 @@ tests:
             exp_annotations:
               summary: 'Ceph reports an error: MDS_ALL_DOWN (east)'
               description: 'Health check MDS_ALL_DOWN has the status HEALTH_ERR. No other alert covers this check.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
       - eval_time: 20m
         alertname: CephHealthWarning
         exp_alerts:
@@ -457,6 +465,7 @@ tests:
             exp_annotations:
               summary: 'Ceph reports a warning: BLUEFS_SPILLOVER (east)'
               description: 'Health check BLUEFS_SPILLOVER has the status HEALTH_WARN. No other alert covers this check.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
       - eval_time: 4m
         alertname: CephHealthError
         exp_alerts: []
@@ -555,6 +564,7 @@ tests:
             exp_annotations:
               summary: 'Ceph health check BLUEFS_SPILLOVER is muted'
               description: 'Health check BLUEFS_SPILLOVER reports a problem, but it is muted. So the health of Ceph looks better than it is, and no message about this check is sent.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthMuted.md
       - eval_time: 40m
         alertname: CephHealthMuted
         exp_alerts: []
@@ -587,6 +597,7 @@ tests:
             exp_annotations:
               summary: 'A Ceph daemon has crashed'
               description: 'A Ceph daemon crashed in the last two weeks, and its crash report is not archived yet.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonCrash.md
   - name: 'the flag pause is set'
     interval: 1m
     input_series:
@@ -610,6 +621,7 @@ tests:
             exp_annotations:
               summary: 'Reads and writes in Ceph are paused'
               description: 'The OSD flag "pause" is set. All guests with disks in Ceph hang.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md
   - name: 'another flag is set'
     interval: 1m
     input_series:

@@ -33,6 +33,7 @@ tests:
             exp_annotations:
               summary: 'Node pve2 cannot reach Ceph, and its guests hang'
               description: 'Other nodes reach Ceph, so check the Ceph network of pve2. HA does not move guests because of this. 1 guest there has disks in Ceph: vm:101 (web).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
       - {eval_time: 31m, alertname: CephNodeCutOff}
     promql_expr_test:
       - expr: 'group by (alertname) (ALERTS{alertname=~"Ceph.*|.*Storage.*", alertstate="firing"})'
@@ -104,11 +105,13 @@ tests:
       - {series: 'quorate_source_up{job="proxmox", instance="pve3:9921", source="ceph"}', values: '1x90'}
     alert_rule_test:
       - {eval_time: 6m, alertname: CephNodeCutOff}
+      # Only in the text: no guest is named.
       - eval_time: 7m
         alertname: CephNodeCutOff
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph, node: pve2}
             exp_annotations:
               summary: 'Node pve2 cannot reach Ceph'
-              description: '… pve2. ….'
+              description: 'Other nodes reach Ceph, so check the Ceph network of pve2. HA does not move guests because of this.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
       - {eval_time: 31m, alertname: CephNodeCutOff}

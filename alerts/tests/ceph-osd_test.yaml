@@ -56,16 +56,18 @@ tests:
             exp_annotations:
               summary: 'osd.0 is down'
               description: 'osd.0 on pve1 is down. Other OSDs of this node are up.'
-      - eval_time: 60m
-        alertname: CephOSDDown
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'osd.0', node: pve1}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
       - eval_time: 60m
         alertname: CephOSDHostDown
         exp_alerts: []
       - eval_time: 60m
         alertname: CephOSDFlapping
         exp_alerts: []
+    promql_expr_test:
+      - eval_time: 60m
+        expr: 'ALERTS{alertname="CephOSDDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephOSDDown", alertstate="firing", severity="warning", subject="ceph", ceph_daemon="osd.0", node="pve1"}', value: 1}
   - name: 'a host is down with both of its OSDs, in one of two clusters'
     interval: 1m
     input_series:
@@ -152,6 +154,7 @@ tests:
             exp_annotations:
               summary: 'All OSDs of pve3 are down (east)'
               description: 'All OSDs of pve3 are down (number: 2). The data on them has one copy less.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDHostDown.md
       - eval_time: 60m
         alertname: CephOSDDown
         exp_alerts: []
@@ -170,17 +173,16 @@ tests:
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve1:9221",ceph_daemon="osd.4",hostname="pve3",device_class="ssd",back_iface="",front_iface="",cluster_addr="10.0.1.3",public_addr="10.0.0.3",objectstore="bluestore",ceph_version="ceph version 18.2.7"}', values: '1x60'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve1:9221",ceph_daemon="osd.5"}', values: '0x60'}
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve1:9221",ceph_daemon="osd.5",hostname="pve3",device_class="ssd",back_iface="",front_iface="",cluster_addr="10.0.1.3",public_addr="10.0.0.3",objectstore="bluestore",ceph_version="ceph version 18.2.7"}', values: '1x60'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 30m
-        alertname: CephOSDDown
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'osd.0', node: pve1}
+        expr: 'ALERTS{alertname="CephOSDDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephOSDDown", alertstate="firing", severity="warning", subject="ceph", ceph_daemon="osd.0", node="pve1"}', value: 1}
       - eval_time: 30m
-        alertname: CephOSDHostDown
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph, node: pve3}
-            exp_annotations:
-              description: 'All OSDs of pve3 are down (number: 2). ….'
+        expr: 'ALERTS{alertname="CephOSDHostDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephOSDHostDown", alertstate="firing", severity="warning", subject="ceph", node="pve3"}', value: 1}
+      - {eval_time: 30m, expr: 'max(quorate:osd_host_down:seen{node="pve3"})', exp_samples: [{labels: '{}', value: 2}]}
   - name: 'OSDs are restarted host by host for an update'
     interval: 1m
     input_series:
@@ -270,12 +272,15 @@ tests:
       - {series: 'ceph_osd_up{job="proxmox",instance="pve2:9221",ceph_daemon="osd.5"}', values: '0x60'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve3:9221",ceph_daemon="osd.5"}', values: '0x60'}
     alert_rule_test:
+      # Only in the text: no host is named.
       - eval_time: 30m
         alertname: CephOSDDown
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph, ceph_daemon: 'osd.5'}
             exp_annotations:
+              summary: 'osd.5 is down'
               description: 'osd.5 is down.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
       - eval_time: 30m
         alertname: CephOSDHostDown
         exp_alerts: []
@@ -330,6 +335,7 @@ tests:
             exp_annotations:
               summary: 'osd.2 repeatedly goes down and comes back'
               description: 'osd.2 on pve2 changed between up and down 6 times in 30 minutes.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md
       - eval_time: 14m
         alertname: CephOSDDown
         exp_alerts: []
@@ -426,6 +432,7 @@ tests:
             exp_annotations:
               summary: 'osd.3 is much slower than other OSDs'
               description: 'osd.3 on pve2 needs 180 ms for a write, more than five times as long as other OSDs of class ssd. It slows down guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDSlow.md
   - name: 'all disks are equally slow, as HDDs are'
     interval: 1m
     input_series:
@@ -565,6 +572,7 @@ tests:
             exp_annotations:
               summary: 'Guests hang because an OSD is full (east)'
               description: 'The fullest OSD is at least 96% full. Guests with data on a full OSD hang at their next write.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
       - eval_time: 90m
         alertname: CephPoolFull
         exp_alerts: []
@@ -583,12 +591,15 @@ tests:
       - {series: 'ceph_osd_full_ratio{job="proxmox",instance="pve2:9221"}', values: '0.95x100'}
       - {series: 'ceph_osd_full_ratio{job="proxmox",instance="pve3:9221"}', values: '0.95x100'}
     alert_rule_test:
+      # Only in the text: the usage comes from the limit.
       - eval_time: 5m
         alertname: CephOSDFull
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              description: 'The fullest … 95% full. ….'
+              summary: 'Guests hang because an OSD is full'
+              description: 'The fullest OSD is at least 95% full. Guests with data on a full OSD hang at their next write.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
   - name: 'an OSD is backfillfull'
     interval: 1m
     input_series:
@@ -626,6 +637,7 @@ tests:
             exp_annotations:
               summary: 'An OSD is too full for recovery'
               description: 'The fullest OSD is at least 92% full. Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md
       - eval_time: 60m
         alertname: CephOSDFull
         exp_alerts: []
@@ -666,6 +678,7 @@ tests:
             exp_annotations:
               summary: 'An OSD is nearly full'
               description: 'The fullest OSD is at least 87% full. At 95% Ceph refuses writes.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
       - eval_time: 60m
         alertname: CephOSDBackfillFull
         exp_alerts: []
@@ -756,6 +769,7 @@ tests:
             exp_annotations:
               summary: 'Guests hang when they write to the full Ceph pool iso'
               description: 'Pool iso has reached its quota. Guests with disks in this pool cannot write.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md
       - eval_time: 60m
         alertname: CephPoolNearFull
         exp_alerts: []
@@ -773,8 +787,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: '… a full Ceph pool'
-              description: 'Ceph raises the health check POOL_FULL. ….'
+              summary: 'Guests hang when they write to a full Ceph pool'
+              description: 'Ceph raises the health check POOL_FULL. Guests with disks in this pool cannot write.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md
   - name: 'pools near their quota, and near the end of their OSDs'
     interval: 1m
     input_series:
@@ -846,6 +861,9 @@ tests:
             exp_annotations:
               summary: 'Ceph pool iso is nearly full'
               description: 'Pool iso is 90% full. Either its quota or the space on its OSDs is almost used up.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md
           - exp_labels: {severity: warning, subject: ceph, pool_id: 1, pool: rbd}
             exp_annotations:
-              description: 'Pool rbd is 90% ….'
+              summary: 'Ceph pool rbd is nearly full'
+              description: 'Pool rbd is 90% full. Either its quota or the space on its OSDs is almost used up.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md

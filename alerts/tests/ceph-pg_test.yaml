@@ -119,6 +119,7 @@ tests:
             exp_annotations:
               summary: 'Guests cannot read or write some of the data in Ceph (east)'
               description: 'Guests hang when they use data in an inactive placement group (PG). Inactive PGs: 32. Number of degraded PGs: 32. Ceph itself may report only a warning.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
       - eval_time: 100m
         alertname: CephNextHostLossInactive
         exp_alerts: []
@@ -148,13 +149,12 @@ tests:
       - {series: 'ceph_pg_inconsistent{job="proxmox",instance="pve1:9221",pool_id="2"}', values: '0x100'}
       - {series: 'ceph_pg_remapped{job="proxmox",instance="pve1:9221",pool_id="2"}', values: '0x100'}
       - {series: 'ceph_pg_failed_repair{job="proxmox",instance="pve1:9221",pool_id="2"}', values: '0x100'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 5m
-        alertname: CephPGsInactive
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              description: '…). Inactive PGs: 13. ….'
+        expr: 'ALERTS{alertname="CephPGsInactive", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsInactive", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
+      - {eval_time: 5m, expr: 'max(quorate:ceph_data_blocked:seen)', exp_samples: [{labels: '{}', value: 13}]}
   - name: 'stale PGs keep the state active+clean after all their OSDs are gone'
     interval: 1m
     input_series:
@@ -192,12 +192,12 @@ tests:
       - eval_time: 5m
         alertname: CephPGsInactive
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 7m
-        alertname: CephPGsInactive
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              description: '…). Inactive PGs: 6. ….'
+        expr: 'ALERTS{alertname="CephPGsInactive", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsInactive", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
+      - {eval_time: 7m, expr: 'max(quorate:ceph_data_blocked:seen)', exp_samples: [{labels: '{}', value: 6}]}
   - name: 'a PG that is stale and down is one PG'
     interval: 1m
     input_series:
@@ -231,13 +231,12 @@ tests:
       - {series: 'ceph_pg_failed_repair{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0x100'}
       - {series: 'ceph_pg_failed_repair{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '0x100'}
       - {series: 'ceph_pg_failed_repair{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '0x100'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 5m
-        alertname: CephPGsInactive
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              description: '…). Inactive PGs: 6. ….'
+        expr: 'ALERTS{alertname="CephPGsInactive", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsInactive", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
+      - {eval_time: 5m, expr: 'max(quorate:ceph_data_blocked:seen)', exp_samples: [{labels: '{}', value: 6}]}
   - name: 'PGs peer after a restart'
     interval: 1m
     input_series:
@@ -326,6 +325,7 @@ tests:
             exp_annotations:
               summary: 'Ceph does not finish moving data'
               description: 'Some placement groups (PGs) are not clean or not in their final place (number: 32), but Ceph has moved no data for 30 minutes.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsStuck.md
   - name: 'a host is lost and there is no other for its copies'
     interval: 1m
     input_series:
@@ -392,6 +392,7 @@ tests:
             exp_annotations:
               summary: 'Guests hang if one more host or OSD fails'
               description: 'Some placement groups (PGs) have only the minimum number of copies (min_size), and no recovery runs. They become inactive if one more host or OSD with such a copy fails. Number of degraded PGs: 32.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNextHostLossInactive.md
       - eval_time: 34m
         alertname: CephPGsUndersized
         exp_alerts: []
@@ -402,19 +403,19 @@ tests:
             exp_annotations:
               summary: 'Some data in Ceph has too few copies'
               description: 'Ceph has no place for the missing copies, so their number does not fall. Undersized placement groups (PGs): 32.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md
       - eval_time: 100m
         alertname: CephPGsInactive
         exp_alerts: []
       - eval_time: 100m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              summary: Placement groups in Ceph are degraded
-              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 32.'
-      - eval_time: 100m
         alertname: CephPGsStuck
         exp_alerts: []
+    promql_expr_test:
+      - eval_time: 100m
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 100m, expr: 'max(quorate:ceph_degraded_pgs)', exp_samples: [{labels: '{}', value: 32}]}
   - name: 'an OSD is lost and its data is being rebuilt'
     interval: 1m
     input_series:
@@ -447,34 +448,37 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              description: '…. Number of …: 20. Recovery moves 1MiB/s.'
+              summary: 'Placement groups in Ceph are degraded'
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 20. Recovery moves 1MiB/s.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 70m
         alertname: CephNextHostLossInactive
         exp_alerts: []
       - eval_time: 70m
         alertname: CephPGsUndersized
         exp_alerts: []
-      - eval_time: 70m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '…. Number of …: 10. Recovery moves 1MiB/s.'
       - eval_time: 100m
         alertname: CephNextHostLossInactive
         exp_alerts: []
       - eval_time: 100m
         alertname: CephPGsUndersized
         exp_alerts: []
-      - eval_time: 100m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '…. Number of …: 5. Recovery moves 1MiB/s.'
       - eval_time: 100m
         alertname: CephPGsStuck
         exp_alerts: []
+    promql_expr_test:
+      - eval_time: 70m
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 70m, expr: 'max(quorate:ceph_degraded_pgs)', exp_samples: [{labels: '{}', value: 10}]}
+      - {eval_time: 70m, expr: 'max(cluster:quorate_ceph_recovery_bytes_per_second:max)', exp_samples: [{labels: '{}', value: 1048576}]}
+      - eval_time: 100m
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 100m, expr: 'max(quorate:ceph_degraded_pgs)', exp_samples: [{labels: '{}', value: 5}]}
+      - {eval_time: 100m, expr: 'max(cluster:quorate_ceph_recovery_bytes_per_second:max)', exp_samples: [{labels: '{}', value: 1048576}]}
   - name: 'a host is down in a planned maintenance'
     interval: 1m
     input_series:
@@ -593,18 +597,17 @@ tests:
       - eval_time: 90m
         alertname: CephNextHostLossInactive
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 90m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '…. Number of …: 5.'
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 90m, expr: 'max(quorate:ceph_degraded_pgs)', exp_samples: [{labels: '{}', value: 5}]}
       - eval_time: 40m
-        alertname: CephPGsUndersized
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '… groups (PGs): 5.'
+        expr: 'ALERTS{alertname="CephPGsUndersized", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsUndersized", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 40m, expr: 'max(quorate:ceph_undersized)', exp_samples: [{labels: '{}', value: 5}]}
   - name: 'copies have a place, and recovery stands still'
     interval: 1m
     input_series:
@@ -663,12 +666,15 @@ tests:
       - eval_time: 19m
         alertname: CephPGsDegraded
         exp_alerts: []
+      # Only in the text: no speed is given.
       - eval_time: 35m
         alertname: CephPGsDegraded
         exp_alerts:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
-              description: '…. Number of …: 12.'
+              summary: 'Placement groups in Ceph are degraded'
+              description: 'The data in a degraded placement group (PG) has too few copies. Number of degraded PGs: 12.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
       - eval_time: 90m
         alertname: CephPGsUndersized
         exp_alerts: []
@@ -695,13 +701,13 @@ tests:
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '0x100'}
       - {series: 'ceph_healthcheck_slow_ops{job="proxmox",instance="pve1:9221"}', values: '0x100'}
       - {series: 'quorate_ceph_osd_down_survivable{job="proxmox",instance="pve1:9221",failure_domain="host"}', values: '1x100'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 90m
-        alertname: CephPGsDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '…. Number of …: 12. Recovery moves 1000B/s.'
+        expr: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDegraded", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 90m, expr: 'max(quorate:ceph_degraded_pgs)', exp_samples: [{labels: '{}', value: 12}]}
+      - {eval_time: 90m, expr: 'max(cluster:quorate_ceph_recovery_bytes_per_second:max)', exp_samples: [{labels: '{}', value: 1000}]}
   - name: 'remapped PGs do not move'
     interval: 1m
     input_series:
@@ -760,12 +766,12 @@ tests:
       - eval_time: 30m
         alertname: CephPGsStuck
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 40m
-        alertname: CephPGsStuck
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '… (number: 3), ….'
+        expr: 'ALERTS{alertname="CephPGsStuck", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsStuck", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 40m, expr: 'max(quorate:ceph_stuck)', exp_samples: [{labels: '{}', value: 3}]}
   - name: 'remapped PGs wait while others move'
     interval: 1m
     input_series:
@@ -850,6 +856,7 @@ tests:
             exp_annotations:
               summary: 'Ceph cannot find some of its data'
               description: 'No OSD that is up has the newest version of some objects (number: 4). Guests that read them hang. The data is lost if the OSD that has it does not come back.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephObjectsUnfound.md
   - name: 'objects are found again when an OSD is back'
     interval: 1m
     input_series:
@@ -940,6 +947,7 @@ tests:
             exp_annotations:
               summary: 'Copies of data in Ceph differ'
               description: 'A scrub found copies of data that differ or cannot be read. Ceph reads from a good copy as long as there is one.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md
       - eval_time: 100m
         alertname: CephPGRepairFailed
         exp_alerts: []
@@ -1047,12 +1055,12 @@ tests:
       - eval_time: 90m
         alertname: CephPGsDamaged
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 30m
-        alertname: CephObjectsUnfound
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              description: '… (number: 4). ….'
+        expr: 'ALERTS{alertname="CephObjectsUnfound", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephObjectsUnfound", alertstate="firing", severity="critical", subject="ceph"}', value: 1}
+      - {eval_time: 30m, expr: 'max(quorate:ceph_unfound)', exp_samples: [{labels: '{}', value: 4}]}
   - name: 'without the manager the health check tells of damage'
     interval: 1m
     input_series:
@@ -1061,11 +1069,11 @@ tests:
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x100'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 10m
-        alertname: CephPGsDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
+        expr: 'ALERTS{alertname="CephPGsDamaged", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephPGsDamaged", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
   - name: 'a repair failed'
     interval: 1m
     input_series:
@@ -1108,6 +1116,7 @@ tests:
             exp_annotations:
               summary: 'Ceph could not repair damaged data'
               description: 'Some placement groups (PGs) still have errors after a repair (number: 1). Some objects may have no good copy.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGRepairFailed.md
   - name: 'requests are slow while recovery runs'
     interval: 1m
     input_series:
@@ -1143,6 +1152,7 @@ tests:
             exp_annotations:
               summary: 'Ceph recovery slows down guests'
               description: 'Recovery moves 190.7MiB/s. Requests of guests wait for more than 30 s, or writes take more than four times as long as on the day before.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRecoveryStarvesClients.md
   - name: 'requests are slow without any recovery'
     interval: 1m
     input_series:
@@ -1190,6 +1200,7 @@ tests:
             exp_annotations:
               summary: 'Some requests to Ceph are slow'
               description: 'Requests have waited for more than 30 s in OSDs or monitors (number: 12).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md
       - eval_time: 16m
         alertname: CephClientsBlocked
         exp_alerts: []
@@ -1200,6 +1211,7 @@ tests:
             exp_annotations:
               summary: 'Guests wait for their disks in Ceph'
               description: 'For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs: 2). Guests with data there hang, although Ceph reports only a warning.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephClientsBlocked.md
       - eval_time: 90m
         alertname: CephRecoveryStarvesClients
         exp_alerts: []
@@ -1258,12 +1270,12 @@ tests:
       - {series: 'ceph_daemon_health_metrics{job="proxmox",instance="pve2:9221",type="SLOW_OPS",ceph_daemon="osd.0"}', values: '0x100'}
       - {series: 'ceph_daemon_health_metrics{job="proxmox",instance="pve3:9221",type="SLOW_OPS",ceph_daemon="osd.0"}', values: '0x100'}
     alert_rule_test:
-      - eval_time: 30m
-        alertname: CephSlowOps
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: '… (number: 2).'
       - eval_time: 90m
         alertname: CephClientsBlocked
         exp_alerts: []
+    promql_expr_test:
+      - eval_time: 30m
+        expr: 'ALERTS{alertname="CephSlowOps", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephSlowOps", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 30m, expr: 'max(quorate:ceph_slow_ops)', exp_samples: [{labels: '{}', value: 2}]}

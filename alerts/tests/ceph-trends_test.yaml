@@ -40,12 +40,12 @@ tests:
       - eval_time: 4h15m
         alertname: CephRecoveryStarvesClients
         exp_alerts: []
+    promql_expr_test:
       - eval_time: 4h40m
-        alertname: CephRecoveryStarvesClients
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: ceph}
-            exp_annotations:
-              description: 'Recovery moves 190.7MiB/s. ….'
+        expr: 'ALERTS{alertname="CephRecoveryStarvesClients", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephRecoveryStarvesClients", alertstate="firing", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 4h40m, expr: 'max(quorate:ceph_starving_recovery)', exp_samples: [{labels: '{}', value: 200000000}]}
   - name: 'recovery runs and nobody notices'
     interval: 5m
     input_series:
@@ -95,6 +95,7 @@ tests:
             exp_annotations:
               summary: 'Ceph pool rbd may be full in five days'
               description: 'Pool rbd keeps growing. At this rate it is full in five days.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolGrowth.md
       - eval_time: 7h
         alertname: CephPoolNearFull
         exp_alerts: []

@@ -19,4 +19,5 @@ tests:
             exp_annotations:
               summary: 'The exporter on node pve1 cannot renew its certificate (a)'
               description: 'Safari can refuse its status page. The pagers can read it until its certificate expires: `quorate check` on that node shows when. `journalctl -u quorate -g certificate` shows the reason.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCertificateNotRenewed.md
       - {eval_time: 13h, alertname: QuorateCertificateNotRenewed}

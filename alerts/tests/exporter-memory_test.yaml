@@ -1,5 +1,6 @@
 rule_files: [../rules/exporter-memory.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-exporter-memory, quorate-exporter-memory-last-known]
 tests:
   - name: pve2 is upgraded after 50 minutes, and is off before that
     interval: 1m
@@ -18,6 +19,7 @@ tests:
             exp_annotations:
               summary: 'The exporter on node pve2 is too old for the alert rules, or lacks a collector (a)'
               description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on pve2. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
       - {eval_time: 50m, alertname: QuorateExporterTooOld}
 
   - name: the disk is full for 40 minutes
@@ -33,6 +35,7 @@ tests:
             exp_annotations:
               summary: 'Quorate on node pve1 cannot save its state (a)'
               description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
       - {eval_time: 40m, alertname: QuorateFaultsNotSaved}
 
   - name: only the relay cannot save
@@ -43,8 +46,9 @@ tests:
       - {series: 'quorate_pager_file_unsaved{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",file="sent.json"}', values: '0x60'}
       - {series: 'quorate_pager_file_unsaved{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",file="outbox.json"}', values: '1x39 0x20'}
     alert_rule_test:
-      - eval_time: 39m
-        alertname: QuorateFaultsNotSaved
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
       - {eval_time: 40m, alertname: QuorateFaultsNotSaved}
+    promql_expr_test:
+      - eval_time: 39m
+        expr: 'ALERTS{alertname="QuorateFaultsNotSaved", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateFaultsNotSaved", alertstate="firing", cluster="a", node="pve1", severity="warning", subject="exporter"}', value: 1}

@@ -16,13 +16,18 @@ tests:
       - {eval_time: 30m, alertname: NodeNotMonitored, exp_alerts: []}
       - eval_time: 40m
         alertname: NodeNotMonitored
-        exp_alerts: &unmonitored
+        exp_alerts:
           - exp_labels: {severity: warning, subject: exporter, cluster: a, node: pve2}
             exp_annotations:
               summary: Prometheus does not monitor node pve2 (a)
               description: pve2 is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.
-      - {eval_time: 48m, alertname: NodeNotMonitored, exp_alerts: *unmonitored}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
       - {eval_time: 62m, alertname: NodeNotMonitored, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 48m
+        expr: 'ALERTS{alertname="NodeNotMonitored", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeNotMonitored", alertstate="firing", severity="warning", subject="exporter", cluster="a", node="pve2"}', value: 1}
 
   - name: a target with an address has never answered, so its node is unknown
     interval: 1m

@@ -1,4 +1,4 @@
-# Unit tests of rules/exporter.yaml.
+# Unit tests of rules/exporter.yaml: promtool test rules exporter_test.yaml
 rule_files:
   - ../rules/guests.yaml
   - ../rules/quorum.yaml
@@ -25,6 +25,7 @@ tests:
             exp_annotations:
               summary: 'No node of the cluster answers (a)'
               description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
       - {eval_time: 10m, alertname: QuorateDown}
       - {eval_time: 10m, alertname: QuorateNoTargets}
 
@@ -34,11 +35,12 @@ tests:
       - {series: 'up{instance="10.0.0.1:9921", job="proxmox"}', values: '1x4 0x80'}
     alert_rule_test:
       - {eval_time: 12m45s, alertname: ClusterUnreachable}
-      - eval_time: 14m
-        alertname: ClusterUnreachable
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: quorum}
       - {eval_time: 10m, alertname: QuorateDown}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: 'ALERTS{alertname="ClusterUnreachable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterUnreachable", alertstate="firing", severity="critical", subject="quorum"}', value: 1}
 
   - name: the exporter of a node that lives is dead
     interval: 15s
@@ -67,6 +69,7 @@ tests:
             exp_annotations:
               summary: 'The exporter of node pve3 does not answer (a)'
               description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
       - {eval_time: 6m30s, alertname: ClusterUnreachable}
 
   - name: it is known by its node when targets are addresses, for as long as they are configured
@@ -93,15 +96,15 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="10.0.0.3:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x4 stale'}
       - {series: 'corosync_link_connected{cluster="a", instance="10.0.0.3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x4 stale'}
       - {series: 'corosync_member_up{cluster="a", instance="10.0.0.3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x4 stale'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 6m30s
-        alertname: QuorateDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
+        expr: 'ALERTS{alertname="QuorateDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateDown", alertstate="firing", cluster="a", node="pve3", severity="warning", subject="exporter"}', value: 1}
       - eval_time: 2h
-        alertname: QuorateDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
+        expr: 'ALERTS{alertname="QuorateDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateDown", alertstate="firing", cluster="a", node="pve3", severity="warning", subject="exporter"}', value: 1}
 
   - name: 'it never answered: the name is that of the target, without port and domain'
     interval: 15s
@@ -111,14 +114,25 @@ tests:
       - {series: 'up{cluster="a", instance="[fd00::3]:9921", job="proxmox"}', values: '0x80'}
       - {series: 'up{cluster="a", instance="pve4:9921", job="proxmox"}', values: '1x80'}
     alert_rule_test:
+      # Only in the text: the name comes from the target.
       - eval_time: 6m
         alertname: QuorateDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'The exporter of node pve1 does not answer (a)'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
           - exp_labels: {cluster: a, node: '10.0.0.2', severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'The exporter of node 10.0.0.2 does not answer (a)'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
           - exp_labels: {cluster: a, node: '[fd00::3]', severity: warning, subject: exporter}
             exp_annotations:
-              summary: '… [fd00::3] does not answer (a)'
+              summary: 'The exporter of node [fd00::3] does not answer (a)'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
   - name: a node is dead, and its exporter with it
     interval: 15s
@@ -178,6 +192,7 @@ tests:
             exp_annotations:
               summary: 'Prometheus monitors no cluster: job proxmox has no targets'
               description: 'Prometheus has no targets in its scrape job proxmox. No alert about any cluster can fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateNoTargets.md
 
   - name: corosync is stopped on one node
     interval: 15s
@@ -209,6 +224,7 @@ tests:
             exp_annotations:
               summary: 'The exporter on node pve3 gets no data from corosync (a)'
               description: 'The metrics of corosync are missing for pve3, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
       - {eval_time: 8m30s, alertname: QuorateSourceStuck}
       - {eval_time: 20m, alertname: QuorateCollectorFailing}
 
@@ -233,6 +249,7 @@ tests:
             exp_annotations:
               summary: 'corosync hangs on node pve3 (a)'
               description: 'corosync on pve3 has not answered the exporter for 7m 50s. Its metrics are missing, so alerts about them cannot fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceStuck.md
       - {eval_time: 10m, alertname: QuorateSourceDown}
 
   - name: a call takes half a minute
@@ -246,12 +263,11 @@ tests:
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve1:9921", job="proxmox", source="ceph"}', values: '0x4 25x90'}
     alert_rule_test:
       - {eval_time: 10m, alertname: QuorateSourceStuck}
+    promql_expr_test:
       - eval_time: 10m
-        alertname: QuorateSourceDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, source: ceph, severity: warning, subject: exporter}
-            exp_annotations:
-              description: 'The metrics of ceph are missing for pve1, …. The service …, ….'
+        expr: 'ALERTS{alertname="QuorateSourceDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateSourceDown", alertstate="firing", cluster="a", node="pve1", source="ceph", severity="warning", subject="exporter"}', value: 1}
 
   - name: a call has not returned for most of a minute
     interval: 15s
@@ -262,13 +278,13 @@ tests:
       - {series: 'quorate_source_up{cluster="a", instance="pve1:9921", job="proxmox", source="ceph"}', values: '1x4 0x90'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve1:9921", job="proxmox", source="ceph"}', values: '0x4 45x90'}
     alert_rule_test:
-      - eval_time: 10m
-        alertname: QuorateSourceStuck
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, source: ceph, severity: warning, subject: exporter}
-            exp_annotations:
-              description: 'ceph on pve1 … 45s. ….'
       - {eval_time: 10m, alertname: QuorateSourceDown}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="QuorateSourceStuck", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateSourceStuck", alertstate="firing", cluster="a", node="pve1", source="ceph", severity="warning", subject="exporter"}', value: 1}
+      - {eval_time: 10m, expr: 'max(quorate:source_stuck:seen{cluster="a", source="ceph"})', exp_samples: [{labels: '{}', value: 45}]}
 
   - name: a source restarts
     interval: 15s
@@ -299,7 +315,9 @@ tests:
         exp_alerts:
           - exp_labels: {node: monitor, source: pve, severity: warning, subject: exporter}
             exp_annotations:
-              description: 'The metrics of pve are missing for monitor, …. pveproxy or pvedaemon may be down or hang, ….'
+              summary: 'The exporter on node monitor gets no data from pve'
+              description: 'The metrics of pve are missing for monitor, so alerts about them cannot fire. pveproxy or pvedaemon may be down or hang, or the exporter has no access.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
   - name: a collector fails though its source answers
     interval: 15s
@@ -325,6 +343,7 @@ tests:
             exp_annotations:
               summary: 'Collector tasks of the exporter on node pve3 fails (a)'
               description: '100% of its runs failed in 10 minutes, although all sources answer. Most of its metrics are missing, so alerts about them cannot fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCollectorFailing.md
 
   - name: a collector fails in one scrape of five
     interval: 15s
@@ -372,6 +391,7 @@ tests:
             exp_annotations:
               summary: 'Some values of Proxmox VE on node pve3 are out of date (a)'
               description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md
       - {eval_time: 18m, alertname: QuorateCollectorFailing}
 
   - name: the clock of a node is an hour slow
@@ -396,10 +416,11 @@ tests:
       - {series: 'quorate_node_info{cluster="a", instance="pve3:9921", job="proxmox", node="pve3"}', values: '1x120'}
     alert_rule_test:
       - {eval_time: 18m, alertname: QuorateFactsOld}
+    promql_expr_test:
       - eval_time: 18m
-        alertname: QuorateSourceDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, source: pve, severity: warning, subject: exporter}
+        expr: 'ALERTS{alertname="QuorateSourceDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateSourceDown", alertstate="firing", cluster="a", node="pve3", source="pve", severity="warning", subject="exporter"}', value: 1}
 
   - name: the API token of one cluster expires soon, that of another does not
     interval: 1m
@@ -419,6 +440,7 @@ tests:
             exp_annotations:
               summary: 'The API token of the exporters expires in 6d 23h 0m 0s (a)'
               description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
   - name: a firewall is closed to the probe
     interval: 1m
@@ -440,6 +462,7 @@ tests:
             exp_annotations:
               summary: 'The exporters cannot measure 2 corosync links (a)'
               description: 'Delay and packet loss are unknown on 2 links that corosync uses. Probably a firewall between the nodes blocks UDP port 9921 and ICMP.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateLinksNotMeasured.md
 
   - name: nothing is sent on a link that is down
     interval: 1m
@@ -473,6 +496,7 @@ tests:
             exp_annotations:
               summary: 'Prometheus treats 2 clusters as one'
               description: 'Targets of 2 clusters have the same label cluster, or none. The good state of one cluster can hide a failure of another.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md
 
   - name: two clusters with labels, one of which changes its version
     interval: 1m
@@ -520,6 +544,7 @@ tests:
             exp_annotations:
               summary: 'pvestatd on node pve3 reports nothing (a)'
               description: 'pvestatd on pve3 is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
 
   - name: one of three nodes that belong to no cluster is off
     interval: 15s
@@ -542,6 +567,7 @@ tests:
             exp_annotations:
               summary: 'Node 10.0.0.2 does not answer'
               description: '10.0.0.2 belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StandaloneNodeDown.md
       - {eval_time: 16m, alertname: QuorateDown}
       - {eval_time: 16m, alertname: ClusterUnreachable}
       - {eval_time: 16m, alertname: QuorateClustersMixed}
@@ -556,11 +582,8 @@ tests:
       - {series: 'pve_cluster_info{instance="pve1:9921", job="proxmox", id="cluster/lab"}', values: '1x80'}
       - {series: 'pve_cluster_quorum{instance="nuc:9921", job="proxmox"}', values: '1x80'}
       - {series: 'pve_up{instance="nuc:9921", job="proxmox", id="node/nuc"}', values: '1x80'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 16m
-        alertname: QuorateClustersMixed
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: exporter}
-            exp_annotations:
-              summary: 'Prometheus treats 2 clusters as one'
-              description: 'Targets of 2 …, ….'
+        expr: 'ALERTS{alertname="QuorateClustersMixed", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuorateClustersMixed", alertstate="firing", severity="warning", subject="exporter"}', value: 1}

@@ -17,11 +17,13 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x43'}
     alert_rule_test:
       - {eval_time: 1m, alertname: GuestRestartLoop}
+      # Only in the text: no cause is named.
       - eval_time: 4m
         alertname: GuestRestartLoop
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: warning, subject: guests}
             exp_annotations:
-              summary: 'HA guest vm:100 (mail) … (a)'
-              description: '… 3 times in …, ….'
+              summary: 'HA guest vm:100 (mail) ends again and again (a)'
+              description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
       - {eval_time: 35m, alertname: GuestRestartLoop}

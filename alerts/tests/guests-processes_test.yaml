@@ -14,19 +14,16 @@ tests:
       - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",cause="onboot"}', values: '_ 60x9 0x4'}
     alert_rule_test:
       - {eval_time: 4m, alertname: GuestDown}
-      - eval_time: 5m
-        alertname: GuestDown
-        exp_alerts:
-          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
-            exp_annotations:
-              description: 'It should … pve1, and no task …. It crashed, ….'
-      - eval_time: 10m
-        alertname: GuestDown
-        exp_alerts:
-          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
-            exp_annotations:
-              description: 'It should … pve1, and no task …. It crashed, ….'
       - {eval_time: 12m, alertname: GuestDown}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", cluster="a", id="qemu/100", node="pve1", name="web", severity="critical", subject="guests"}', value: 1}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", cluster="a", id="qemu/100", node="pve1", name="web", severity="critical", subject="guests"}', value: 1}
 
   - name: a guest whose name was never read has 15 minutes to start after the boot
     interval: 1m
@@ -38,13 +35,15 @@ tests:
       - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="",cause="onboot"}', values: '1x20'}
     alert_rule_test:
       - {eval_time: 15m, alertname: GuestDown}
+      # Only in the text: the guest has no name.
       - eval_time: 20m
         alertname: GuestDown
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: VM 100, severity: critical, subject: guests}
             exp_annotations:
               summary: 'Guest vm:100 does not run (a)'
-              description: 'It should … pve1, and no task …. It crashed, ….'
+              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   - name: pvestatd stops soon after a boot, and a guest that has started crashes
     interval: 1m

@@ -17,8 +17,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: warning, subject: guests}
             exp_annotations:
-              summary: 'HA guest vm:100 … (a)'
-              description: '… twice in about a day, ….'
+              summary: 'HA guest vm:100 ends again and again (a)'
+              description: 'It has ended at least twice in about a day, although no task has stopped it. HA started it again each time.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
       - {eval_time: 24h30m, alertname: GuestRestartLoop}
 
   - name: it crashes again after 26 hours

@@ -45,6 +45,7 @@ tests:
             exp_annotations:
               summary: 'Guest vm:100 (mail) does not run (east)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
   # Proxmox VE starts a stopped VM in paused mode to back it up, and reports it as running.
   - name: the backup of a guest that is off does not end its alert
@@ -60,16 +61,23 @@ tests:
       - {series: 'quorate_guest_should_run{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x100'}
       - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x54 0 60x44'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 5m
-        alertname: GuestDown
-        exp_alerts: &mail
-          - exp_labels: {severity: critical, subject: guests, id: 'qemu/100', node: pve1, name: mail}
-            exp_annotations:
-              description: 'It should … pve1, and no task …. It crashed, ….'
-      - {eval_time: 10m, alertname: GuestDown, exp_alerts: *mail}
-      - {eval_time: 14m30s, alertname: GuestDown, exp_alerts: *mail}
-      - {eval_time: 20m, alertname: GuestDown, exp_alerts: *mail}
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", severity="critical", subject="guests", id="qemu/100", node="pve1", name="mail"}', value: 1}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", severity="critical", subject="guests", id="qemu/100", node="pve1", name="mail"}', value: 1}
+      - eval_time: 14m30s
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", severity="critical", subject="guests", id="qemu/100", node="pve1", name="mail"}', value: 1}
+      - eval_time: 20m
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", severity="critical", subject="guests", id="qemu/100", node="pve1", name="mail"}', value: 1}
 
   - name: guests of a node that boots, and an HA guest that HA restarts
     interval: 15s
@@ -87,12 +95,11 @@ tests:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 15m, alertname: GuestDown, exp_alerts: []}
+    promql_expr_test:
       - eval_time: 19m
-        alertname: GuestDown
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: guests, id: 'qemu/100', node: pve1, name: mail}
-            exp_annotations:
-              description: 'It should … pve1, and no task …. It crashed, ….'
+        expr: 'ALERTS{alertname="GuestDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="GuestDown", alertstate="firing", severity="critical", subject="guests", id="qemu/100", node="pve1", name="mail"}', value: 1}
 
   - name: the alert of a node names the guests that are off with it
     interval: 15s
@@ -114,6 +121,7 @@ tests:
       - {series: 'quorate_guest_lost_info{cluster="east",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x21 1x40'}
       - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x61'}
     alert_rule_test:
+      # Only in the text: the list of guests.
       - eval_time: 12m
         alertname: NodeDown
         exp_alerts:
@@ -121,6 +129,7 @@ tests:
             exp_annotations:
               summary: 'Node pve2 does not answer (east)'
               description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a guest that does not start at boot is still off after the failure of its node, and after a gap in the data
     interval: 15s
@@ -152,6 +161,7 @@ tests:
             exp_annotations:
               summary: 'Guest vm:105 (ci) is still off after the failure of pve3 (a)'
               description: 'It ran when the node failed. The node is back, but the guest does not start at boot.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStillDown.md
 
   - name: the same after a planned shutdown of the node
     interval: 15s

@@ -25,6 +25,7 @@ tests:
             exp_annotations:
               summary: 'HA has been disarmed for over an hour (east)'
               description: 'HA was disarmed by hand and is not armed again. If a node fails now, its HA guests are not restarted.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HADisarmed.md
 
   - name: HA disarmed for maintenance, HA without services, and a wrong clock
     interval: 15s
@@ -72,3 +73,4 @@ tests:
             exp_annotations:
               summary: 'Node pve2 has been in HA maintenance for over 8 hours (east)'
               description: 'No HA guest runs on pve2 during maintenance. If another node fails, there is less room for its guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMaintenanceLeftOn.md

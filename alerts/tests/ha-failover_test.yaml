@@ -20,6 +20,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'HA could not start it, and has given up. Its start on pve2 failed. `quorate status` shows the error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 6m15s, alertname: HAFailoverFailed, exp_alerts: []}
 
   - name: it goes on after a restart of the exporter, which no longer knows the lost node
@@ -32,13 +33,15 @@ tests:
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '_x12 1+15x7 stale _x9 1+15x29 0x7 stale'}
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="failover",id="qemu/103",node=""}', values: '1x19 stale _x9 1x29 0x7 stale'}
     alert_rule_test:
+      # Only in the text: the lost node is still named.
       - eval_time: 14m
         alertname: HAFailoverFailed
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: a, id: qemu/103, node: pve3}
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
-              description: 'HA could ….'
+              description: 'HA could not start it, and has given up.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 15m15s, alertname: HAFailoverFailed, exp_alerts: []}
 
   - name: no node may run the guest
@@ -58,6 +61,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'HA finds no online node that may run it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
   - name: the node is not fenced
     interval: 15s
@@ -76,6 +80,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'The fencing of its node is not confirmed.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
   - name: the guest is frozen
     interval: 15s
@@ -94,6 +99,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'HA has not begun to fence its node.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
   - name: HA is disarmed during the failover
     interval: 15s
@@ -112,6 +118,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'HA was disarmed before the guest ran on another node.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
   - name: no manager works
     interval: 15s
@@ -129,6 +136,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'The HA manager does not work.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
   - name: the start hangs
     interval: 15s
@@ -146,6 +154,7 @@ tests:
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
               description: 'No node has reported a successful start.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
   - name: an error after a successful failover
     interval: 15s

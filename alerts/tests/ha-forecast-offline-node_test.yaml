@@ -1,6 +1,7 @@
 # A node can be off for days.
 rule_files: [../rules/ha-forecast.yaml]
 evaluation_interval: 5m
+group_eval_order: [quorate-ha-forecast, quorate-ha-forecast-last-known]
 tests:
   - name: an issue from before its loss goes on until it is repaired
     interval: 5m

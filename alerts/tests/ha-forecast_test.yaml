@@ -22,6 +22,7 @@ tests:
             exp_annotations:
               summary: Guest vm:300 may not start on another node (a)
               description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
       - {eval_time: 16m, alertname: HAFailoverImpossible}
 
   - name: an accepted risk ends the alert
@@ -34,14 +35,13 @@ tests:
       - {series: 'quorate_guest_failover_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",node="pve2",outcome="stays-off",target="pve1"}', values: '1x40'}
       - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="LocalDisk",text="its local disk thin:vm-300-disk-0 (scsi0) is not replicated"}', values: '1x11 0x20'}
     alert_rule_test:
-      - eval_time: 10m
-        alertname: HAFailoverImpossible
-        exp_alerts:
-          - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
-            exp_annotations:
-              description: '… vm:300 (wiki) …: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). ….'
       - {eval_time: 13m, alertname: HAFailoverImpossible}
       - {eval_time: 30m, alertname: HAFailoverImpossible}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="HAFailoverImpossible", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HAFailoverImpossible", alertstate="firing", cluster="a", id="qemu/300", severity="warning", subject="ha"}', value: 1}
 
   - name: what is unknown sends nothing
     interval: 1m
@@ -67,12 +67,15 @@ tests:
       - {series: 'quorate_guest_failover_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",node="pve2",outcome="unknown",target="pve1"}', values: '_x11 1x20'}
       - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="FailoverUnknown",text="storage thin was not read"}', values: '_x11 1x20'}
     alert_rule_test:
+      # Only in the text: no obstacle is known.
       - eval_time: 25m
         alertname: HAFailoverImpossible
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              description: '… vm:300 (wiki) …. ….'
+              summary: 'Guest vm:300 may not start on another node (a)'
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: the loss of the node of the guest does not end the alert
     interval: 1m
@@ -84,12 +87,15 @@ tests:
       - {series: 'quorate_guest_failover_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",node="pve2",outcome="stays-off",target="pve1"}', values: '1x10 stale'}
       - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="LocalDisk",text="its local disk thin:vm-300-disk-0 (scsi0) is not replicated"}', values: '1x10 stale'}
     alert_rule_test:
+      # Only in the text: no obstacle is known.
       - eval_time: 25m
         alertname: HAFailoverImpossible
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              description: '… vm:300 (wiki) …. ….'
+              summary: 'Guest vm:300 may not start on another node (a)'
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: it ends if the guest is no longer under HA
     interval: 1m
@@ -101,13 +107,12 @@ tests:
       - {series: 'quorate_guest_failover_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",node="pve2",outcome="stays-off",target="pve1"}', values: '1x10 stale'}
       - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="LocalDisk",text="its local disk thin:vm-300-disk-0 (scsi0) is not replicated"}', values: '1x10 stale'}
     alert_rule_test:
-      - eval_time: 10m
-        alertname: HAFailoverImpossible
-        exp_alerts:
-          - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
-            exp_annotations:
-              description: '… vm:300 (wiki) …: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). ….'
       - {eval_time: 12m, alertname: HAFailoverImpossible}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="HAFailoverImpossible", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HAFailoverImpossible", alertstate="firing", cluster="a", id="qemu/300", severity="warning", subject="ha"}', value: 1}
 
   - name: one exporter that sees the issue is enough
     interval: 1m
@@ -120,12 +125,15 @@ tests:
       - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="FileMissing",text="local:snippets/hook.sh (hookscript) does not exist on pve1"}', values: '1x40'}
       - {series: 'quorate_guest_failover_info{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/300",node="pve2",outcome="starts",target="pve1"}', values: '1x40'}
     alert_rule_test:
+      # Only in the text: the obstacle.
       - eval_time: 20m
         alertname: HAFailoverImpossible
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              description: '… vm:300 (wiki) …: local:snippets/hook.sh (hookscript) does not exist on pve1 (FileMissing). ….'
+              summary: 'Guest vm:300 may not start on another node (a)'
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: local:snippets/hook.sh (hookscript) does not exist on pve1 (FileMissing). `quorate what-if` shows the forecast.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: memory that is short during a maintenance is reported only after it
     interval: 1m
@@ -139,12 +147,15 @@ tests:
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve3",state="maintenance"}', values: '1x19 0x20'}
     alert_rule_test:
       - {eval_time: 19m, alertname: HAFailoverImpossible}
+      # Only in the text: the obstacle.
       - eval_time: 30m
         alertname: HAFailoverImpossible
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              description: '… vm:300 (wiki) …: HA chooses pve1, which does not have 8.0 GiB of free memory (NotEnoughMemory). ….'
+              summary: 'Guest vm:300 may not start on another node (a)'
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: HA chooses pve1, which does not have 8.0 GiB of free memory (NotEnoughMemory). `quorate what-if` shows the forecast.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: an offline node does not hide a local disk
     interval: 1m
@@ -157,12 +168,15 @@ tests:
       - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="LocalDisk",text="its local disk thin:vm-300-disk-0 (scsi0) is not replicated"}', values: '1x40'}
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",node_id="3"}', values: '0x40'}
     alert_rule_test:
+      # Only in the text: the obstacle.
       - eval_time: 10m
         alertname: HAFailoverImpossible
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              description: '… vm:300 (wiki) …: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). ….'
+              summary: 'Guest vm:300 may not start on another node (a)'
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: an issue of the moment before the loss of the node sends nothing
     interval: 1m

@@ -16,6 +16,7 @@ tests:
       - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 45s, alertname: HAServiceError, exp_alerts: []}
+      # Only in the text: no node and no reason are known.
       - eval_time: 1m
         alertname: HAServiceError
         exp_alerts:
@@ -23,13 +24,12 @@ tests:
             exp_annotations:
               summary: 'HA guest vm:100 is in state error (east)'
               description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
+    promql_expr_test:
       - eval_time: 10m
-        alertname: HAServiceError
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, cluster: east, id: 'qemu/100'}
-            exp_annotations:
-              summary: 'HA guest vm:100 … (east)'
-              description: '… vm:100, ….'
+        expr: 'ALERTS{alertname="HAServiceError", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HAServiceError", alertstate="firing", severity="critical", subject="ha", cluster="east", id="qemu/100"}', value: 1}
 
   - name: one exporter without a label cluster pages the same, and no more when the guest was disabled
     interval: 15s
@@ -38,14 +38,12 @@ tests:
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'quorate_ha_condition_seconds{job="proxmox",instance="pve1:9221",condition="error",id="lxc/101",node=""}', values: '1+15x3 0x7 stale'}
     alert_rule_test:
-      - eval_time: 45s
-        alertname: HAServiceError
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, id: 'lxc/101'}
-            exp_annotations:
-              summary: 'HA guest ct:101 …'
-              description: '… ct:101, ….'
       - {eval_time: 1m, alertname: HAServiceError, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 45s
+        expr: 'ALERTS{alertname="HAServiceError", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HAServiceError", alertstate="firing", severity="critical", subject="ha", id="lxc/101"}', value: 1}
 
   - name: a failover that takes its usual time is no page
     interval: 15s
@@ -107,6 +105,7 @@ tests:
             exp_annotations:
               summary: 'HA guest vm:103 is off: no other node may run it (east)'
               description: 'Node pve3 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
   - name: a round in recovery is no page
     interval: 15s
@@ -140,6 +139,7 @@ tests:
             exp_annotations:
               summary: 'Fencing of node pve3 is not confirmed (east)'
               description: 'The HA manager has tried to fence pve3 for more than 3 minutes. The node may still run and write to shared disks, so its HA guests are not started on other nodes.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFenceNotConfirmed.md
 
   - name: a guest frozen on a dead node pages although there never is an error
     interval: 15s
@@ -161,6 +161,7 @@ tests:
             exp_annotations:
               summary: 'HA guest vm:102 is stuck on the offline node pve3 (east)'
               description: 'pve3 has been offline for at least 3m 5s, and the HA manager does not start vm:102 on another node. It will not do this later either: you must act.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
   - name: no manager at work
     interval: 15s
@@ -182,6 +183,7 @@ tests:
             exp_annotations:
               summary: 'The HA manager does not work (east)'
               description: 'No HA master has been active for at least 3m 15s. If a node fails now, its HA guests are not restarted.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
       - {eval_time: 14m, alertname: HANoMaster, exp_alerts: []}
       - {eval_time: 14m, alertname: HADisarmed, exp_alerts: []}
 
@@ -219,6 +221,7 @@ tests:
             exp_annotations:
               summary: 'HA has no master (east)'
               description: 'Guests are managed by HA (number: 2), but no node has become HA master. HA does not start these guests, and does not restart them when a node fails.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HANoMaster.md
       - {eval_time: 14m, alertname: HAManagerDead, exp_alerts: []}
 
   - name: a first master that comes in time
@@ -252,6 +255,7 @@ tests:
             exp_annotations:
               summary: 'The HA agent of node pve2 does not work (east)'
               description: 'pve2 is online, but its HA agent (pve-ha-lrm) has not reported for at least 3m 15s. HA cannot start or stop guests there.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
 
   - name: a failover beyond four minutes is slow
     interval: 15s
@@ -276,6 +280,7 @@ tests:
             exp_annotations:
               summary: 'Failover of HA guest vm:103 takes longer than 4 minutes (east)'
               description: 'The node of vm:103 was lost at least 4m 15s ago, and the guest does not run on another node yet.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
   - name: late failovers are reported for a quarter of an hour, also if an exporter restarts
     interval: 15s
@@ -292,6 +297,7 @@ tests:
             exp_annotations:
               summary: 'HA failover of guests of node pve3 was late (east)'
               description: 'In the last 15 minutes, guests of pve3 were not restarted on another node in time (number: 2).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverLate.md
       - {eval_time: 20m, alertname: HAFailoverLate, exp_alerts: []}
 
   - name: a counter that jumps across a gap is no late failover

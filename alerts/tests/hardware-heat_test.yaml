@@ -33,3 +33,4 @@ tests:
               description: >-
                 Sensor temp1 of platform_coretemp_0 measures 86 °C. In the week before, it was at least 10 °C cooler.
                 A fan or the air conditioning may have failed.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md

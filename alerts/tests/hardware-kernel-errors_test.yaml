@@ -17,6 +17,7 @@ tests:
             exp_annotations:
               summary: The root file system of pve1 is read-only or has errors
               description: Programs on pve1 may not start, and Proxmox VE may be unable to manage its guests. The boot disk may have failed.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RootFileSystemFailed.md
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="RootFileSystemFailed"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="RootFileSystemFailed"})', eval_time: 21m, exp_samples: []}
@@ -35,7 +36,9 @@ tests:
         exp_alerts:
           - exp_labels: {node: pve1, device: sda, path: /dev/sda, use: md array md0, serial: A, model: M, type: io, severity: warning, subject: hardware}
             exp_annotations:
+              summary: 'Disk of md array md0 on pve1 reports errors: /dev/sda, M, serial A'
               description: Reads or writes have failed in the last week. The cause is the disk, its cable or its controller.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
     promql_expr_test:
       - {expr: 'count by (device, type) (ALERTS{alertname="DiskErrors", alertstate="firing"})', eval_time: 10m, exp_samples: []}
       - {expr: 'count by (device, type) (ALERTS{alertname="DiskErrors", alertstate="firing"})', eval_time: 11m, exp_samples: [{labels: '{device="sda", type="io"}', value: 1}]}

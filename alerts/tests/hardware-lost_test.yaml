@@ -16,6 +16,7 @@ tests:
       - {series: 'quorate_disk_errors{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="ZFS pool rpool, boot loader",type="media"}', values: '0x9 5x19 stale'}
     alert_rule_test:
       - {eval_time: 35m, alertname: DiskLost, exp_alerts: []}
+      # Only in the text: no OSD is named.
       - eval_time: 38m
         alertname: DiskLost
         exp_alerts:
@@ -23,27 +24,28 @@ tests:
             exp_annotations:
               summary: 'Disk of ZFS pool rpool, boot loader on pve1 is lost: /dev/sda, M, serial A'
               description: '/dev/sda does not answer, or the node no longer has it. If you have removed it on purpose, unmount it and delete its file in /var/lib/quorate-exporter/disks on pve1.'
-      - eval_time: 51m
-        alertname: DiskLost
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader', pool: 'rpool'}
-            exp_annotations:
-              description: '/dev/sda …. … it … pve1.'
-      - eval_time: 165m
-        alertname: DiskFailing
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader'}
-            exp_annotations:
-              description: 'SMART reports that /dev/sda will fail soon. Replace it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskLost.md
+      # Only in the text: no number is given.
       - eval_time: 165m
         alertname: DiskErrors
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader', type: 'media'}
             exp_annotations:
-              description: 'New errors, type media. ….'
+              summary: 'Disk of ZFS pool rpool, boot loader on pve1 reports errors: /dev/sda, M, serial A'
+              description: 'New errors, type media. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
       - {eval_time: 172m, alertname: DiskLost, exp_alerts: []}
       - {eval_time: 172m, alertname: DiskFailing, exp_alerts: []}
       - {eval_time: 172m, alertname: DiskErrors, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 51m
+        expr: 'ALERTS{alertname="DiskLost", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="DiskLost", alertstate="firing", severity="warning", subject="hardware", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="ZFS pool rpool, boot loader", pool="rpool"}', value: 1}
+      - eval_time: 165m
+        expr: 'ALERTS{alertname="DiskFailing", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="DiskFailing", alertstate="firing", severity="warning", subject="hardware", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="ZFS pool rpool, boot loader"}', value: 1}
 
   - name: a node with a failing disk is off, its exporter cannot read the disks, and then its target is removed
     interval: 1m
@@ -56,19 +58,16 @@ tests:
       - {series: 'quorate_disk_failing{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="ZFS pool rpool, boot loader"}', values: '1x19 stale'}
     alert_rule_test:
       - {eval_time: 110m, alertname: DiskLost, exp_alerts: []}
-      - eval_time: 110m
-        alertname: DiskFailing
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader'}
-            exp_annotations:
-              description: 'SMART reports that /dev/sda will fail soon. Replace it.'
-      - eval_time: 155m
-        alertname: DiskFailing
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader'}
-            exp_annotations:
-              description: 'SMART reports that /dev/sda will fail soon. Replace it.'
       - {eval_time: 163m, alertname: DiskFailing, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 110m
+        expr: 'ALERTS{alertname="DiskFailing", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="DiskFailing", alertstate="firing", severity="warning", subject="hardware", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="ZFS pool rpool, boot loader"}', value: 1}
+      - eval_time: 155m
+        expr: 'ALERTS{alertname="DiskFailing", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="DiskFailing", alertstate="firing", severity="warning", subject="hardware", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="ZFS pool rpool, boot loader"}', value: 1}
 
   - name: two disks get other names at a boot, and one of them has its new errors during the boot
     interval: 1m
@@ -91,17 +90,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader'}
             exp_annotations:
+              summary: 'Disk of ZFS pool rpool, boot loader on pve1 reports a failure: /dev/sda, M, serial A'
               description: 'SMART reports that /dev/sda will fail soon. Replace it. Its name is now /dev/sdb.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskFailing.md
       - eval_time: 100m
         alertname: DiskErrors
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'ZFS pool rpool, boot loader', type: 'media'}
             exp_annotations:
-              description: 'New errors in the last …: 4, type media. …. Its name is now /dev/sdb.'
+              summary: 'Disk of ZFS pool rpool, boot loader on pve1 reports errors: /dev/sda, M, serial A'
+              description: 'New errors in the last week: 4, type media. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable. Its name is now /dev/sdb.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sdd', path: '/dev/sdd', model: 'M', serial: 'C', type: 'media'}
             exp_annotations:
               summary: 'Disk on pve1 reports errors: /dev/sdd, M, serial C'
-              description: 'New errors in the last …: 2, type media. ….'
+              description: 'New errors in the last week: 2, type media. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
       - {eval_time: 100m, alertname: DiskLost, exp_alerts: []}
       - {eval_time: 107m, alertname: DiskFailing, exp_alerts: []}
 
@@ -136,16 +140,17 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.2 on pve1 is damaged: /dev/sda, M, serial A'
               description: '/dev/sda has sectors that it cannot read, or has had 50 media errors or more since it was made.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskDamaged.md
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sdb', path: '/dev/sdb', model: 'M', serial: 'B'}
             exp_annotations:
               summary: 'Disk on pve1 is damaged: /dev/sdb, M, serial B'
-              description: '/dev/sdb ….'
+              description: '/dev/sdb has sectors that it cannot read, or has had 50 media errors or more since it was made.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskDamaged.md
+    promql_expr_test:
       - eval_time: 75m
-        alertname: DiskDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'M', serial: 'A', use: 'osd.2'}
-            exp_annotations:
-              description: '/dev/sda ….'
+        expr: 'ALERTS{alertname="DiskDamaged", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="DiskDamaged", alertstate="firing", severity="warning", subject="hardware", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="osd.2"}', value: 1}
 
   - name: a RAID volume whose disks cannot be read, and a LUN
     interval: 5m
@@ -162,6 +167,7 @@ tests:
             exp_annotations:
               summary: 'Disk of LVM group pve on pve1 has no health data: /dev/sda, LOGICAL VOLUME, serial P1'
               description: 'smartctl gets no health data for /dev/sda, so no alert can announce its failure.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHealthUnknown.md
 
   - name: a ZFS pool is degraded, then suspended; its node reboots, and it is repaired
     interval: 1m
@@ -181,11 +187,8 @@ tests:
             exp_annotations:
               summary: 'ZFS pool tank on pve1 is degraded'
               description: 'A disk of tank has failed or is offline. If another one fails, the data of the pool can be lost.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
       - {eval_time: 29m, alertname: ZFSPoolUnavailable, exp_alerts: []}
-      - eval_time: 55m
-        alertname: ZFSPoolDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', pool: 'tank'}
       - eval_time: 55m
         alertname: ZFSPoolUnavailable
         exp_alerts:
@@ -193,8 +196,14 @@ tests:
             exp_annotations:
               summary: 'ZFS pool tank on pve1 is not available'
               description: 'Too many disks of tank have failed. Guests with disks in this pool hang.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
       - {eval_time: 61m, alertname: ZFSPoolDegraded, exp_alerts: []}
       - {eval_time: 61m, alertname: ZFSPoolUnavailable, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 55m
+        expr: 'ALERTS{alertname="ZFSPoolDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ZFSPoolDegraded", alertstate="firing", severity="warning", subject="hardware", node="pve1", pool="tank"}', value: 1}
 
   - name: the metadata of a thin pool fills up, the pool fails, and it is repaired
     interval: 1m
@@ -212,6 +221,7 @@ tests:
             exp_annotations:
               summary: 'The metadata of thin pool pve/data on pve1 is nearly full'
               description: 'At least 85% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
       - {eval_time: 40m, alertname: ThinPoolMetadataFull, exp_alerts: []}
       - eval_time: 50m
         alertname: ThinPoolMetadataFull
@@ -220,18 +230,23 @@ tests:
             exp_annotations:
               summary: 'Thin pool pve/data on pve1 has failed, or its metadata is full'
               description: 'Writes of guests with disks in pve/data fail now or soon, even if the storage shows free space.'
-      - eval_time: 60m
-        alertname: ThinPoolMetadataFull
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: 'pve1', pool: 'pve/data'}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataFull.md
+      # Only in the text: the last known usage.
       - eval_time: 60m
         alertname: ThinPoolMetadataNearFull
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', pool: 'pve/data'}
             exp_annotations:
-              description: 'At least 97% ….'
+              summary: 'The metadata of thin pool pve/data on pve1 is nearly full'
+              description: 'At least 97% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
       - {eval_time: 67m, alertname: ThinPoolMetadataNearFull, exp_alerts: []}
       - {eval_time: 67m, alertname: ThinPoolMetadataFull, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 60m
+        expr: 'ALERTS{alertname="ThinPoolMetadataFull", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ThinPoolMetadataFull", alertstate="firing", severity="critical", subject="hardware", node="pve1", pool="pve/data"}', value: 1}
 
   - name: a suspended ZFS pool is not imported at the next boot, and its storage is removed later
     interval: 1m
@@ -240,11 +255,12 @@ tests:
       - {series: 'quorate_pools_complete{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x19 1x10'}
       - {series: 'quorate_zfs_pool_state{job="proxmox",instance="pve1:9221",node="pve1",pool="tank",state="suspended"}', values: '1x9 stale'}
     alert_rule_test:
-      - eval_time: 29m
-        alertname: ZFSPoolUnavailable
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: 'pve1', pool: 'tank'}
       - {eval_time: 32m, alertname: ZFSPoolUnavailable, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: 'ALERTS{alertname="ZFSPoolUnavailable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ZFSPoolUnavailable", alertstate="firing", severity="critical", subject="hardware", node="pve1", pool="tank"}', value: 1}
 
   - name: a failed thin pool is not activated at the next boot, and its storage is removed later
     interval: 1m
@@ -253,11 +269,12 @@ tests:
       - {series: 'quorate_pools_complete{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x19 1x10'}
       - {series: 'quorate_thin_pool_failed{job="proxmox",instance="pve1:9221",node="pve1",pool="pve/data"}', values: '1x9 stale'}
     alert_rule_test:
-      - eval_time: 29m
-        alertname: ThinPoolMetadataFull
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: 'pve1', pool: 'pve/data'}
       - {eval_time: 32m, alertname: ThinPoolMetadataFull, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: 'ALERTS{alertname="ThinPoolMetadataFull", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ThinPoolMetadataFull", alertstate="firing", severity="critical", subject="hardware", node="pve1", pool="pve/data"}', value: 1}
 
   - name: the exporter forgets the last disk of its node
     interval: 1m

@@ -27,7 +27,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: pve1, device: sda, path: /dev/sda, model: M, serial: A, use: 'osd.1, osd.2'}
             exp_annotations:
-              description: '/dev/sda …. osd.1 is down. osd.2 is down. … the disk … pve1.'
+              summary: 'Disk of osd.1, osd.2 on pve1 is lost: /dev/sda, M, serial A'
+              description: '/dev/sda does not answer, or the node no longer has it. osd.1 is down. osd.2 is down. If you have removed the disk on purpose, unmount it and delete its file in /var/lib/quorate-exporter/disks on pve1.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskLost.md
       - eval_time: 8m
         alertname: CephOSDDiskLost
         exp_alerts:
@@ -35,7 +37,12 @@ tests:
             exp_annotations:
               summary: 'osd.1 on pve1 has lost its disk'
               description: 'The alert DiskLost of pve1 names the disk.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDiskLost.md
           - exp_labels: {severity: info, subject: hardware, node: pve1, ceph_daemon: osd.2}
+            exp_annotations:
+              summary: 'osd.2 on pve1 has lost its disk'
+              description: 'The alert DiskLost of pve1 names the disk.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDiskLost.md
       - {eval_time: 35m, alertname: CephOSDDiskLost, exp_alerts: []}
 
   - name: the disk of the only OSD dies
@@ -47,13 +54,20 @@ tests:
       - {series: 'ceph_osd_up{job="proxmox",instance="pve1:9921",ceph_daemon="osd.1"}', values: '0x9'}
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve1:9921",ceph_daemon="osd.1",hostname="pve1",device_class="ssd",back_iface="",front_iface="",cluster_addr="",public_addr="",objectstore="bluestore",ceph_version=""}', values: '1x35'}
     alert_rule_test:
+      # Only in the text: no OSD is left.
       - eval_time: 3m
         alertname: CephOSDDiskLost
         exp_alerts:
           - exp_labels: {severity: info, subject: hardware, node: pve1, ceph_daemon: osd.1}
+            exp_annotations:
+              summary: 'osd.1 on pve1 has lost its disk'
+              description: 'The alert DiskLost of pve1 names the disk.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDiskLost.md
           - exp_labels: {severity: info, subject: hardware, node: pve1}
             exp_annotations:
-              summary: 'Each OSD on pve1 …'
+              summary: 'Each OSD on pve1 has lost its disk'
+              description: 'The alert DiskLost of pve1 names the disk.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDiskLost.md
 
   - name: an OSD that has run beside the alert about its disk has its own message
     interval: 1m

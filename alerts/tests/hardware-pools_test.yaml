@@ -1,6 +1,7 @@
 # md arrays, errors in ZFS pools, and pools without space.
 rule_files: [../rules/hardware.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-disk-lists, quorate-disks, quorate-local-pools, quorate-temperatures, quorate-hardware-weeks, quorate-hardware-last-known]
 tests:
   - name: an array is degraded, cannot be read, and is rebuilt after a reboot
     interval: 1m
@@ -19,16 +20,18 @@ tests:
             exp_annotations:
               summary: 'RAID array md0 on pve1 is degraded'
               description: 'A disk of md0 has failed, is missing, or is being rebuilt. If another one fails, the data of the array can be lost.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RAIDArrayDegraded.md
       - {eval_time: 20m, alertname: RAIDArrayFailed, exp_alerts: []}
-      - eval_time: 34m
-        alertname: RAIDArrayDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: pve1, pool: md0}
-      - eval_time: 44m
-        alertname: RAIDArrayDegraded
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: pve1, pool: md0}
       - {eval_time: 46m, alertname: RAIDArrayDegraded, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 34m
+        expr: 'ALERTS{alertname="RAIDArrayDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="RAIDArrayDegraded", alertstate="firing", severity="warning", subject="hardware", node="pve1", pool="md0"}', value: 1}
+      - eval_time: 44m
+        expr: 'ALERTS{alertname="RAIDArrayDegraded", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="RAIDArrayDegraded", alertstate="firing", severity="warning", subject="hardware", node="pve1", pool="md0"}', value: 1}
 
   - name: an array fails, is inactive after a reboot, and is removed
     interval: 1m
@@ -46,12 +49,14 @@ tests:
             exp_annotations:
               summary: 'RAID array md0 on pve1 has failed'
               description: 'Too many disks of md0 have failed. Guests and file systems on this array get I/O errors.'
-      - eval_time: 29m
-        alertname: RAIDArrayFailed
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: pve1, pool: md0}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RAIDArrayFailed.md
       - {eval_time: 32m, alertname: RAIDArrayFailed, exp_alerts: []}
       - {eval_time: 32m, alertname: RAIDArrayDegraded, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: 'ALERTS{alertname="RAIDArrayFailed", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="RAIDArrayFailed", alertstate="firing", severity="critical", subject="hardware", node="pve1", pool="md0"}', value: 1}
 
   - name: a first sync and an inactive array are no fault
     interval: 1m
@@ -79,11 +84,13 @@ tests:
             exp_annotations:
               summary: 'Pool pve/data on pve1 has no space left'
               description: 'Writes that need new space in pve/data hang or fail. Guests with disks there can stop and lose data.'
-      - eval_time: 19m
-        alertname: LocalPoolFull
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: pve1, pool: pve/data}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/LocalPoolFull.md
       - {eval_time: 21m, alertname: LocalPoolFull, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 19m
+        expr: 'ALERTS{alertname="LocalPoolFull", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="LocalPoolFull", alertstate="firing", severity="critical", subject="hardware", node="pve1", pool="pve/data"}', value: 1}
 
   - name: a full ZFS pool with damaged data has space for a moment, and is destroyed
     interval: 1m
@@ -95,18 +102,20 @@ tests:
       - {series: 'quorate_local_pool_full{job="proxmox",instance="pve1:9221",node="pve1",pool="tank"}', values: '1x18 0 0 1x3 stale'}
     alert_rule_test:
       - eval_time: 20m
-        alertname: LocalPoolFull
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: pve1, pool: tank}
-      - eval_time: 20m
         alertname: ZFSPoolErrors
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: pve1, pool: tank, type: data}
             exp_annotations:
               summary: 'ZFS pool tank on pve1 has damaged data'
               description: 'ZFS has no good copy of some blocks. Guests and backups that read them get I/O errors.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolErrors.md
       - {eval_time: 27m, alertname: LocalPoolFull, exp_alerts: []}
       - {eval_time: 27m, alertname: ZFSPoolErrors, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: 'ALERTS{alertname="LocalPoolFull", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="LocalPoolFull", alertstate="firing", severity="critical", subject="hardware", node="pve1", pool="tank"}', value: 1}
 
   - name: an online pool has checksum errors, zpool hangs, and the errors are cleared
     interval: 1m
@@ -125,8 +134,10 @@ tests:
             exp_annotations:
               summary: 'ZFS pool tank on pve1 has read, write or checksum errors'
               description: 'A disk, a cable or the memory may be faulty.'
-      - eval_time: 39m
-        alertname: ZFSPoolErrors
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, node: pve1, pool: tank, type: device}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolErrors.md
       - {eval_time: 41m, alertname: ZFSPoolErrors, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 39m
+        expr: 'ALERTS{alertname="ZFSPoolErrors", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ZFSPoolErrors", alertstate="firing", severity="warning", subject="hardware", node="pve1", pool="tank", type="device"}', value: 1}

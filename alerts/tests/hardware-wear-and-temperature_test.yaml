@@ -20,6 +20,7 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.1 on pve1 is nearly worn out: /dev/sda, S4510, serial A'
               description: '94% of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
 
   - name: a fan fails, and later the CPU reaches its critical temperature
     interval: 5m
@@ -34,12 +35,6 @@ tests:
       - {series: 'node_hwmon_temp_crit_celsius{cluster="east",job="proxmox",instance="pve1:9221",chip="platform_coretemp_1",sensor="temp1"}', values: '100x700'}
     alert_rule_test:
       - {eval_time: 50h, alertname: TemperatureUnusual, exp_alerts: []}
-      - eval_time: 53h
-        alertname: TemperatureUnusual
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, cluster: east, node: pve1, chip: platform_coretemp_0, sensor: temp1}
-            exp_annotations:
-              description: 'Sensor temp1 of platform_coretemp_0 measures 82 °C. ….'
       - {eval_time: 53h, alertname: TemperatureCritical, exp_alerts: []}
       - eval_time: 57h
         alertname: TemperatureCritical
@@ -48,6 +43,13 @@ tests:
             exp_annotations:
               summary: 'pve1 is too hot (east)'
               description: 'Sensor temp1 of platform_coretemp_0 measures 100 °C, which is its critical temperature. The node can switch itself off.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureCritical.md
+    promql_expr_test:
+      - eval_time: 53h
+        expr: 'ALERTS{alertname="TemperatureUnusual", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="TemperatureUnusual", alertstate="firing", severity="warning", subject="hardware", cluster="east", node="pve1", chip="platform_coretemp_0", sensor="temp1"}', value: 1}
+      - {eval_time: 53h, expr: 'max(quorate:temperature_high{cluster="east", node="pve1", chip="platform_coretemp_0", sensor="temp1"})', exp_samples: [{labels: '{}', value: 82}]}
 
   - name: an AMD CPU has no critical temperature, an old one has an offset in Tctl, and a board has a sensor that is not connected
     interval: 5m
@@ -66,12 +68,12 @@ tests:
       - {series: 'node_hwmon_sensor_label{job="proxmox",instance="pve1:9221",chip="platform_nct6775_656",sensor="temp1",label="AUXTIN0"}', values: '1x40'}
     alert_rule_test:
       - {eval_time: 90m, alertname: TemperatureCritical, exp_alerts: []}
+    promql_expr_test:
       - eval_time: 3h
-        alertname: TemperatureCritical
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: hardware, node: 'pve1', chip: 'pci0000:00_0000:00:18_3', sensor: 'temp1'}
-            exp_annotations:
-              description: 'Sensor temp1 of pci0000:00_0000:00:18_3 measures 99 °C, which …. ….'
+        expr: 'ALERTS{alertname="TemperatureCritical", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="TemperatureCritical", alertstate="firing", severity="critical", subject="hardware", node="pve1", chip="pci0000:00_0000:00:18_3", sensor="temp1"}', value: 1}
+      - {eval_time: 3h, expr: 'max(quorate:temperature_critical:seen{node="pve1", chip="pci0000:00_0000:00:18_3", sensor="temp1"})', exp_samples: [{labels: '{}', value: 99}]}
 
   - name: an hour of heat in each week is usual
     interval: 5m

@@ -12,6 +12,7 @@ tests:
       - {series: 'quorate_disk_errors{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",device="sdc",path="/dev/sdc",model="Samsung SSD 870 EVO",serial="S6",use="osd.4",type="link"}', values: '0x12 3x8 _x5 3x30'}
     alert_rule_test:
       - {eval_time: 15m, alertname: DiskFailing, exp_alerts: []}
+      # Only in the text: the disk has no new name.
       - eval_time: 30m
         alertname: DiskFailing
         exp_alerts:
@@ -19,13 +20,9 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.4 on pve2 reports a failure: /dev/sdc, Samsung SSD 870 EVO, serial S6 (east)'
               description: 'SMART reports that /dev/sdc will fail soon. Replace it.'
-      - eval_time: 2h
-        alertname: DiskFailing
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: hardware, cluster: east, node: 'pve2', device: 'sdc', path: '/dev/sdc', model: 'Samsung SSD 870 EVO', serial: 'S6', use: 'osd.4'}
-            exp_annotations:
-              description: 'SMART reports that /dev/sdc will fail soon. Replace it.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskFailing.md
       - {eval_time: 50m, alertname: DiskErrors, exp_alerts: []}
+      # Only in the text: the number of errors.
       - eval_time: 2h
         alertname: DiskErrors
         exp_alerts:
@@ -33,6 +30,12 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.4 on pve2 reports errors: /dev/sdc, Samsung SSD 870 EVO, serial S6 (east)'
               description: 'New errors in the last week: 2, type media. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
+    promql_expr_test:
+      - eval_time: 2h
+        expr: 'ALERTS{alertname="DiskFailing", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="DiskFailing", alertstate="firing", severity="warning", subject="hardware", cluster="east", node="pve2", device="sdc", path="/dev/sdc", model="Samsung SSD 870 EVO", serial="S6", use="osd.4"}', value: 1}
 
   - name: a disk with old errors, a used disk in the place of a new one, and a cable with some damaged transfers
     interval: 5m
@@ -52,12 +55,15 @@ tests:
     input_series:
       - {series: 'quorate_disk_errors{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="WD1003FBYX",serial="A",use="ZFS pool rpool, boot loader",type="link"}', values: '644x15 700x35'}
     alert_rule_test:
+      # Only in the text: the number of errors.
       - eval_time: 2h
         alertname: DiskErrors
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'WD1003FBYX', serial: 'A', use: 'ZFS pool rpool, boot loader', type: link}
             exp_annotations:
-              description: 'New errors in the last …: 56, type link. ….'
+              summary: 'Disk of ZFS pool rpool, boot loader on pve1 reports errors: /dev/sda, WD1003FBYX, serial A'
+              description: 'New errors in the last week: 56, type link. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
 
   - name: of two NVMe disks, one has too few spare blocks and is too hot
     interval: 5m
@@ -79,6 +85,7 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.1 on pve1 has too few spare blocks: /dev/nvme1, KXG60, serial B'
               description: '/dev/nvme1 can replace only a few more bad blocks. Then it becomes read-only.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskSpareLow.md
       - {eval_time: 20m, alertname: DiskHot, exp_alerts: []}
       - eval_time: 45m
         alertname: DiskHot
@@ -87,6 +94,7 @@ tests:
             exp_annotations:
               summary: 'Disk of osd.1 on pve1 is too hot: /dev/nvme1, KXG60, serial B'
               description: 'The temperature is 84 °C. Heat makes disks slow and shortens their life.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHot.md
 
   - name: an old unit on two nodes is one alert
     interval: 5m
@@ -106,3 +114,4 @@ tests:
             exp_annotations:
               summary: 'The exporters cannot read disks on some nodes (east)'
               description: 'Number of nodes: 2. No alert about the health of their disks can fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DisksNotRead.md

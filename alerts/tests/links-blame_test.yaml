@@ -43,7 +43,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, link: "0", severity: warning, subject: links}
             exp_annotations:
-              description: '100% … pve2 … pve2 and its quorum. Cause: eth0 has no carrier.'
+              summary: 'Corosync link 0 of node pve2 is down (a)'
+              description: '100% of the other nodes do not reach pve2 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve2 and its quorum. Cause: eth0 has no carrier.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
 
   - name: the alert stays while the node is off, and ends when the link works
     interval: 15s

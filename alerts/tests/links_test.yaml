@@ -1,4 +1,4 @@
-# Unit tests of rules/links.yaml.
+# Unit tests of rules/links.yaml: promtool test rules links_test.yaml
 rule_files:
   - ../rules/quorum.yaml
   - ../rules/links.yaml
@@ -38,6 +38,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
     alert_rule_test:
       - {eval_time: 2m, alertname: CorosyncLinkDown}
+      # Only in the text: no cause is named.
       - eval_time: 2m30s
         alertname: CorosyncLinkDown
         exp_alerts:
@@ -45,6 +46,7 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 is down (a)'
               description: '100% of the other nodes do not reach pve3 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve3.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
       - {eval_time: 2m30s, alertname: CorosyncLinkFlapping}
 
   - name: two nodes do not reach each other on a link, the others do
@@ -77,16 +79,14 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 2m30s
-        alertname: CorosyncLinkDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, link: '1', severity: warning, subject: links}
-            exp_annotations:
-              description: '50% … pve1 … pve1.'
-          - exp_labels: {cluster: a, node: pve2, link: '1', severity: warning, subject: links}
-            exp_annotations:
-              description: '50% … pve2 … pve2.'
+        expr: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing", cluster="a", node="pve1", link="1", severity="warning", subject="links"}', value: 1}
+          - {labels: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing", cluster="a", node="pve2", link="1", severity="warning", subject="links"}', value: 1}
+      - {eval_time: 2m30s, expr: 'max(quorate:link_broken{cluster="a", node="pve1", link="1"})', exp_samples: [{labels: '{}', value: 0.5}]}
+      - {eval_time: 2m30s, expr: 'max(quorate:link_broken{cluster="a", node="pve2", link="1"})', exp_samples: [{labels: '{}', value: 0.5}]}
 
   - name: one exporter, no label cluster, one link down
     interval: 15s
@@ -98,13 +98,12 @@ tests:
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x40'}
       - {series: 'corosync_link_connected{instance="10.0.0.1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x40'}
       - {series: 'corosync_link_connected{instance="10.0.0.1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x30'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 2m30s
-        alertname: CorosyncLinkDown
-        exp_alerts:
-          - exp_labels: {node: pve3, link: '0', severity: warning, subject: links}
-            exp_annotations:
-              description: '100% … pve3 … pve3.'
+        expr: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing", node="pve3", link="0", severity="warning", subject="links"}', value: 1}
+      - {eval_time: 2m30s, expr: 'max(quorate:link_broken{node="pve3", link="0"})', exp_samples: [{labels: '{}', value: 1}]}
 
   - name: 'a node dies: its links are down, and that is no alert of links'
     interval: 15s
@@ -255,6 +254,7 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 goes down again and again (a)'
               description: 'The link went down 4 times in 10 minutes. Each time the cluster can stop for some seconds. This does not stop guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md
       - {eval_time: 25m, alertname: CorosyncLinkFlapping}
       - {eval_time: 5m, alertname: CorosyncLinkDown}
 
@@ -373,6 +373,7 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 is slow (a)'
               description: '5 % of the round trips to pve3 take longer than 19.5ms. The limit is 5 ms. Guests are not affected yet, but the cluster can become unstable.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
 
   - name: round trips of all links take between 5 and 10 ms
     interval: 15s
@@ -434,19 +435,16 @@ tests:
       - {series: 'corosync_link_probe_rtt_seconds_bucket{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0", le="0.01"}', values: '0+15x100'}
       - {series: 'corosync_link_probe_rtt_seconds_bucket{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0", le="0.02"}', values: '0+15x100'}
       - {series: 'corosync_link_probe_rtt_seconds_bucket{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0", le="+Inf"}', values: '0+15x100'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 12m
-        alertname: CorosyncLinkSlow
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve1, link: '0', severity: warning, subject: links}
-            exp_annotations:
-              description: '… pve1 take longer than 9.75ms. The limit is ….'
-          - exp_labels: {cluster: a, node: pve2, link: '0', severity: warning, subject: links}
-            exp_annotations:
-              description: '… pve2 take longer than 9.75ms. The limit is ….'
-          - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
-            exp_annotations:
-              description: '… pve3 take longer than 9.75ms. The limit is ….'
+        expr: 'ALERTS{alertname="CorosyncLinkSlow", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CorosyncLinkSlow", alertstate="firing", cluster="a", node="pve1", link="0", severity="warning", subject="links"}', value: 1}
+          - {labels: 'ALERTS{alertname="CorosyncLinkSlow", alertstate="firing", cluster="a", node="pve2", link="0", severity="warning", subject="links"}', value: 1}
+          - {labels: 'ALERTS{alertname="CorosyncLinkSlow", alertstate="firing", cluster="a", node="pve3", link="0", severity="warning", subject="links"}', value: 1}
+      - {eval_time: 12m, expr: 'round(1e6 * max(quorate:link_slow{cluster="a", node="pve1", link="0"}))', exp_samples: [{labels: '{}', value: 9750}]}
+      - {eval_time: 12m, expr: 'round(1e6 * max(quorate:link_slow{cluster="a", node="pve2", link="0"}))', exp_samples: [{labels: '{}', value: 9750}]}
+      - {eval_time: 12m, expr: 'round(1e6 * max(quorate:link_slow{cluster="a", node="pve3", link="0"}))', exp_samples: [{labels: '{}', value: 9750}]}
 
   - name: round trips of all links take between 2 and 5 ms
     interval: 15s
@@ -655,6 +653,7 @@ tests:
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 loses packets (a)'
               description: '20% of the packets to pve3 are lost. Guests are not affected yet. If the loss increases, the cluster can lose pve3.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md
 
   - name: one packet in seventy is lost on one way
     interval: 15s
@@ -684,13 +683,12 @@ tests:
       - {series: 'corosync_link_probe_lost_total{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '0x10 0.2+0.2x109'}
       - {series: 'corosync_link_probe_sent_total{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '0+15x120'}
       - {series: 'corosync_link_probe_lost_total{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '0x10 0.2+0.2x109'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 22m
-        alertname: CorosyncLinkLossy
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
-            exp_annotations:
-              description: '1.333% … pve3 … pve3.'
+        expr: 'ALERTS{alertname="CorosyncLinkLossy", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CorosyncLinkLossy", alertstate="firing", cluster="a", node="pve3", link="0", severity="warning", subject="links"}', value: 1}
+      - {eval_time: 22m, expr: 'round(1e5 * max(quorate:link_lossy{cluster="a", node="pve3", link="0"}))', exp_samples: [{labels: '{}', value: 1333}]}
 
   - name: one packet in two hundred is lost
     interval: 15s
@@ -795,12 +793,12 @@ tests:
     alert_rule_test:
       - {eval_time: 15m, alertname: CorosyncLinkLossy}
       - {eval_time: 20m, alertname: CorosyncLinkLossy}
+    promql_expr_test:
       - eval_time: 15m
-        alertname: CorosyncLinkDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
-            exp_annotations:
-              description: '100% … pve3 … pve3.'
+        expr: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CorosyncLinkDown", alertstate="firing", cluster="a", node="pve3", link="0", severity="warning", subject="links"}', value: 1}
+      - {eval_time: 15m, expr: 'max(quorate:link_broken{cluster="a", node="pve3", link="0"})', exp_samples: [{labels: '{}', value: 1}]}
 
   - name: the token is lost again and again while all nodes stay
     interval: 15s
@@ -847,6 +845,7 @@ tests:
             exp_annotations:
               summary: 'Corosync loses its token again and again (a)'
               description: 'Corosync lost its token 2 times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncTokenLosses.md
 
   - name: quorum is lost for two minutes and returns
     interval: 15s
@@ -949,13 +948,12 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x20 0x2 1x4 0x2 1x4 0x2 1x80'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 14m
-        alertname: CorosyncTokenLosses
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: warning, subject: links}
-            exp_annotations:
-              description: '… 6 ….'
+        expr: 'ALERTS{alertname="CorosyncTokenLosses", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CorosyncTokenLosses", alertstate="firing", cluster="a", severity="warning", subject="links"}', value: 1}
+      - {eval_time: 14m, expr: 'round(max(quorate:token_lost:increase15m{cluster="a"}))', exp_samples: [{labels: '{}', value: 6}]}
 
   - name: corosync waits for a CPU
     interval: 15s
@@ -993,4 +991,5 @@ tests:
             exp_annotations:
               summary: 'Corosync on node pve3 had to wait for a CPU (a)'
               description: 'Corosync waited for 13.17s in the last 10 minutes. The guests on pve3 probably stood still too. If it waits longer, the cluster loses pve3.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncStarved.md
       - {eval_time: 13m, alertname: CorosyncStarved}

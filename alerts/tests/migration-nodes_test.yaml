@@ -1,6 +1,7 @@
 # Messages that combine the reports of both nodes of a migration.
 rule_files: [../rules/migration.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-migration, quorate-migration-last-known]
 tests:
   - name: each part of the pause is short, but the whole pause is long
     interval: 15s
@@ -18,8 +19,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) … from pve1 to pve2'
-              description: 'vm:100 … 3.25s ….'
+              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve1 to pve2'
+              description: 'vm:100 did not answer for about 3.25s while it migrated. It runs again, but clients may have lost their connections.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
   - name: a slow clock on the new node hides no pause
     interval: 15s
@@ -31,14 +33,12 @@ tests:
       - {series: 'qemu_migration_longest_pause_seconds{job="proxmox",instance="pve2:9921",vmid="100"}', values: '1.4x40'}
       - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve1:9921",vmid="100"}', values: '10x40'}
       - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve2:9921",vmid="100"}', values: '5x40'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 6m
-        alertname: MigrationLongPause
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: migration, vmid: '100'}
-            exp_annotations:
-              summary: 'vm:100 (mail) … from pve1 to pve2'
-              description: 'vm:100 … 3.2s ….'
+        expr: 'ALERTS{alertname="MigrationLongPause", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MigrationLongPause", alertstate="firing", severity="warning", subject="migration", vmid="100"}', value: 1}
+      - {eval_time: 6m, expr: 'round(1000 * max(quorate:vm_last_pause:seconds{vmid="100"}))', exp_samples: [{labels: '{}', value: 3200}]}
 
   - name: a fast clock on the new node is no pause
     interval: 15s
@@ -81,13 +81,15 @@ tests:
       - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9921",vmid="100"}', values: '60x40'}
       - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve1:9921",vmid="100"}', values: '63x40'}
     alert_rule_test:
+      # Only in the text: the nodes.
       - eval_time: 6m
         alertname: MigrationLongPause
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) … from pve2 to pve1'
-              description: 'vm:100 … 3s ….'
+              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve2 to pve1'
+              description: 'vm:100 did not answer for about 3s while it migrated. It runs again, but clients may have lost their connections.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
   - name: the pause of an earlier migration does not get the nodes of the last one
     interval: 15s
@@ -102,13 +104,15 @@ tests:
       - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9921",vmid="100"}', values: '60x40'}
       - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve1:9921",vmid="100"}', values: '61x40'}
     alert_rule_test:
+      # Only in the text: the nodes.
       - eval_time: 6m
         alertname: MigrationLongPause
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) …'
-              description: 'vm:100 … 4s ….'
+              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration'
+              description: 'vm:100 did not answer for about 4s while it migrated. It runs again, but clients may have lost their connections.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
   - name: a migration that does not converge
     interval: 15s
@@ -125,7 +129,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) … from pve1 to pve2'
+              summary: 'vm:100 (mail) can freeze for a long time at the end of its migration from pve1 to pve2'
+              description: 'vm:100 writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
 
   - name: a VM that is paused on both nodes
     interval: 15s
@@ -142,8 +148,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) … from pve1 to pve2'
-              description: 'vm:100 … 45s. ….'
+              summary: 'vm:100 (mail) has been paused since its migration from pve1 to pve2'
+              description: 'vm:100 has not answered for 45s. Do not stop it: you can resume it without data loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
   - name: a failed migration
     interval: 15s
@@ -160,4 +167,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, node: pve1}
             exp_annotations:
-              description: '…: 1, of 1 guest: vm:100 (mail) to pve2. … pve1. ….'
+              summary: 'A migration away from node pve1 failed'
+              description: 'Failed migrations in the last 10 minutes: 1, of 1 guest: vm:100 (mail) to pve2. The guests usually still run on pve1. HA does not report this error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md

@@ -1,6 +1,7 @@
 # Only the last migration of a VM says whether it is paused on purpose.
 rule_files: [../rules/migration.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-migration, quorate-migration-last-known]
 tests:
   - name: it moves twice, is paused, and moves on
     interval: 1m

@@ -1,6 +1,7 @@
 # A QEMU that does not answer.
 rule_files: [../rules/migration.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-migration, quorate-migration-last-known]
 tests:
   - name: a VM hangs
     interval: 1m
@@ -16,6 +17,7 @@ tests:
             exp_annotations:
               summary: 'vm:100 seems to hang'
               description: 'The QEMU monitor of vm:100 has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 22m, alertname: VMStoppedByError}
 
   - name: a VM is stopped by an error, and then hangs

@@ -1,6 +1,7 @@
 # Facts of a node come from its own exporter.
 rule_files: [../rules/migration.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-migration, quorate-migration-last-known]
 tests:
   - name: the first failed migration tells, once, and of its own node
     interval: 15s
@@ -8,6 +9,7 @@ tests:
       - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
     alert_rule_test:
       - {eval_time: 1m, alertname: HAMigrationFailed, exp_alerts: []}
+      # Only in the text: no guest is known.
       - eval_time: 1m15s
         alertname: HAMigrationFailed
         exp_alerts:
@@ -15,6 +17,7 @@ tests:
             exp_annotations:
               summary: 'A migration away from node pve1 failed (east)'
               description: 'Failed migrations in the last 10 minutes: 1. The guests usually still run on pve1. HA does not report this error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
       - {eval_time: 12m, alertname: HAMigrationFailed, exp_alerts: []}
       - {eval_time: 5m, alertname: MigrationFailing, exp_alerts: []}
 
@@ -29,12 +32,15 @@ tests:
       - {series: 'quorate_guest_migration_failed_timestamp_seconds{job="proxmox",cluster="west",node="pve1",id="qemu/103"}', values: '_x5 70x20'}
       - {series: 'pve_guest_info{job="proxmox",cluster="east",node="pve1",id="qemu/100",name="mail"}', values: '1x25'}
     alert_rule_test:
+      # Only in the text: the list of guests.
       - eval_time: 2m
         alertname: HAMigrationFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, cluster: east, node: pve1}
             exp_annotations:
-              description: '…: 2, of 2 guests: ct:101, vm:100 (mail). … pve1. ….'
+              summary: 'A migration away from node pve1 failed (east)'
+              description: 'Failed migrations in the last 10 minutes: 2, of 2 guests: ct:101, vm:100 (mail). The guests usually still run on pve1. HA does not report this error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
   - name: without a label cluster, and asked of two exporters, it is the same one alert
     interval: 15s
@@ -42,12 +48,15 @@ tests:
       - {series: 'quorate_migration_failed_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
       - {series: 'quorate_migration_failed_timestamp_seconds{job="proxmox",instance="monitor:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
     alert_rule_test:
+      # Only in the text: a task counts once.
       - eval_time: 5m
         alertname: HAMigrationFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, node: pve1}
             exp_annotations:
-              description: '…: 1. … pve1. ….'
+              summary: 'A migration away from node pve1 failed'
+              description: 'Failed migrations in the last 10 minutes: 1. The guests usually still run on pve1. HA does not report this error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
   - name: a failure that Prometheus first sees after 10 minutes is not new
     interval: 15s
@@ -75,6 +84,7 @@ tests:
             exp_annotations:
               summary: 'Migrations away from node pve1 fail again and again (east)'
               description: 'Failed migrations in the last hour: 3. The guests continue to run on pve1, but you cannot empty this node for maintenance.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationFailing.md
 
   - name: QEMU stopped one VM after a disk error, and others on request
     interval: 15s
@@ -91,6 +101,7 @@ tests:
             exp_annotations:
               summary: 'vm:100 was stopped by an error (east)'
               description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 18m, alertname: VMStoppedByError, exp_alerts: []}
 
   - name: another node reports the error of a VM whose exporter does not answer, unless that report is old
@@ -101,13 +112,12 @@ tests:
       - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve1",status="io-error"}', values: '1x20'}
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve3:9221",id="cluster/east"}', values: '0x20'}
     alert_rule_test:
-      - eval_time: 1m
-        alertname: VMStoppedByError
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100', status: io-error}
-            exp_annotations:
-              summary: 'vm:100 was stopped … (east)'
       - {eval_time: 4m, alertname: VMStoppedByError, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: 'ALERTS{alertname="VMStoppedByError", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="VMStoppedByError", alertstate="firing", severity="critical", subject="migration", cluster="east", vmid="100", status="io-error"}', value: 1}
 
   - name: a guest that nobody resumed, though it ran there after an earlier migration
     interval: 15s
@@ -117,6 +127,7 @@ tests:
       - {series: 'qemu_paused_after_migration_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="101"}', values: '0x60'}
     alert_rule_test:
       - {eval_time: 1m15s, alertname: VMPausedAfterMigration, exp_alerts: []}
+      # Only in the text: no nodes are named.
       - eval_time: 1m30s
         alertname: VMPausedAfterMigration
         exp_alerts:
@@ -124,13 +135,13 @@ tests:
             exp_annotations:
               summary: 'vm:100 has been paused since its migration (east)'
               description: 'vm:100 has not answered for 45s. Do not stop it: you can resume it without data loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
+    promql_expr_test:
       - eval_time: 10m
-        alertname: VMPausedAfterMigration
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100'}
-            exp_annotations:
-              summary: 'vm:100 … (east)'
-              description: 'vm:100 … 9m 15s. ….'
+        expr: 'ALERTS{alertname="VMPausedAfterMigration", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="VMPausedAfterMigration", alertstate="firing", severity="critical", subject="migration", cluster="east", vmid="100"}', value: 1}
+      - {eval_time: 10m, expr: 'max(quorate:vm_paused:seconds{cluster="east", vmid="100"})', exp_samples: [{labels: '{}', value: 555}]}
 
   - name: a guest that stood still for as long as the end of a migration takes, and a source that ends late
     interval: 15s
@@ -164,6 +175,7 @@ tests:
       - {series: 'qemu_migration_active{cluster="east",job="proxmox",instance="pve1:9221",vmid="101"}', values: '1x10 stale'}
     alert_rule_test:
       - {eval_time: 6m, alertname: MigrationNotConverging, exp_alerts: []}
+      # Only in the text: no nodes are named.
       - eval_time: 6m45s
         alertname: MigrationNotConverging
         exp_alerts:
@@ -171,6 +183,7 @@ tests:
             exp_annotations:
               summary: 'vm:100 can freeze for a long time at the end of its migration (east)'
               description: 'vm:100 writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
       - {eval_time: 10m15s, alertname: MigrationNotConverging, exp_alerts: []}
 
   - name: a migration that is slow to converge, but does
@@ -190,6 +203,7 @@ tests:
       - {series: 'qemu_migration_longest_pause_seconds{cluster="east",job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x4 0.3x40 stale'}
     alert_rule_test:
       - {eval_time: 1m15s, alertname: MigrationLongPause, exp_alerts: []}
+      # Only in the text: the pause comes from QEMU.
       - eval_time: 1m30s
         alertname: MigrationLongPause
         exp_alerts:
@@ -197,6 +211,7 @@ tests:
             exp_annotations:
               summary: 'vm:100 was paused for more than 2.5 s by its migration (east)'
               description: 'vm:100 did not answer for about 4.3s while it migrated. It runs again, but clients may have lost their connections.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
       - {eval_time: 12m, alertname: MigrationLongPause, exp_alerts: []}
 
   - name: a usual pause of a guest that has come back, and a guest that was paused before it left

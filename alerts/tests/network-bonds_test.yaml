@@ -18,25 +18,25 @@ tests:
       - {series: 'quorate_network_port_lacp_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="nic4",bond="bond1"}', values: '0x31 1x8'}
     alert_rule_test:
       - {eval_time: 1m, alertname: NetworkPortDown}
-      - eval_time: 3m
-        alertname: NetworkPortDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve2, device: nic4, severity: warning, subject: network}
-            exp_annotations:
-              summary: "Port nic4 of pve2 gets no LACP answer from the switch (a)"
-              description: 'Network corosync1 works through …. The port has a carrier, so check the LACP group on the switch.'
       - eval_time: 7m
         alertname: NetworkPortDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, device: nic3, severity: warning, subject: network}
             exp_annotations:
-              summary: 'Port nic3 of pve2 gets no … (a)'
-              description: 'Network corosync1 may be down, because no other port is known to work. The port ….'
+              summary: 'Port nic3 of pve2 gets no LACP answer from the switch (a)'
+              description: 'Network corosync1 may be down, because no other port is known to work. The port has a carrier, so check the LACP group on the switch.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
           - exp_labels: {cluster: a, node: pve2, device: nic4, severity: warning, subject: network}
             exp_annotations:
-              summary: 'Port nic4 of pve2 gets no … (a)'
-              description: 'Network corosync1 may be down, …. The port ….'
+              summary: 'Port nic4 of pve2 gets no LACP answer from the switch (a)'
+              description: 'Network corosync1 may be down, because no other port is known to work. The port has a carrier, so check the LACP group on the switch.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
       - {eval_time: 9m, alertname: NetworkPortDown}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: 'ALERTS{alertname="NetworkPortDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NetworkPortDown", alertstate="firing", cluster="a", node="pve2", device="nic4", severity="warning", subject="network"}', value: 1}
 
   - name: "a bond has a lower MTU than its networks: each network has one alert"
     interval: 15s
@@ -58,13 +58,16 @@ tests:
             exp_annotations:
               summary: "The MTU of pve2 on the network migration is wrong: bond1 has 1500, but vmbr1.50 above it has 9000 (a)"
               description: "Large packets can be lost on this node, so connections can hang although ping works."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortMTUWrong.md
+      # Only in the text: the cause.
       - eval_time: 3m
         alertname: CephNetworkMTUWrong
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
             exp_annotations:
               summary: "The MTU of pve2 on the Ceph network is wrong: bond1 has 1500, but vmbr1.50 above it has 9000 (a)"
-              description: '….'
+              description: 'All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
       - {eval_time: 5m, alertname: NetworkPortMTUWrong}
       - {eval_time: 5m, alertname: CephNetworkMTUWrong}
 
@@ -77,16 +80,22 @@ tests:
       - {series: 'quorate_network_mtu_fault{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="migration"}', values: '1x15 stale'}
       - {series: 'quorate_network_mtu_fault_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="migration",text="bond1 has 1500, but vmbr1.50 above it has 9000"}', values: '1x15 stale'}
     alert_rule_test:
+      # Only in the text: no cause is known.
       - eval_time: 6m30s
         alertname: NetworkPortMTUWrong
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: migration, severity: warning, subject: network}
             exp_annotations:
               summary: "The MTU of pve2 on the network migration is wrong (a)"
+              description: 'Large packets can be lost on this node, so connections can hang although ping works.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortMTUWrong.md
+      # Only in the text: no cause is known.
       - eval_time: 9m
         alertname: NetworkPortMTUWrong
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: migration, severity: warning, subject: network}
             exp_annotations:
               summary: "The MTU of pve2 on the network migration is wrong (a)"
+              description: 'Large packets can be lost on this node, so connections can hang although ping works.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortMTUWrong.md
       - {eval_time: 13m, alertname: NetworkPortMTUWrong}

@@ -20,8 +20,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'The cluster … (a)'
-              description: '…. On pve1, eno1 has no carrier. On pve2, eno1 has no carrier. On pve3, eno1 has no carrier. A switch has probably failed.'
+              summary: 'The cluster has no quorum (a)'
+              description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss. On pve1, eno1 has no carrier. On pve2, eno1 has no carrier. On pve3, eno1 has no carrier. A switch has probably failed.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: "the port of one corosync link has no carrier"
     interval: 15s
@@ -42,9 +43,12 @@ tests:
       - {series: 'corosync_link_connected{cluster="a",job="proxmox",instance="pve3:9921",peer="pve2",link="1"}', values: '1x3 0x12'}
       - {series: 'quorate_network_fault_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="corosync1",text="eno2 has no carrier"}', values: '_x4 1x12'}
     alert_rule_test:
+      # Only in the text: the cause.
       - eval_time: 4m
         alertname: CorosyncLinkDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, link: "1", severity: warning, subject: links}
             exp_annotations:
-              description: '100% … pve2 … pve2. Cause: eno2 has no carrier.'
+              summary: 'Corosync link 1 of node pve2 is down (a)'
+              description: '100% of the other nodes do not reach pve2 on this link. Guests are not affected while another link works. If the last link fails, the cluster loses pve2. Cause: eno2 has no carrier.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md

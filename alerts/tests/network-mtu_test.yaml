@@ -31,15 +31,16 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
             exp_annotations:
-              summary: 'The MTU of pve2 on the Ceph network is wrong: 1500 differs from … (a)'
-              description: 'pve1 has 9000. pve2 has 1500. pve3 has 9000. …. Requests to Ceph hang now. The monitor of pve2 is not in quorum.'
+              summary: 'The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)'
+              description: 'pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. Requests to Ceph hang now. The monitor of pve2 is not in quorum.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
+    promql_expr_test:
       - eval_time: 8m
-        alertname: CephMonDown
-        exp_alerts:
-          - exp_labels: {cluster: a, ceph_daemon: mon.pve2, node: pve2, severity: warning, subject: ceph}
+        expr: 'ALERTS{alertname="CephMonDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephMonDown", alertstate="firing", cluster="a", ceph_daemon="mon.pve2", node="pve2", severity="warning", subject="ceph"}', value: 1}
       - eval_time: 5m
-        alertname: CephSlowOps
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: warning, subject: ceph}
-            exp_annotations:
-              description: '… (number: 154).'
+        expr: 'ALERTS{alertname="CephSlowOps", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CephSlowOps", alertstate="firing", cluster="a", severity="warning", subject="ceph"}', value: 1}
+      - {eval_time: 5m, expr: 'max(quorate:ceph_slow_ops{cluster="a"})', exp_samples: [{labels: '{}', value: 154}]}

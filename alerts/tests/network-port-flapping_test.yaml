@@ -19,6 +19,7 @@ tests:
             exp_annotations:
               summary: Port eno2 of pve2 goes down again and again
               description: It failed at least 4 times. Check the cable and the port at its other end.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortFlapping.md
       - {eval_time: 18m, alertname: NetworkPortFlapping}
       - {eval_time: 7m, alertname: NetworkPortDown} # a further short failure
     promql_expr_test:

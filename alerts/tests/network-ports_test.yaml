@@ -27,6 +27,7 @@ tests:
             exp_annotations:
               summary: "bond0 of pve2 has lost its port eno2 (a)"
               description: "Network ceph-public works through another port. Check the cable and the port of the switch."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
       - {eval_time: 7m, alertname: NetworkPortDown}
 
   - name: "the only port for migrations is down; that of Ceph has its own alert"
@@ -56,7 +57,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, device: eno2, severity: warning, subject: network}
             exp_annotations:
               summary: "Port eno2 of pve2 is down (a)"
-              description: 'Network migration is down on this node. … the switch.'
+              description: 'Network migration is down on this node. Check the cable and the port of the switch.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
 
   - name: "a bridge names a port that has a new name"
     interval: 15s
@@ -78,6 +80,7 @@ tests:
             exp_annotations:
               summary: "Port eno2 of pve2 is configured, but does not exist (a)"
               description: "/etc/network/interfaces names it as a port of vmbr1. It may have got another name. What needs this port does not work, at the latest after the next boot."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortMissing.md
       - {eval_time: 9m, alertname: NetworkPortMissing}
 
   - name: "a transceiver is bad, a cable is plugged in once, and node_exporter reports a further port"
@@ -106,6 +109,7 @@ tests:
             exp_annotations:
               summary: "Port eno2 of pve2 receives damaged packets (a)"
               description: "It had 40 CRC errors in 15 minutes. Each damaged packet must be sent again, so one bad cable or transceiver can slow down the whole cluster."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortErrors.md
 
   - name: a new series counts only the errors that were seen
     interval: 1m

@@ -24,4 +24,5 @@ tests:
             exp_annotations:
               summary: "Port eno2 of pve2 is slower than before (a)"
               description: "It runs at 100Mbit/s. In the last 7 days it had 1Gbit/s. A damaged cable is the usual cause."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortSlow.md
       - {eval_time: 17m, alertname: NetworkPortSlow}

@@ -41,6 +41,7 @@ tests:
             exp_annotations:
               summary: "The Ceph network of pve2 is down: eno2 has no carrier (a)"
               description: "Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests. Corosync link 1 is down too."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
       - eval_time: 3m30s
         alertname: CorosyncLinkSharesFault
         exp_alerts:
@@ -48,15 +49,18 @@ tests:
             exp_annotations:
               summary: "Corosync link 1 of pve2 is down together with a network of Ceph (a)"
               description: "Both use the same ports, so only the message about Ceph is sent."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSharesFault.md
       - {eval_time: 4m, alertname: CephNetworkOutage}
       - {eval_time: 4m, alertname: CephNetworkPartial}
+      # Only in the text: the cause, if one is known.
       - eval_time: 6m
         alertname: CephNetworkDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down (a)"
-              description: 'Guests on pve2 with disks ….'
+              description: 'Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
       - {eval_time: 8m, alertname: CephNetworkDown}
       - {eval_time: 8m, alertname: CorosyncLinkSharesFault}
 
@@ -90,16 +94,19 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down: no other node answers (a)"
-              description: 'Guests on pve2 with disks …. The ports below vmbr1 are unknown (openvswitch).'
+              description: 'Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests. The ports below vmbr1 are unknown (openvswitch).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
       - {eval_time: 4m, alertname: CephNetworkOutage}
       - {eval_time: 4m, alertname: CephNetworkPartial}
+      # Only in the text: the cause, if one is known.
       - eval_time: 12m
         alertname: CephNetworkDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down (a)"
-              description: 'Guests on pve2 with disks ….'
+              description: 'Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
 
   - name: "the switch is dead for 3 minutes, and the nodes report it at different times"
     interval: 15s
@@ -131,6 +138,7 @@ tests:
       - {series: 'quorate_network_fault_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public",text="eno2 has no carrier"}', values: '_x8 1x11 stale'}
       - {series: 'quorate_network_fault_info{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",network="ceph-public",text="eno2 has no carrier"}', values: '_x8 1x11 stale'}
     alert_rule_test:
+      # Only in the text: the cause.
       - eval_time: 3m
         alertname: CephNetworkOutage
         exp_alerts:
@@ -138,6 +146,7 @@ tests:
             exp_annotations:
               summary: "The Ceph network is down on all nodes: probably its switch has failed (a)"
               description: "pve1: eno2 has no carrier. pve2: eno2 has no carrier. pve3: eno2 has no carrier. Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
       - {eval_time: 2m30s, alertname: CephNetworkDown}
       - {eval_time: 3m, alertname: CephNetworkDown}
       - {eval_time: 4m, alertname: CephNetworkDown}
@@ -174,8 +183,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
-              summary: 'The Ceph …: probably its routing has failed (a)'
-              description: 'No node reaches another one. ….'
+              summary: 'The Ceph network is down on all nodes: probably its routing has failed (a)'
+              description: 'No node reaches another one. Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
       - {eval_time: 4m, alertname: CephNetworkDown}
 
   - name: "the firewall is enabled without the macro Ceph"
@@ -207,8 +217,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
-              summary: 'The Ceph …: probably its switch has failed, or a firewall blocks it (a)'
-              description: 'No node …. ….'
+              summary: 'The Ceph network is down on all nodes: probably its switch has failed, or a firewall blocks it (a)'
+              description: 'No node reaches another one. Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
       - {eval_time: 4m, alertname: CephNetworkDown}
 
   - name: "one route of a mesh is gone"
@@ -242,6 +253,7 @@ tests:
             exp_annotations:
               summary: "Some nodes do not reach each other on the Ceph network (a)"
               description: "No way from pve1 to pve2. No way from pve2 to pve1. OSDs can go down and come back again and again, and guests can hang."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkPartial.md
       - {eval_time: 5m, alertname: CephNetworkDown}
       - {eval_time: 5m, alertname: CephNetworkOutage}
       - {eval_time: 7m, alertname: CephNetworkPartial}
@@ -327,13 +339,15 @@ tests:
       - {series: 'quorate_ceph_network_peer_state{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public",peer="pve1"}', values: '1x7 0x12'}
       - {series: 'quorate_ceph_network_peer_state{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public",peer="pve3"}', values: '1x7 0x12'}
     alert_rule_test:
+      # Only in the text: the cause, if one is known.
       - eval_time: 4m
         alertname: CephNetworkDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
-              summary: 'The Ceph network of pve2 is down: no other … (a)'
-              description: 'Guests on pve2 with disks ….'
+              summary: 'The Ceph network of pve2 is down: no other node answers (a)'
+              description: 'Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
       - {eval_time: 4m, alertname: CephNetworkOutage}
 
   - name: "a firewall blocks the probes, and the cluster network of one node is down"
@@ -377,6 +391,7 @@ tests:
             exp_annotations:
               summary: "The Ceph cluster network of pve2 is down: eno2 has no carrier (a)"
               description: "The OSDs of pve2 cannot reach the others, so Ceph marks them as down."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
 
   - name: "one node has a smaller MTU, and a good node is switched off"
     interval: 15s
@@ -408,6 +423,7 @@ tests:
       - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public"}', values: '9000x3 1500x35 9000x8'}
       - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",network="ceph-public"}', values: '9000x19 stale'}
     alert_rule_test:
+      # Only in the text: the list of MTUs.
       - eval_time: 9m
         alertname: CephNetworkMTUWrong
         exp_alerts:
@@ -415,6 +431,7 @@ tests:
             exp_annotations:
               summary: "The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)"
               description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
       - {eval_time: 9m, alertname: CephNetworkDown}
       - {eval_time: 9m, alertname: CephNetworkOutage}
       - {eval_time: 9m, alertname: CephNetworkPartial}
@@ -457,7 +474,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
             exp_annotations:
               summary: "The MTU of pve2 on the Ceph network is wrong: full-size packets are lost (a)"
-              description: 'pve1 has 9000. pve2 has 9000. pve3 has 9000. ….'
+              description: 'pve1 has 9000. pve2 has 9000. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
       - {eval_time: 5m, alertname: CephNetworkDown}
       - {eval_time: 5m, alertname: CephNetworkOutage}
       - {eval_time: 5m, alertname: CephNetworkPartial}
@@ -467,7 +485,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: critical, subject: network}
             exp_annotations:
               summary: "The Ceph network of pve2 is down: it loses full-size packets, so an MTU is wrong (a)"
-              description: 'Guests on pve2 with disks ….'
+              description: 'Guests on pve2 with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
 
   - name: "jumbo frames are lost now and then"
     interval: 15s
@@ -492,3 +511,4 @@ tests:
             exp_annotations:
               summary: "The Ceph network loses packets (a)"
               description: "pve2 loses 5% of its full-size packets. Guests wait longer for their disks. If one node loses the most, check its cable; else check the switch."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkLossy.md

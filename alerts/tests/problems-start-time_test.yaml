@@ -1,5 +1,6 @@
 rule_files: [../rules/problems.yaml]
 evaluation_interval: 5s
+group_eval_order: [quorate-problems, quorate-problems-last-known]
 tests:
   - name: a problem that ends and comes again has a new time
     interval: 1m

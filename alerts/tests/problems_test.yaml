@@ -95,4 +95,5 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster … pve2, and it does …. 1 guest without HA stays off: vm:100 (mail). 1 other alert, firing or pending: CephOSDDown (osd.0 on pve1).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail). 1 other alert, firing or pending: CephOSDDown (osd.0 on pve1).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md

@@ -43,18 +43,16 @@ tests:
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
               description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
-      - eval_time: 20m
-        alertname: NodeCorosyncDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
       - {eval_time: 21m15s, alertname: NodeCorosyncDown}
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertname="NodeDown", alertstate="firing"}[1h])'
         eval_time: 30m
         exp_samples: []
+      - eval_time: 20m
+        expr: 'ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeCorosyncDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: 'corosync hangs'
     interval: 15s
@@ -93,7 +91,8 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync hangs on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync hangs there. Guests on pve3 still run, …. Do not reset pve3: restart corosync.'
+              description: 'The cluster lost pve3, because corosync hangs there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: restart corosync.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
       - {eval_time: 10m, alertname: NodeDown}
       - {eval_time: 10m, alertname: NodeNotBack}
 
@@ -128,13 +127,15 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x155'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x155'}
     alert_rule_test:
+      # Only in the text: corosync has ended, and does not hang.
       - eval_time: 3m
         alertname: NodeCorosyncDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
+              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, but Proxmox VE cannot manage them. Do not reset pve3: start corosync.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
       - {eval_time: 3m, alertname: NodeDown}
       - {eval_time: 4m, alertname: NodeAway}
       - {eval_time: 30m, alertname: NodeDown}
@@ -275,17 +276,14 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
-      - eval_time: 3m30s
-        alertname: NodeDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}[1h])'
         eval_time: 30m
         exp_samples: []
+      - eval_time: 3m30s
+        expr: 'ALERTS{alertname="NodeDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: 'corosync is killed, and the node itself dies 8 minutes later: one critical alert follows the other without a gap'
     interval: 15s
@@ -318,21 +316,16 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x155'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
-      - eval_time: 10m
-        alertname: NodeCorosyncDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
       - {eval_time: 10m, alertname: NodeDown}
+      # Only in the text: the node does not count as running.
       - eval_time: 13m
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
     promql_expr_test:
       # Its end would say that corosync runs again. NodeDown suppresses it.
       - expr: 'count(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})'
@@ -341,6 +334,10 @@ tests:
       - expr: 'count_over_time((count(ALERTS{alertname=~"NodeCorosyncDown|NodeDown", alertstate="firing"}))[26m59s:15s])'
         eval_time: 30m
         exp_samples: [{labels: '{}', value: 108}]
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeCorosyncDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: 'corosync leaves in good order, and the node itself dies 8 minutes later: one critical alert follows the other without a gap'
     interval: 15s
@@ -373,21 +370,16 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x155'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x155'}
     alert_rule_test:
-      - eval_time: 10m
-        alertname: NodeCorosyncDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Corosync does not run on node pve3 (a)'
-              description: 'The cluster lost pve3, because corosync does not run there. Guests on pve3 still run, …. Do not reset pve3: start corosync.'
       - {eval_time: 10m, alertname: NodeDown}
+      # Only in the text: the node does not count as running.
       - eval_time: 13m
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
     promql_expr_test:
       # Its end would say that corosync runs again. NodeDown suppresses it.
       - expr: 'count(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})'
@@ -396,6 +388,10 @@ tests:
       - expr: 'count_over_time((count(ALERTS{alertname=~"NodeCorosyncDown|NodeDown", alertstate="firing"}))[26m59s:15s])'
         eval_time: 30m
         exp_samples: [{labels: '{}', value: 108}]
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeCorosyncDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: 'the network of the node is cut, and corosync runs there alone'
     interval: 15s
@@ -429,11 +425,13 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
+      # Only in the text: the node counts as cut off.
       - eval_time: 3m30s
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is cut off … (a)'
-              description: 'pve3 still answers, …. Its guests …. Check its ….'
+              summary: 'Node pve3 is cut off from the cluster (a)'
+              description: 'pve3 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       - {eval_time: 30m, alertname: NodeCorosyncDown}

@@ -29,7 +29,8 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'No quorum on pve1: cut off from pve2, pve3 (a)'
-              description: '2 nodes do not answer: pve2, pve3. 2 nodes still answer in Ceph: pve2, pve3. 2 guests there may still run: vm:102 (web2), vm:103 (web3). ….'
+              description: '2 nodes do not answer: pve2, pve3. 2 nodes still answer in Ceph: pve2, pve3. 2 guests there may still run: vm:102 (web2), vm:103 (web3). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: on pve2, the guests of pve1 are not called off
     interval: 15s
@@ -43,13 +44,15 @@ tests:
       - {series: 'quorate_node_alive{cluster="a",job="proxmox",instance="pve2",node="pve1"}', values: '_x20 1x20'}
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve2",node="pve1",id="qemu/101",name="mail",outcome="no-ha"}', values: '_x20 1x20'}
     alert_rule_test:
+      # Only in the text: the node counts as cut off.
       - eval_time: 7m
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve1 is cut off … (a)'
-              description: 'pve1 still answers, …. Its guests …. Check its ….'
+              summary: 'Node pve1 is cut off from the cluster (a)'
+              description: 'pve1 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: on pve1, corosync ends too, so it no longer reports the votes
     interval: 15s
@@ -69,4 +72,5 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'No quorum on pve1: no answer from pve2, pve3 (a)'
-              description: '2 nodes do not answer: pve2, pve3. ….'
+              description: '2 nodes do not answer: pve2, pve3. You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md

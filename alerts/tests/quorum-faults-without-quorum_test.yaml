@@ -26,6 +26,7 @@ tests:
             exp_annotations:
               summary: 'Node pve2 stopped answering during the loss of quorum (a)'
               description: 'pve2 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. The state of 1 guest is unknown: vm:102 (vm2).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: one scrape fails
     interval: 15s

@@ -17,6 +17,7 @@ tests:
             exp_annotations:
               summary: Service pvestatd of node pve2 fails again and again
               description: It failed at least 4 times. Read its journal on pve2.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceFlapping.md
       - {eval_time: 5m, alertname: NodeServiceFlapping}
 
   - name: 'CorosyncQdeviceFlapping fires from the fourth period until the exporter reports the end'
@@ -33,4 +34,5 @@ tests:
             exp_annotations:
               summary: The vote of the quorum device is lost again and again
               description: pve2 lost it at least 4 times. If a node fails at such a time, the cluster can lose quorum.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceFlapping.md
       - {eval_time: 5m, alertname: CorosyncQdeviceFlapping}

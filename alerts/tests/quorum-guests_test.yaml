@@ -25,13 +25,15 @@ tests:
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x20 1x40'}
     alert_rule_test:
       - {eval_time: 4m45s, alertname: NodeDown}
+      # Only in the text: the list of guests.
       - eval_time: 5m
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster … pve2, and it does …. About 2 minutes after … 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the node was the HA master
     interval: 15s
@@ -56,7 +58,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster … pve2, and it does …. Another node becomes HA master. About 3 minutes after … 1 guest: vm:101 (web).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. Another node becomes HA master. About 3 minutes after the loss, HA restarts 1 guest: vm:101 (web).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: HA is disarmed
     interval: 15s
@@ -81,7 +84,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster … pve2, and it does …. HA is disarmed, and does not restart 1 guest: vm:101 (web).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. HA is disarmed, and does not restart 1 guest: vm:101 (web).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the names stay when Proxmox VE forgets them, and there is no second alert
     interval: 15s
@@ -108,7 +112,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster … pve2, and it does …. 2 guests without HA stay off, unless pve2 still runs: ct:103 (ci), vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 2 guests without HA stay off, unless pve2 still runs: ct:103 (ci), vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node that is shut down in good order gives no alert, also if its guests still seem to run
     interval: 15s
@@ -162,13 +167,15 @@ tests:
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - {eval_time: 6m, alertname: NodeDown}
+      # Only in the text: the list of guests.
       - eval_time: 6m15s
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster … pve2, and it does …. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node that dies while Prometheus restarts does not count with its old values
     interval: 15s
@@ -187,13 +194,15 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
+      # Only in the text: the node does not count as running.
       - eval_time: 5m
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster … pve2, and it does …. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the alert about quorum names the nodes that do not answer, and their guests
     interval: 15s
@@ -216,8 +225,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'The cluster … (a)'
-              description: '2 nodes do not answer: pve2, pve3. 1 guest may be off: vm:100 (mail). ….'
+              summary: 'The cluster has no quorum (a)'
+              description: '2 nodes do not answer: pve2, pve3. 1 guest may be off: vm:100 (mail). You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: nor does a node whose corosync crashes then
     interval: 15s
@@ -282,6 +292,8 @@ tests:
         exp_alerts: &reset
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is cut off … (a)'
-              description: 'The cluster … pve2. pve2 has booted again, without quorum. 1 guest without HA stays off: vm:100 (mail).'
+              summary: 'Node pve2 is cut off from the cluster (a)'
+              description: 'The cluster lost contact with pve2. pve2 has booted again, without quorum. 1 guest without HA stays off: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+      # Only in the text: it must not change.
       - {eval_time: 4m, alertname: NodeDown, exp_alerts: *reset}

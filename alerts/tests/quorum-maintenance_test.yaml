@@ -24,20 +24,24 @@ tests:
     alert_rule_test:
       - {eval_time: 4m30s, alertname: NodeDown}
       - {eval_time: 6m30s, alertname: NodeAway}
+      # Only in the text: the list of guests.
       - eval_time: 7m15s
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3, and it does …. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+      # Only in the text: the list of guests.
       - eval_time: 19m
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3, and it does …. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: it loses power after its last guest was stopped
     interval: 15s

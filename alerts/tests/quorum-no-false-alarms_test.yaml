@@ -158,6 +158,7 @@ tests:
             exp_annotations:
               summary: 'HA guest vm:100 is off because HA is disarmed'
               description: 'The node of vm:100 was lost, and HA was disarmed before the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverDisarmed.md
 
   - name: 'the same, and Proxmox VE still takes the guest of the lost node for running'
     interval: 30s

@@ -24,6 +24,7 @@ tests:
             exp_annotations:
               summary: 'pve-cluster does not work on node pve3 (a)'
               description: 'No guest can start on pve3. Proxmox VE cannot manage 1 guest: vm:120 (web). A node with active HA guests resets itself 60 s after pve-cluster fails.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
       - {eval_time: 4m45s, alertname: NodeDown, exp_alerts: []}
       - {eval_time: 6m, alertname: NodeClusterServiceDown, exp_alerts: []}
 
@@ -39,19 +40,21 @@ tests:
       - {series: 'quorate_node_pmxcfs_down{cluster="a",job="proxmox",instance="pve3",node="pve3"}', values: '0x7 1x3 stale _x11 0x8'}
       - {series: 'pve_uptime_seconds{cluster="a",job="proxmox",instance="pve1",id="node/pve3"}', values: '900+15x7 1005x24'}
     alert_rule_test:
+      # Only in the text: no guest is named.
       - eval_time: 2m30s
         alertname: NodeClusterServiceDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              description: '… pve3. A node with ….'
-      - eval_time: 5m45s
-        alertname: NodeClusterServiceDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              description: '… pve3. A node with ….'
+              summary: 'pve-cluster does not work on node pve3 (a)'
+              description: 'No guest can start on pve3. A node with active HA guests resets itself 60 s after pve-cluster fails.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
       - {eval_time: 6m, alertname: NodeClusterServiceDown, exp_alerts: []}
+    promql_expr_test:
+      - eval_time: 5m45s
+        expr: 'ALERTS{alertname="NodeClusterServiceDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeClusterServiceDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: a lost node boots without it, and is not back
     interval: 15s
@@ -77,12 +80,15 @@ tests:
             exp_annotations:
               summary: 'Node pve3 is offline in Proxmox VE (a)'
               description: 'pve3 has joined corosync again, but pve-cluster does not work there.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       - eval_time: 4m30s
         alertname: NodeClusterServiceDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              description: '… pve3. 1 guest has not started since the boot: vm:120 (web).'
+              summary: 'pve-cluster does not work on node pve3 (a)'
+              description: 'No guest can start on pve3. 1 guest has not started since the boot: vm:120 (web).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
       - {eval_time: 7m, alertname: NodeClusterServiceDown, exp_alerts: []}
       - {eval_time: 7m, alertname: NodeDown, exp_alerts: []}
     promql_expr_test:

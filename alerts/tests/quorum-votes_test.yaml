@@ -113,6 +113,7 @@ tests:
             exp_annotations:
               summary: 'Split brain: several parts of the cluster have quorum (a)'
               description: 'The cluster has split into 2 parts, and each has quorum. Each part can start the same guests and destroy their disks.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterSplitView.md
       - {eval_time: 2m, alertname: CorosyncExpectedVotesForced}
       - eval_time: 2m30s
         alertname: CorosyncExpectedVotesForced
@@ -121,6 +122,7 @@ tests:
             exp_annotations:
               summary: 'The cluster needs fewer votes for quorum than configured (a)'
               description: 'The expected votes were lowered to 1, normally with pvecm expected. If the missing nodes still run, both sides can have quorum and start the same guests.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncExpectedVotesForced.md
       - {eval_time: 10m, alertname: NodeDown}
 
   - name: with last_man_standing, corosync itself lowers the expected votes after the loss of a node

@@ -25,7 +25,8 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster … pve2, and it does …. 1 guest without HA stays off: vm:100 (mail). Storage does not work for 1 guest: vm:102 (db).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail). Storage does not work for 1 guest: vm:102 (db).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node with HA guests that still runs is reported before its watchdog resets it
     interval: 15s
@@ -47,8 +48,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve2 is cut off … (a)'
-              description: 'The cluster … pve2. About 2 minutes after … 1 guest: vm:101 (web). 1 guest without HA stays off if the watchdog resets pve2: vm:100 (mail).'
+              summary: 'Node pve2 is cut off from the cluster (a)'
+              description: 'The cluster lost contact with pve2. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off if the watchdog resets pve2: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: without HA guests, nothing resets it
     interval: 15s

@@ -1,4 +1,4 @@
-# Unit tests of rules/quorum.yaml.
+# Unit tests of rules/quorum.yaml: promtool test rules quorum_test.yaml
 rule_files:
   - ../rules/quorum.yaml
 evaluation_interval: 30s
@@ -17,6 +17,7 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x35'}
       - {series: 'up{cluster="b",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
+      # Only in the text: no node is named.
       - eval_time: 2m
         alertname: ClusterQuorumLost
         exp_alerts:
@@ -24,6 +25,7 @@ tests:
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
               description: 'You cannot start, change or migrate guests. Nodes with active HA guests reset themselves 60 s after the loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
       - {eval_time: 1m, alertname: ClusterQuorumLost}
 
   - name: the only node that still answers has no quorum
@@ -33,14 +35,11 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x3 stale'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x3 stale'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x35'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 2m
-        alertname: ClusterQuorumLost
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'The cluster … (a)'
-              description: '….'
+        expr: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing", cluster="a", severity="critical", subject="quorum"}', value: 1}
 
   - name: a Prometheus with one cluster and no label cluster
     interval: 15s
@@ -49,14 +48,11 @@ tests:
       - {series: 'pve_cluster_quorum{instance="pve2:9921", job="proxmox"}', values: '1x4 0x30'}
       - {series: 'pve_cluster_quorum{instance="pve3:9921", job="proxmox"}', values: '1x4 0x30'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x35'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 2m
-        alertname: ClusterQuorumLost
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'The cluster …'
-              description: '….'
+        expr: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing", severity="critical", subject="quorum"}', value: 1}
 
   - name: one exporter outside of the cluster, which asks the API
     interval: 15s
@@ -67,14 +63,12 @@ tests:
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="node/pve3"}', values: '1x4 0x30'}
       - {series: 'up{cluster="a",job="proxmox",instance="monitor:9921"}', values: '1x35'}
     alert_rule_test:
-      - eval_time: 2m
-        alertname: ClusterQuorumLost
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'The cluster … (a)'
-              description: '….'
       - {eval_time: 5m, alertname: NodeDown}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing", cluster="a", severity="critical", subject="quorum"}', value: 1}
 
   - name: a node that is cut off alone is no loss of quorum, and is down
     interval: 15s
@@ -145,6 +139,7 @@ tests:
             exp_annotations:
               summary: 'Node pve3 is cut off from the cluster (a)'
               description: 'pve3 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: partitions that meet again are told only while they are apart
     interval: 15s
@@ -154,14 +149,12 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 0x1 1x30'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x37'}
     alert_rule_test:
-      - eval_time: 1m30s
-        alertname: ClusterQuorumLost
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'The cluster … (a)'
-              description: '….'
       - {eval_time: 2m, alertname: ClusterQuorumLost}
+    promql_expr_test:
+      - eval_time: 1m30s
+        expr: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumLost", alertstate="firing", cluster="a", severity="critical", subject="quorum"}', value: 1}
 
   - name: one of three nodes is gone
     interval: 15s
@@ -229,6 +222,7 @@ tests:
             exp_annotations:
               summary: 'The cluster loses quorum with the next failure (a)'
               description: 'Votes are missing. If one more node or the quorum device fails, all nodes lose quorum. Then you cannot start or change guests, and nodes with HA guests reset themselves.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
 
   - name: one of five nodes is gone, and one more can go
     interval: 15s
@@ -448,11 +442,11 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve4"}', values: '_x5 1x115 stale'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve4"}', values: '_x5 1x115 stale'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x125'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 16m30s
-        alertname: ClusterQuorumAtRisk
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: warning, subject: quorum}
+        expr: 'ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing", cluster="a", severity="warning", subject="quorum"}', value: 1}
 
   - name: the server of the quorum device dies
     interval: 15s
@@ -501,11 +495,13 @@ tests:
             exp_annotations:
               summary: 'The quorum device does not vote (a)'
               description: '2 nodes lack its vote: pve1, pve2. Guests are not affected now, but the next failure of a node can end the quorum.'
-      - eval_time: 16m30s
-        alertname: ClusterQuorumAtRisk
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: warning, subject: quorum}
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
       - {eval_time: 6m30s, alertname: CorosyncExpectedVotesForced}
+    promql_expr_test:
+      - eval_time: 16m30s
+        expr: 'ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing", cluster="a", severity="warning", subject="quorum"}', value: 1}
 
   - name: corosync-qdevice is stopped on one node
     interval: 15s
@@ -551,7 +547,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, severity: warning, subject: quorum}
             exp_annotations:
-              description: '1 node lacks its vote: pve1. It votes for another node, so check the service corosync-qdevice on these nodes. ….'
+              summary: 'The quorum device does not vote (a)'
+              description: '1 node lacks its vote: pve1. It votes for another node, so check the service corosync-qdevice on these nodes. Guests are not affected now, but the next failure of a node can end the quorum.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
       - {eval_time: 6m30s, alertname: CorosyncExpectedVotesForced}
 
   - name: the device votes for the other side of a partition, as it should
@@ -788,6 +786,7 @@ tests:
             exp_annotations:
               summary: 'Nodes use different versions of corosync.conf (a)'
               description: 'Some nodes use an older corosync.conf than others. The cluster still works, but these nodes may not find the others after their next restart.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncConfigDiffers.md
 
   - name: a node that is cut off cannot load a new corosync.conf
     interval: 15s
@@ -867,7 +866,8 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       - {eval_time: 20m, alertname: NodeNotBack}
       - {eval_time: 20m, alertname: NodeAway}
 
@@ -1005,22 +1005,16 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve5"}', values: '_x5 1x115 stale'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x125'}
       - {series: 'up{cluster="b",job="proxmox",instance="pve4:9921"}', values: '1x120'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 3m30s
-        alertname: NodeDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve4, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve4 does not answer (a)'
-              description: 'The cluster … pve4 more than … pve4 still runs.'
-          - exp_labels: {cluster: a, node: pve5, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve5 does not answer (a)'
-              description: 'The cluster … pve5 more than … pve5 still runs.'
+        expr: 'ALERTS{alertname="NodeDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", cluster="a", node="pve4", severity="critical", subject="quorum"}', value: 1}
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", cluster="a", node="pve5", severity="critical", subject="quorum"}', value: 1}
       - eval_time: 16m30s
-        alertname: ClusterQuorumAtRisk
-        exp_alerts:
-          - exp_labels: {cluster: a, severity: warning, subject: quorum}
+        expr: 'ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing", cluster="a", severity="warning", subject="quorum"}', value: 1}
 
   - name: 'one exporter sees what it can: a node dies and there is no label cluster'
     interval: 15s
@@ -1033,14 +1027,11 @@ tests:
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x4 0x60'}
       - {series: 'quorate_node_failed{job="proxmox",instance="10.0.0.1:9921",node="pve3"}', values: '_x5 1x60'}
       - {series: 'up{job="proxmox",instance="10.0.0.1:9921"}', values: '1x80'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 3m30s
-        alertname: NodeDown
-        exp_alerts:
-          - exp_labels: {node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve3 does not answer'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
+        expr: 'ALERTS{alertname="NodeDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: the exporter of a node dies, and the node does not
     interval: 15s
@@ -1235,6 +1226,7 @@ tests:
             exp_annotations:
               summary: 'Node pve3 was shut down and is not back (a)'
               description: 'pve3 was shut down or rebooted more than 15 minutes ago. Its guests are off, unless they were moved to other nodes.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
       - {eval_time: 16m30s, alertname: NodeDown}
       - eval_time: 1m30s
         alertname: NodeAway
@@ -1243,6 +1235,7 @@ tests:
             exp_annotations:
               summary: 'Node pve3 is away on purpose or still boots (a)'
               description: 'pve3 is in maintenance mode, was shut down or rebooted, or is not back yet after an outage of the cluster. Alerts that follow from this are not sent.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeAway.md
       - {eval_time: 1m, alertname: NodeAway}
 
   - name: a node is switched off in maintenance
@@ -1310,10 +1303,11 @@ tests:
       - {eval_time: 3m30s, alertname: NodeDown}
       - {eval_time: 20m, alertname: NodeDown}
       - {eval_time: 20m, alertname: NodeNotBack}
+    promql_expr_test:
       - eval_time: 20m
-        alertname: NodeAway
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: info, subject: quorum}
+        expr: 'ALERTS{alertname="NodeAway", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeAway", alertstate="firing", cluster="a", node="pve3", severity="info", subject="quorum"}', value: 1}
 
   - name: without corosync the API has to do
     interval: 15s
@@ -1325,14 +1319,12 @@ tests:
       - {series: 'up{cluster="a",job="proxmox",instance="monitor:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
-      - eval_time: 3m30s
-        alertname: NodeDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
       - {eval_time: 3m30s, alertname: ClusterQuorumLost}
+    promql_expr_test:
+      - eval_time: 3m30s
+        expr: 'ALERTS{alertname="NodeDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: one of two exporters asks a node that is cut off
     interval: 15s
@@ -1452,14 +1444,11 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x60'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 3m30s
-        alertname: NodeDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
+        expr: 'ALERTS{alertname="NodeDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
 
   - name: a node is rebooted while another one, cut off, loses the token all the time
     interval: 15s
@@ -1565,17 +1554,20 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve4:9921",node="pve5"}', values: '_x5 0x60'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
-      - eval_time: 3m30s
-        alertname: NodeAway
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve5, severity: info, subject: quorum}
+      # Only in the text: the node counts as cut off.
       - eval_time: 3m30s
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {cluster: a, node: pve4, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve4 is cut off … (a)'
-              description: 'pve4 still answers, …. Its guests …. Check its ….'
+              summary: 'Node pve4 is cut off from the cluster (a)'
+              description: 'pve4 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+    promql_expr_test:
+      - eval_time: 3m30s
+        expr: 'ALERTS{alertname="NodeAway", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeAway", alertstate="firing", cluster="a", node="pve5", severity="info", subject="quorum"}', value: 1}
 
   - name: what a node without quorum remembers of a maintenance is old
     interval: 15s
@@ -1637,14 +1629,11 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x60'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
-    alert_rule_test:
+    promql_expr_test:
       - eval_time: 3m30s
-        alertname: NodeDown
-        exp_alerts:
-          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
-            exp_annotations:
-              summary: 'Node pve3 does not answer (a)'
-              description: 'The cluster … pve3 more than … pve3 still runs.'
+        expr: 'ALERTS{alertname="NodeDown", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeDown", alertstate="firing", cluster="a", node="pve3", severity="critical", subject="quorum"}', value: 1}
   - name: the Ceph daemons of a node that is back have two minutes to start
     interval: 15s
     input_series:
@@ -1654,9 +1643,10 @@ tests:
       - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - alertname: NodeAway
-        eval_time: 13m
-        exp_alerts:
-          - exp_labels: {cluster: east, node: pve3, severity: info, subject: quorum}
-      - alertname: NodeAway
         eval_time: 16m
         exp_alerts: []
+    promql_expr_test:
+      - eval_time: 13m
+        expr: 'ALERTS{alertname="NodeAway", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NodeAway", alertstate="firing", cluster="east", node="pve3", severity="info", subject="quorum"}', value: 1}

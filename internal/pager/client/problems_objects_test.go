@@ -13,9 +13,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/common/model"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/rulecases"
 )
 
 // onlyDescribes reports whether a label of an alert describes its fault, and does not identify it. Each other label counts as an object,
@@ -40,47 +40,6 @@ func onlyDescribes(alert model.Metric, label model.LabelName) bool {
 	return slices.Contains(ofAlert[alert["alertname"]], label)
 }
 
-// testedAlerts returns the labels of each alert that a test of the shipped rules expects.
-func testedAlerts(t *testing.T) (all []model.Metric) {
-	t.Helper()
-	files, err := filepath.Glob("../../../alerts/tests/*_test.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, name := range files {
-		if filepath.Base(name) == "copied_test.yaml" { // the rules of other projects
-			continue
-		}
-		var file struct {
-			Tests []struct {
-				Checks []struct {
-					Alertname model.LabelValue
-					Alerts    []struct {
-						Labels model.Metric `yaml:"exp_labels"`
-					} `yaml:"exp_alerts"`
-				} `yaml:"alert_rule_test"`
-			}
-		}
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := yaml.Unmarshal(text, &file); err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-
-		for _, test := range file.Tests {
-			for _, check := range test.Checks {
-				for _, a := range check.Alerts {
-					all = append(all, withLabel(a.Labels, "alertname", check.Alertname))
-				}
-			}
-		}
-	}
-	return all
-}
-
 func withLabel(labels model.Metric, name model.LabelName, value model.LabelValue) model.Metric {
 	changed := labels.Clone()
 	changed[name] = value
@@ -95,7 +54,7 @@ func objectPairs(t *testing.T) map[string]objectPair {
 	t.Helper()
 	pairs := map[string]objectPair{}
 	tested := map[string]bool{}
-	for _, a := range testedAlerts(t) {
+	for _, a := range rulecases.Alerts(t, "../../../alerts/tests") {
 		tested[string(a["alertname"])] = true
 		for label, value := range a {
 			isOfEachAlert := label == "alertname" || label == "cluster" || label == "severity"

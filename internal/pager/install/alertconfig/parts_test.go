@@ -10,9 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/rulecases"
 )
 
 func shippedAlerts(t *testing.T) map[string]alerts.Rule {
@@ -81,40 +80,15 @@ func TestEachSilentInhibitorHasItsSender(t *testing.T) {
 
 // The rule tests have the labels with which each alert fires.
 func TestExemptionsUseTheLabelsThatAlertsHave(t *testing.T) {
-	files, err := filepath.Glob("../../../../alerts/tests/*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatal("no rule tests: ", err)
-	}
 	fired := map[string]string{} // the labels of all cases, by alert
-	for _, name := range files {
-		var file struct {
-			Tests []struct {
-				Cases []struct {
-					Alertname string
-					Alerts    []struct {
-						Labels map[string]string `yaml:"exp_labels"`
-					} `yaml:"exp_alerts"`
-				} `yaml:"alert_rule_test"`
-			}
-		}
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := yaml.Unmarshal(text, &file); err != nil {
-			t.Fatal(err)
-		}
-		for _, test := range file.Tests {
-			for _, c := range test.Cases {
-				fired[c.Alertname] += fmt.Sprint(c.Alerts)
-			}
-		}
+	for _, alert := range rulecases.Alerts(t, "../../../../alerts/tests") {
+		fired[string(alert["alertname"])] += alert.String()
 	}
 
 	forms := map[string]*regexp.Regexp{
-		"node": regexp.MustCompile(`\bnode:`),
-		"vmid": regexp.MustCompile(`\bvmid:`),
-		"id":   regexp.MustCompile(`\bid:(qemu|lxc)/`),
+		"node": regexp.MustCompile(`\bnode=`),
+		"vmid": regexp.MustCompile(`\bvmid=`),
+		"id":   regexp.MustCompile(`\bid="(qemu|lxc)/`),
 	}
 	for name, rule := range shippedAlerts(t) {
 		for label, form := range forms {
