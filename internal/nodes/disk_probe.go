@@ -23,9 +23,9 @@ type DiskProbe struct {
 	Device   string   // the kernel's name, also if a link was probed
 	Claimed  bool     // by a mount, swap, a ZFS pool, an md array, the device mapper or a loop device
 	Programs []string // that have it open for writing
-	Guests   []string // VMIDs of the node's guests whose configuration names it, also of stopped ones
+	Guests   []string // VMIDs of the guests whose configuration names it or its PCI controller, also of stopped ones
 
-	Unreadable bool
+	Unreadable bool     // a read has failed or hangs, so the other fields can be incomplete
 	Signatures []string // such as ext4 or LVM2_member; without those inside partitions
 	Partitions []string // UUIDs from the table on the disk, which can be newer than the kernel's
 	OSDs       []string // UUIDs from the labels of BlueStore outside of LVM

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/provision/engine"
@@ -38,6 +40,8 @@ func diskUses() []diskUse {
 		{"MDSTOPPED", "is destroyed: linux_raid_member on MDSTOPPED"},
 		{"ZFSEXPORTED", "is destroyed: ZFS on ZFSEXPORTED"},
 		{"ZFS", "the disk is in use (ZFS)"},
+		{"ZFSSPARE", "the disk is in use (ZFS)"},
+		{"ZFSCACHE", "the disk is in use (ZFS)"},
 		{"MD", "the disk is in use (linux_raid_member)"},
 		{"MOUNTED", "the disk is in use (ext4)"},
 		{"SWAP", "the disk is in use (swap)"},
@@ -45,6 +49,8 @@ func diskUses() []diskUse {
 		{"LOOP", "the disk is in use (data of a kernel driver)"},
 		{"OPEN", `the program "sleep" uses this disk`},
 		{"GUEST", "guest 900 uses this disk"},
+		{"PCI", "guest 901 uses this disk"},
+		{"PCIMAPPED", "guest 902 uses this disk"},
 		{"LVM", "the volume group guests on this disk has volumes that belong to no OSD"},
 		{"MIXED", "the volume group ceph-mixed on this disk has volumes that belong to no OSD"},
 		{"WIDE1", "the volume group ceph-wide is on this disk and on"},
@@ -73,7 +79,11 @@ func TestVMOnlyUnusedDisksAreErased(t *testing.T) {
 	step("plug", func(t *testing.T) {
 		uses := diskUses()[1:]
 		for i, use := range uses { // a boot finds them in the opposite order
-			m.Plug(t, vm.Disk{Serial: use.serial, Bytes: 8 << 30, Options: fmt.Sprint("scsi-id=", len(uses)-i)})
+			disk := vm.Disk{Serial: use.serial, Bytes: 8 << 30, Options: fmt.Sprint("scsi-id=", len(uses)-i)}
+			if strings.HasPrefix(use.serial, "PCI") {
+				disk = vm.Disk{Serial: use.serial, Bus: vm.NVMe}
+			}
+			m.Plug(t, disk)
 		}
 	})
 	step("monitor", func(t *testing.T) { call(t, "start_monitor") })
@@ -114,6 +124,22 @@ func TestVMOnlyUnusedDisksAreErased(t *testing.T) {
 		r.checkUses(t)
 	})
 	step("zap", r.checkFormerOSDIsErased)
+	step("same ID", func(t *testing.T) {
+		const advice = "vgremove ceph-former"
+		call(t, "share_id")
+		r.checkUse(t, diskUse{"GPT", "run `" + advice + "` on pve1"})
+		call(t, "yes | "+advice)
+		r.checkUse(t, diskUse{"GPT", "is destroyed: LVM on GPT"})
+	})
+	step("hang", func(t *testing.T) {
+		files := r.disk(t, "FILES1").Dev
+		call(t, "add_hanging_device")
+		probes, err := nodes.ProbeDisks(t.Context(), r, "/dev/mapper/hanging", files)
+		must(t, err)
+		if !probes[0].Unreadable || probes[1].Unreadable || !slices.Equal(probes[1].Signatures, []string{"ext4"}) {
+			t.Errorf("the probes are %+v", probes)
+		}
+	})
 }
 
 // checkFormerOSDIsErased lets Ceph forget osd.0, and creates a new OSD on its disk.
@@ -158,12 +184,7 @@ func TestDiskChecksOnRecordedDisks(t *testing.T) {
 
 func (r *realDisks) checkUses(t *testing.T) {
 	for _, use := range diskUses() {
-		t.Run(use.serial, func(t *testing.T) {
-			step := r.planWipe(t, use.serial).Steps[0]
-			if plan := fmt.Sprint(step.Changes); step.Unknown != "" || !strings.Contains(plan, use.plan) {
-				t.Errorf("the plan is %s%s, want %q", plan, step.Unknown, use.plan)
-			}
-		})
+		t.Run(use.serial, func(t *testing.T) { r.checkUse(t, use) })
 	}
 
 	o := expect(t, r.w, r.with(replace(0, "GUEST")), engine.ExitError, "it has data of guest 900")
@@ -173,6 +194,14 @@ func (r *realDisks) checkUses(t *testing.T) {
 		if strings.Contains(offered, r.disk(t, use.serial).Dev+",") != (use.plan == isEmpty) {
 			t.Errorf("%s: `osd replace` offers %s", use.serial, offered)
 		}
+	}
+}
+
+func (r *realDisks) checkUse(t *testing.T, use diskUse) {
+	t.Helper()
+	step := r.planWipe(t, use.serial).Steps[0]
+	if plan := fmt.Sprint(step.Changes); step.Unknown != "" || !strings.Contains(plan, use.plan) {
+		t.Errorf("the plan is %s%s, want %q", plan, step.Unknown, use.plan)
 	}
 }
 

@@ -25,10 +25,12 @@ type diskLayout struct {
 func TestVMReplaceOnRealDisks(t *testing.T) {
 	m := host.Start(t)
 	m.Run(t, stopDaemons)
-	const size = 900 << 30
-	m.Plug(t, vm.Disk{Serial: "S00101", Bytes: size, Options: "scsi-id=1"})
-	m.Plug(t, vm.Disk{Serial: "S00102", Bytes: size, Options: "scsi-id=0"}) // a boot finds this one first
-	m.Plug(t, vm.Disk{Serial: "S00103", Bytes: size, Bus: vm.NVMe})
+	t.Run("plug", func(t *testing.T) {
+		const size = 900 << 30
+		m.Plug(t, vm.Disk{Serial: "S00101", Bytes: size, Options: "scsi-id=1"})
+		m.Plug(t, vm.Disk{Serial: "S00102", Bytes: size, Options: "scsi-id=0"}) // a boot finds this one first
+		m.Plug(t, vm.Disk{Serial: "S00103", Bytes: size, Bus: vm.NVMe})
+	})
 
 	const (
 		onDisk      = "data_on $data; db_on $db"

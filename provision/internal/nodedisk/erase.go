@@ -83,7 +83,7 @@ func (e Erasure) WhyNot() operation.Reasons {
 			return op.Reworded(why, "", "; use another disk")
 		}
 	}
-	return nil
+	return e.whyIDInUse()
 }
 
 func (e Erasure) whyInUse() operation.Reasons {
@@ -112,6 +112,8 @@ func (e Erasure) whyInUse() operation.Reasons {
 		return operation.Because(diskInUse, "the volume of an OSD on this disk is open")
 	case e.probe.Claimed && len(volumes) == 0:
 		return operation.Because(diskInUse, "the disk is in use (%s), see `lsblk %s` and `zpool status`", e.disk.Used, e.disk.Dev)
+	case e.probe.Unreadable:
+		return operation.Because(diskUnreadable, "the disk cannot be read, so its content is unknown")
 	}
 	return nil
 }
@@ -141,9 +143,17 @@ func (e Erasure) whyNotZapped() operation.Reasons {
 		if partition, _ := v.On(e.disk.Dev); partition != "" {
 			return operation.Because(osdOnPartition, "the disk has an OSD on a partition, so its other partitions can have other data")
 		}
+	}
+	return nil
+}
+
+// whyIDInUse returns a reason if ceph-volume would unmount a running OSD. Its advice is safe only after the other checks.
+func (e Erasure) whyIDInUse() operation.Reasons {
+	group := Uses{Physical: e.physical}.PhysicalVolume(e.disk.Dev).Group
+	for _, v := range e.found.VolumesOn(e.disk) {
 		if e.found.SharesID(v) {
-			return operation.Because(osdIDInUse, "the disk has %s of another Ceph cluster, and an OSD with this ID runs on the node",
-				cephop.OSDName(v.OSD))
+			return operation.Because(osdIDInUse, "the disk has %s of another Ceph cluster, and an OSD with this ID runs on the node; "+
+				"if nothing needs the old data, run `vgremove %s` on %s and apply again", cephop.OSDName(v.OSD), group, e.found.Node)
 		}
 	}
 	return nil

@@ -36,6 +36,7 @@ func TestOnlyAWholeDiskOfAFormerClusterIsErased(t *testing.T) {
 		"our volume":                 {func(e *Erasure) { e.found.Volumes[0].UUID = "ours" }, diskInUse},
 		"our OSD without LVM":        {func(e *Erasure) { e.probe.OSDs = []string{"ours"} }, diskInUse},
 		"our encrypted DB partition": {func(e *Erasure) { e.probe.Partitions = []string{"db"} }, diskInUse},
+		"a disk that hangs":          {func(e *Erasure) { e.probe.Unreadable = true }, diskUnreadable},
 		"a second path":              {func(e *Erasure) { e.found.Disks[1].WWN = e.disk.WWN }, DiskNameNotUnique},
 	} {
 		e := former()

@@ -8,6 +8,7 @@ const (
 	DiskNameNotUnique cluster.Code = "DiskNameNotUnique"
 	diskOfSystem      cluster.Code = "DiskOfSystem"
 	diskInUse         cluster.Code = "DiskInUse"
+	diskUnreadable    cluster.Code = "DiskUnreadable"
 	osdOnPartition    cluster.Code = "OSDOnPartition"
 	osdIDInUse        cluster.Code = "OSDIDInUse"
 )

@@ -42,9 +42,40 @@ format_disks() {
 }
 
 create_pools() {
-  zpool create -m none imported ${d}ZFS
+  zpool create -m none imported ${d}ZFS spare ${d}ZFSSPARE cache ${d}ZFSCACHE
   zpool create -m none exported ${d}ZFSEXPORTED
   zpool export exported
+}
+
+# address_of SERIAL prints the PCI address of an NVMe.
+address_of() { cat "$(dirname "$(grep -lw "$1" /sys/class/nvme/*/serial)")/address"; }
+
+# pass_controllers gives each NVMe to a VM. The SCSI controller is only in entries that do not count.
+pass_controllers() {
+  local nvme scsi
+  nvme=$(address_of PCI)
+  scsi=$(realpath /sys/bus/virtio/drivers/virtio_scsi/virtio*/..)
+  echo "hostpci0: 7f:00.0;${nvme:5:5},pcie=1" >/etc/pve/qemu-server/901.conf
+  echo 'hostpci1: mapping=nas,rombar=0' >/etc/pve/qemu-server/902.conf
+  mkdir -p /etc/pve/mapping
+  printf '%b\n' nas "\tmap node=pve10,path=${scsi##*/}" "\tmap id=1b36:0010,node=pve1,path=$(address_of PCIMAPPED)" '' \
+    unused "\tmap node=pve1,path=${scsi##*/}" >/etc/pve/mapping/pci.cfg
+}
+
+# share_id opens the volume of osd.0, and puts osd.0 of a former cluster on the disk GPT.
+share_id() {
+  sleep infinity <"/dev/ceph-$uuid/osd-block-$uuid" &>/dev/null &
+  wipefs --all ${d}GPT
+  udevadm settle
+  vgcreate ceph-former ${d}GPT
+  uuid=old volume ceph-former block -L8M
+}
+
+# add_hanging_device makes a device whose reads never end.
+add_hanging_device() {
+  dmsetup create hanging --table "0 2048 linear $(realpath ${d}EMPTY) 0"
+  udevadm settle
+  dmsetup suspend hanging
 }
 
 # use_disks starts the uses that end with a boot.
@@ -58,6 +89,7 @@ use_disks() {
   sleep infinity <${d}EMPTY &>/dev/null & # only reads, as multipathd does
   mkdir -p /etc/pve/qemu-server
   printf '%s\n' "#was on ${d}EMPTY" "scsi1: ${d}GUEST,size=1G" >/etc/pve/qemu-server/900.conf
+  pass_controllers
 
   # udev does not notice a write through another device node, just as one from another host.
   cp --archive "$(realpath ${d}UNSEEN)" /dev/unseen
