@@ -80,7 +80,7 @@ func TestTheDataMovesFirstIfItFits(t *testing.T) {
 		{"room on the other OSD", twoOSDs, "", 0.3, "mark osd.0 out", []string{"osd out 0", "stop ceph-osd@0", "osd destroy 0", "zap"}, "add-noout"},
 		{"no room", twoOSDs, "", 0.44, "other OSDs would be 88 % full", []string{"stop ceph-osd@0", "add-noout", "osd destroy 0", "zap"}, "osd out"},
 		{"room on the new disk", oneOSD, "S00102", 0.6, "it gets another ID",
-			[]string{"POST /nodes/pve1/ceph/osd", "osd out 0", "osd destroy 0", "zap", "osd purge 0"}, "add-noout"},
+			[]string{"POST /nodes/pve1/ceph/osd", "osd out 0", "osd destroy 0", "zap", "udevadm trigger", "osd purge 0"}, "add-noout"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := smallCluster(t, 3, tt.osds)

@@ -35,6 +35,7 @@ func TestTheOSDsOfAFormerClusterAreNotTakenForNewOnes(t *testing.T) {
 	w.Spec = smallFile(t, pvesim.V92, 3, "{dev: /dev/sdb, wipe: true}", "")
 	wipe := applyWith(func(s *provision.Session) { s.AllowWipe = true })
 	expect(t, w, wipe, engine.ExitOK, "erase /dev/sdb (1000 GB FAKE SSD) and create an OSD on it", "3 OSDs, 3 up, 3 in")
+	inThisOrder(t, w.Writes(), "zap", "udevadm trigger --settle /dev/sdb", "POST /nodes/pve1/ceph/osd")
 	expect(t, w, wipe, engine.ExitOK, "Nothing to change")
 
 	// A second-hand disk has the ID of an OSD of the same node.

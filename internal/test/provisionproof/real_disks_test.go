@@ -113,7 +113,7 @@ func (r *realDisks) forOSD(encrypted bool, script string) (string, error) {
 
 func (r *realDisks) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
 	simulated := r.Set.Shell("pve1")
-	if !regexp.MustCompile(`^(lvs|pvs|vgcreate|ceph-volume|find /dev|perl -) `).MatchString(c.String()) {
+	if !regexp.MustCompile(`^(lvs|pvs|vgcreate|ceph-volume|find /dev|perl -|timeout 60 udevadm) `).MatchString(c.String()) {
 		return simulated.Run(ctx, c)
 	}
 	if !c.Reads() {

@@ -59,6 +59,7 @@ func osdCommands() (all []command) {
 		{`ceph config rm (osd\.\d+) (\S+)`, viaCeph(do(func(s *shell) { delete(s.c.ceph.db[s.args[1]], s.args[2]) }))},
 		{`ceph-volume lvm zap --destroy --osd-fsid (\S+)`, do(zapOSD)},
 		{`ceph-volume lvm zap --destroy (/dev/\S+)`, do(zapDisk)},
+		{`timeout 60 udevadm trigger --settle \S+`, do(func(*shell) {})},
 		{`ceph-volume lvm activate (\d+) (\S+)`, do(activateOSD)},
 		{`systemctl reset-failed ceph-osd@(\d+)(?:\.service)?`, do(resetOSDUnit)},
 		{`ceph pg dump pgs_brief --format json`, askRealCeph(cephPGs)},

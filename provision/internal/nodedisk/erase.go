@@ -59,9 +59,24 @@ func (e Erasure) Erase(o *op.Op) error {
 	}
 
 	if len(now.found.VolumesOn(now.disk)) > 0 { // the API refuses a disk with active volumes
-		return o.Run(node, nodes.EraseDisk(dev))
+		return Zap(o, node, nodes.EraseDisk(dev), dev)
 	}
 	return o.Start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": dev})
+}
+
+// Zap runs a command of ceph-volume that erases volumes, and lets udev read their devices again. udev can miss the last
+// write, and Proxmox VE would then refuse the empty device as a member of LVM.
+func Zap(o *op.Op, node string, erase nodes.Command, devices ...string) error {
+	if err := o.Run(node, erase); err != nil {
+		return err
+	}
+	for _, device := range devices {
+		err := o.Run(node, nodes.Change("timeout", "60", "udevadm", "trigger", "--settle", device))
+		if err != nil && !op.CommandFailed(err) { // the command fails for a device that is gone
+			return err
+		}
+	}
+	return nil
 }
 
 // osdUUIDs returns the OSDs of any cluster that have their data, DB or WAL on the disk, with or without LVM.

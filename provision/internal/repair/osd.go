@@ -438,7 +438,12 @@ func (r *OSDReplacement) erase(o *op.Op, v osdView) error {
 	if err := v.checkCopies(o); err != nil {
 		return err
 	}
-	err := o.Run(v.Node, nodes.EraseOSD(v.UUID))
+
+	var devices []string
+	for _, volume := range v.disks.VolumesOf(v.UUID) {
+		devices = append(devices, volume.Devices...)
+	}
+	err := nodedisk.Zap(o, v.Node, nodes.EraseOSD(v.UUID), devices...)
 	if !op.CommandFailed(err) {
 		return err
 	}
