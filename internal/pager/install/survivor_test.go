@@ -295,8 +295,10 @@ func (p *powerCut) restoreOthers(booted time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cutAt = time.Time{}
-	p.reports = fmt.Sprintf("quorate_boot_timestamp_seconds %d\nquorate_pager_sent_timestamp_seconds{alertname=\"NodeDown\",kind=%q} %d\n",
-		booted.Unix(), p.config.Notify[0].Kind(), time.Now().Unix())
+	p.reports = fmt.Sprintf(`quorate_boot_timestamp_seconds %d
+quorate_pager_sent_timestamp_seconds{alertname="NodeDown",kind=%q} %[3]d
+quorate_pager_alert_sent_timestamp_seconds{alertname="NodeDown",fingerprint="0123456789abcdef",to="0",status="firing"} %[3]d
+`, booted.Unix(), p.config.Notify[0].Kind(), time.Now().Unix())
 }
 
 // Two of three nodes lose power, and the third is reset 60 s later. The trials run side by side: the third node in each place among
