@@ -45,7 +45,7 @@ scrape_configs:
 `
 	usersAlertmanager = `route:
   receiver: ops
-  group_by: [alertname]
+  group_by: [alertname, subject] # as the manual advises; else both alerts named NodeDown share a message
   group_wait: 1s
   group_interval: 5s
   repeat_interval: 5s
@@ -106,7 +106,8 @@ func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
 
 	u.nextOwnMessages(t)
 	for _, m := range u.slack.messages() {
-		if !slices.Contains(own, m) && (strings.Contains(m, "archive") || !strings.Contains(m, "First step: ")) {
+		isOurs := strings.Contains(m, "First step: ") || strings.Contains(m, `Text:No longer reported: "Test alert of Quorate`)
+		if !slices.Contains(own, m) && (strings.Contains(m, "archive") || !isOurs) {
 			t.Errorf("a message about the user's alerts has changed:\n%s\nbefore: %s", m, own)
 		}
 	}
