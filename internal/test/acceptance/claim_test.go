@@ -101,6 +101,18 @@ func (c claim) values(a answer, suffix string) []float64 {
 	return out
 }
 
+// seriesWithName returns the series of a that have the name of the claim, whatever their labels are.
+func (c claim) seriesWithName(a answer) (all []string) {
+	for series := range a.series {
+		if name, _, _ := strings.Cut(series, "{"); c.name.MatchString(name) {
+			all = append(all, series)
+		}
+	}
+
+	slices.Sort(all)
+	return all
+}
+
 func total(values []float64) (sum float64) {
 	for _, v := range values {
 		sum += v
@@ -120,6 +132,9 @@ func (c claim) check(before, now map[string]answer) error {
 		values := c.matching(before[node], a)
 		all = append(all, values...)
 		if err := c.checkNode(values, before[node]); err != nil {
+			if len(values) == 0 {
+				err = fmt.Errorf("%w among %s", err, c.seriesWithName(a))
+			}
 			return fmt.Errorf("%s: %s: %w", c.text, node, err)
 		}
 	}
