@@ -49,6 +49,7 @@ case "$command" in
 "systemctl is-system-running") if test -e $off; then echo stopping; exit 1; fi; echo running; exit 0;;
 "which quorate") exit 0;;
 install*|"rm -f /etc/systemd/"*) cat >/dev/null; exit 0;;
+"sync /var/lib/quorate"*|"sync /etc/systemd/"*|"mv -f /var/lib/quorate/"*) exit 0;; # install has written nothing
 systemd-run*|"systemctl stop "*|"systemctl start "*) exit 0;;
 "pvecm status") command='corosync-quorumtool -siH';;
 pveversion*) echo 'proxmox-ve: 9.2'; exit 0;;

@@ -51,6 +51,9 @@ func TestLabShutdownAndStart(t *testing.T) {
 	if strings.Contains(out, `"forcedGuests"`) {
 		t.Error("a guest was stopped by force")
 	}
+	if strings.Contains(out, "starts its guests as usual") {
+		t.Error("a node did not get the files for its next boot")
+	}
 
 	time.Sleep(10 * time.Second)
 	began = time.Now()
