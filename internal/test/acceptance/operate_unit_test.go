@@ -17,7 +17,8 @@ import (
 )
 
 // simulatedTools makes a booted machine the node pve1 of a simulated cluster. Its own sshd answers for all three nodes. systemd and
-// the files are real; pvesh, pvecm and ha-manager go to the simulator. While hold is true, ha-manager hangs.
+// the files are real; the tools of Proxmox VE and corosync-cmapctl go to the simulator.
+// While hold is true, ha-manager hangs.
 func simulatedTools(t *testing.T, b booted, fake *pvesim.Cluster, hold *atomic.Bool) {
 	t.Helper()
 	b.sh(t, `mkdir -p /etc/pve/priv/lock /root/.ssh && chmod 700 /root/.ssh
@@ -30,7 +31,7 @@ cat >/usr/local/bin/pvesh <<'end'
 #!/bin/sh
 curl -s --noproxy '*' --unix-socket /run/sim -H "Argv: $(printf '%s\0' "${0##*/}" "$@" | base64 -w0)" -H "Via: $SSH_CONNECTION" --data-binary @- http://sim | sh
 end
-chmod 755 /usr/local/bin/pvesh && for tool in perl pvecm ha-manager; do ln -s pvesh /usr/local/bin/$tool; done`)
+chmod 755 /usr/local/bin/pvesh && for tool in perl pvecm corosync-cmapctl ha-manager; do ln -s pvesh /usr/local/bin/$tool; done`)
 	socket, err := net.Listen("unix", "/proc/"+b.leader+"/root/run/sim")
 	if err != nil {
 		t.Fatal(err)
