@@ -28,7 +28,7 @@ func planOSDs(t *testing.T, w *World, set nodes.Set) *engine.Plan {
 	t.Helper()
 	e := w.env(nodes.ReadOnly(set))
 	e.AllowWipe = true
-	plan, err := engine.MakePlan(t.Context(), steps.All(e), engine.Options{Cluster: e.Name(), Target: []string{"ceph-osds"}})
+	plan, err := engine.MakePlan(t.Context(), steps.All(e), engine.Options{Cluster: e.Spec.Metadata.Name, Target: []string{"ceph-osds"}})
 	must(t, err)
 	return plan
 }
