@@ -232,8 +232,12 @@ func TestPagersReachPeople(t *testing.T) {
 		other.ReportSilences(t.Context())
 		return strings.HasPrefix(notes, "NOTE: there is the silence ") && strings.Contains(notes, " for alert NodeDown, until ")
 	})
+
+	// Each name passes if the rules cannot be read in time, and a busy machine needs long to list them.
+	patient := nodes[0].chain.Pager
+	patient.Timeout = 2 * time.Minute
 	for alert, want := range map[string]string{"NodeDown": "<nil>", "nodedown": "write NodeDown", "NodeGone": `unknown alert "NodeGone"`} {
-		if _, err := (silence.Selection{Alert: alert}).Resolve(t.Context(), nodes[0].chain.Pager); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := (silence.Selection{Alert: alert}).Resolve(t.Context(), patient); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("a silence for %s: %v, want %q", alert, err, want)
 		}
 	}
