@@ -57,6 +57,8 @@ func FuzzGuestSettings(f *testing.F) {
 	f.Add("vm-storage:vm-100-disk-0,size=8G,discard=on")
 	f.Add("virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1,tag=5")
 	f.Add("model=e1000,macaddr=BC:24:11:00:00:01")
+	f.Add("model=unknown,macaddr=BC:24:11:00:00:01")
+	f.Add("model=a=b")
 	f.Fuzz(func(t *testing.T, s string) {
 		if once, twice := ParseDrive(s).String(), ParseDrive(ParseDrive(s).String()).String(); once != twice {
 			t.Errorf("drive %q, then %q", once, twice)

@@ -120,11 +120,21 @@ func ParseCard(s string) Card {
 
 // String returns the card as Proxmox VE accepts it. Proxmox VE adds a MAC address if there is none.
 func (c Card) String() string {
-	first := c.Model
-	if c.MAC != "" {
-		first += "=" + c.MAC
+	p := Properties{}
+	if slices.Contains(cardModels, c.Model) {
+		p[""] = c.Model
+		if c.MAC != "" {
+			p[""] += "=" + c.MAC
+		}
+	} else { // in the short form, ParseCard would take an unknown model for another property
+		if c.Model != "" {
+			p["model"] = c.Model
+		}
+		if c.MAC != "" {
+			p["macaddr"] = c.MAC
+		}
 	}
-	p := Properties{"": first}
+
 	if c.Bridge != "" {
 		p["bridge"] = c.Bridge
 	}
