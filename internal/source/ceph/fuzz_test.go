@@ -30,6 +30,7 @@ func FuzzAnswers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file uint8, answer []byte) {
 		command := strings.ReplaceAll(strings.TrimSuffix(files[int(file)%len(files)], ".json"), "_", " ")
 		fake := healthy()
+		fake.text("mds metadata", "[]") // is read if the answer adds a file system
 		fake.text(strings.TrimSuffix(command, " detail"), string(answer))
 		s, err := Read(fake)
 		if err != nil && !errors.Is(err, ErrAnswer) && !errors.Is(err, ErrNoManager) && !errors.Is(err, ErrNoQuorum) {
