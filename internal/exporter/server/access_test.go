@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// Whoever may not read the metrics may not read the page.
+// The page has the same access rules as the metrics.
 func TestThePageIsBehindTheAuthenticationOfTheMetrics(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "web.yml")
 	// Of the password "test".

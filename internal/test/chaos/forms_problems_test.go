@@ -10,7 +10,7 @@ import (
 )
 
 // areOutsideModel returns whether there are codes, and each is the name of an alert for which the model has no fault. If a view shows
-// such a problem all the same, the sequence fails for its sentence without a form.
+// such a problem anyway, the sequence fails, because its sentence has no form.
 func areOutsideModel(b *bundle, codes []string) bool {
 	unclaimed := map[string]bool{}
 	for _, g := range b.groups {
