@@ -100,9 +100,9 @@ static: ## test the program without the libraries of corosync and Ceph
 	GOGC=400 CGO_ENABLED=0 $(SELECT) -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' \
 	  ./cmd/quorate ./internal/source/corosync
 
-# `make test-all` has run the RULEFILES in core-rules.
+# `make test-all` has run the RULEFILES and the INHIBITIONS in core-rules.
 long:
-	$(LAB) $(GO) test $(LABFLAGS) -skip '^TestLab|$(RULEFILES)' ./...
+	$(LAB) $(GO) test $(LABFLAGS) -skip '^TestLab|$(INHIBITIONS)|$(RULEFILES)' ./...
 
 # The name of each test with a lab begins with TestLab.
 LABPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestLab' .)))
@@ -115,15 +115,18 @@ other-labs:
 # The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole
 # provisionings, rolling updates and drills. Left out are tests that only drive other programs (promtool, the built
 # quorate). `make soak` runs all of them with it.
-NORACE      := /(alerts|dashboards|cmd/quorate|internal/command/(rolling|drill)|internal/test/(acceptance|chaos|opchaos|goapi|provisionproof|vm))$$
-RACEWHOLE   := ^Test(ApplyBuildsTheHomelab|AnInstalledPager)
+NORACE      := /(alerts|dashboards|cmd/quorate|internal/command/(rolling|drill)|internal/test/(acceptance|chaos|opchaos|goapi|provisionproof|testkit|vm))$$
+RACEWHOLE   := ^Test(ApplyBuildsTheHomelab|AnInstalledPager|PortIsFree)
 RACEUPDATES := ^TestRollingUpdate(|ChecksAllNodesFirst|RebootsOnceAfterAnInterrupt|ContinuesAfterTheRebootOfItsOwnNode)$$
 RACEDRILLS  := ^Test(GoldenPath|(OSD|Link|Storage)Drill$$|Interrupted|Load|LossDuringAMigration|DisconnectPasses)
 
+# These packages compute much, start no goroutine, and are tested from only one. `make soak` runs them with the detector.
+SEQUENTIAL := /(provision/spec|internal/(rulegen|cluster/(faults|forecast|verdict)|bundle(/(ammerge|kube|mimir|yamledit))?|pager/install/alertconfig))$$
+
 race: ## run the tests again with the race detector, for all packages that start goroutines
 	@.ci/deps build lab
-	$(LAB) $(GO) test $(LABFLAGS) -race -short $$($(GO) list ./... | grep -vE '$(NORACE)')
-	$(LAB) $(SELECT) $(LABFLAGS) -race -run '$(RACEWHOLE)' ./cmd/quorate ./internal/test/provisionproof
+	$(LAB) $(GO) test $(LABFLAGS) -race -short $$($(GO) list ./... | grep -vE '$(NORACE)|$(SEQUENTIAL)')
+	$(LAB) $(SELECT) $(LABFLAGS) -race -run '$(RACEWHOLE)' ./cmd/quorate ./internal/test/provisionproof ./internal/test/testkit
 	$(LAB) $(SELECT) $(LABFLAGS) -race -short -run '$(RACEUPDATES)|$(RACEDRILLS)' \
 	  ./internal/command/rolling ./internal/command/drill
 
