@@ -48,6 +48,7 @@ type State struct {
 	RingChanged time.Time  // when a node last joined or left the corosync ring
 	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
 	Missing     []GuestEnd // guests with "Start at boot" that are off, although no task has stopped them
+	NotJoined   bool       // Reader has had no quorum or no pmxcfs since its boot, so no guest has started there
 
 	// Continuity has what happened to each node since it was last online. It comes from the tracker and the pager.
 	Continuity map[string]Continuity

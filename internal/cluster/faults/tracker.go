@@ -151,6 +151,7 @@ func (f Facts) AddTo(s *cluster.State) {
 	s.Absences = f.Absences
 	s.Continuity = f.Continuity
 	s.RingChanged = f.RingChanged
+	s.NotJoined = f.NotJoined
 	s.LastSeen = f.Guests
 	for _, g := range f.Off {
 		g.AddTo(s)

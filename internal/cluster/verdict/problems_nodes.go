@@ -73,6 +73,21 @@ func quorumProblems(s cluster.State) []cluster.Problem {
 	return []cluster.Problem{p}
 }
 
+// notJoinedProblems returns a problem if Reader has had no quorum since its boot, as after a reset by its watchdog. It names no guests,
+// because the API does not start without quorum, and HA may have moved them.
+func notJoinedProblems(s cluster.State) []cluster.Problem {
+	if !s.NotJoined || s.Quorate == nil {
+		return nil
+	}
+	return []cluster.Problem{{
+		Code:     cluster.ClusterQuorumLost,
+		Severity: cluster.Critical,
+		Subject:  readerName(s),
+		Cause:    quorumLost(),
+		Text:     readerName(s) + " has booted, and no guest has started there since",
+	}}
+}
+
 // qdeviceProblems returns a problem if a member lacks the vote of the quorum device. If another member has that vote, the server of the
 // device works, so the text points to corosync-qdevice on the members without it.
 func qdeviceProblems(s cluster.State) []cluster.Problem {

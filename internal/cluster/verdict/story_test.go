@@ -81,6 +81,12 @@ the cluster does not survive the loss of pve1 or pve2`},
 		{"a loss of quorum names the guests that the watchdog ends", func(s *cluster.State) { loseQuorum(s, 20*time.Second) }, quorum, true, noQuorum + `
 - pve1 resets itself unless quorum returns, which stops 1 guest: vm:100 (web)` + notReached},
 		{"no reset is announced when its time is over", func(s *cluster.State) { loseQuorum(s, 2*time.Minute) }, quorum, true, noQuorum + notReached},
+		{"after the reset, the message says that the guests are off", func(s *cluster.State) {
+			loseQuorum(s, 2*time.Minute)
+			s.Guests[0].Status = "stopped"
+			s.NotJoined = true
+		}, quorum, true, noQuorum + `
+- pve1 has booted, and no guest has started there since` + notReached},
 		{"a warning has only its effects", func(s *cluster.State) {
 			stopOSD(s, 1)
 			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{hot}})

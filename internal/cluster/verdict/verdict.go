@@ -66,7 +66,7 @@ func Of(s cluster.State) Verdict {
 func ownProblems(s cluster.State) []cluster.Problem {
 	all := slices.Concat(serviceProblems(s), quorumProblems(s), shutdownProblems(s), haltProblems(s), hardwareProblems(s), networkProblems(s))
 	if !s.HasQuorum() {
-		return slices.Concat(all, resetProblems(s), unreachedProblems(s), answerProblems(s), cephProblems(s))
+		return slices.Concat(all, notJoinedProblems(s), resetProblems(s), unreachedProblems(s), answerProblems(s), cephProblems(s))
 	}
 	return slices.Concat(all, nodeProblems(s), answerProblems(s), haProblems(s), guestProblems(s), statusProblems(s),
 		cephProblems(s), storageProblems(s), linkProblems(s))
