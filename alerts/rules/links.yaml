@@ -270,7 +270,7 @@ groups:
           severity: warning
           subject: links
         annotations:
-          description: Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.
+          description: Corosync lost its token {{ $value | humanize }} times in 15 minutes. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncTokenLosses.md
           summary: Corosync loses its token again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -266,7 +266,7 @@ groups:
         short: Corosync lost its token repeatedly
         title: 'Corosync loses its token again and again'
         end: corosync no longer loses its token again and again
-        description: 'Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
+        description: 'Corosync lost its token {{ $value | humanize }} times in 15 minutes. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
 
       - alert: CorosyncStarved
         expr: |

@@ -844,7 +844,7 @@ tests:
           - exp_labels: {cluster: a, severity: warning, subject: links}
             exp_annotations:
               summary: 'Corosync loses its token again and again (a)'
-              description: 'Corosync lost its token 2 times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
+              description: 'Corosync lost its token 2 times in 15 minutes. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncTokenLosses.md
 
   - name: quorum is lost for two minutes and returns

@@ -55,6 +55,7 @@ func nodeForms() []form {
 		says(`Corosync hangs on node {N}|The cluster lost {N}, because corosync hangs there`, nodesLack(corosyncRuns)),
 		says(`HA restarts (it|them) when the node is fenced`, guestsAreOfLostNodes, underHA(true)),
 		says(`No guest has started on {N} since its boot`, nodesAreOutside, nodesHaveBooted),
+		says(`{N} has booted, and no guest has started there since`, nodesAreOutside, nodesHaveBooted),
 		says(`{X} stopped guests? without HA cannot start(: {G})?`, countsGuests, guestsAreOff, guestsAreOfLostNodes, underHA(false)),
 		says(`Proxmox VE cannot manage {X} guests?: {G}`, countsGuests, guestsAreOfLostNodes),
 		says(`{X} guests? (has|have) not started since the boot: {G}`, countsGuests, guestsAreOff, guestsAreOfLostNodes),
@@ -116,7 +117,7 @@ func nodeForms() []form {
 			`The link went down (at least )?{X} times in {P}`,
 			`{X}% of the packets to {N} are lost`,
 			`{X} % of the round trips to {N} take longer than {P}`,
-			`Corosync lost its token {X} times in {P}, although no node failed`,
+			`Corosync lost its token {X} times in {P}`,
 			`Corosync waited for {P} in the last {P}`,
 		),
 		advice(
