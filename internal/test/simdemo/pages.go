@@ -93,7 +93,7 @@ func (s *server) messages() []inbox.Message {
 	all := s.cluster.Messages()
 	for i, m := range all {
 		sender := slices.IndexFunc(s.cluster.Nodes(), func(n chaos.DemoNode) bool { return n.Name == m.Node })
-		all[i].Body = strings.ReplaceAll(m.Body, "http://127.0.0.1:9921/", s.addresses.Nodes[sender])
+		all[i].Body = strings.ReplaceAll(s.links.Replace(m.Body), "http://127.0.0.1:9921/", s.addresses.Nodes[sender])
 	}
 	return all
 }
