@@ -16,13 +16,15 @@ func checkOut(t *testing.T, commit string) string {
 	runIn(t, "../../..", fmt.Sprintf(`commit=%q dir=%q
 git archive "$commit" | tar -x -C "$dir"
 
-binding=$dir/internal/ceph/rados
-mkdir "$binding"
-for file in handle.go handle_librados.go; do
-  sed 's/^package ceph$/package rados/' "internal/source/ceph/$file" >"$binding/$file"
-done
-cp internal/test/acceptance/testdata/earlier_rados.go.txt "$binding/conn.go"
-sed -i 's|github.com/ceph/go-ceph/rados|github.com/quorate/quorate/internal/ceph/rados|' "$dir/internal/ceph/rados_cgo.go"
+if [ -d "$dir/internal/ceph" ]; then # later releases have their own binding
+  binding=$dir/internal/ceph/rados
+  mkdir "$binding"
+  for file in handle.go handle_librados.go; do
+    sed 's/^package ceph$/package rados/' "internal/source/ceph/$file" >"$binding/$file"
+  done
+  cp internal/test/acceptance/testdata/earlier_rados.go.txt "$binding/conn.go"
+  sed -i 's|github.com/ceph/go-ceph/rados|github.com/quorate/quorate/internal/ceph/rados|' "$dir/internal/ceph/rados_cgo.go"
+fi
 
 cp go.mod "$dir"
 cat go.sum >>"$dir/go.sum"
@@ -34,7 +36,7 @@ go list -mod=mod -deps ./cmd/quorate >"$0"`, commit, dir))
 
 func TestEarlierReleasesBuild(t *testing.T) {
 	lab.Soak(t)
-	for _, commit := range []string{"e515c1a", "e4aa08b", "8a97bdc"} {
+	for _, commit := range []string{"e515c1a", "e4aa08b", "8a97bdc", "687bd9d4", "24cbb4fb"} {
 		t.Run(commit, func(t *testing.T) {
 			help := runIn(t, checkOut(t, commit), `go run ./cmd/quorate serve --help >"$0" 2>&1`)
 			if !strings.Contains(string(help), "--ceph.config") {

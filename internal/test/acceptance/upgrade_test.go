@@ -29,6 +29,7 @@ func TestLabSystemdUpgrade(t *testing.T) {
 		{"e4aa08b", func(t *testing.T, source string, first booted) { installPackage(t, source, "e4aa08b", first) }},
 		{"8a97bdc", func(t *testing.T, source string, first booted) { installPackage(t, source, "8a97bdc", first) }},
 		{"687bd9d4", func(t *testing.T, source string, first booted) { installPackage(t, source, "687bd9d4", first) }},
+		{"24cbb4fb", func(t *testing.T, source string, first booted) { installPackage(t, source, "0.9.0", first) }},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
 			source := checkOut(t, release.commit)
