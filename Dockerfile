@@ -11,6 +11,9 @@
 #     -v /etc/ceph/ceph.client.quorate.keyring:/etc/ceph/ceph.client.quorate.keyring:ro \
 #     quorate
 # Restart the container after a change of ceph.conf, and after a restart of pve-cluster.
+#
+# This container reads only corosync and Ceph: it has no metrics of HA, guests or migrations. Its librados 16 cannot use a key of the
+# type aes256k. For all metrics, install the Debian package.
 FROM golang:1.26-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends \
       librados-dev libcmap-dev libquorum-dev libvotequorum-dev libcorosync-common-dev \

@@ -3,6 +3,7 @@
 # so do not add a label "node" to the targets.
 # Then check this file: promtool check config prometheus.yml
 # Start Prometheus with --rules.alert.for-grace-period=0s. Otherwise each restart can delay an alert by up to 10 minutes.
+# The flag also applies to your own alerts: after a restart, they wait only for the rest of their "for".
 # To add the cluster to a configuration that you have already, use `quorate bundle prometheus` instead.
 global:
   # At most a minute. With 15 s, the message about a lost node comes within a minute.
