@@ -101,11 +101,9 @@ bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations,
 
 # ---- Pictures
 
-pictures: ## draw the pictures of the status page in docs/pictures
-	@.ci/deps build lab pictures
-	@mkdir -p docs/pictures
-	QUORATE_LAB=required QUORATE_PICTURES=$(CURDIR)/docs/pictures \
-	  $(SELECT) -count=1 -timeout 20m -run '^TestLabPictures$$' ./internal/test/acceptance
+pictures: ## draw the status page of the simulated demo in docs/pictures, and write its message into the README
+	@.ci/deps build pictures
+	QUORATE_PICTURES=$(CURDIR)/docs/pictures $(SELECT) -count=1 -run '^TestPictures$$' ./cmd/quorate-lab/quorate-sim
 
 page-pictures: ## check the layout of the status page in Chromium, and draw it without a lab: make page-pictures TO=DIR
 	@.ci/deps build pictures

@@ -94,7 +94,7 @@ func (c checkout) run(line string, code int, want ...string) string {
 	return string(out)
 }
 
-func (c checkout) get(url string, status int, want ...string) {
+func (c checkout) get(url string, status int, want ...string) string {
 	c.Helper()
 	answer, err := (&http.Client{Timeout: pageLimit}).Get(url)
 	c.must(err)
@@ -105,6 +105,7 @@ func (c checkout) get(url string, status int, want ...string) {
 		c.Errorf("%s: status %d, want %d", url, answer.StatusCode, status)
 	}
 	c.contains(url, string(body), want)
+	return string(body)
 }
 
 func (c checkout) contains(what, text string, want []string) {
@@ -125,16 +126,33 @@ func (c checkout) addressOf(page, printed string) string {
 	return found[1]
 }
 
-// messageOfTheREADME returns the message that the README shows as that of the demo.
-func (c checkout) messageOfTheREADME() string {
+// The README shows a message and some metrics of the demo, in the blocks that begin with these words.
+const (
+	readmeFile   = "../../../README.md"
+	messageStart = "CRITICAL "
+	metricsStart = "pve_cluster_quorum "
+)
+
+func (c checkout) readme() string {
 	c.Helper()
-	readme, err := os.ReadFile("../../../README.md")
+	text, err := os.ReadFile(readmeFile)
 	c.must(err)
-	found := regexp.MustCompile("(?s)```\n(CRITICAL .*?)```").FindSubmatch(readme)
+	return string(text)
+}
+
+// blockOfTheREADME returns the block of code that begins with a text.
+func (c checkout) blockOfTheREADME(first string) string {
+	c.Helper()
+	found := regexp.MustCompile("(?s)```\n(" + first + ".*?)```").FindStringSubmatch(c.readme())
 	if found == nil {
-		c.Fatal("the README shows no message")
+		c.Fatalf("the README has no block that begins with %q", first)
 	}
-	return string(found[1])
+	return found[1]
+}
+
+// start returns the command for a demo that ends with the test.
+func start(flags string) string {
+	return fmt.Sprintf("make demo DEMO_FLAGS='--owner %d %s'", os.Getpid(), flags)
 }
 
 // withoutNumbers replaces the numbers of a message, because its times and its port differ in each run.
@@ -158,9 +176,6 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	testkit.Slow(t)
 	c := newCheckout(t)
 	t.Cleanup(func() { c.run("make demo-down", 0) })
-	start := func(flags string) string {
-		return fmt.Sprintf("make demo DEMO_FLAGS='--owner %d %s'", os.Getpid(), flags)
-	}
 
 	c.run("make test-all", 2, "need root")
 	c.run("mkdir -m 700 state && : >state/demo.sock", 0) // as after a killed demo
@@ -189,12 +204,15 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	}
 	c.run(tour[0], exitProblem, "pve3 is offline", "alert NodeDown", first+"runbooks/NodeDown")
 	message := c.run(tour[1], 0, "CRITICAL Node pve3 is down", "First step:")
-	if !strings.Contains(message, first+"runbooks/") && !strings.Contains(message, second+"runbooks/") {
-		t.Errorf("the message has no link to a page of the demo:\n%s", message)
+	for _, link := range regexp.MustCompile(`http://[^/]+/`).FindAllString(message, -1) {
+		if link != first && link != second {
+			t.Errorf("%s is no page of the demo:\n%s", link, message)
+		}
 	}
-	c.contains("the message", withoutNumbers(message), []string{withoutNumbers(c.messageOfTheREADME())})
+	c.contains("the message", withoutNumbers(message), []string{withoutNumbers(c.blockOfTheREADME(messageStart))})
 	c.run(tour[2], 0, "vm:110 (erp) migrates from pve1 to pve2")
 	c.get(second, http.StatusOK, "vm:110 (erp) from pve1 to pve2")
+	c.get(first+"metrics", http.StatusOK, strings.SplitAfter(c.blockOfTheREADME(metricsStart), "\n")...)
 	c.run(tour[3], 0)
 	c.run("bin/quorate-lab status", 0, "node-down 3", "osd-down 0")
 	c.run("bin/quorate-lab fault host-down 1", exitError, "already killed osd.0")

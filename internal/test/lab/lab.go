@@ -58,7 +58,6 @@ type Options struct {
 	PVE        bool   // add a simulated Proxmox VE: API, /etc/pve, guests, HA
 	PVEVersion string // "8.4" or "9.2"; empty: "9.2"
 	Pager      bool   // the simulated nodes show a pager, whose ports StartPaging serves
-	BackedUp   bool   // the task logs have the last run of the nightly backup job
 	PVESSH     bool   // nodes of the simulated Proxmox VE have SSH servers, for the commands of quorate
 	// Operable lets the commands of quorate act on the real daemons: Ceph, the firewall, OSDs, power, and units of systemd. It
 	// needs PVESSH.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -95,36 +94,7 @@ func populate(c *pvesim.Cluster, o Options) error {
 		}
 	}
 	c.AddBackupJob("backup-nightly", "02:30", "backup", true, saved...)
-	if o.BackedUp {
-		addNightlyBackups(c, o.guests())
-	}
 	return nil
-}
-
-// addNightlyBackups adds a good backup task for each guest of the nightly job, at its last run that is over.
-func addNightlyBackups(c *pvesim.Cluster, guests []demoGuest) {
-	const duration = 2 * time.Minute // of each task
-	now := c.Now().Local()
-	start := time.Date(now.Year(), now.Month(), now.Day(), 2, 30, 0, 0, time.Local)
-	if now.Sub(start) < time.Duration(len(guests))*duration {
-		start = start.AddDate(0, 0, -1)
-	}
-
-	for _, g := range guests {
-		if !g.backup {
-			continue
-		}
-
-		kind := "qemu"
-		if g.Container {
-			kind = "lxc"
-		}
-		c.AddTask(1+(g.Node-1)%c.Size(), "vzdump", strconv.Itoa(g.VMID), "root@pam", "OK", now.Sub(start), duration,
-			fmt.Sprintf("INFO: starting new backup job: vzdump %d --storage backup", g.VMID),
-			fmt.Sprintf("INFO: Starting Backup of VM %d (%s)", g.VMID, kind),
-			fmt.Sprintf("INFO: Finished Backup of VM %d (00:02:00)", g.VMID))
-		start = start.Add(duration)
-	}
 }
 
 func (g demoGuest) add(c *pvesim.Cluster, nodes int, storage string) error {
