@@ -13,7 +13,7 @@ func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(b), "### Steps\n")
+	_, table, _ := strings.Cut(string(b), "## Steps\n")
 	all := All(&Env{Spec: &spec.Cluster{}})
 	for _, s := range all {
 		if !strings.Contains(table, "`"+string(s.Name)+"`") {
