@@ -2,14 +2,11 @@ package bundle
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strconv"
 	"strings"
 
@@ -18,17 +15,13 @@ import (
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
-	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/packaging"
 )
 
 // SettingsFile is the file of a bundle that keeps its Settings for the next run.
 const SettingsFile = "settings.yaml"
 
-const (
-	settingsVersion = 2
-	exporterPort    = "9921"
-)
+const exporterPort = "9921"
 
 var (
 	clusterName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
@@ -171,57 +164,6 @@ func validTarget(target string) bool {
 		return address.Zone() == ""
 	}
 	return hostName.MatchString(host)
-}
-
-type storedSettings struct {
-	Version  int `yaml:"version"`
-	Settings `yaml:",inline"`
-}
-
-// ReadSettings returns the settings of the bundle in dir, or the zero value if it has none.
-func ReadSettings(dir string) (Settings, error) {
-	file := filepath.Join(dir, SettingsFile)
-	text, err := textfile.ReadText(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return Settings{}, nil
-	}
-	if err != nil {
-		return Settings{}, err
-	}
-
-	var stored storedSettings
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	err = d.Decode(&stored)
-	if stored.Version > settingsVersion {
-		return Settings{}, fmt.Errorf("%s is from a newer version of Quorate: use that version", file)
-	}
-	if err == nil {
-		err = stored.Validate()
-	}
-	if err != nil {
-		return Settings{}, fmt.Errorf("%s: %w (correct the file, or remove it and give all flags again)", file, err)
-	}
-
-	if stored.Version <= 1 && stored.ChooseNames {
-		stored.PrefixAllInKubernetes = true
-	}
-	stored.Stored = true
-	return stored.Settings, nil
-}
-
-// Write stores the settings in dir. If the file already has the same settings, it is not rewritten, so the user's comments stay.
-func (s Settings) Write(dir string) error {
-	if old, err := ReadSettings(dir); err == nil && old.Stored && reflect.DeepEqual(old, s) {
-		return nil
-	}
-
-	s.PrefixAllInKubernetes = s.PrefixAllInKubernetes && s.ChooseNames // it has no effect once the names are chosen
-	text, err := marshal("# The settings of `quorate bundle write`. Run it again after you change this file.\n", storedSettings{settingsVersion, s})
-	if err != nil {
-		return err
-	}
-	return packaging.ReplaceFile(filepath.Join(dir, SettingsFile), text, 0o644)
 }
 
 // IsNew reports whether dir has no bundle yet. A bundle of an early release has no SettingsFile, and is recognised by its file of
