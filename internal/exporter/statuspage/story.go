@@ -2,7 +2,6 @@ package statuspage
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"time"
@@ -25,7 +24,7 @@ func (p *storyPage) Prepare(query url.Values) (string, func(context.Context) htt
 
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			_ = json.NewEncoder(w).Encode(verdict.StoryOf(state, client.AlertOfStory(query))) // w is a buffer, so the write cannot fail
+			_ = client.WriteStory(w, verdict.StoryOf(state, client.AlertOfStory(query))) // w is a buffer, so the write cannot fail
 		})
 	}, nil
 }

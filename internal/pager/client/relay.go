@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"syscall"
@@ -31,9 +33,40 @@ func (p Pager) SentMessages(ctx context.Context) ([]collector.PagerMessage, erro
 	return relayList[collector.PagerMessage](ctx, p, r)
 }
 
+// relayFileFormat is the version of a relayFile. Increase it only if an older exporter would misread the JSON.
+const relayFileFormat = 1
+
+// A relayFile is an entry of the list at collector.PagerFilesPath. The version is in each entry, because the exporter of
+// 0.9.0 reads only a plain list.
+type relayFile struct {
+	Format int `json:"format"` // 0.9.0 sends format 1 without this key
+	collector.PagerFile
+}
+
+// WriteRelayFiles writes the answer that RelayFiles reads.
+func WriteRelayFiles(w io.Writer, files []collector.PagerFile) error {
+	entries := []relayFile{}
+	for _, f := range files {
+		entries = append(entries, relayFile{relayFileFormat, f})
+	}
+	return json.NewEncoder(w).Encode(entries)
+}
+
 // RelayFiles returns the state of the relay's files. The list is empty if no relay runs, or if the relay is too old to list them.
 func (p Pager) RelayFiles(ctx context.Context) ([]collector.PagerFile, error) {
-	return relayList[collector.PagerFile](ctx, p, request{path: collector.PagerFilesPath})
+	entries, err := relayList[relayFile](ctx, p, request{path: collector.PagerFilesPath})
+	if err != nil {
+		return nil, err
+	}
+
+	var files []collector.PagerFile
+	for _, e := range entries {
+		if e.Format > relayFileFormat {
+			return nil, errors.New("the relay is from a newer version of Quorate: finish the upgrade with `quorate setup`")
+		}
+		files = append(files, e.PagerFile)
+	}
+	return files, nil
 }
 
 // relayList requests a list from the relay. A refused connection and status 404 are not errors, and give an empty list.

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,6 +21,20 @@ const StoryPath = "/story"
 
 // maxStory limits the size of a story, in bytes.
 const maxStory = 1 << 20
+
+// storyFormat is the version of a storyAnswer. Increase it only if an older relay would misread the JSON.
+const storyFormat = 1
+
+// A storyAnswer is the JSON at StoryPath.
+type storyAnswer struct {
+	Format int `json:"format"` // 0.9.0 sends format 1 without this key
+	verdict.Story
+}
+
+// WriteStory writes the answer that ReadStory reads.
+func WriteStory(w io.Writer, story verdict.Story) error {
+	return json.NewEncoder(w).Encode(storyAnswer{storyFormat, story})
+}
 
 // ReadStory asks the exporter at a base URL for the problems to list in a message about the alert with these labels. Without labels, it
 // asks for the problems that remain after the end of a critical alert.
@@ -42,11 +57,15 @@ func ReadStory(ctx context.Context, c *http.Client, exporter string, labels map[
 		return verdict.Story{}, fmt.Errorf("the exporter answers %s", answer.Status)
 	}
 
-	var story verdict.Story
-	if err := json.NewDecoder(io.LimitReader(answer.Body, maxStory)).Decode(&story); err != nil {
+	var decoded storyAnswer
+	err = json.NewDecoder(io.LimitReader(answer.Body, maxStory)).Decode(&decoded)
+	if decoded.Format > storyFormat {
+		return verdict.Story{}, errors.New("the exporter is from a newer version of Quorate: finish the upgrade with `quorate setup`")
+	}
+	if err != nil {
 		return verdict.Story{}, fmt.Errorf("the answer of the exporter: %w", err)
 	}
-	return story, nil
+	return decoded.Story, nil
 }
 
 // AlertOfStory returns the alert whose labels are the query parameters of a request for StoryPath.
