@@ -59,6 +59,16 @@ func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) 
 		}
 		expect(t, w, monitoringWith(steps.Flags{}), engine.ExitOK, "Nothing to change")
 	}
+
+	pending := m.Token.SecretOut + ".pending"
+	must(t, w.Files.Write(pending, []byte(`{"version":2,"rights":"all"}`), 0o600))
+	refused(t, w, monitoringWith(steps.Flags{}), "is from a newer version of Quorate")
+
+	must(t, w.Files.Write(pending, []byte(`{"privsep":true,"comment":"from 0.9.0","expire":0,"rights":null}`), 0o600))
+	expect(t, w, monitoringWith(steps.Flags{}), engine.ExitOK)
+	if token, err := pve.Read[pve.Token](t.Context(), api, path); err != nil || token.Comment != "from 0.9.0" {
+		t.Errorf("after a file without a version, the token is %+v: %v", token, err)
+	}
 }
 
 func TestARunForSomeNodesKeepsTheTokenOfTheOthersValid(t *testing.T) {

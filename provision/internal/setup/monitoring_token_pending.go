@@ -13,10 +13,18 @@ import (
 )
 
 // pendingTokenPath returns the path of a file that exists only while the token is being created or replaced. If a later run finds it, the
-// secret may be lost, so that run replaces the token. The file has newTokenMarker, or the tokenSettings of the old token as JSON.
+// secret may be lost, so that run replaces the token. The file has newTokenMarker, or a pendingToken as JSON.
 func pendingTokenPath(e *op.Env) string { return e.TokenFile() + ".pending" }
 
 const newTokenMarker = "the API token is being created\n"
+
+const pendingTokenVersion = 1
+
+// A pendingToken is the stored form of the settings of a token that is being replaced.
+type pendingToken struct {
+	Version int `json:"version"` // 0.9.0 wrote version 1 without this key
+	tokenSettings
+}
 
 // tokenSettings are what a token keeps when it gets a new secret.
 type tokenSettings struct {
@@ -59,15 +67,19 @@ func readPendingToken(o *op.Op) (*tokenSettings, error) {
 		return nil, err
 	}
 
-	var s tokenSettings
-	if err := json.Unmarshal([]byte(text), &s); err != nil {
+	var stored pendingToken
+	err = json.Unmarshal([]byte(text), &stored)
+	if stored.Version > pendingTokenVersion {
+		return nil, fmt.Errorf("%s is from a newer version of Quorate: use that version to finish the replacement of the token", path)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w): remove it, run this again with --rotate-token, and check the rights of the token", path, err)
 	}
-	return &s, nil
+	return &stored.tokenSettings, nil
 }
 
 func writePendingToken(o *op.Op, s tokenSettings) error {
-	text, err := json.Marshal(s)
+	text, err := json.Marshal(pendingToken{pendingTokenVersion, s})
 	if err != nil {
 		return err
 	}
