@@ -16,14 +16,18 @@ import (
 
 // ExporterProcess returns a command that shows the command line of the exporter on the node. It exits with 1 if the exporter does not run.
 //
-// Only the main process of quorate.service counts, because any user and any container can give a process the exporter's name. While the
-// service starts or stops, its port can belong to another program. Without a main process, systemd prints 0, which /proc does not have.
+// Any user and any container can give a process the exporter's name, so the name alone does not count. The exporter is the main
+// process of quorate.service. While the service starts or stops, its port can belong to another program. Without a main process,
+// systemd prints 0, which /proc does not have. The exporter is then one that root has started in the node's network namespace, by
+// hand or in a container.
 //
-// If the service does not run, the output has the IDs of other processes with the exporter's name in the node's network namespace.
+// With exit code 1, the output has the IDs of the processes of other users that have the exporter's name.
 func ExporterProcess() Command {
-	const script = `pid=$(systemctl show --property=MainPID --value quorate.service) || exit 2; ` +
-		`test -d "/proc/${pid:-0}" || { pgrep --ns $$ --nslist net --full "^([^ ]*/)?quorate serve" 2>/dev/null; exit 1; }; ` +
-		`case $(systemctl is-active quorate.service) in activating|deactivating) exit 1;; esac; ` +
+	script := `pid=$(systemctl show --property=MainPID --value quorate.service) || exit 2; ` +
+		`named() { pgrep --ns $$ --nslist net "$@" --full "^[^ ]*quorate serve" 2>/dev/null; }; ` +
+		`if test -d "/proc/${pid:-0}"; ` +
+		`then case $(systemctl is-active quorate.service) in activating|deactivating) exit 1;; esac; ` +
+		`else pid=$(named --oldest --uid ` + strconv.Itoa(secure.ExporterID) + `) || { named; exit 1; }; fi; ` +
 		`tr "\0" " " <"/proc/$pid/cmdline"`
 	return Query("sh", "-c", script, "find-exporter")
 }

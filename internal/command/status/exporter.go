@@ -28,13 +28,8 @@ const collectorOff = "returned error: 400"
 func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
 	process, err := shell.Run(ctx, nodes.ExporterProcess())
 	noSuchProcess := nodes.ExitedWith(err, 1) && strings.TrimSpace(nodes.Stderr(err)) == ""
-	if noSuchProcess && process.Stdout != "" { // that process is not trusted, but it can know of a fault
-		const why = "an exporter runs outside of quorate.service, and is not asked"
-		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: why})
-		return
-	}
 	if noSuchProcess {
-		n.readWhyNoExporter(ctx, shell, node)
+		n.readWhyNoExporter(ctx, shell, node, process.Stdout != "")
 		return
 	}
 	if err != nil {
@@ -118,8 +113,8 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 }
 
 // readWhyNoExporter handles a node without an exporter process. If the systemd unit is enabled, the exporter should run, which is a
-// problem. Otherwise the exporter counts as not installed.
-func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, node string) {
+// problem. Otherwise the exporter counts as not installed, unless a process of another user than root has its name.
+func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, node string, runsAsOtherUser bool) {
 	const unit = "quorate"
 	units, err := nodes.ReadUnits(ctx, shell, unit)
 	switch {
@@ -127,6 +122,8 @@ func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, n
 		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
 	case units[unit].Enabled:
 		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: "the exporter does not run"})
+	case runsAsOtherUser:
+		n.skip(fmt.Sprintf("%s of %s: the exporter was not started by root; start it as root, or run `quorate setup`", exporterFacts, node))
 	default:
 		n.noExporter = true
 	}

@@ -20,7 +20,17 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 	}{
 		{name: "other nodes have none", healthy: true, want: "halted VMs of pve1, pve3: `quorate setup` installs"},
 		{name: "it has crashed", rule: pvesim.Rule{Command: "find-exporter", Status: 1}, want: "halted VMs of pve2: the exporter does not run"},
-		{name: "it was started by hand", rule: pvesim.Rule{Command: "find-exporter", Status: 1, Body: "4711\n"}, want: "of pve1: an exporter runs outside"},
+		{
+			name:    "another user has started one",
+			rule:    pvesim.Rule{Node: 1, Command: "find-exporter", Status: 1, Body: "4711\n"},
+			healthy: true,
+			want:    "of pve1: the exporter was not started by root",
+		},
+		{
+			name: "it has crashed, and another process has its name",
+			rule: pvesim.Rule{Command: "find-exporter", Status: 1, Body: "4711\n"},
+			want: "of pve2: the exporter does not run",
+		},
 		{name: "it hangs", rule: pvesim.Rule{Command: "=disk", Status: curlTimedOut}, want: "? unknown: the disks of pve2: the collector disk does not answer"},
 		{name: "a collector fails", answer: failing, want: "? unknown: the local pools of pve2: the collector pools fails"},
 		{name: "it sends something else", answer: "<html>\n", want: "? unknown: the halted VMs of pve2: the collector migration sends no valid metrics"},

@@ -2,6 +2,7 @@ package status
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -16,10 +18,17 @@ import (
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/secure"
 )
 
 // startNamedProcess starts a server, and a process whose name is that of an exporter with the address of this server.
 func startNamedProcess(t *testing.T, h http.HandlerFunc) (pid int) {
+	t.Helper()
+	return startNamedProcessAs(t, nil, h)
+}
+
+// startNamedProcessAs is startNamedProcess for a process of another user.
+func startNamedProcessAs(t *testing.T, user *syscall.Credential, h http.HandlerFunc) (pid int) {
 	t.Helper()
 	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
 		t.Skip(err)
@@ -32,7 +41,12 @@ func startNamedProcess(t *testing.T, h http.HandlerFunc) (pid int) {
 
 	process := exec.CommandContext(t.Context(), "sleep", "600")
 	process.Args[0] = "quorate serve --web.listen-address=" + server.Listener.Addr().String()
-	if err := process.Start(); err != nil {
+	process.SysProcAttr = &syscall.SysProcAttr{Credential: user}
+	err := process.Start()
+	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EINVAL) {
+		t.Skip("cannot change the user: ", err)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = process.Wait() })
@@ -46,7 +60,7 @@ func readWithService(t *testing.T, state string, pid int) (*Report, error) {
 	return ReadLocal(t.Context(), LocalNode{Members: pve.Members{Node: "pve1"}, Shell: runner.LocalShell{Node: "pve1"}, Now: time.Now})
 }
 
-// fakeService installs a systemctl that reports this state of quorate.service.
+// fakeService installs a systemctl that reports this state of quorate.service, and limits pgrep to the processes of this test.
 func fakeService(t *testing.T, state string, pid int) {
 	t.Helper()
 	dir := t.TempDir()
@@ -54,24 +68,38 @@ func fakeService(t *testing.T, state string, pid int) {
 	if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
+	if pgrep, err := exec.LookPath("pgrep"); err == nil {
+		script = fmt.Sprintf("#!/bin/sh\nexec '%s' --parent %d \"$@\"\n", pgrep, os.Getpid())
+		if err := os.WriteFile(filepath.Join(dir, "pgrep"), []byte(script), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
 
-func TestAnExporterOutsideOfTheServiceGivesNoAllClear(t *testing.T) {
+func TestAnExporterThatRootHasStartedByHandIsRead(t *testing.T) {
 	if _, err := exec.LookPath("pgrep"); err != nil {
 		t.Skip(err)
 	}
 	startNamedProcess(t, func(http.ResponseWriter, *http.Request) { t.Error("a process was asked because of its name") })
+	user := &syscall.Credential{Uid: secure.ExporterID, Gid: secure.ExporterID}
+	pid := startNamedProcessAs(t, user, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, `quorate_root_filesystem_failed{node="pve1"} 1`)
+	})
+	if _, err := os.Stat(fmt.Sprintf("/proc/%d/ns/net", pid)); err != nil {
+		t.Skip("pgrep needs CAP_SYS_PTRACE: ", err)
+	}
 	fakeService(t, "inactive", 0)
 
 	var n nodeReport
 	n.readExporter(t.Context(), runner.LocalShell{Node: "pve1"}, "pve1")
-	if len(n.blind) != 1 || !strings.Contains(n.blind[0].Why, "outside of quorate.service") {
-		t.Errorf("the unknown values are %v", n.blind)
+	if len(n.blind) > 0 || len(n.failedRoots) != 1 {
+		t.Errorf("unknown: %v; not read: %v; failed root file systems: %v", n.blind, n.notRead, n.failedRoots)
 	}
 }
 
-func TestOnlyTheProcessOfTheServiceIsTheExporter(t *testing.T) {
+func TestTheNameOfAProcessDoesNotMakeItTheExporter(t *testing.T) {
 	startNamedProcess(t, func(http.ResponseWriter, *http.Request) { t.Error("a process was asked because of its name") })
 	pid := startNamedProcess(t, func(w http.ResponseWriter, _ *http.Request) {
 		down := nodestatus.Problem{Problem: cluster.Problem{Code: cluster.NodeDown, Severity: cluster.Critical, Text: "pve3 is offline"}}

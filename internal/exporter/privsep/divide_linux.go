@@ -11,11 +11,9 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
-)
 
-// unusedID is the user and group ID of the web process. No account has this ID. So no other service runs as the same user, which would give
-// it access to the process. It is in a range that systemd lists as unused; its bytes are the letters "quor".
-const unusedID = 0x71756f72
+	"github.com/quorate/quorate/internal/secure"
+)
 
 const nobody = 65534 // the ID of the user nobody on every Linux
 
@@ -59,9 +57,9 @@ func execUnprivileged(web *os.File, flag string) error {
 		return fmt.Errorf("keep the socket: %w", err)
 	}
 
-	err := setIDs(unusedID)
+	err := setIDs(secure.ExporterID)
 	if errors.Is(err, syscall.EINVAL) {
-		err = setIDs(nobody) // a container's user namespace usually does not map unusedID
+		err = setIDs(nobody) // a container's user namespace usually does not map that ID
 	}
 	if err != nil {
 		return fmt.Errorf("drop root privileges (give the exporter CAP_SETUID and CAP_SETGID, or run it as another user): %w", err)
