@@ -48,6 +48,10 @@ type Report struct {
 	Unused pve.Accepted `json:"unusedAcceptances,omitempty"`
 	// Mistakes lists the lines in the file of accepted risks that can never match a finding, each with the reason.
 	Mistakes []string `json:"acceptanceMistakes,omitempty"`
+
+	// OldSnapshots begins with the oldest. Many are kept on purpose, so neither they nor SnapshotsNotRead fail the audit.
+	OldSnapshots     []OldSnapshot `json:"oldSnapshots,omitempty"`
+	SnapshotsNotRead string        `json:"snapshotsNotRead,omitempty"` // why OldSnapshots is unknown
 }
 
 // Open counts the findings that are not accepted.
@@ -121,7 +125,13 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 		r.markAccepted(s.Failover.Accepted)
 		r.checkAcceptances(s)
 	}
-	return r, ctx.Err()
+	if err := ctx.Err(); err != nil {
+		return r, err
+	}
+
+	// This is last, so that it cannot use up the time of a check.
+	r.listOldSnapshots(ctx, c.Nodes.Shell(s.Reader), s.Guests)
+	return r, nil
 }
 
 // checkAcceptances reports the stored acceptances that can never match a finding, such as one with a misspelled risk. This does not depend
@@ -275,6 +285,7 @@ func (r *Report) Text() string {
 	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Accepted && canAccept(f.Name) }) {
 		b.WriteString("\nIf a risk is wanted, accept it with `quorate accept NAME [SUBJECT]`.\n")
 	}
+	r.writeOldSnapshots(&b)
 	return b.String()
 }
 

@@ -42,12 +42,14 @@ func commands() []command {
 		{`ln -sf (\S+) (\S+)`, do(func(s *shell) { s.writeFile(s.args[2], "link", s.args[1]) })},
 		{`rm -f (.+)`, do(removeFiles)},
 		{`rm -rf (\S*quorate\S*(?: \S*quorate\S*)*)`, do(removeTrees)},
+		{`sh -c rmdir .* remove-empty .+`, do(func(*shell) {})}, // a simulated directory exists only while it has files
 		{`tar --create --gzip --ignore-failed-read --directory=/ (.+)`, packFiles},
 		{`bash -c if test -e .* (\S+)`, testFile},
 		{`bash -c for p in .* exist (.+)`, pathsExist},
 		{`bash -c shopt .* usb-ids (.+)`, usbIDs},
 		{`find /etc/pve/ -ignore_readdir_race -type f -not -name \.\* -size \+3c -printf %P\\0`, findClusterFiles},
 		{`grep -RhsE .+`, grepFiles},
+		{`grep -rE --include=\*\.conf (\S+) /etc/pve/nodes`, grepGuestFiles},
 		{`(/\S+) --version`, programVersion},
 
 		// Locks of the whole cluster.

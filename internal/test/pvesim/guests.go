@@ -39,9 +39,11 @@ type guestConf struct {
 	version int
 	conf    map[string]string
 	pending map[string]string // changes that wait for the next start; never changed in place
-	cpu     float64
-	disk    int64
-	used    int64 // memory; 0: half
+
+	snapshots string // their sections in the configuration file
+	cpu       float64
+	disk      int64
+	used      int64 // memory; 0: half
 }
 
 // process is that of a running guest.
@@ -79,6 +81,7 @@ func (g *guestConf) text() string {
 	if len(g.pending) > 0 {
 		text += "\n[PENDING]\n" + settingLines("%s: %s\n", g.pending)
 	}
+	text += g.snapshots
 	return text
 }
 
