@@ -119,6 +119,12 @@ func RemoveFile(paths ...string) Command { return Change(append([]string{"rm", "
 // RemoveTree returns a command that removes directories with their content. A missing directory is no error.
 func RemoveTree(paths ...string) Command { return Change(append([]string{"rm", "-rf"}, paths...)...) }
 
+// RemoveEmptyDirs returns a command that removes directories in the given order. It skips each one that it cannot remove,
+// such as one that is missing, has content, or is a link or a mount point.
+func RemoveEmptyDirs(paths ...string) Command {
+	return Change(append([]string{"sh", "-c", `rmdir -- "$@" 2>/dev/null || true`, "remove-empty"}, paths...)...)
+}
+
 // DebVersion returns a command that shows the version of the package in a .deb file.
 func DebVersion(path string) Command { return Query("dpkg-deb", "-f", path, "Version") }
 

@@ -41,6 +41,9 @@ const (
 	unitPath     = "/etc/systemd/system/quorate.service"
 	dropInPath   = "/etc/systemd/system/quorate.service.d/cluster.conf"
 
+	programUpload    = programPath + ".new"        // renamed to programPath once it is complete
+	exporterStateDir = "/var/lib/quorate-exporter" // the StateDirectory of the unit
+
 	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation. So if packagePath exists, the
 	// package was installed by quorate and not by hand.
 	packageUpload = "/var/cache/quorate/upload/quorate.deb"

@@ -186,21 +186,20 @@ func prepareFile(o *op.Op, node string, f nodeFile) ([]nodes.Command, error) {
 		}
 		return []nodes.Command{nodes.InstallDeb(packageUpload), nodes.Change("mv", "-f", packageUpload, packagePath)}, nil
 	case f.path == programPath:
-		const newProgram = programPath + ".new"
 		o.Report.Progress(node, fmt.Sprintf("copying quorate, %d MiB", len(f.data)>>20))
-		if err := o.Run(node, nodes.WriteFile(newProgram, f.mode, f.data)); err != nil {
+		if err := o.Run(node, nodes.WriteFile(programUpload, f.mode, f.data)); err != nil {
 			return nil, err
 		}
 
 		// Try the new program first, so that the old one stays if the new one does not run on this node.
-		err := o.Run(node, nodes.Query(newProgram, "--version"))
+		err := o.Run(node, nodes.Query(programUpload, "--version"))
 		if op.CommandFailed(err) {
 			err = op.Advise(err, node, "use a quorate that was built on Debian 12, or set spec.monitoring.exporter.package to a .deb file")
 		}
 		if err != nil {
 			return nil, err
 		}
-		return []nodes.Command{nodes.Change("mv", "-f", newProgram, programPath)}, nil
+		return []nodes.Command{nodes.Change("mv", "-f", programUpload, programPath)}, nil
 	}
 	return []nodes.Command{nodes.WriteFile(f.path, f.mode, f.data)}, nil
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -37,6 +38,7 @@ func planTimerAndExporterRemoval(o *op.Op, node string) ([]engine.Change, error)
 func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, removed []string, err error) {
 	keyring := o.Want().Monitoring.Cephx.Keyring
 	paths := append([]string{unitPath, dropInPath, programPath, exporterTokenPath, keyring, packagePath}, secure.Paths()...)
+	paths = append(paths, packageUpload, programUpload) // left by an installation that has failed
 	found, err := o.Existing(node, paths...)
 	if err != nil {
 		return nil, nil, err
@@ -83,8 +85,29 @@ func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, remove
 		commands = append(commands, nodes.PurgePackage(exporterUnit))
 		removed = []string{nodes.PackagedProgram}
 	}
-	commands = append(commands, nodes.RemoveFile(files...), nodes.Change("systemctl", "daemon-reload"))
+	if unit != "" && !hasPackage { // a package removes the state when it is purged
+		commands = append(commands, nodes.RemoveTree(exporterStateDir))
+	}
+	commands = append(commands,
+		nodes.RemoveFile(files...),
+		nodes.RemoveEmptyDirs(installedDirs()...),
+		nodes.Change("systemctl", "daemon-reload"),
+	)
+
 	text := "the exporter (" + strings.Join(files, ", ") + ")"
 	c := o.Remove(node, "exporter", text, func(o *op.Op) error { return o.Run(node, commands...) })
 	return []engine.Change{c}, append(removed, files...), nil
+}
+
+// installedDirs returns the directories that Quorate creates on a node, each before its parent. They can also contain
+// files of the user, such as another drop-in.
+func installedDirs() []string {
+	return []string{
+		path.Dir(dropInPath),
+		path.Dir(packageUpload),
+		path.Dir(packagePath),
+		secure.Dir,
+		path.Dir(exporterTokenPath),
+		"/var/lib/quorate", // created by operations
+	}
 }
