@@ -75,7 +75,8 @@ type Sources struct {
 	Faults     *faults.Tracker
 
 	Certificate   func(context.Context) (CertificateState, error)
-	FailedBackups func() *watch.FailedBackups // returns nil while they are unknown
+	RebootPending func(context.Context) (pending, known bool, err error) // read only if Updates is set
+	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
 }
 
 // Specs returns all collectors, in the order of docs/reference/metrics.md.

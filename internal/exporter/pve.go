@@ -111,6 +111,7 @@ func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[p
 	}
 	if on("updates") {
 		s.Updates = updatesReader(updatesFile, packagesFile)
+		s.RebootPending = rebootReader()
 	}
 
 	if on("schedules") {

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"time"
 
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/boot/kernels"
 )
 
 const (
@@ -16,26 +18,39 @@ const (
 	updatesFile = "/var/lib/pve-manager/pkgupdates"
 	// packagesFile changes whenever a package is installed or removed.
 	packagesFile = "/var/lib/dpkg/status"
+	// maxUpdatesAge is the age up to which updatesFile counts. Proxmox VE keeps the old file if `apt-get update` fails,
+	// for example with an enterprise repository and no subscription.
+	maxUpdatesAge = 3 * 24 * time.Hour
 )
 
-// updatesReader returns a function that calls countUpdates. The function returns when its context ends, even if the system disk hangs.
+// updatesReader returns a function that calls countUpdates.
 func updatesReader(updates, packages string) func(context.Context) (int, bool, error) {
-	type count struct {
-		n     int
+	return systemDiskReader("the list of updates", func() (int, bool, error) { return countUpdates(updates, packages) })
+}
+
+// rebootReader returns a function that reports whether a reboot of this node is pending.
+func rebootReader() func(context.Context) (bool, bool, error) {
+	return systemDiskReader("the list of kernels", func() (bool, bool, error) { return kernels.RebootPending("/") })
+}
+
+// systemDiskReader returns a function that calls read. It returns when its context ends, even if the system disk hangs.
+func systemDiskReader[T any](what string, read func() (value T, known bool, err error)) func(context.Context) (T, bool, error) {
+	type result struct {
+		value T
 		known bool
 	}
-	calls := source.NewFlight[count](source.NewStats("the list of updates", nil), 0)
-	return func(ctx context.Context) (int, bool, error) {
-		c, err := calls.Do(ctx, func() (count, error) {
-			n, known, err := countUpdates(updates, packages)
-			return count{n, known}, err
+	calls := source.NewFlight[result](source.NewStats(what, nil), 0)
+	return func(ctx context.Context) (T, bool, error) {
+		r, err := calls.Do(ctx, func() (result, error) {
+			value, known, err := read()
+			return result{value, known}, err
 		})
-		return c.n, c.known, err
+		return r.value, r.known, err
 	}
 }
 
-// countUpdates returns the number of packages with an update. known is false if the list of updates does not exist, or if it is outdated
-// because packages were installed or removed after it was written.
+// countUpdates returns the number of packages with an update. known is false if the list of updates does not exist, if it is too old,
+// or if packages were installed or removed after it was written.
 func countUpdates(updates, packages string) (n int, known bool, err error) {
 	list, err := os.Stat(updates)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -48,7 +63,7 @@ func countUpdates(updates, packages string) (n int, known bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
-	if installed.ModTime().After(list.ModTime()) {
+	if installed.ModTime().After(list.ModTime()) || time.Since(list.ModTime()) > maxUpdatesAge {
 		return 0, false, nil
 	}
 

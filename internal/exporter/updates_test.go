@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestUpdatesAreUnknownAfterAnUpgrade(t *testing.T) {
+func TestUpdatesAreUnknownIfTheirListIsOutdated(t *testing.T) {
 	dir := t.TempDir()
 	updates, packages := filepath.Join(dir, "pkgupdates"), filepath.Join(dir, "status")
 	checked := time.Now().Add(-time.Hour)
@@ -26,8 +26,12 @@ func TestUpdatesAreUnknownAfterAnUpgrade(t *testing.T) {
 			t.Errorf("%s: %d, %v, %v; want %d, %v", what, got, is, err, n, known)
 		}
 	}
-	write(packages, "", checked.Add(-time.Hour))
+	write(packages, "", checked.Add(-100*time.Hour))
 	expect("never checked", 0, false)
+	write(updates, `[]`, checked.Add(-72*time.Hour))
+	expect("the check has failed for three days", 0, false)
+	write(updates, `[]`, checked.Add(-48*time.Hour))
+	expect("the check has failed once", 0, true)
 	write(updates, `[{"Package":"pve-manager"},{"Package":"ceph-osd"}]`, checked)
 	expect("checked", 2, true)
 	write(packages, "", checked.Add(time.Minute))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/source/boot/kernels"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -34,7 +35,7 @@ func TestOnlyConfirmedRebootsHappen(t *testing.T) {
 
 func TestPlanOfAPinnedKernelHasNoReboot(t *testing.T) {
 	l := newRollingLab(t, pvesim.V92)
-	l.Fake.RunCommand(2, "install -D -m 0644 /dev/stdin "+pinFile, "6.14.8-2-pve\n")
+	l.Fake.RunCommand(2, "install -D -m 0644 /dev/stdin "+kernels.PinFile, "6.14.8-2-pve\n")
 	plan, err := Plan(t.Context(), l.Cluster, Update{})
 	if err != nil {
 		t.Fatal(err)

@@ -3,13 +3,12 @@ package rolling
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/source/boot/kernels"
 )
 
 // A Package is a Debian package that apt would install or update.
@@ -34,9 +33,6 @@ type Host struct {
 // current boot ID differs, the node has rebooted since.
 const startedFile = "/var/lib/quorate/rolling-update"
 
-// pinFile contains the kernel that proxmox-boot-tool has pinned.
-const pinFile = "/etc/kernel/proxmox-boot-pin"
-
 // readHost reads the pending updates and the kernels of a node over SSH. It changes nothing there.
 func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, err error) {
 	var upgrade, boot, pinned string
@@ -47,8 +43,8 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 	}{
 		{into: &upgrade, command: nodes.Query("apt-get", "--simulate", "dist-upgrade")},
 		{into: &h.Kernel, command: nodes.Query("uname", "-r")},
-		{into: &boot, command: nodes.Query("ls", "/boot")},
-		{into: &pinned, command: nodes.ReadFile(pinFile), optionalFile: pinFile},
+		{into: &boot, command: nodes.Query("ls", kernels.Dir)},
+		{into: &pinned, command: nodes.ReadFile(kernels.PinFile), optionalFile: kernels.PinFile},
 		{into: &h.bootID, command: nodes.BootID()},
 		{into: &h.startedBootID, command: nodes.ReadFile(startedFile), optionalFile: startedFile},
 	}
@@ -63,7 +59,7 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 
 	h.Updates, h.Removes = parseUpgrade(upgrade)
 	h.pinned = pinned != ""
-	h.Boots = cmp.Or(pinned, newestKernel(boot), h.Kernel)
+	h.Boots = cmp.Or(kernels.Next(pinned, strings.Fields(boot)), h.Kernel)
 	return h, nil
 }
 
@@ -123,29 +119,4 @@ func parseUpgrade(text string) (updates []Package, removes []string) {
 		}
 	}
 	return updates, removes
-}
-
-var digits = regexp.MustCompile(`\d+`)
-
-// newestKernel returns the highest kernel version in boot, the output of `ls /boot`, or "" if there is none. It compares the numbers
-// of the versions, so 6.8.12-10-pve is newer than 6.8.12-9-pve.
-func newestKernel(boot string) (newest string) {
-	var highest []int
-	for _, file := range strings.Fields(boot) {
-		name, isKernel := strings.CutPrefix(file, "vmlinuz-")
-		if !isKernel {
-			continue
-		}
-
-		var version []int
-		for _, number := range digits.FindAllString(name, -1) {
-			n, _ := strconv.Atoi(number)
-			version = append(version, n)
-		}
-		if slices.Compare(version, highest) >= 0 {
-			newest = name
-			highest = version
-		}
-	}
-	return newest
 }

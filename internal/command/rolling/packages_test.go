@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/source/boot/kernels"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -49,24 +50,9 @@ func FuzzParseUpgrade(f *testing.F) {
 		if n := strings.Count(text, "Inst") + strings.Count(text, "Remv"); len(updates)+len(removes) > n {
 			t.Errorf("%d packages of %d lines", len(updates)+len(removes), n)
 		}
-		newest := newestKernel(text)
+		newest := kernels.Next("", strings.Fields(text))
 		if !strings.Contains(text, "vmlinuz-"+newest) && newest != "" {
 			t.Errorf("the newest kernel is %q", newest)
 		}
 	})
-}
-
-func TestNewestKernel(t *testing.T) {
-	for _, tt := range []struct{ name, boot, want string }{
-		{"9 and 10", "vmlinuz-6.8.12-9-pve\nvmlinuz-6.8.12-10-pve\ninitrd.img-6.9.0-1-pve", "6.8.12-10-pve"},
-		{"different number of digits", "vmlinuz-6.14.11-3-pve vmlinuz-6.8.12-39-pve", "6.14.11-3-pve"},
-		{"same numbers", "vmlinuz-6.8.12-9 vmlinuz-6.8.12-9-pve", "6.8.12-9-pve"},
-		{"none", "grub config-6.8", ""},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			if got := newestKernel(tt.boot); got != tt.want {
-				t.Errorf("got %q, want %q", got, tt.want)
-			}
-		})
-	}
 }

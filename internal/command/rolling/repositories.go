@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -81,6 +82,8 @@ func (h Host) majorReasons(node string) (reasons operation.Reasons) {
 	}
 	return reasons
 }
+
+var digits = regexp.MustCompile(`\d+`)
 
 // newMajor returns the first update of one of the named packages that changes its major version, with the old and the new major version.
 func (h Host) newMajor(names ...string) (_ Package, from, to string, found bool) {

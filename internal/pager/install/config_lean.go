@@ -25,6 +25,7 @@ func readByCommands() []string {
 		metricname.PagerAlertSentTimestamp,
 		metricname.PagerAlertStartTimestamp,
 		metricname.UpdatesPending,
+		metricname.RebootPending,
 		metricname.PagerAlertSinceTimestamp,
 		metricname.RingChangeTimestamp,
 		metricname.PagerFileLostTimestamp,

@@ -28,6 +28,7 @@ func (d *Demo) equip(e *exporter, all *collector.Sources) error {
 	all.PVE.Facts = d.facts
 	all.Ceph = func(ctx context.Context) (ceph.Snapshot, error) { return d.readCeph(ctx, e) }
 	all.Updates = func(context.Context) (int, bool, error) { return 0, true, nil }
+	all.RebootPending = func(context.Context) (bool, bool, error) { return false, true, nil }
 	all.Migrations = func(context.Context) (collector.Migrations, error) {
 		return collector.Migrations{View: d.qemuView(e.viewpoint)}, nil
 	}

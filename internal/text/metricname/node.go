@@ -15,6 +15,7 @@ const (
 	NetworkPortUp        = "quorate_network_port_up"
 	NodeHwmonSensorLabel = "node_hwmon_sensor_label"
 	NodeHwmonTempCelsius = "node_hwmon_temp_celsius"
+	RebootPending        = "quorate_reboot_pending"
 	UpdatesPending       = "quorate_updates_pending"
 )
 
