@@ -28,6 +28,8 @@ type Alert struct {
 	Topic string `json:"topic,omitempty"`
 	// Stale is true if Prometheus has not evaluated the alert for more than a minute, for example after its own restart.
 	Stale bool `json:"stale,omitempty"`
+	// EventAt is the time of the boot, or of the last such event, for an alert about the past. It is zero if unknown.
+	EventAt time.Time `json:"eventAt,omitzero"`
 	// Repaired is true if the alert is about a network that works again.
 	Repaired bool `json:"repaired,omitempty"`
 }

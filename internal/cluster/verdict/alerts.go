@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
@@ -276,6 +277,15 @@ func eventRisk(s cluster.State, a cluster.Alert) (p cluster.Problem, is bool) {
 	if a.Guest.ID != "" {
 		p.Text = "the kernel of " + a.Node + " killed " + s.NamedGuest(a.Guest.ID) + " for lack of memory"
 	}
+
+	switch at := a.EventAt.In(s.At.Location()).Format(time.TimeOnly); {
+	case a.EventAt.IsZero():
+	case a.Code == cluster.NodeRebootedUnexpectedly:
+		p.Text += "; it booted at " + at
+	default:
+		p.Text += "; this last happened at " + at
+	}
+
 	addAlert(&p, a)
 	return p, true
 }

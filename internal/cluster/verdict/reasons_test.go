@@ -61,3 +61,15 @@ func TestAProblemOfAGuestHasItsLastFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRiskOfAnEventHasItsTime(t *testing.T) {
+	s := cluster.State{At: time.Unix(4000, 0).UTC(), Pager: &cluster.Pager{Alerts: []cluster.Alert{
+		{Code: cluster.NodeRebootedUnexpectedly, Summary: "reset", EventAt: time.Unix(600, 0)},
+		{Code: cluster.NodeRebootedUnexpectedly, Summary: "reset"},
+		{Code: cluster.WatchdogNearlyExpired, Summary: "nearly", EventAt: time.Unix(3601, 0)},
+	}}}
+	got, _ := cluster.Sentences(withAlerts(s, Verdict{}).Risks)
+	if want := []string{"reset; it booted at 00:10:00", "reset", "nearly; this last happened at 01:00:01"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -176,3 +176,23 @@ func TestALossOfQuorumHasItsStartBeforeItIsAmongTheProblems(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
+
+func TestEachBootOfANodeHasItsOwnTime(t *testing.T) {
+	const boot = `"alertname":"NodeRebootedUnexpectedly","node":"pve1","boot":`
+	const rows = `{"status":"success","data":{"resultType":"vector","result":[
+		{"metric":{"part":"event",` + boot + `"7"},"value":[1,"100"]},
+		{"metric":{"part":"event",` + boot + `"8"},"value":[1,"200"]},
+		{"metric":{"part":"problem","severity":"warning",` + boot + `"8"},"value":[1,"290"]}]}}`
+
+	got, err := pagerWith(rows, `[{"labels":{"severity":"warning",`+boot+`"7"}}]`).Problems(t.Context(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	times := map[string]int64{}
+	for _, a := range got.Alerts {
+		times[a.Object] = a.EventAt.Unix()
+	}
+	if d := cmp.Diff(map[string]int64{"7": 100, "8": 200}, times); d != "" {
+		t.Error(d)
+	}
+}

@@ -50,6 +50,7 @@ type alertRows struct {
 	firing   faultSet                           // the alerts that fire in Prometheus
 	pending  map[cluster.FaultKey]time.Time     // when each alert became pending
 	starts   map[cluster.FaultKey]time.Time     // when a node or the quorum was lost, if an exporter saw it happen
+	events   map[cluster.FaultKey]time.Time     // see cluster.Alert.EventAt
 }
 
 func alertRowsOf(rows model.Vector) alertRows {
@@ -57,6 +58,7 @@ func alertRowsOf(rows model.Vector) alertRows {
 		problems: map[cluster.FaultKey]*model.Sample{},
 		firing:   faultSet{},
 		pending:  map[cluster.FaultKey]time.Time{},
+		events:   map[cluster.FaultKey]time.Time{},
 		starts:   map[cluster.FaultKey]time.Time{},
 	}
 	for _, row := range rows {
@@ -71,6 +73,8 @@ func alertRowsOf(rows model.Vector) alertRows {
 			addStart(found.starts, row, "ClusterQuorumLost", "ClusterUnreachable")
 		case "lost":
 			addStart(found.starts, row, "NodeDown", "NodeNotBack", "NodeCorosyncDown")
+		case "event":
+			found.events[a.Key()] = time.Unix(int64(row.Value), 0)
 		case "firing":
 			found.firing.add(a)
 		case "pending":
@@ -202,8 +206,20 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:ceph_network_small_only * 0 + 2, "part", "small only", "", "")
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
 
-	return strings.Join(strings.Fields(OfCluster(expr+sightQuery, clusterName)), " ")
+	return strings.Join(strings.Fields(OfCluster(expr+eventsQuery+sightQuery, clusterName)), " ")
 }
+
+// eventsQuery is the part of problemsQuery with the times of past events. Each result has the labels of its alert.
+// The range is longer than the hour for which these alerts fire.
+const eventsQuery = `
+	or label_replace(
+		label_replace(max by (cluster, node, boot) (last_over_time(quorate:boot_unexpected:timestamp_seconds[2h])),
+			"alertname", "NodeRebootedUnexpectedly", "", "")
+		or label_replace(max by (cluster, node) (last_over_time(quorate_watchdog_near_miss_timestamp_seconds[2h])),
+			"alertname", "WatchdogNearlyExpired", "", "")
+		or label_replace(max by (cluster, node, id) (last_over_time(quorate_guest_oom_kill_timestamp_seconds[2h])),
+			"alertname", "GuestKilledForMemory", "", ""),
+		"part", "event", "", "")`
 
 // OfCluster returns an expression without the results of each other cluster that Prometheus monitors. clusterName is the name in Proxmox
 // VE. If it is "", all results stay.
@@ -279,6 +295,7 @@ func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 		key := a.Key()
 		a.Since = cmp.Or(rows.starts[key], rows.seenSince(key), rows.pending[key], m.StartsAt)
 		a.OnlySeen = rows.starts[key].IsZero()
+		a.EventAt = rows.events[key]
 		a.Firing = true
 		a.Silenced = len(m.Status.SilencedBy) > 0
 		a.Inhibited = len(m.Status.InhibitedBy) > 0
@@ -299,6 +316,7 @@ func mergeAlerts(rows alertRows, managed []Alert) []cluster.Alert {
 		a := newAlert(row.Metric)
 		a.Since = cmp.Or(rows.starts[key], rows.seenSince(key))
 		a.OnlySeen = rows.starts[key].IsZero()
+		a.EventAt = rows.events[key]
 		a.Firing = rows.firing[key]
 		if !a.Firing {
 			a.Network = "" // a pending alert is no evidence that its network is down and that guests hang

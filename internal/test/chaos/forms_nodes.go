@@ -96,6 +96,8 @@ func nodeForms() []form {
 	},
 		// The reader compares the reason for a boot with the journal.
 		says(`(Node {N} (rebooted (after a hardware error|after a kernel panic|without a shutdown)|was reset by the HA watchdog))`, nodesHaveBooted),
+		says(`it booted at {T}`, nodesBootedAt),
+		says(`this last happened at {T}`),
 		says(`A node has booted, and was not shut down before`, nodesHaveBooted),
 		says(`(The HA watchdog nearly reset node {N}|The HA watchdog of a node was less than {P} from its expiry)`),
 		details(
@@ -208,6 +210,21 @@ func aboutQuorum(s *sentence) { s.find([]kind{quorumLost, allOff}, 0, anyTrouble
 func nodesHaveBooted(s *sentence) {
 	for _, n := range where(s.nodes, func(n *node) bool { return n.boots == 0 }) {
 		s.isFalse("a node has rebooted that has not", n.name+" has never been off")
+	}
+}
+
+// nodesBootedAt asserts that each node has booted at the time in the sentence.
+func nodesBootedAt(s *sentence) {
+	if s.hosts == nil { // a lab has no such journal
+		return
+	}
+
+	at, precision := s.clock(0)
+	isThen := func(b *bootTruth) bool { return (b.at - at).Abs() <= precision+s.plan.shape.clockAhead+s.slack() }
+	for _, n := range s.nodes {
+		if !slices.ContainsFunc(n.journal.history, isThen) {
+			s.isFalse("a boot has a wrong time", n.name+" did not boot at "+at.String())
+		}
 	}
 }
 
