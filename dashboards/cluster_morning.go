@@ -65,19 +65,22 @@ const fullShare = 0.98
 
 // fullFirstTable lists the storages, root file systems and Ceph pools in the order in which they become full.
 func fullFirstTable() Panel {
-	const about = "When each storage is full, at the growth of the last two days. A Ceph pool has a date only if it may be full in five days. " +
+	const about = "When each storage is full, at the growth of the last two days. For a Ceph pool, its quota counts too. " +
 		"no forecast: it does not grow steadily, or there are not yet two days of data."
 	// Proxmox VE repeats the last values of a lost node for 5 minutes.
 	const storages = `(quorate:storage_used:ratio{CLUSTER} unless on (cluster, node) ` + offlineNodes + `)`
-	const pools = `pool:ceph_pool_percent_used:max{CLUSTER}`
+	const pools = `(` + rulegen.PoolUsed + ` and pool:ceph_pool_percent_used:max{CLUSTER})`
 
 	fullIn := fmt.Sprintf(`0 * %[1]s and on (cluster, node, storage) ALERTS{alertname="StorageFull"}
-or 0 * (%[1]s > %[6]g)
+or 0 * ((%[1]s or %[2]s) > %[6]g)
 or quorate:storage_full:seconds / 86400 < %[5]d and %[1]s
-or 0 * %[2]s + %[4]d and on (cluster, pool) ALERTS{alertname="CephPoolGrowth"}
+or min without (alertname) (
+  %[7]s / 86400 < %[5]d and %[2]s
+  or %[4]d * group by (cluster, pool_id, pool, alertname) (ALERTS{CLUSTER, alertname="CephPoolGrowth"}) and on (cluster, pool) %[2]s
+)
 or 0 * (%[1]s or %[2]s) + %[3]d
 or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTER, node!=""}) + %[5]d`,
-		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare)
+		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare, rulegen.PoolFullSeconds())
 
 	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
 		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, pixels: 92, Words: []Word{
@@ -123,15 +126,16 @@ func lastDayTable() Panel {
 
 // nodeUpdatesTable lists the nodes that are down first, and then those with the most updates.
 func nodeUpdatesTable() Panel {
-	const about = "Each node with the number of its running guests, and of its packages with an update. After an installation of packages, " +
-		"that is unknown until the next daily check. `quorate rolling-update --plan` shows which nodes need a reboot."
+	const about = "Each node with the number of its packages with an update. After an installation of packages, " +
+		"that is unknown until the next daily check. A reboot is pending if it would start another kernel."
 	state := nodeStateColumn(".+")
 	state.pixels = 124 // so that a phone has room for the column Updates
 	updates := `max by (cluster, node) (` + withNodeLabel(`quorate_updates_pending{CLUSTER}`) + `) or 0 * (` + state.Expr + `) - 1`
+	reboot := `max by (cluster, node) (` + withNodeLabel(`quorate_reboot_pending{CLUSTER}`) + `) or 0 * (` + state.Expr + `) - 1`
 
-	return table("Nodes and updates (pending reboots are unknown)", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
+	return table("Nodes, updates and reboots", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
 		state,
-		Column{Title: "Guests up", Expr: runningGuestCount(".+")},
 		Column{Title: "Updates", Expr: updates, Words: []Word{unknownWord()}, Plain: true},
+		Column{Title: "Reboot", Expr: reboot, Words: []Word{unknownWord(), {0, "no", green, ""}, {1, "pending", grey, ""}}},
 	).ascending("State").thenDescending("Updates")
 }

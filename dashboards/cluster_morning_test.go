@@ -3,6 +3,7 @@ package dashboards
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/rulegen"
@@ -111,19 +112,25 @@ func TestTheTimeBetweenTwoManualBackupsDoesNotMakeAnOldOneRecent(t *testing.T) {
 	days := func(n int) string { return fmt.Sprint(n * 86400) }
 	series := map[string]string{
 		// Two manual backups long ago, and a new job that has not run yet.
-		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/100"}`:      days(200),
-		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/100"}`: days(-300),
-		// A monthly job.
+		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/100"}`:      days(40),
+		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/100"}`: "0",
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/100"}`: days(39),
+		// A monthly job. A timestamp must be above 0, so the query below runs on day 100.
+		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/101"}`: days(79),
 		`quorate_guest_backup_interval_seconds{cluster="a",id="qemu/101"}`:      days(31),
-		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/101"}`: days(-20),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/101"}`: days(80),
+		// Its last run has left out this guest.
+		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/102"}`: days(79),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/102"}`: days(50),
 	}
-	for _, id := range []string{"qemu/100", "qemu/101"} {
+	for _, id := range []string{"qemu/100", "qemu/101", "qemu/102"} {
 		series[`pve_guest_info{cluster="a",id="`+id+`"}`] = "1"
 		series[`quorate:guest_up{cluster="a",id="`+id+`"}`] = "1"
 	}
 
+	onDay100 := strings.ReplaceAll(rulegen.RecentBackups, "time()", days(100))
 	promtool(t, constant(series), []exprTest{
-		{Expr: "group by (id) (" + rulegen.RecentBackups + ")", At: at(5), Samples: []sample{{`{id="qemu/101"}`, 1}}},
+		{Expr: "group by (id) (" + onDay100 + ")", At: at(5), Samples: []sample{{`{id="qemu/101"}`, 1}}},
 	})
 }
 
@@ -164,14 +171,35 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 	})
 }
 
+func TestAPoolIsFullWhenItsSpaceOrItsQuotaIsUsedUp(t *testing.T) {
+	inputs := []input{
+		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="1",pool="steady"}`, "0x2 0.125 0.1875 0.375"},
+		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="2",pool="import"}`, "0x2 0.125 0.125 0.5"},
+		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="3",pool="quota"}`, "0x2 0.125 0.1875 0.25"},
+		{`pool:ceph_pool_quota_used:max{cluster="a",pool_id="3",pool="quota"}`, "0x2 0.25 0.375 0.5"},
+	}
+	test := columnTest(fullFirstTable(), 0,
+		sample{`{place="Ceph pool steady"}`, 10},
+		sample{`{place="Ceph pool import"}`, noForecast},
+		sample{`{place="Ceph pool quota"}`, 4})
+
+	// One step stands for a day, because promtool would evaluate all rules for two days.
+	test.Expr = strings.NewReplacer("offset 1d", "offset "+at(1), "offset 2d", "offset "+at(2)).Replace(test.Expr)
+	promtool(t, inputs, []exprTest{test})
+}
+
 func TestUpdatesThatWereNotReadAreUnknown(t *testing.T) {
 	inputs := constant(map[string]string{
 		`quorate:node_up{cluster="a",node="pve1"}`:                            "1",
 		`quorate:node_up{cluster="a",node="pve2"}`:                            "1",
 		`quorate:instance_node{cluster="a",instance="pve1:9921",node="pve1"}`: "1",
 		`quorate_updates_pending{cluster="a",instance="pve1:9921"}`:           "14",
+		`quorate_reboot_pending{cluster="a",instance="pve1:9921"}`:            "1",
 	})
-	promtool(t, inputs, []exprTest{columnTest(nodeUpdatesTable(), 2, sample{`{node="pve1"}`, 14}, sample{`{node="pve2"}`, -1})})
+	promtool(t, inputs, []exprTest{
+		columnTest(nodeUpdatesTable(), 1, sample{`{node="pve1"}`, 14}, sample{`{node="pve2"}`, -1}),
+		columnTest(nodeUpdatesTable(), 2, sample{`{node="pve1"}`, 1}, sample{`{node="pve2"}`, -1}),
+	})
 }
 
 func TestTheLastDayHasProblemsFromBeforeTheTimeRange(t *testing.T) {

@@ -1,0 +1,29 @@
+package rulegen
+
+import "fmt"
+
+// A Ceph pool is full if either of these shares is 1.
+const (
+	poolSpaceUsed = "pool:ceph_pool_percent_used:max"
+	poolQuotaUsed = "pool:ceph_pool_quota_used:max"
+)
+
+// PoolUsed is a query for the share of its space or of its quota that each Ceph pool uses, whichever is higher.
+const PoolUsed = "(" + poolQuotaUsed + " > " + poolSpaceUsed + " or " + poolSpaceUsed + ")"
+
+// PoolFullSeconds returns a query for the time until each growing Ceph pool has used up its space or its quota. The
+// status page and the dashboards both use it. It is not recorded, because no alert reads it.
+func PoolFullSeconds() string {
+	// The label limit keeps both series of a pool with a quota.
+	const earlier = `min without (limit) (%s
+or label_replace(%s, "limit", "quota", "", ""))`
+	return fmt.Sprintf(earlier, secondsUntilFull(poolSpaceUsed), secondsUntilFull(poolQuotaUsed))
+}
+
+// secondsUntilFull returns a query for the time until a share is 1. Like the forecast for storages, it takes the
+// smaller growth of the last two days, so that a single import does not count.
+func secondsUntilFull(share string) string {
+	lastDay := fmt.Sprintf("(%s - %[1]s offset 1d)", share)
+	dayBefore := fmt.Sprintf("(%s offset 1d - %[1]s offset 2d)", share)
+	return fmt.Sprintf("86400 * (1 - %s) / ((%s < %s or %[3]s) > 0)", share, lastDay, dayBefore)
+}
