@@ -45,15 +45,28 @@ func StorageUsages(s cluster.State) (all []StorageUsage) {
 	return all
 }
 
-func usageOf(v cluster.Storage) StorageUsage {
-	u := StorageUsage{Name: v.Name, Node: v.Node, Known: v.Size > 0, Used: v.UsedFraction(), Severity: cluster.Info, InCeph: v.InCeph()}
-	u.IsFull = u.Used > storageFull
+// PoolUsage rates the used share of a Ceph pool like that of a storage with disks of guests.
+func PoolUsage(name string, used float64) StorageUsage {
+	return StorageUsage{Name: name, Known: true, Used: used, InCeph: true}.rated(true)
+}
 
-	stopsWork := v.HasGuestDisks() || u.IsRoot()
+// IsNearlyFull reports whether a used share, from 0 to 1, is above the default limit of the alert StorageNearFull.
+func IsNearlyFull(used float64) bool { return used > storageNearFull }
+
+func usageOf(v cluster.Storage) StorageUsage {
+	u := StorageUsage{Name: v.Name, Node: v.Node, Known: v.Size > 0, Used: v.UsedFraction(), InCeph: v.InCeph()}
+	return u.rated(v.HasGuestDisks() || u.IsRoot())
+}
+
+// rated returns u with IsFull and Severity. stopsWork says whether guests or services stop if the storage is full.
+func (u StorageUsage) rated(stopsWork bool) StorageUsage {
+	u.IsFull = u.Used > storageFull
+	u.Severity = cluster.Info
+
 	switch {
 	case u.IsFull && stopsWork:
 		u.Severity = cluster.Critical
-	case u.Used > storageNearFull:
+	case IsNearlyFull(u.Used):
 		u.Severity = cluster.Warning
 	}
 	return u

@@ -19,6 +19,7 @@ import (
 type backups struct {
 	state       cluster.State
 	guests      []verdict.GuestCondition
+	loading     bool // see history.Latest
 	jobsKnown   bool
 	allTasks    bool // the pager supplied the backup tasks of all nodes, not only those of this node
 	allReplicas bool // the pager supplied the replication jobs of all nodes
@@ -35,6 +36,7 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 	b := backups{
 		state:             s,
 		guests:            guests,
+		loading:           latest.Loading,
 		allTasks:          latest.Backup != nil && latest.BackupFailed != nil,
 		allReplicas:       latest.Replication != nil,
 		taskFailed:        f.Is(metricname.NodeBackupFailed, 1),
@@ -130,6 +132,8 @@ func (b backups) table() table {
 
 	t.Note = "The times are from the task logs. Quorate does not check that a backup still exists."
 	switch {
+	case b.loading:
+		t.Note = "The backup tasks and replication jobs of other nodes are loading."
 	case !b.allTasks && !b.allReplicas:
 		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
 	case !b.allTasks:

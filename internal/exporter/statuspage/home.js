@@ -3,7 +3,7 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
-const migrationRefreshEvery = 3000;
+const quickRefreshEvery = 3000; // while a migration runs, or a card is loading
 const exporterPort = "9921";
 const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
@@ -191,6 +191,10 @@ function replaceVerdict(word) {
   document.title = answer.title.replace(/^.*?: /, word + ": ");
 }
 
+function refreshDelay() {
+  return document.querySelector(".migration progress, .card.loading") ? quickRefreshEvery : refreshEvery;
+}
+
 // refresh reads the page again and again, until the signal ends that. A response that arrives after the signal only replaces
 // outdated values, and stays marked as outdated: a wall display can change its tab sooner than the exporter answers.
 async function refresh(signal) {
@@ -212,7 +216,7 @@ async function refresh(signal) {
     document.body.classList.add("stale");
   }
   document.body.classList.remove("paused");
-  setTimeout(refresh, document.querySelector(".migration progress") ? migrationRefreshEvery : refreshEvery, signal);
+  setTimeout(refresh, refreshDelay(), signal);
 }
 
 // restart marks the values as outdated, and refreshes them if the page is visible. A hidden page sends no requests. It is marked
@@ -267,6 +271,6 @@ addEventListener("hashchange", () => {
 search.hidden = false;
 document.body.classList.add("scripted");
 draw();
-setTimeout(refresh, refreshEvery, refreshing.signal);
+setTimeout(refresh, refreshDelay(), refreshing.signal);
 restartAfterSleep();
 if (document.hidden) restart();

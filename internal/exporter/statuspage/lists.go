@@ -97,6 +97,12 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 			running.Note = others
 		}
 
+		updates := formattedCell(latest.Updates, n.Name, "%.0f")
+		if latest.Reboot[n.Name] > 0 {
+			updates.Text = cmp.Or(updates.Text, "unknown")
+			updates.Note = "reboot pending"
+		}
+
 		t.Rows = append(t.Rows, []cell{
 			name,
 			condition(state),
@@ -106,7 +112,7 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 			running,
 			plain(n.HA),
 			formattedCell(latest.Temperature, n.Name, "%.0f °C"),
-			formattedCell(latest.Updates, n.Name, "%.0f"),
+			updates,
 			uptime,
 		})
 	}
@@ -195,7 +201,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 			plain(cmp.Or(v.Node, "all")),
 			condition(v.Condition),
 			used,
-			durationCell(latest.Full[v.Node+"/"+v.Name]),
+			durationCell(cmp.Or(latest.Full[v.Node+"/"+v.Name], max(latest.PoolFull[poolOf(s, v.Name)], 0))),
 		})
 	}
 	return t

@@ -28,6 +28,8 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 	switch {
 	case errors.Is(err, history.ErrNoPrometheus):
 		t.Note = "Events and charts need a working Prometheus: " + prometheusAdvice
+	case errors.Is(err, history.ErrLoading):
+		t.Note = "The events are loading."
 	case err != nil:
 		t.Note = err.Error()
 		t.Unknown = true

@@ -136,7 +136,7 @@ func TestTextStaysTextInTablesAndInTheDiagram(t *testing.T) {
 		pager:      &cluster.Pager{Node: text, Alerts: []cluster.Alert{alert}},
 		events:     []history.Event{{Text: text}, {Text: text, Effect: true}},
 		historyErr: errors.New(text),
-		latest:     history.Latest{GrowingPools: map[string]float64{text: 0.6}},
+		latest:     history.Latest{PoolUsed: map[string]float64{text: 0.95}},
 		seen:       []cluster.LastSeen{{VMID: 101, LostWith: "pve3"}},
 	})
 	w := httptest.NewRecorder()

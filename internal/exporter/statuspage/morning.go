@@ -1,6 +1,8 @@
 package statuspage
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 )
@@ -16,6 +18,7 @@ type card struct {
 	Severity cluster.Severity
 	Answer   string
 	Note     string // what the answer does not cover, or why it is unknown
+	Loading  bool   // the page refreshes sooner
 
 	lines []verdict.Line // the most important first
 }
@@ -34,6 +37,17 @@ func (c *card) add(severity cluster.Severity, name, text string) {
 func (c *card) setUnknown() {
 	c.Severity = cluster.Unknown
 	c.Answer = "unknown"
+}
+
+// setLoading replaces an answer that would be incomplete, because Prometheus has not answered yet. Known faults stay.
+func (c *card) setLoading() {
+	c.Loading = true
+	c.Answer = "loading"
+	c.Note = ""
+	c.lines = slices.DeleteFunc(c.lines, func(l verdict.Line) bool { return l.Severity == cluster.Unknown })
+	if c.Severity == cluster.Unknown || c.Severity == cluster.OK {
+		c.Severity = cluster.Info
+	}
 }
 
 // prometheusAdvice names the two ways in which the page gets a Prometheus.

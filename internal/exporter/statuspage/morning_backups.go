@@ -3,7 +3,6 @@ package statuspage
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
@@ -19,7 +18,7 @@ func (b backups) card() card {
 		return c
 	}
 
-	var withoutBackup, stoppedWithoutBackup []string
+	var stopped []verdict.Line   // stopped guests without any backup
 	var undecided []verdict.Line // guests with an older backup that the rules cannot check
 	var times []float64          // of the backups that are recent
 	for _, g := range b.oldestFirst() {
@@ -31,11 +30,11 @@ func (b backups) card() card {
 		case fault != "":
 			c.add(cluster.Warning, g.Guest.String(), fault)
 		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
-		case g.IsOff():
-			stoppedWithoutBackup = append(stoppedWithoutBackup, g.Guest.String())
 		case !b.agesJudged: // the note gives the reason for all guests
+		case g.IsOff():
+			stopped = append(stopped, verdict.Line{Severity: cluster.Info, Name: g.Guest.String(), Text: "stopped, and no backup known"})
 		case !isKnown:
-			withoutBackup = append(withoutBackup, g.Guest.String())
+			c.add(cluster.Warning, g.Guest.String(), "no backup known")
 		case b.recent[g.ID().Label()] > 0:
 			times = append(times, at)
 		default:
@@ -44,53 +43,44 @@ func (b backups) card() card {
 		}
 	}
 
-	guestsWithFault := len(c.lines)
-	unknownGuests := len(withoutBackup) + len(undecided)
-	failedOn := b.nodesWithFailedTask()
-	switch {
-	case guestsWithFault > 0:
-		c.Severity = cluster.Warning
-		c.Answer = human.Count(guestsWithFault, "guest")
-	case failedOn != nil: // the log of a task does not always show which guests it has left out
-		c.Severity = cluster.Warning
-		c.Answer = "unknown"
+	without := len(c.lines) + len(stopped)
+	if failedOn := b.nodesWithFailedTask(); failedOn != nil && c.lines == nil {
+		// The log of a task does not always show which guests it has left out.
 		c.add(cluster.Warning, human.ShortList(failedOn), "a backup task failed")
-	case !b.agesJudged:
-		c.setUnknown()
-	case unknownGuests > 0:
-		c.Severity = cluster.Unknown
-		c.Answer = "unknown for " + human.Count(unknownGuests, "guest")
-	case stoppedWithoutBackup != nil:
-		c.Severity = cluster.Info
-		c.Answer = "none that runs"
-	default:
+	}
+	c.lines = slices.Concat(c.lines, undecided, stopped)
+
+	isComplete := b.agesJudged && len(c.lines) == without
+	switch {
+	case without > 0 && isComplete:
+		c.Answer = human.Count(without, "guest")
+	case without > 0:
+		c.Answer = "at least " + human.Count(without, "guest")
+	case isComplete:
 		c.Severity = cluster.OK
 		c.Answer = "none"
+	case undecided != nil:
+		c.Answer = "unknown for " + human.Count(len(undecided), "guest")
+	default:
+		c.setUnknown()
 	}
 
-	c.lines = append(c.lines, undecided...)
-	c.Note = b.cardNote(times, withoutBackup, stoppedWithoutBackup)
+	if len(c.lines) > 0 {
+		c.Severity = c.lines[0].Severity
+	}
+	c.Note = b.cardNote(times)
 	return c
 }
 
 // cardNote describes the guests that have no line on the card. recent has the Unix times of the recent backups.
-func (b backups) cardNote(recent []float64, withoutBackup, stoppedWithoutBackup []string) string {
-	if !b.agesJudged {
+func (b backups) cardNote(recent []float64) string {
+	switch {
+	case !b.agesJudged:
 		return needsPrometheus(b.state, "Old backups, and those of other nodes,")
+	case recent == nil:
+		return ""
 	}
-
-	var sentences []string
-	if recent != nil {
-		oldest := ago(slices.Min(recent), b.state.At).Text
-		sentences = append(sentences, "Recent backups: "+human.Count(len(recent), "guest")+", the oldest "+oldest+".")
-	}
-	if withoutBackup != nil {
-		sentences = append(sentences, "No backup known: "+human.ShortList(withoutBackup)+".")
-	}
-	if stoppedWithoutBackup != nil {
-		sentences = append(sentences, "Stopped, and no backup known: "+human.ShortList(stoppedWithoutBackup)+".")
-	}
-	return strings.Join(sentences, " ")
+	return "Recent backups: " + human.Count(len(recent), "guest") + ", the oldest " + ago(slices.Min(recent), b.state.At).Text + "."
 }
 
 // oldestFirst returns the guests in the order of their last backups. Those without a known backup are first.

@@ -19,18 +19,24 @@ import (
 func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
 	c := card{Title: "Events of the last 24 hours", Tab: "history", Severity: cluster.Info}
 
+	groups := eventGroups(day.Events)
+	slices.Reverse(groups)
+	slices.SortStableFunc(groups, compareEvents)
+
 	var migrations int
-	for _, group := range slices.Backward(eventGroups(day.Events)) {
+	for _, group := range groups {
 		cause := group[0]
 		if cause.Kind == "migration" {
 			migrations += cause.Migrations
 			continue
 		}
-		c.add(worstAlertOf(group), eventStart(cause, s.At), eventText(cause, s.At))
+		c.add(eventSeverity(group), eventStart(cause, s.At), eventText(cause, s.At))
 	}
-	slices.SortStableFunc(c.lines, func(a, b verdict.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
 
 	switch {
+	case errors.Is(err, history.ErrLoading):
+		c.setLoading()
+		return c
 	case errors.Is(err, history.ErrNoPrometheus):
 		c.setUnknown()
 		c.Note = needsPrometheus(s, "Most events")
@@ -56,6 +62,33 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 		c.lines = slices.Concat(recentBoots(s), countedEvents(f, s))
 	}
 	return c
+}
+
+// eventSeverity rates an event with its effects. A loss of quorum and a crash are critical without an alert among
+// them: such an alert is an event of its own, or is missing because the pagers were off too.
+func eventSeverity(group []history.Event) cluster.Severity {
+	if cause := group[0]; cause.Kind == "quorum" || cause.IsCrash {
+		return cluster.Critical
+	}
+	return worstAlertOf(group)
+}
+
+// compareEvents orders two events with their effects, the worse one first.
+func compareEvents(a, b []history.Event) int {
+	return cmp.Or(urgency(eventSeverity(a))-urgency(eventSeverity(b)), eventRank(a[0])-eventRank(b[0]))
+}
+
+// eventRank orders events of one severity: outages of the whole cluster, what is not over, lost nodes, and the rest.
+func eventRank(e history.Event) int {
+	switch {
+	case e.Kind == "quorum":
+		return 0
+	case e.Lasts:
+		return 1
+	case e.Kind == "node":
+		return 2
+	}
+	return 3
 }
 
 func eventStart(e history.Event, now time.Time) string {

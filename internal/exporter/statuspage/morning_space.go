@@ -17,7 +17,7 @@ import (
 const (
 	// minSpaceLines is the number of storages that the card lists even if they have no forecast and no fault.
 	minSpaceLines = 3
-	// poolGrowthHorizon is how far the alert CephPoolGrowth looks ahead. It is the only forecast for the pools of Ceph, and gives no date.
+	// poolGrowthHorizon is how far the alert CephPoolGrowth looks ahead. The alert also finds a growth that began today, but gives no date.
 	poolGrowthHorizon = 5 * 24 * time.Hour
 	// noForecast is the time until a storage is full if it has no forecast. Such a storage sorts last.
 	noForecast = time.Duration(math.MaxInt64)
@@ -33,7 +33,7 @@ type space struct {
 }
 
 // spaceCard lists the storages in the order in which they become full. Those without a forecast follow, the fullest first.
-func spaceCard(s cluster.State, latest history.Latest) card {
+func spaceCard(s cluster.State, latest history.Latest, containers []space) card {
 	c := card{Title: "Storage that is full first", Tab: "storages", Severity: cluster.Info}
 	all, unknown := spaces(s, latest)
 	if all == nil || !s.HasQuorum() {
@@ -55,13 +55,17 @@ func spaceCard(s cluster.State, latest history.Latest) card {
 		c.Severity = cluster.Worst(c.Severity, v.severity)
 	}
 
+	// A fault must not be hidden behind forecasts that are months away.
+	slices.SortStableFunc(c.lines[1:], func(a, b verdict.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
+
 	c.Answer = all[0].name + ": " + all[0].forecast
 	if all[0].forecast == "" {
 		c.Answer = "no forecast; the fullest is " + all[0].name
 	}
+	c.addContainers(containers)
 
 	switch {
-	case latest.Full == nil || latest.WithTrend == nil || latest.GrowingPools == nil:
+	case latest.Full == nil || latest.WithTrend == nil || latest.PoolUsed == nil || latest.PoolFull == nil || latest.GrowingPools == nil:
 		c.Note = needsPrometheus(s, "Forecasts")
 	case len(latest.WithTrend) == 0:
 		c.Note = "Forecasts need two days of data."
@@ -85,48 +89,86 @@ func spaces(s cluster.State, latest history.Latest) (all []space, unknown []stri
 		}
 	}
 
+	pools := poolSpaces(s, latest)
 	for _, u := range verdict.StorageUsages(s) {
-		_, isGrowingPool := latest.GrowingPools[u.Name]
+		pool, hasPool := pools[poolOf(s, u.Name)]
 		switch {
 		case !u.Known:
 			unknown = append(unknown, storageName(u))
-		case u.InCeph && isGrowingPool: // skipped, because the next loop lists the Ceph pool of the same name
+		case hasPool && urgency(pool.severity) <= urgency(u.Severity): // the line of its pool stands for it
 		default:
 			all = append(all, storageSpace(s, u, latest))
 		}
 	}
 
-	for _, pool := range slices.Sorted(maps.Keys(latest.GrowingPools)) {
-		all = append(all, space{
-			name:     "Ceph pool " + pool,
-			severity: cluster.Warning,
-			used:     latest.GrowingPools[pool],
-			fullIn:   poolGrowthHorizon,
-			forecast: "may be full in 5 days",
-		})
+	for _, name := range slices.Sorted(maps.Keys(pools)) {
+		all = append(all, pools[name])
 	}
 	return all, unknown
 }
 
+// poolOf returns the pool with the data of an RBD storage in the cluster's own Ceph, or "" for any other storage.
+func poolOf(s cluster.State, storage string) string {
+	if s.Failover == nil {
+		return ""
+	}
+	config := s.Failover.Storages[storage]
+	if config.Type != "rbd" || !config.InOwnCeph() {
+		return ""
+	}
+	return cmp.Or(config.DataPool, config.Pool, "rbd")
+}
+
+// poolSpaces returns the Ceph pools that have a forecast or a fault, by name.
+func poolSpaces(s cluster.State, latest history.Latest) map[string]space {
+	pools := map[string]space{}
+	for name, used := range latest.PoolUsed {
+		u := verdict.PoolUsage(name, used)
+		v := newSpace("Ceph pool "+name, u, latest.PoolFull[name])
+
+		growsFast := latest.GrowingPools[name] > 0
+		if growsFast || hasSpaceAlert(s, "CephPoolNearFull", u) {
+			v.severity = cluster.Worst(v.severity, cluster.Warning)
+		}
+		if growsFast && v.fullIn > poolGrowthHorizon {
+			v.fullIn = poolGrowthHorizon
+			v.forecast = "may be full in 5 days"
+		}
+
+		if v.forecast != "" || isFault(v.severity) {
+			pools[name] = v
+		}
+	}
+	return pools
+}
+
 func storageSpace(s cluster.State, u verdict.StorageUsage, latest history.Latest) space {
-	v := space{name: storageName(u), severity: u.Severity, used: u.Used, fullIn: noForecast}
-	seconds, grows := latest.Full[u.Node+"/"+u.Name]
+	v := newSpace(storageName(u), u, latest.Full[u.Node+"/"+u.Name])
+	if hasSpaceAlert(s, cluster.StorageGrowth, u) {
+		v.severity = cluster.Worst(v.severity, cluster.Warning)
+	}
+	return v
+}
+
+// newSpace returns a space that is full in secondsLeft. 0 means that it has no forecast.
+func newSpace(name string, u verdict.StorageUsage, secondsLeft float64) space {
+	v := space{name: name, severity: u.Severity, used: u.Used, fullIn: noForecast}
 	switch {
 	case u.IsFull:
 		v.fullIn = 0
 		v.forecast = "full now"
-	case grows:
-		v.fullIn = time.Duration(seconds) * time.Second
+	case secondsLeft > 0:
+		v.fullIn = time.Duration(secondsLeft) * time.Second
 		v.forecast = "full in " + human.RoundedDuration(v.fullIn)
 	}
-
-	isItsAlert := func(a cluster.Alert) bool {
-		return a.Code == cluster.StorageGrowth && a.Detail == u.Name && a.Node == u.Node
-	}
-	if s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, isItsAlert) {
-		v.severity = cluster.Worst(v.severity, cluster.Warning)
-	}
 	return v
+}
+
+// hasSpaceAlert reports whether the pager has an alert about a storage or a pool.
+func hasSpaceAlert(s cluster.State, code cluster.Code, u verdict.StorageUsage) bool {
+	return s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, func(a cluster.Alert) bool {
+		return a.Code == code && a.Detail == u.Name && a.Node == u.Node
+	})
 }
 
 func storageName(u verdict.StorageUsage) string {

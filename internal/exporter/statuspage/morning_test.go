@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // The positions of the cards.
@@ -89,8 +90,9 @@ Recent backups: 11 guests, the oldest 9h 0m ago.`},
 and 1 more
 Recent backups: 6 guests, the oldest 9h 0m ago.`},
 		"no backup of a guest is known": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/101") }, want: `
-[unknown] unknown for 1 guest
-Recent backups: 10 guests, the oldest 9h 0m ago. No backup known: vm:101 (web1).`},
+[warning] 1 guest
+[warning] vm:101 (web1): no backup known
+Recent backups: 10 guests, the oldest 9h 0m ago.`},
 		"the rules cannot judge an old backup": {
 			change: func(known *remembered) {
 				known.latest.Backup["qemu/101"] -= 20 * 86400
@@ -101,8 +103,9 @@ Recent backups: 10 guests, the oldest 9h 0m ago. No backup known: vm:101 (web1).
 [unknown] vm:101 (web1): last good one 20d 8h ago; unknown if a newer one is due
 Recent backups: 10 guests, the oldest 9h 0m ago.`},
 		"a stopped guest has no backup": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/110") }, want: `
-none that runs
-Recent backups: 11 guests, the oldest 9h 0m ago. Stopped, and no backup known: vm:110 (mail2).`},
+1 guest
+vm:110 (mail2): stopped, and no backup known
+Recent backups: 11 guests, the oldest 9h 0m ago.`},
 		"the guests of a lost node have recent backups": {metrics: []string{`corosync_member_up{node="pve2"} 0`}, want: `
 [ok] none
 Recent backups: 11 guests, the oldest 9h 0m ago.`},
@@ -114,7 +117,7 @@ Recent backups: 11 guests, the oldest 9h 0m ago.`},
 				known.latest.BackupFailed["qemu/103"] = 1
 			},
 			want: `
-[warning] 1 guest
+[warning] at least 1 guest
 [warning] vm:103 (mail1): failed; last good one 8h 57m ago
 [unknown] vm:101 (web1): last good one 3d 8h ago; unknown if a newer one is due
 Recent backups: 9 guests, the oldest 9h 0m ago.`},
@@ -131,7 +134,7 @@ Old backups, and those of other nodes, need a working Prometheus: ` + wantAdvice
 				withAlert(cluster.Alert{Code: cluster.GuestBackupOld, Guest: cluster.Guest{ID: "vm:101"}})(known)
 			},
 			want: `
-[warning] 1 guest
+[warning] at least 1 guest
 [warning] vm:101 (web1): too old
 Old backups, and those of other nodes, need a working pager on this node. Open the page of pve2.`},
 		"no quorum": {metrics: []string{`pve_cluster_quorum 0`}, want: `
@@ -157,17 +160,49 @@ root disk of pve2: 20 % used
 		},
 		"no quorum, and a pool grows": {
 			metrics: []string{`pve_cluster_quorum 0`},
-			change:  func(known *remembered) { known.latest.GrowingPools["rbd"] = 0.7 },
+			change:  func(known *remembered) { known.latest.GrowingPools["rbd"] = 1 },
 			want:    "[unknown] unknown",
 		},
 		"a lost node": {
 			metrics: []string{`corosync_member_up{node="pve3"} 0`},
 			want:    steady + "From the growth of the last two days. Unknown: storages of pve3.",
 		},
+		"a pool with another name than its storage is full first": {
+			change: func(known *remembered) {
+				known.failover.Storages["rbd"] = pve.Storage{Type: "rbd", Pool: "vms"}
+				known.latest.PoolUsed = map[string]float64{"vms": 0.4, ".mgr": 0}
+				known.latest.PoolFull["vms"] = 10 * 86400
+				known.latest.Full["pve2//"] = 300 * 86400
+			},
+			want: `
+Ceph pool vms: full in 10 days
+Ceph pool vms: 40 % used, full in 10 days
+root disk of pve2: 20 % used, full in 300 days
+root disk of pve1: 20 % used
+From the growth of the last two days.`},
+		"a pool has used up its quota": {
+			change: func(known *remembered) {
+				known.latest.PoolUsed["rbd"] = 1
+				known.latest.GrowingPools["rbd"] = 1
+			},
+			want: `
+[critical] Ceph pool rbd: full now
+[critical] Ceph pool rbd: 100 % used, full now` + roots + "From the growth of the last two days."},
+		"one of two containers is nearly full": {
+			metrics: []string{`pve_disk_usage_bytes{id="lxc/104"} 1.3e11`, `pve_disk_usage_bytes{id="lxc/109"} 1.2e11`},
+			want: `
+[warning] no forecast; the fullest is rbd; 1 container low on space
+rbd: 38 % used` + roots + `[warning] ct:104 (dns1): root disk 95 % used
+From the growth of the last two days.`},
+		"a full container is stopped": {
+			metrics: []string{`pve_disk_usage_bytes{id="lxc/104"} 1.3e11`, `pve_up{id="lxc/104"} 0`},
+			want:    steady + "From the growth of the last two days.",
+		},
 		"several grow": {
 			change: func(known *remembered) {
 				known.latest.Full = map[string]float64{"pve2//": 3 * 86400, "pve3//": 40 * 86400}
-				known.latest.GrowingPools = map[string]float64{"rbd": 0.7}
+				known.latest.GrowingPools["rbd"] = 1
+				known.latest.PoolUsed["rbd"] = 0.7
 				withAlert(cluster.Alert{Code: cluster.StorageGrowth, Node: "pve2", Detail: "/"})(known)
 			},
 			want: `
@@ -193,26 +228,35 @@ From the growth of the last two days. Unknown: nas on pve1.`},
 }
 
 func TestTheCardOfUpdatesNamesTheNodes(t *testing.T) {
-	const reboots = "Pending reboots are unknown. To list them, run `quorate rolling-update --plan`"
 	updates := func(byNode map[string]float64) func(*remembered) {
 		return func(known *remembered) { known.latest.Updates = byNode }
 	}
 	checkCard(t, ofUpdates, map[string]cardCase{
-		"none": {want: "[ok] none\n" + reboots},
+		"none":     {want: "[ok] none"},
+		"a reboot": {metrics: []string{`quorate_reboot_pending 1`}, want: "1 node\npve1: reboot pending"},
+		"a reboot and updates of one node": {
+			change: func(known *remembered) {
+				known.latest.Reboot["pve2"] = 1
+				known.latest.Updates["pve2"] = 3
+			},
+			want: "1 node\npve2: reboot pending\npve2: 3 updates",
+		},
+		"an older exporter": {change: func(known *remembered) { delete(known.latest.Reboot, "pve2") }, want: `
+[unknown] unknown
+[unknown] pve2: unknown if a reboot is pending`},
 		"all nodes": {change: updates(map[string]float64{"pve1": 1, "pve2": 14, "pve3": 14}), want: `
 3 nodes
 pve2, pve3: 14 updates
-pve1: 1 update
-` + reboots},
+pve1: 1 update`},
 		"a node has not checked": {change: updates(map[string]float64{"pve1": 0, "pve2": 0}), want: `
 [unknown] unknown
-[unknown] pve3: unknown
-` + reboots},
-		"no pager": {metrics: []string{`quorate_updates_pending 3`}, change: withoutPager, want: `
-1 node
+[unknown] pve3: updates unknown
+To get a current list, click Updates > Refresh for the node in Proxmox VE.`},
+		"no pager": {metrics: []string{`quorate_updates_pending 3`, `quorate_reboot_pending 0`}, change: withoutPager, want: `
+at least 1 node
 [unknown] pve2, pve3: unknown
 pve1: 3 updates
-The updates of other nodes need a working Prometheus: ` + wantAdvice + " " + reboots},
+The values of other nodes need a working Prometheus: ` + wantAdvice},
 	})
 }
 
@@ -248,6 +292,21 @@ earlier: osd.1 was down (until yesterday 08:00)`},
 [critical] yesterday 09:00: pve2 lost contact with the cluster (lasted 11m 0s)
 today 03:00: a backup failed on pve2
 today 02:00: a backup failed on pve1`},
+		"outages without an alert come before newer alerts": {
+			change: func(known *remembered) {
+				known.events = []history.Event{
+					{Start: sevenOClock().Add(-5 * time.Hour), Kind: "quorum", Text: "no node had quorum"},
+					{Start: sevenOClock().Add(-4 * time.Hour), Kind: "node", IsCrash: true, Text: "pve1 was reset"},
+					{Start: sevenOClock().Add(-3 * time.Hour), Kind: "alert", Severity: "critical", Text: "alert GuestDown"},
+					{Start: sevenOClock().Add(-2 * time.Hour), Kind: "node", Text: "pve2 was off for maintenance"},
+				}
+			},
+			want: `
+4 events
+[critical] today 02:00: no node had quorum
+[critical] today 03:00: pve1 was reset
+[critical] today 04:00: alert GuestDown
+today 05:00: pve2 was off for maintenance`},
 		"the pager hangs": {change: func(known *remembered) { *known = remembered{historyErr: errors.New("timeout")} }, want: `
 [unknown] unknown
 Prometheus cannot be read, so events can be missing.`},
@@ -261,6 +320,21 @@ pve2: 1 fence since the exporter started
 pve1: 2 failed tasks since the exporter started
 Most events need a working Prometheus: ` + wantAdvice},
 	})
+}
+
+func TestTheCardsAreLoadingUntilPrometheusAnswers(t *testing.T) {
+	loading := func(known *remembered) {
+		*known = remembered{latest: history.Latest{Loading: true}, historyErr: history.ErrLoading}
+	}
+	withoutJob := []string{`pve_not_backed_up_info{id="qemu/102"} 1`}
+	for position, want := range map[int]string{
+		ofBackups: "[warning] loading\n[warning] vm:102 (db1): no backup job",
+		ofSpace:   "loading\nrbd: 38 % used\nroot disk of pve1: 20 % used\nroot disk of pve2: 20 % used",
+		ofUpdates: "loading",
+		ofEvents:  "loading",
+	} {
+		checkCard(t, position, map[string]cardCase{"the first request": {metrics: withoutJob, change: loading, want: want}})
+	}
 }
 
 func TestANightIsNotQuietIfAPagerWasNotRead(t *testing.T) {

@@ -60,6 +60,9 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 	known.latest.BackupOld = map[string]float64{}
 	known.latest.BackupRecent = map[string]float64{}
 	known.latest.GrowingPools = map[string]float64{}
+	known.latest.PoolUsed = map[string]float64{"rbd": 0.375}
+	known.latest.PoolFull = map[string]float64{}
+	known.latest.Reboot = map[string]float64{}
 	known.latest.NoBackupJob = map[string]float64{}
 	known.latest.Full = map[string]float64{}
 	known.latest.WithTrend = map[string]float64{"pve1//": 1}
@@ -67,6 +70,7 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 	for n := 1; n <= c.nodes; n++ {
 		if !c.isOff(n) {
 			known.latest.Updates[fmt.Sprintf("pve%d", n)] = 0
+			known.latest.Reboot[fmt.Sprintf("pve%d", n)] = 0
 		}
 	}
 	known.latest.Replication = map[string]history.Replication{"101-0": {Target: "pve1", Synced: float64(now.Unix() - 300)}}
@@ -113,6 +117,7 @@ pve_disk_size_bytes{id="storage/pve%[1]d/backups"} 1e13
 			known.latest.Updates[fmt.Sprintf("pve%d", n)] = float64(7 * (n - 1) % 35)
 		}
 	}
+	known.latest.Reboot["pve2"] = 1
 	known.latest.Full["/backups"] = 9 * 86400
 
 	for vmid := 101; vmid < 100+c.guests; vmid += 35 {

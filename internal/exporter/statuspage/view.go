@@ -66,7 +66,14 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	v.Affected = affectedGuests(v.Problems, guests)
 	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
-	v.Cards = []card{saved.card(), spaceCard(s, latest), updatesCard(f, s, latest), eventsCard(f, s, day, dayErr)}
+	v.Cards = []card{saved.card(), spaceCard(s, latest, nearlyFullContainers(guests, load)), updatesCard(f, s, latest)}
+	if latest.Loading {
+		for i := range v.Cards {
+			v.Cards[i].setLoading()
+		}
+	}
+	v.Cards = append(v.Cards, eventsCard(f, s, day, dayErr))
+
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
 	v.Diagram.listLostGuests(s, saved)
 

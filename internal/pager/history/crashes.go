@@ -116,6 +116,7 @@ func (b *builder) addCrash(c crash, off span) {
 		text = "%s was reset by the HA watchdog"
 	}
 	b.add("node", off, text, off.label("node"))
+	b.lastEvent().IsCrash = true
 	b.outages = append(b.outages, off)
 
 	// Choose the time at which to read the status of the guests later: the last one at which the node was in the cluster. A later time

@@ -22,6 +22,7 @@ type Event struct {
 	Effect  bool   `json:"effect,omitempty"` // an effect of the node loss that precedes it in the list
 
 	Severity   string `json:"-"` // of an alert: critical or warning
+	IsCrash    bool   `json:"-"` // a node was off without a shutdown; it has no alert if the pagers were off too
 	Migrations int    `json:"-"` // how many migrations an event of the kind migration stands for
 
 	node         string // the node that the event is about; "" for the whole cluster

@@ -14,9 +14,12 @@ import (
 // Latest has current values that the exporter of a single node does not know, and that the status page therefore takes from Prometheus. A
 // map is nil if its query failed.
 type Latest struct {
+	Loading bool // Prometheus has not answered yet, so all maps are nil
+
 	// By node.
 	Temperature map[string]float64 // °C of the hottest sensor
 	Updates     map[string]float64 // packages with an update
+	Reboot      map[string]float64 // 1 if a reboot is pending, else 0
 
 	// By guest ID.
 	Backup       map[string]float64 // Unix time at which the last backup ended; the rules remember it if its node is lost
@@ -29,8 +32,12 @@ type Latest struct {
 	Full      map[string]float64 // seconds until the storage is full
 	WithTrend map[string]float64 // 1 if Prometheus has enough data of the storage to calculate Full
 
-	GrowingPools map[string]float64     // used share of each Ceph pool whose alert CephPoolGrowth is pending or firing, by its name
-	Replication  map[string]Replication // by the ID of the job
+	// By the name of a Ceph pool.
+	PoolUsed     map[string]float64 // used share of its space or quota
+	PoolFull     map[string]float64 // seconds until the pool is full
+	GrowingPools map[string]float64 // 1 if the alert CephPoolGrowth is pending or firing
+
+	Replication map[string]Replication // by the ID of the job
 }
 
 // latest reads the values of Latest at the end of the period. After a failed query it goes on, and returns the first error. clusterName
@@ -44,6 +51,7 @@ func (r reader) latest(ctx context.Context, clusterName string) (l Latest, faile
 	}{
 		{&l.Temperature, `max by (node)`, metricname.NodeHwmonTempCelsius + withNode},
 		{&l.Updates, `max by (node)`, metricname.UpdatesPending + withNode},
+		{&l.Reboot, `max by (node)`, metricname.RebootPending + withNode},
 		{&l.Backup, `max by (id)`, `quorate:guest_backup_timestamp_seconds:max`},
 		{&l.BackupFailed, `max by (id)`, metricname.GuestBackupFailed},
 		{&l.BackupOld, `group by (id)`, `ALERTS{alertname="GuestBackupOld"}`},
@@ -51,7 +59,9 @@ func (r reader) latest(ctx context.Context, clusterName string) (l Latest, faile
 		{&l.NoBackupJob, `group by (id)`, `ALERTS{alertname="GuestNotBackedUp"}`},
 		{&l.Full, `min by (node, storage)`, `quorate:storage_full:seconds < 365 * 86400`},
 		{&l.WithTrend, `group by (node, storage)`, `quorate:storage_used:ratio offset 1d and quorate:storage_used:ratio offset 2d`},
-		{&l.GrowingPools, `max by (pool)`, `pool:ceph_pool_percent_used:max and on (cluster, pool) ALERTS{alertname="CephPoolGrowth"}`},
+		{&l.PoolUsed, `max by (pool)`, rulegen.PoolUsed},
+		{&l.PoolFull, `min by (pool)`, rulegen.PoolFullSeconds() + ` < 365 * 86400`},
+		{&l.GrowingPools, `group by (pool)`, `ALERTS{alertname="CephPoolGrowth"}`},
 	} {
 		v, err := r.vector(ctx, one.aggregate+" ("+client.OfCluster(one.expr, clusterName)+")", r.to)
 		if err != nil {

@@ -65,10 +65,18 @@ func (b *builder) addNodeOutages() error {
 			continue
 		}
 		b.add("node", l.span, b.outageFormat(l, reasons), node)
+		b.lastEvent().IsCrash = hasCrashed(l.span, crashes, reasons)
 		b.outages = append(b.outages, l.span)
 	}
 	b.addUnseenCrashes(crashes)
 	return nil
+}
+
+// hasCrashed reports whether a node crashed in an outage. Without a journal, an orderly reboot is among the crashes
+// too, so a node that has left the cluster in an orderly way does not count.
+func hasCrashed(outage span, crashes []crash, reasons outageReasons) bool {
+	isDuring := func(s span) bool { return sameNode(s, outage) && s.overlaps(outage) }
+	return slices.ContainsFunc(crashes, func(c crash) bool { return isDuring(c.span) }) && !slices.ContainsFunc(reasons.left, isDuring)
 }
 
 // outageReasons has the times in which the recording rules gave a reason why a node was not in the cluster.

@@ -2,7 +2,11 @@ package history
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 // boot adds a boot of pve2 at a minute of its own clock. Prometheus sees it from one minute until another.
@@ -70,4 +74,24 @@ func TestAGuestIsOffUntilItIsSeenRunning(t *testing.T) {
 02:10  2m 0s        pve2 lost contact with the cluster
 02:10  50m 0s …       guests still off: vm:104 (db) (not under HA)
 `)
+}
+
+func TestOnlyAnOutageWithoutAShutdownIsACrash(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(15, 1), at(30, 0), at(35, 1))
+	n.boot("orderly", -100, 0, 10)
+	n.bootWithJournal("read", "panic", 14, 15, 30)
+	n.bootWithJournal("read", "orderly", 34, 35, 50)
+	n.bootWithJournal("read", "panic", 50.5, 51, 60) // the cluster does not miss the node
+
+	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour))
+	var got []bool
+	for _, e := range events {
+		if e.Kind == "node" {
+			got = append(got, e.IsCrash)
+		}
+	}
+	if want := []bool{true, false, true}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v and %v, want %v", got, err, want)
+	}
 }

@@ -32,8 +32,8 @@ const (
 // ErrNoPrometheus means that no Prometheus runs at the address.
 var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 
-// errNotReady means that Prometheus is slow or hangs, and that there is no recent result.
-var errNotReady = errors.New("the pager has not answered yet")
+// ErrLoading means that the events are still being read, and that there is no recent result.
+var ErrLoading = errors.New("the pager has not answered yet")
 
 // A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
 type Recent struct {
@@ -47,6 +47,7 @@ type Recent struct {
 
 	mu     sync.Mutex
 	ready  chan struct{} // closed when Read need not wait for the running refresh; nil if none runs
+	early  *Latest       // what the running refresh has read before the charts and events, which take much longer
 	readAt time.Time
 	day    Day
 	err    error
@@ -61,7 +62,8 @@ type Day struct {
 }
 
 // Read returns the last 24 hours. It keeps the result for a minute, or for 10 s while Prometheus starts. If a refresh takes longer than
-// MaxWait, it goes on in the background, and Read returns the previous result unless that is outdated.
+// MaxWait, it goes on in the background, and Read returns the previous result unless that is outdated. Day.Latest does not wait for
+// the events, and is also valid with an error.
 func (r *Recent) Read(ctx context.Context) (Day, error) {
 	if ready := r.refreshIfDue(ctx); ready != nil {
 		<-ready
@@ -69,10 +71,14 @@ func (r *Recent) Read(ctx context.Context) (Day, error) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	day, err := r.day, r.err
 	if time.Since(r.readAt) > maxResultAge {
-		return Day{}, errNotReady
+		day, err = Day{Latest: Latest{Loading: true}}, ErrLoading
 	}
-	return r.day, r.err
+	if r.early != nil {
+		day.Latest = *r.early
+	}
+	return day, err
 }
 
 // refreshIfDue starts a refresh if the result has expired and none runs. It returns r.ready.
@@ -113,6 +119,7 @@ func (r *Recent) refresh(ctx context.Context, ready chan struct{}) {
 	r.err = err
 	r.readAt = now
 	r.ready = nil
+	r.early = nil
 }
 
 // isPrometheusStarting reports whether the last read failed because Prometheus did not run, or had only just started.
@@ -188,6 +195,10 @@ func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
 		clusterName = r.ClusterName(ctx)
 	}
 	latest, latestErr := prometheus.latest(ctx, clusterName)
+	r.mu.Lock()
+	r.early = &latest
+	r.mu.Unlock()
+
 	charts, chartsErr := prometheus.charts(ctx)
 	return Day{Latest: latest, Charts: charts}, cmp.Or(latestErr, chartsErr)
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -61,7 +62,7 @@ func TestReadDoesNotWaitForAPagerThatHangs(t *testing.T) {
 	defer server.Close()
 	r := Recent{Pager: client.Direct(server.URL, ""), MaxWait: time.Millisecond}
 
-	if _, err := r.Read(t.Context()); !errors.Is(err, errNotReady) {
+	if day, err := r.Read(t.Context()); !errors.Is(err, ErrLoading) || !day.Latest.Loading {
 		t.Errorf("without a result: %v", err)
 	}
 
@@ -80,4 +81,23 @@ func TestReadDoesNotWaitForAPagerThatHangs(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestTheLatestValuesDoNotWaitForTheEvents(t *testing.T) {
+	server := httptest.NewServer(prometheusFailingAt("no query has this"))
+	defer server.Close()
+	readsEvents := make(chan struct{})
+	r := Recent{Pager: client.Direct(server.URL, ""), MaxWait: time.Millisecond}
+	r.Cluster = func(context.Context) ([]Source, error) {
+		close(readsEvents)
+		<-t.Context().Done()
+		return nil, nil
+	}
+
+	r.refreshIfDue(t.Context())
+	<-readsEvents
+	day, err := r.Read(t.Context())
+	if !errors.Is(err, ErrLoading) || day.Latest.Loading || day.Latest.Backup["qemu/100"] != 7 {
+		t.Errorf("%v: %+v", err, day.Latest)
+	}
 }

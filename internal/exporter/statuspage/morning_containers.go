@@ -1,0 +1,48 @@
+package statuspage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// nearlyFullContainers returns the running containers whose root disk is nearly full, the fullest first. Proxmox VE
+// reports no usage for their other mount points, or for the disks of VMs.
+func nearlyFullContainers(guests []verdict.GuestCondition, load loads) (all []space) {
+	for _, g := range guests {
+		id := g.ID().Label()
+		if g.Kind != pve.KindContainer || !g.IsOn() || !load.areCurrent(id, g.Condition) || load.diskSize[id] <= 0 {
+			continue
+		}
+		if used := load.disk[id] / load.diskSize[id]; verdict.IsNearlyFull(used) {
+			all = append(all, space{name: g.Guest.String(), used: used})
+		}
+	}
+
+	slices.SortStableFunc(all, func(a, b space) int { return cmp.Compare(b.used, a.used) })
+	return all
+}
+
+// addContainers adds the result of nearlyFullContainers to the card of storages. The containers share one line that
+// is always shown, so that they cannot push the storages off the card.
+func (c *card) addContainers(containers []space) {
+	if len(containers) == 0 {
+		return
+	}
+
+	var names []string
+	for _, v := range containers {
+		names = append(names, v.name)
+	}
+	text := fmt.Sprintf("%s %.0f %% used", human.Plural(len(names), "root disk", "root disks up to"), 100*containers[0].used)
+	line := verdict.Line{Severity: cluster.Warning, Name: human.ShortList(names), Text: text}
+
+	c.lines = slices.Insert(c.lines, min(len(c.lines), maxCardLines-1), line)
+	c.Severity = cluster.Worst(c.Severity, cluster.Warning)
+	c.Answer += "; " + human.Count(len(names), "container") + " low on space"
+}
