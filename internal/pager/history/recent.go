@@ -23,7 +23,7 @@ const (
 	// retryInterval replaces refreshInterval while Prometheus starts. Other errors are not retried sooner, because they can mean that
 	// Prometheus is overloaded.
 	retryInterval = 10 * time.Second
-	// readTimeout limits one read.
+	// readTimeout limits the read of the values, and then that of the events.
 	readTimeout = 5 * time.Second
 	// localReadTimeout is the time that the local pager gets if the read from all pagers has failed.
 	localReadTimeout = 3 * time.Second
@@ -105,8 +105,6 @@ func (r *Recent) refresh(ctx context.Context, ready chan struct{}) {
 		defer time.AfterFunc(r.MaxWait, setReady).Stop()
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	now := time.Now()
 	day, err := source.Protect(func() (Day, error) { return r.read(ctx, now) })
 	if errors.Is(err, syscall.ECONNREFUSED) {
@@ -146,6 +144,9 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 // readEvents reads the events from all pagers. If that fails or there are no others, it reads only the local pager. The note tells the user
 // why events can be missing.
 func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event, note string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+
 	from := now.Add(-recentPeriod)
 	report, err := r.readCluster(ctx, from, now)
 	if report != nil {
@@ -184,6 +185,9 @@ func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, 
 // readValues reads the charts and the latest values from the local pager. If a query fails, it still returns the results of the others,
 // together with the first error.
 func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+
 	api, err := r.Pager.Unlimited()
 	if err != nil {
 		return Day{}, err
