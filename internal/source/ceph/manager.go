@@ -1,6 +1,8 @@
 package ceph
 
 import (
+	"bytes"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -18,6 +20,30 @@ type PGSummary struct {
 	Misplaced           measured.Number `json:"misplaced_objects"`
 	Unfound             measured.Number `json:"unfound_objects"`
 	RecoveryBytesPerSec measured.Number `json:"recovering_bytes_per_sec"`
+}
+
+// A pgReport has the totals of all PGs, from `status`. The manager reports them to the monitors every 2 s (mgr_tick_period).
+type pgReport struct {
+	PGSummary // without States, which has another form and order here
+	Counts    []struct {
+		State string `json:"state_name"`
+		Count int
+	} `json:"pgs_by_state"`
+}
+
+// hasTotals reports whether all numbers of totals are the same in the report.
+func (p pgReport) hasTotals(totals PGSummary) bool {
+	reported := map[string]int{}
+	for _, s := range p.Counts {
+		reported[s.State] += s.Count
+	}
+	expected := map[string]int{}
+	for _, s := range totals.States {
+		expected[s.Name] += s.Num
+	}
+
+	totals.States = nil
+	return maps.Equal(reported, expected) && reflect.DeepEqual(p.PGSummary, totals)
 }
 
 // Usage is the answer to `df detail`.
@@ -96,6 +122,7 @@ type poolDump struct {
 // change.
 type mgrReader struct {
 	state     clusterState
+	report    []byte // Status.PGMap of the last read
 	usage     recentAnswer[Usage]
 	latencies recentAnswer[osdPerf]
 	osdUsage  settlingAnswer[struct{ Nodes []OSDUsage }]
@@ -123,21 +150,19 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 	}
 
 	r := &reading{Commander: c}
-	totals := get[struct {
-		pgReady
-		Summary PGSummary `json:"pg_summary"`
-	}](r, Command{Prefix: "pg stat"})
+	totals := m.readTotals(r, mon.Status)
 	if totals == nil {
 		return p, r.errs
 	}
 
-	state := clusterState{health: mon.Status.Health, maps: mon.Status.mapState(), pgs: totals.Summary}
+	state := clusterState{health: mon.Status.Health, maps: mon.Status.mapState(), pgs: *totals}
 	if !reflect.DeepEqual(state, m.state) {
 		*m = mgrReader{state: state}
 	}
+	m.report = mon.Status.PGMap
 
 	p = m.readStatistics(r)
-	p.PGs = totals.Summary
+	p.PGs = *totals
 	pgs := readPGs(r, p.PGs, mon.OSDMap)
 	p.PoolPGs = pgs.states
 	p.Survivable, p.HostsNeeded = pgs.redundancy(mon.OSDMap)
@@ -150,10 +175,49 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 	return p, nil
 }
 
+// readTotals returns the totals of all PGs, or nil if they cannot be read. It saves the command `pg stat` if `status` confirms them.
+func (m *mgrReader) readTotals(r *reading, status Status) *PGSummary {
+	// The report in `status` may be as old as the last read, which can be long ago. So the manager must also have answered within
+	// maxSharedAge. The latencies need such an answer in any case.
+	if m.isConfirmedBy(status) && m.readLatencies(r) != nil {
+		totals := m.state.pgs
+		return &totals
+	}
+
+	answer := get[struct {
+		pgReady
+		Summary PGSummary `json:"pg_summary"`
+	}](r, Command{Prefix: "pg stat"})
+	if answer == nil {
+		return nil
+	}
+	return &answer.Summary
+}
+
+// isConfirmedBy reports whether the manager has sent a report to the monitors since the last read, and the clusterState is still the same.
+//
+// The monitors repeat the last report of a hung manager, and it has no time or version. But it has the I/O rates of the clients, so in a
+// cluster that is in use, a new report differs from the last one.
+func (m *mgrReader) isConfirmedBy(status Status) bool {
+	if m.report == nil || bytes.Equal(status.PGMap, m.report) {
+		return false
+	}
+	if status.mapState() != m.state.maps || !reflect.DeepEqual(status.Health, m.state.health) {
+		return false
+	}
+
+	var report pgReport
+	return Unmarshal(status.PGMap, &report) == nil && report.hasTotals(m.state.pgs)
+}
+
+func (m *mgrReader) readLatencies(r *reading) *osdPerf {
+	return m.latencies.get(r, Command{Prefix: "osd perf"}, maxSharedAge)
+}
+
 // readStatistics returns a MgrPart with the usage, the latencies and the recovery numbers of the pools and the OSDs.
 func (m *mgrReader) readStatistics(r *reading) (p MgrPart) {
 	p.Usage = m.usage.get(r, Command{Prefix: "df", Detail: "detail"}, maxSharedAge)
-	if perf := m.latencies.get(r, Command{Prefix: "osd perf"}, maxSharedAge); perf != nil {
+	if perf := m.readLatencies(r); perf != nil {
 		p.Latencies = perf.Stats.OSDs
 	}
 	if df := m.osdUsage.get(r, Command{Prefix: "osd df"}); df != nil {

@@ -23,6 +23,7 @@ type Status struct {
 	OSDMap        struct{ Epoch measured.Number }
 	FSMap         struct{ Epoch measured.Number }
 	MgrMap        MgrSummary
+	PGMap         json.RawMessage // the last report of the manager; see pgReport
 	ServiceMap    struct {
 		Services map[string]struct{ Daemons map[string]json.RawMessage }
 	}

@@ -4,9 +4,9 @@ import "time"
 
 // The maximum ages of answers that are reused.
 //
-// Each command adds a line to the audit log of each monitor (Monitor::handle_command), and a command for the manager adds a second one
-// (DaemonServer::_handle_command). To keep these logs small, scrapes reuse some answers. `status` and `pg stat` are never reused: only a
-// new answer shows that the monitors have quorum and that the manager does not hang.
+// Each command makes an audit entry (Monitor::handle_command), and a command for the manager makes a second one
+// (DaemonServer::_handle_command). Each monitor writes each entry to its database several times, whatever the log level is. To keep these
+// writes low, scrapes reuse some answers. `status` is never reused: only a new answer shows that the monitors have quorum.
 const (
 	// maxSharedAge lets the Prometheus servers of several pagers share an answer. It is below their scrape interval of 15 s, so no server
 	// gets the same answer twice. It is above two thirds of that interval. So with three servers, the first scrape of each interval sends

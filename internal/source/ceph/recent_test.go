@@ -1,7 +1,10 @@
 package ceph
 
 import (
+	"fmt"
 	"maps"
+	"reflect"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -150,4 +153,83 @@ func TestMetadataThatChangesWithoutAnEpochIsReadAgain(t *testing.T) {
 			t.Errorf("version %q", version)
 		}
 	})
+}
+
+// reportIO lets `status` have a report of the manager with this rate of writes. edits are further pairs of old and new text.
+func reportIO(t *testing.T, f *fakeCluster, writes int, edits ...string) {
+	t.Helper()
+	recorded, err := f.rec.Send(Command{Prefix: "status"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	edits = append(edits, `"write_op_per_sec":36`, fmt.Sprint(`"write_op_per_sec":`, writes))
+	f.text("status", strings.NewReplacer(edits...).Replace(string(recorded)))
+}
+
+func TestNewReportsOfTheManagerReplacePGStat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := healthy()
+		c := connected(t, f)
+		want := mustRead(t, c).Mgr.PGs
+		f.forget()
+
+		for scrape := range 12 {
+			time.Sleep(5 * time.Second)
+			reportIO(t, f, scrape)
+			if got := mustRead(t, c).Mgr.PGs; !reflect.DeepEqual(got, want) {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+		}
+		if f.count("pg stat") != 0 || f.count("status") != 12 || f.count("osd perf") != 4 {
+			t.Errorf("sent %v in a minute", f.sent)
+		}
+	})
+}
+
+func TestAReportWithAChangeDoesNotReplacePGStat(t *testing.T) {
+	for _, edit := range [][]string{
+		{`active+clean`, `stale+active+clean`},
+		{`"count":40`, `"count":41`},
+		{`"count":40`, `"count":null`},
+		{`"pgmap"`, `"renamed"`},
+		{`"num_objects"`, `"degraded_objects"`},
+		{`"num_objects"`, `"misplaced_objects"`},
+		{`"num_objects"`, `"unfound_objects"`},
+		{`"num_objects"`, `"recovering_bytes_per_sec"`},
+		{`"osdmap":{"epoch":27`, `"osdmap":{"epoch":28`},
+		{`"checks":{}`, `"checks":{"POOL_FULL":{"severity":"HEALTH_WARN"}}`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := healthy()
+			c := connected(t, f)
+			mustRead(t, c)
+			reportIO(t, f, 1, edit...)
+			mustRead(t, c)
+			if f.count("pg stat") != 2 {
+				t.Errorf("pg stat was not sent again after %s", edit[1])
+			}
+		})
+	}
+}
+
+func TestTheLastReportOfAHungManagerCountsOnlyOnceAndBriefly(t *testing.T) {
+	for name, afterReport := range map[string]func(*testing.T, *Client){
+		"second read": func(t *testing.T, c *Client) { mustRead(t, c) },
+		"late read":   func(*testing.T, *Client) { time.Sleep(maxSharedAge) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := healthy()
+			c := connected(t, f)
+			mustRead(t, c)
+			reportIO(t, f, 1)
+			f.hang("pg stat", commandTimeout)
+			f.hang("osd perf", commandTimeout)
+
+			afterReport(t, c)
+			if s, err := read(t, c); err == nil || s.HasMgr || !s.HasMon {
+				t.Errorf("%s: got %+v, %v", name, s.Mgr, err)
+			}
+			time.Sleep(commandTimeout)
+		})
+	}
 }
