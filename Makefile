@@ -54,7 +54,7 @@ soak: ## run the tests that take hours: fuzzing, a real kernel, every fault of t
 bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
 	@.ci/deps build lab
 	@QUORATE_LAB=required QUORATE_BENCH=1 QUORATE_QUICK='$(QUICK)' QUORATE_PVE_EXPORTER='$(PVE_EXPORTER)' \
-	  $(TIED) $(SELECT) -C internal/test/acceptance -vet=off -timeout 60m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
+	  $(TIED) $(SELECT) -C internal/test/acceptance -vet=off -timeout 80m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
 
 clean: ## remove bin/
 	rm -rf bin

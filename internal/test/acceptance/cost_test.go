@@ -44,6 +44,7 @@ func TestLabCost(t *testing.T) {
 	// These count events and bytes, not time.
 	together(t, subtests{"migrations": b.migrations, "ceph": b.ceph})
 	t.Run("history", b.history)
+	t.Run("monitors", b.monitorWrites)
 }
 
 // A bench measures two releases.
