@@ -120,6 +120,10 @@ func checkStructure(n *yaml.Node, t reflect.Type) error {
 				return err
 			}
 		}
+	case reflect.Bool:
+		if n.Decode(new(bool)) != nil {
+			return fmt.Errorf("line %d: expected true or false, without quotes", n.Line)
+		}
 	default:
 		if n.Kind != yaml.ScalarNode {
 			return fmt.Errorf("line %d: expected a single value", n.Line)

@@ -52,6 +52,7 @@ func TestSettingsWithAMistakeAreRefusedWithItsLine(t *testing.T) {
 		{"test", "test\n---\nclusters: [{name: west, nodes: [pve4]}]", "line 10: a second YAML document"},
 		{"test", "“rack #1”", "line 8: the line contains"},
 		{"test", "[a, b]", "line 8: expected a single value"},
+		{"test", "test\nmimir: \"true\"", "line 9: expected true or false"},
 		{"env: ", "env:", "line 8: the line has no space after the colon"},
 		{"labels", "label", `line 7: unknown key "label"`},
 		{"- pve1", "pve1", "line 6: expected a list"},
