@@ -23,6 +23,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
@@ -139,6 +140,10 @@ func (m *machines) run(node int, line string, in io.Reader, out, errs io.Writer)
 		fmt.Fprintln(out, strings.Trim(strings.TrimPrefix(mark, "echo "), "'"))
 		line = command
 	}
+	if strings.HasPrefix(line, "rm -rf ") { // --undo must not delete the data of a Quorate on this machine
+		line = strings.ReplaceAll(line, " /var/lib/", " "+nodes.Query(m.stateDir(node)).String()+"/")
+	}
+
 	switch words := strings.Fields(line); {
 	case words[0] == "systemctl":
 		var code int
@@ -219,6 +224,9 @@ func (m *machines) systemctl(ctx context.Context, node int, words []string) (int
 	return 0, nil
 }
 
+// stateDir returns the directory that replaces /var/lib for a node. The nodes share the real one with the machine.
+func (m *machines) stateDir(node int) string { return filepath.Join(m.l.NodeDir(node), "state") }
+
 // nobody is the user that a service with DynamicUser=yes is in a lab.
 const nobody = 65534
 
@@ -241,7 +249,7 @@ func (m *machines) start(ctx context.Context, node int, name string) error {
 			settings[k] = v
 		}
 	}
-	state, credentials := filepath.Join(m.l.NodeDir(node), "state"), filepath.Join(m.l.NodeDir(node), "credentials-"+name)
+	state, credentials := m.stateDir(node), filepath.Join(m.l.NodeDir(node), "credentials-"+name)
 	command := strings.NewReplacer("${CREDENTIALS_DIRECTORY}", credentials, "/var/lib", state, " $CLUSTER_ARGS $ARGS", "").Replace(settings["ExecStart"])
 	argv := strings.Fields(command)
 	for id, file := range files {
