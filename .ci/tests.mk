@@ -120,7 +120,7 @@ RACEWHOLE   := ^Test(ApplyBuildsTheHomelab|AnInstalledPager|PortIsFree)
 RACEUPDATES := ^TestRollingUpdate(|ChecksAllNodesFirst|RebootsOnceAfterAnInterrupt|ContinuesAfterTheRebootOfItsOwnNode)$$
 RACEDRILLS  := ^Test(GoldenPath|(OSD|Link|Storage)Drill$$|Interrupted|Load|LossDuringAMigration|DisconnectPasses)
 
-# These packages compute much, start no goroutine, and are tested from only one. `make soak` runs them with the detector.
+# These packages compute much and start no goroutine. `make soak` runs them with the detector.
 SEQUENTIAL := /(provision/spec|internal/(rulegen|cluster/(faults|forecast|verdict)|bundle(/(ammerge|kube|mimir|yamledit))?|pager/install/alertconfig))$$
 
 race: ## run the tests again with the race detector, for all packages that start goroutines
