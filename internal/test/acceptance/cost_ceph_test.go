@@ -21,22 +21,24 @@ type cephCost struct {
 	files           float64 // the part of pss that is mapped from files
 }
 
-const memoryLimit = `The next row is page cache, which the kernel can drop. It maps about three quarters of the program, which has all commands.
-Of the rest, the two Go heaps take 13 MiB, the two Go runtimes 6, librados 4 and the buffers of corosync 1.`
+// newSmallCluster starts three nodes with real Ceph and 30 simulated guests.
+func newSmallCluster(t *testing.T) *lab.Lab {
+	o := lab.Options{Nodes: 3, Ceph: true, PVE: true, NoQueue: true}
+	for g := range smallSize().guests {
+		o.Guests = append(o.Guests, lab.Guest{Guest: pvesim.Guest{VMID: 100 + g, Node: 1 + g%3, Name: fmt.Sprint("guest", g)}, HA: g%2 == 0})
+	}
+	return newLab(t, o)
+}
 
 // ceph measures a cluster of three nodes with real Ceph, 30 guests and three pagers.
 func (b *bench) ceph(t *testing.T) {
-	o := lab.Options{Nodes: 3, Ceph: true, PVE: true, NoQueue: true}
-	for g := range 30 {
-		o.Guests = append(o.Guests, lab.Guest{Guest: pvesim.Guest{VMID: 100 + g, Node: 1 + g%3, Name: fmt.Sprint("guest", g)}, HA: g%2 == 0})
-	}
-	l := newLab(t, o)
+	l := newSmallCluster(t)
 	c := inTurn(t, b.releases, func(t *testing.T, r release) cephCost {
-		return measureWithCeph(t, l, r, len(o.Guests), b.span(2*time.Minute))
+		return measureWithCeph(t, l, r, smallSize().guests, b.span(2*time.Minute))
 	})
 	costRow{"Ceph's audit log, three pagers", "%.1f MB/day", c.last.logMB, c.now.logMB}.print()
 	costRow{"  lines a day", "%.0f", c.last.logLines, c.now.logLines}.print()
-	costRow{"one exporter with Ceph, PSS", "%.1f MiB", c.last.pss, c.now.pss}.limitedBy(memoryLimit).printAtMost(39)
+	costRow{"one exporter with Ceph, PSS", "%.1f MiB", c.last.pss, c.now.pss}.printAtMost(c.last.pss)
 	costRow{"  of it, pages of the program and its libraries", "%.1f MiB", c.last.files, c.now.files}.print()
 	costRow{"  private memory", "%.1f MiB", c.last.private, c.now.private}.print()
 }

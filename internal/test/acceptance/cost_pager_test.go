@@ -32,21 +32,21 @@ type pagerCost struct {
 	samples          model.Vector // the last ones of the metrics that `quorate history` reads
 }
 
-func (b *bench) pager30(t *testing.T) { b.compareRules(t, smallSize(), 3) }
+func (b *bench) pager30(t *testing.T) { b.compareRules(t, smallSize()) }
 
 func (b *bench) pager500(t *testing.T) {
-	c := b.compareRules(t, mediumSize(), 4)
+	c := b.compareRules(t, mediumSize())
 	b.samples = pair[model.Vector]{c.last.samples, c.now.samples}
 }
 
-// compareRules has the goal that the rules need an nth of the CPU time of the last release's rules.
-func (b *bench) compareRules(t *testing.T, size clusterSize, n float64) pair[pagerCost] {
+// compareRules has the goal that the rules need no more CPU time than those of the last release.
+func (b *bench) compareRules(t *testing.T, size clusterSize) pair[pagerCost] {
 	c := sideBySide(t, b.releases, func(t *testing.T, r release) pagerCost {
 		return measureRules(t, newAgedPager(t, r, size), b.profile && r.name == b.releases.now.name)
 	})
 
 	what := fmt.Sprintf("rules of a pager, %d nodes, %d guests", size.nodes, size.guests)
-	costRow{what, "%.3f cores", c.last.ruleCores, c.now.ruleCores}.printFraction(n)
+	costRow{what, "%.3f cores", c.last.ruleCores, c.now.ruleCores}.printAtMost(c.last.ruleCores)
 	costRow{"  as a ratio", "%.2f", 1, c.now.ruleCores / c.last.ruleCores}.print()
 	costRow{"  all of Prometheus", "%.3f cores", c.last.cores, c.now.cores}.print()
 	costRow{"  missed evaluations", "%.0f", c.last.missed, c.now.missed}.print()
@@ -98,7 +98,11 @@ type agedPager struct {
 }
 
 func newAgedPager(t *testing.T, r release, size clusterSize) agedPager {
-	p := agedPager{installedPager: installPager(t, r.serveCluster(t, size)), size: size}
+	return agePager(t, installPager(t, r.serveCluster(t, size)), size)
+}
+
+func agePager(t *testing.T, installed installedPager, size clusterSize) agedPager {
+	p := agedPager{installedPager: installed, size: size}
 	p.rules = p.readRules(t)
 	p.state = p.scrapeSeries(t, size.nodes)
 	p.state.record(t, p.rules)

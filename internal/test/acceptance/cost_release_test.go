@@ -24,16 +24,22 @@ type release struct {
 	// serveCluster starts a made-up cluster with the release's own collectors, so that its rules find what they read.
 	// It returns the files of the first pager.
 	serveCluster func(t *testing.T, size clusterSize) []install.File
+	// pagerFiles returns what the release installs on config.Pagers[index].
+	pagerFiles func(t *testing.T, config install.Config, index int) []install.File
 }
 
 func thisRelease(t *testing.T) release {
-	return release{name: "now", program: program(t), serveCluster: serveThisCluster}
+	return release{name: "now", program: program(t), serveCluster: serveThisCluster, pagerFiles: thisPagersFiles}
 }
 
 func serveThisCluster(t *testing.T, size clusterSize) []install.File {
 	nodes := newMadeUpCluster(t, "large", size.nodes, size.guests).start(t)
 	config := install.Config{Cluster: "large", Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Guests: size.guests}
-	files, err := config.Files(nodes[0])
+	return thisPagersFiles(t, config, 0)
+}
+
+func thisPagersFiles(t *testing.T, config install.Config, index int) []install.File {
+	files, err := config.Files(config.Pagers[index])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,22 +47,37 @@ func serveThisCluster(t *testing.T, size clusterSize) []install.File {
 }
 
 func lastRelease(t *testing.T) release {
-	const commit = "687bd9d4"
-	dir := buildRelease(t, commit)
-	return release{name: commit, program: dir + "/quorate", serveCluster: func(t *testing.T, size clusterSize) (files []install.File) {
-		cmd := exec.CommandContext(t.Context(), dir+"/cluster", fmt.Sprint("-nodes=", size.nodes), fmt.Sprint("-guests=", size.guests))
-		cmd.Stderr = os.Stderr
-		_, inErr := cmd.StdinPipe() // it ends with its input, also if this process is killed
-		out, outErr := cmd.StdoutPipe()
-		if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
+	dir := buildRelease(t, "24cbb4fb")
+	r := release{name: "0.9.0", program: dir + "/quorate"}
+
+	r.serveCluster = func(t *testing.T, size clusterSize) []install.File {
+		return printedFiles(t, dir, "-test.run=TestServe", fmt.Sprint("-nodes=", size.nodes), fmt.Sprint("-guests=", size.guests))
+	}
+	r.pagerFiles = func(t *testing.T, config install.Config, index int) []install.File {
+		text, err := json.Marshal(config)
+		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
-		if err := json.NewDecoder(out).Decode(&files); err != nil {
-			t.Fatalf("%s printed no files: %v", cmd, err)
-		}
-		return files
-	}}
+		return printedFiles(t, dir, "-test.run=TestFiles", "-config="+string(text), fmt.Sprint("-pager=", index))
+	}
+	return r
+}
+
+// printedFiles starts the program cluster of a built release, which can run until the test ends.
+func printedFiles(t *testing.T, dir string, args ...string) (files []install.File) {
+	cmd := exec.CommandContext(t.Context(), dir+"/cluster", args...)
+	cmd.Stderr = os.Stderr
+	_, inErr := cmd.StdinPipe() // it ends with its input, also if this process is killed
+	out, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+
+	if err := json.NewDecoder(out).Decode(&files); err != nil {
+		t.Fatalf("%s printed no files: %v", cmd, err)
+	}
+	return files
 }
 
 // buildRelease returns a directory in bin/ with the programs quorate and cluster of a commit. They are built again only if the

@@ -119,8 +119,12 @@ func (p installedPager) ruleFiles(t *testing.T) map[string][]byte {
 	return files
 }
 
-func (p installedPager) readRules(t *testing.T) (all []*pagerRule) {
-	files := p.ruleFiles(t)
+func (p installedPager) readRules(t *testing.T) []*pagerRule {
+	return parseRuleFiles(t, p.ruleFiles(t))
+}
+
+// parseRuleFiles takes the content of rule files, by path.
+func parseRuleFiles(t *testing.T, files map[string][]byte) (all []*pagerRule) {
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		var file struct {
 			Groups []struct {

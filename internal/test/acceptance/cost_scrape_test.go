@@ -96,7 +96,7 @@ func (b *bench) scrapes(t *testing.T) {
 	l := newLab(t, lab.Options{Nodes: fullSize, NoQueue: true})
 	args := append(simulateOnNode(t, l, node, guests), "--no-collector.links", "--no-collector.network") // no peer answers probes
 	args = append(args, "--collector.timeout="+scrapeTimeout.String())                                   // six exporters wait for one simulator
-	type cost struct{ whole, own, idle float64 }
+	type cost struct{ whole, own, idle, series, other, otherSeries, otherMiB float64 }
 	c := sideBySide(t, b.releases, func(t *testing.T, r release) cost {
 		start := func(name, path string, want seriesSums) *exporter {
 			x := r.startOn(t, l, node, name, args...)
@@ -106,24 +106,46 @@ func (b *bench) scrapes(t *testing.T) {
 		idle := start("idle", "/metrics", whole)
 		withCopies := start("whole", "/metrics", whole)
 		without := start("own", pagersPath, own)
+		other := startNodeExporter(t, l, node, "node-exporter-"+r.name)
 		scrape := func(int) {
+			other.mustScrape(t, "/metrics", seriesSums{"node_exporter_build_info{": 1})
 			withCopies.mustScrape(t, "/metrics", whole)
 			without.mustScrape(t, pagersPath, own)
 		}
 		asPagers(scrapeInterval, scrape) // the work of the start does not count
 
 		idleCPU, wholeCPU, ownCPU := meterCPU(t, idle.pids(t)), meterCPU(t, withCopies.pids(t)), meterCPU(t, without.pids(t))
+		otherCPU := meterCPU(t, other.pids(t))
 		begun := time.Now()
 		count := float64(asPagers(b.span(2*time.Minute), scrape))
 		return cost{
 			whole: ms(wholeCPU()-idleCPU()) / count,
 			own:   ms(ownCPU()-idleCPU()) / count,
 			idle:  ms(idleCPU()) / time.Since(begun).Seconds(),
+			other: ms(otherCPU()) / count,
+
+			series:      float64(len(ownMetrics(t, withCopies.url))),
+			otherSeries: float64(len(ownMetrics(t, other.url))),
+			otherMiB:    other.rollupMiB(t, "Rss"),
 		}
 	})
 	costRow{"scrape, 500 guests", "%.1f ms", c.last.whole, c.now.whole}.print()
+	costRow{"  series, without buckets", "%.0f", c.last.series, c.now.series}.print()
 	costRow{"scrape, 500 guests, on a node without the copies", "%.1f ms", c.last.own, c.now.own}.print()
 	costRow{"idle exporter, 500 guests", "%.2f ms/s", c.last.idle, c.now.idle}.print()
+	costRow{"scrape of node_exporter on the same node", "%.1f ms", c.last.other, c.now.other}.print()
+	costRow{"  series, without buckets", "%.0f", c.last.otherSeries, c.now.otherSeries}.print()
+	costRow{"  resident memory", "%.1f MiB", c.last.otherMiB, c.now.otherMiB}.print()
+}
+
+// startNodeExporter starts Debian's node_exporter with its default collectors.
+func startNodeExporter(t *testing.T, l *lab.Lab, node int, name string) *exporter {
+	d := lab.Daemon{Node: node, Name: name, Listen: testkit.Address(t)}
+	d.Argv = []string{"prometheus-node-exporter", "--web.systemd-socket"}
+	if err := l.StartDaemon(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	return &exporter{lab: l, node: node, url: "http://" + d.Listen, pid: func() int { return l.Pid(node, name) }}
 }
 
 // simulateOnNode gives one node of a lab a simulated Proxmox VE with a full task list, and returns the flags for its exporter. Half

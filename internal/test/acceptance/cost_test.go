@@ -30,6 +30,9 @@ func TestLabCost(t *testing.T) {
 	}
 
 	b := &bench{releases: pair[release]{lastRelease(t), thisRelease(t)}, quick: os.Getenv("QUORATE_QUICK") != "", profile: profile != ""}
+	for _, name := range []string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG"} {
+		t.Setenv(name, "") // the measured programs would inherit it
+	}
 	if b.quick {
 		fmt.Println("This is a quick run: its figures are rough.")
 	}
@@ -38,6 +41,9 @@ func TestLabCost(t *testing.T) {
 	// These need a small part of the machine.
 	together(t, subtests{"vms": b.idleVMs, "scrape": b.scrapes})
 	t.Run("pve", b.dropIn)
+	t.Run("node", b.pagerNode)
+	t.Run("core-30", b.coreRules(smallSize()))
+	t.Run("core-500", b.coreRules(mediumSize()))
 	t.Run("pager-30", b.pager30)
 	t.Run("pager-500", b.pager500)
 	t.Run("pager-5000", b.pager5000)
@@ -135,11 +141,6 @@ func (r costRow) printAtMost(goal float64) (met bool) {
 }
 
 func (r costRow) printAtLeast(goal float64) { r.printGoal("at least ", goal, r.now >= goal) }
-
-// printFraction has the goal of an nth of the last release's figure.
-func (r costRow) printFraction(n float64) {
-	r.printGoal(fmt.Sprintf("1/%g: ", n), r.last/n, r.now <= r.last/n)
-}
 
 func (r costRow) printGoal(prefix string, goal float64, met bool) bool {
 	verdict := "missed"

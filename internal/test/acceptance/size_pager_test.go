@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -34,16 +35,27 @@ type unitRun struct {
 type installedPager struct {
 	root  string
 	ports map[int]string // addresses, by the port that a node has
+	enter []string       // the command that runs a unit's program on its node; nil for the machine itself
 }
 
 func installPager(t *testing.T, files []install.File) installedPager {
 	t.Helper()
 	p := installedPager{root: t.TempDir(), ports: map[int]string{}}
-	changes := []string{pager.Dir, p.root + pager.Dir, "/var/lib/", p.root + "/", "/run/credentials/quorate-prometheus.service", p.root + pager.Dir}
+	var changes []string
 	for _, port := range []int{pager.PrometheusPort, pager.AlertmanagerPort, pager.RelayPort} {
 		p.ports[port] = testkit.Address(t)
 		changes = append(changes, fmt.Sprint("127.0.0.1:", port), p.ports[port])
 	}
+	p.writeFiles(t, files, changes...)
+	return p
+}
+
+// writeFiles writes the files below the root. changes are pairs of a text in them and its replacement.
+func (p installedPager) writeFiles(t *testing.T, files []install.File, changes ...string) {
+	t.Helper()
+	dir := p.root + pager.Dir
+	changes = append(changes, pager.Dir, dir, "/var/lib/", p.root+"/")
+	changes = append(changes, "/run/credentials/quorate-prometheus.service", dir, "${CREDENTIALS_DIRECTORY}", dir)
 	for _, f := range files {
 		path := p.root + f.Path
 		text := strings.NewReplacer(changes...).Replace(string(f.Data))
@@ -51,7 +63,6 @@ func installPager(t *testing.T, files []install.File) installedPager {
 			t.Fatal(err)
 		}
 	}
-	return p
 }
 
 func (p installedPager) prometheus() string { return "http://" + p.ports[pager.PrometheusPort] }
@@ -72,7 +83,7 @@ func (p installedPager) setting(t *testing.T, unit, name string) string {
 // start runs a unit until the test ends. With limited, the kernel enforces its MemoryMax.
 func (p installedPager) start(t *testing.T, unit string, limited bool, flags ...string) *unitRun {
 	t.Helper()
-	argv := append(strings.Fields(p.setting(t, unit, "ExecStart")), flags...)
+	argv := slices.Concat(p.enter, strings.Fields(p.setting(t, unit, "ExecStart")), flags)
 	if limited {
 		limit, err := units.ParseBase2Bytes(p.setting(t, unit, "MemoryMax") + "iB")
 		if err != nil {
@@ -80,7 +91,16 @@ func (p installedPager) start(t *testing.T, unit string, limited bool, flags ...
 		}
 		argv = append([]string{"sh", "-ec", `echo $$ >"$0"; exec "$@"`, memoryCgroup(t, int64(limit))}, argv...)
 	}
-	return startProgram(t, strings.Fields(p.setting(t, unit, "Environment")), argv...)
+
+	env := strings.Fields(p.setting(t, unit, "Environment"))
+	if name := p.setting(t, unit, "StateDirectory"); name != "" {
+		dir := filepath.Join(p.root, name)
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		env = append(env, "STATE_DIRECTORY="+dir)
+	}
+	return startProgram(t, env, argv...)
 }
 
 // startProgram runs a program until the test ends.
