@@ -43,6 +43,20 @@ WantedBy=multi-user.target
 `)
 }
 
+// twoCores is for the services that mostly wait. Go keeps caches and threads for each core that it may use, and a
+// server has many. Prometheus gets all cores, because with few threads it misses evaluations on an overloaded node.
+const twoCores = "GOMAXPROCS=2"
+
+// heapGrowth returns an addition to Environment= that saves memory by more frequent garbage collections. A large pager
+// keeps the default, because its rules already need much CPU time. Prometheus 2.53 keeps its own value of 75: it reads
+// the variable only if its configuration has the section "runtime", which 2.42 refuses.
+func heapGrowth(limits Limits) string {
+	if limits.Series > leanSeriesThreshold {
+		return ""
+	}
+	return " GOGC=50"
+}
+
 // queryLimits, together with --query.max-samples, make a query fail before it uses up the memory of the Prometheus that evaluates the
 // alerts. The defaults allow 20 concurrent queries of 50 million samples each. The timeout is short because rule evaluations wait in the
 // same queue as all other queries.
@@ -57,7 +71,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 	memory := limits.Memory / mebibyte
 	settings = append(settings,
 		"# Collect garbage before the kernel ends the process.",
-		fmt.Sprintf("Environment=GOMEMLIMIT=%dMiB", memory*8/10),
+		fmt.Sprintf("Environment=GOMEMLIMIT=%dMiB", memory*8/10)+heapGrowth(limits),
 		"ExecStart=/usr/bin/prometheus --config.file="+pager.Dir+"/prometheus.yml --web.listen-address="+pager.Local(pager.PrometheusPort)+
 			" --storage.tsdb.path=/var/lib/quorate-prometheus"+
 			fmt.Sprintf(" --storage.tsdb.retention.time=%s --storage.tsdb.retention.size=%dMB", limits.Retention, limits.Disk/mebibyte)+
@@ -98,6 +112,7 @@ PrivateDevices=yes
 ProtectKernelTunables=yes
 ProtectControlGroups=yes
 RestrictAddressFamilies=none
+Environment=` + twoCores + `
 ExecStart=` + c.Program + ` pager targets
 `)
 }
@@ -125,6 +140,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 	}
 	return c.service("Alertmanager", "256M",
 		"StateDirectory=quorate-alertmanager",
+		"Environment="+twoCores+heapGrowth(c.Limits(self.Disk)),
 		"# The port for the other pagers has no login, and each peer can silence alerts.",
 		"IPAddressDeny=any",
 		"IPAddressAllow="+strings.Join(allowed, " "),
@@ -145,7 +161,7 @@ func (c Config) relayService() []byte {
 		"# The sender of mail is in this file. The second line is for nodes without it.",
 		"LoadCredential=datacenter:"+relay.DatacenterConfig,
 		"SetCredential=datacenter:none",
-		"Environment=GOMEMLIMIT=80MiB",
+		"Environment=GOMEMLIMIT=80MiB "+twoCores,
 		"RuntimeDirectory=quorate-relay",
 		"StateDirectory=quorate-relay",
 		"ExecStart="+c.Program+" pager relay --notify=${CREDENTIALS_DIRECTORY}/notify --datacenter=${CREDENTIALS_DIRECTORY}/datacenter --state="+pager.UndeliveredFile)

@@ -25,10 +25,13 @@ type nodeCost struct {
 	series, missed                             float64
 }
 
+const nodeMemoryLimit = `Two fifths are pages of files, mostly of the three programs. Prometheus has 40 MiB of live data,
+of which 8 are the regular expressions of the rules. A lower GOGC would only turn more memory into CPU time.`
+
 func (b *bench) pagerNode(t *testing.T) {
 	c := sideBySide(t, b.releases, b.measureNode)
 
-	withGoal := func(r costRow) { r.printAtMost(0.8 * r.last) }
+	withGoal := func(r costRow) { r.limitedBy(nodeMemoryLimit).printAtMost(0.8 * r.last) }
 	printNodeFigure("memory (PSS)", "%.1f MiB", c.last.pssMiB, c.now.pssMiB, withGoal)
 	printNodeFigure("private memory", "%.1f MiB", c.last.privateMiB, c.now.privateMiB, costRow.print)
 	printNodeFigure("share of a core", "%.2f %%", c.last.percentOfCore, c.now.percentOfCore, costRow.print)
