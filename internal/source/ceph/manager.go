@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/text/measured"
@@ -20,6 +21,16 @@ type PGSummary struct {
 	Misplaced           measured.Number `json:"misplaced_objects"`
 	Unfound             measured.Number `json:"unfound_objects"`
 	RecoveryBytesPerSec measured.Number `json:"recovering_bytes_per_sec"`
+}
+
+// allClean reports whether all PGs are active and clean. They may be in a scrub.
+func (p PGSummary) allClean() bool {
+	for _, s := range p.States {
+		if !strings.HasPrefix(s.Name, "active+clean") { // Ceph puts "stale" first
+			return false
+		}
+	}
+	return true
 }
 
 // A pgReport has the totals of all PGs, from `status`. The manager reports them to the monitors every 2 s (mgr_tick_period).
@@ -176,10 +187,13 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 }
 
 // readTotals returns the totals of all PGs, or nil if they cannot be read. It saves the command `pg stat` if `status` confirms them.
+//
+// It always sends the command while a PG is not clean. `status` is a few seconds behind the manager, and readPGs would count a PG as
+// clean that has changed from one bad state to another in that time.
 func (m *mgrReader) readTotals(r *reading, status Status) *PGSummary {
 	// The report in `status` may be as old as the last read, which can be long ago. So the manager must also have answered within
 	// maxSharedAge. The latencies need such an answer in any case.
-	if m.isConfirmedBy(status) && m.readLatencies(r) != nil {
+	if m.state.pgs.allClean() && m.isConfirmedBy(status) && m.readLatencies(r) != nil {
 		totals := m.state.pgs
 		return &totals
 	}

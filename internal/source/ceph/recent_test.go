@@ -233,3 +233,21 @@ func TestTheLastReportOfAHungManagerCountsOnlyOnceAndBriefly(t *testing.T) {
 		})
 	}
 }
+
+func TestTheTotalsAreNewWhileAPGIsNotClean(t *testing.T) {
+	for _, reported := range []string{"peering", "stale+active+clean", "active+undersized"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := healthy()
+			c := connected(t, f)
+			for writes, state := range []string{reported, "down"} {
+				reportIO(t, f, writes, `"count":40`, fmt.Sprintf(`"count":39},{"state_name":%q,"count":1`, reported))
+				f.text("pg stat", fmt.Sprintf(`{"pg_ready":true,"pg_summary":{"num_pg_by_state":[
+					{"name":"active+clean","num":39},{"name":%q,"num":1}]}}`, state))
+
+				if got := mustRead(t, c).Mgr.PGs.States; got[1].Name != state {
+					t.Errorf("got %v, want one PG that is %s", got, state)
+				}
+			}
+		})
+	}
+}
