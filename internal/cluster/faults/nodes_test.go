@@ -221,7 +221,10 @@ func TestANodeKnowsThatItHasNotJoinedSinceItsBoot(t *testing.T) {
 	} {
 		step()
 		n.run(time.Minute)
-		got = append(got, n.facts.NotJoined)
+
+		var s cluster.State
+		n.facts.AddTo(&s)
+		got = append(got, s.NotJoined)
 	}
 	if want := []bool{false, false, true, true, false, false}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -197,3 +197,11 @@ func TestTheCephLinkOfALostNodeIsUnknownWithoutBothTimes(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAKnownLossOfQuorumExplainsUnknownNodes(t *testing.T) {
+	for want, quorate := range map[string]*bool{"unknown": nil, "unknown without quorum": new(false)} {
+		if got := Sections(cluster.State{Quorate: quorate})[1].Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -29,9 +29,12 @@ type Line struct {
 // Sections returns the parts of the status that follow the problems. It omits what the cluster does not have, such as Ceph or a pager.
 func Sections(s cluster.State) []Section {
 	all := []Section{quorumSection(s)}
-	if s.HasQuorum() {
+	switch {
+	case s.HasQuorum():
 		all = append(all, nodeSection(s), haSection(s))
-	} else {
+	case s.Quorate == nil:
+		all = append(all, Section{Title: "Nodes, HA", Severity: cluster.Unknown, Text: "unknown"})
+	default:
 		all = append(all, Section{Title: "Nodes, HA", Severity: cluster.Unknown, Text: "unknown without quorum"})
 	}
 	all = append(all, cephSection(s), lossSection(forecast.Losses(s)), alertSection(s))
