@@ -10,6 +10,7 @@
 #
 # Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
 # A wait of 15 minutes or more lets a node reboot without an alert.
+# keep_firing_for bridges a short gap in the data, as in a restart of an exporter or of Ceph's manager. It also delays the end.
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
 groups:
   - name: quorate-core-cluster
@@ -19,6 +20,7 @@ groups:
       - alert: ClusterQuorumLost
         expr: max by (cluster) (last_over_time(pve_cluster_quorum[2m]) and on (cluster, job, instance) up == 1) == 0
         for: 0s
+        keep_firing_for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: No node that answers has quorum
@@ -53,6 +55,7 @@ groups:
       - alert: NodeClusterServiceDown
         expr: max by (cluster, node) (quorate_node_pmxcfs_down) == 1
         for: 30s
+        keep_firing_for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: pve-cluster does not work on node {{ $labels.node }}
@@ -106,6 +109,7 @@ groups:
       - alert: CephPGsInactive
         expr: sum by (cluster) (max by (cluster, pool_id) ((ceph_pg_total - ceph_pg_active) > ceph_pg_stale or ceph_pg_stale)) > 0
         for: 1m
+        keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: Guests cannot read or write some of the data in Ceph
@@ -116,6 +120,7 @@ groups:
       - alert: CephPGsDegraded
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_degraded > ceph_pg_undersized or ceph_pg_undersized)) > 0
         for: 20m
+        keep_firing_for: 2m
         labels: {severity: warning, subject: ceph}
         annotations:
           summary: Placement groups in Ceph are degraded
@@ -194,6 +199,7 @@ groups:
             unless on (cluster, id) (pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"} or quorate_guest_process_up == 1)
             unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0))
         for: 3m
+        keep_firing_for: 2m
         labels: {severity: critical, subject: guests}
         annotations:
           summary: Guest {{ $labels.id }} ({{ $labels.name }}) does not run
@@ -204,6 +210,7 @@ groups:
       - alert: GuestStorageLost
         expr: count by (cluster) (quorate_guest_affected_info{effect="storage"})
         for: 3m
+        keep_firing_for: 2m
         labels: {severity: critical, subject: backups}
         annotations:
           summary: Running guests have lost a storage
@@ -214,6 +221,7 @@ groups:
       - alert: VMStoppedByError
         expr: group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600)
         for: 30s
+        keep_firing_for: 2m
         labels: {severity: critical, subject: migration}
         annotations:
           summary: VM {{ $labels.vmid }} was stopped by an error, or hangs
@@ -226,6 +234,7 @@ groups:
           group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30)
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])
         for: 0s
+        keep_firing_for: 2m
         labels: {severity: critical, subject: migration}
         annotations:
           summary: VM {{ $labels.vmid }} has been paused since its migration

@@ -31,6 +31,7 @@ type coreCase struct {
 	Series []string
 	Gone   []int
 	Fires  map[string]model.Duration
+	Lasts  model.Duration
 }
 
 // A coreTest is a test for promtool that compares the list of all firing alerts.
@@ -115,6 +116,11 @@ func (c coreCase) test(t *testing.T, healthy []string, cluster string) coreTest 
 			}
 		}
 		test.Checks = append(test.Checks, check)
+	}
+
+	if c.Lasts > 0 {
+		const ended = `last_over_time(ALERTS{alertstate="firing"}[1h]) unless ALERTS`
+		test.Checks = append(test.Checks, coreCheck{Expr: ended, At: c.Lasts})
 	}
 	return test
 }

@@ -44,6 +44,8 @@ type Rule struct {
 	For         string            `yaml:"for,omitempty"` // a Prometheus duration
 	Labels      map[string]string `yaml:"labels,omitempty"`
 	Annotations map[string]string `yaml:"annotations,omitempty"`
+
+	KeepFiringFor string `yaml:"keep_firing_for,omitempty"` // a Prometheus duration
 }
 
 // Load reads the groups of all rule files in dir, in the order of the files' names. Its error names the first file that is not a valid

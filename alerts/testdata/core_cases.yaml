@@ -4,6 +4,7 @@
 #         VALUE is a constant, or has the notation of promtool, with a step of 15 s.
 # gone:   the nodes whose exporters answer only the first scrape.
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
+# lasts:  a time at which each alert that has begun must still fire.
 healthy:
   - 123 up = 1
   - 123 pve_cluster_quorum = 1
@@ -229,3 +230,32 @@ cases:
       - 1 qemu_migration_converging{vmid="104"} = 1
       - 1 qemu_migration_active{vmid="105"} = 1+0x18 stale
       - 1 qemu_migration_converging{vmid="105"} = 0+0x18 stale
+
+  - name: the reset of all nodes does not end a loss of quorum before the next alert fires
+    series:
+      - 123 pve_cluster_quorum = 0
+    gone: [1, 2, 3]
+    fires:
+      ClusterQuorumLost: 0s
+      ClusterUnreachable: 2m15s
+      QuorateNoTargets: 10m15s
+    lasts: 2m
+
+  - name: a restart of an exporter or of Ceph's manager ends no alert
+    series:
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/103", name="web", node="pve1", cause="onboot"} = 1x87 stale _x3 1x10
+      - 1 quorate_guest_affected_info{effect="storage"} = 1x87 stale _x3 1x10
+      - 1 qemu_vm_halted{vmid="100", status="io-error"} = 1x87 stale _x3 1x10
+      - 1 qemu_paused_after_migration_seconds{vmid="101"} = 31x87 stale _x3 31x10
+      - 1 quorate_node_pmxcfs_down{node="pve1"} = 1x87 stale _x3 1x10
+      - 123 ceph_pg_stale{pool_id="1"} = 1x87 stale _x3 1x10
+      - 123 ceph_pg_undersized{pool_id="1"} = 1x87 stale _x3 1x10
+    fires:
+      VMPausedAfterMigration{vmid="101"}: 0s
+      VMStoppedByError{vmid="100", status="io-error"}: 30s
+      NodeClusterServiceDown{node="pve1"}: 30s
+      CephPGsInactive: 1m
+      GuestDown{id="qemu/103", name="web"}: 3m
+      GuestStorageLost: 3m
+      CephPGsDegraded: 20m
+    lasts: 22m45s
