@@ -226,16 +226,24 @@ func (b *bodyBuilder) story(heading string, story verdict.Story) {
 // portFaults matches the end of the description of a loss of quorum, which names the failed ports of all nodes.
 var portFaults = regexp.MustCompile(`(?s)\bOn\s\S+,\s.*`)
 
+// guestsOfReset matches the sentence of that description which names the guests that a reset will stop.
+var guestsOfReset = regexp.MustCompile(`(?s)\bThat\sstops\s.*?\.(\s+|$)`)
+
 // description returns what the description of an alert adds to the exporter's list of problems (the story). If the story explains the
 // alert, that is only the ports in a loss of quorum: an exporter does not see those of the nodes that it has lost.
 //
 // A repeated message about a loss of quorum has no description if it has a story. Such a message usually follows a reset of the node. The
-// description is made from samples before the reset, so it would announce a reset that is already over.
+// description is made from samples before the reset, so it would announce a reset that is already over. Without a story, the
+// message keeps the description, except for the guests of that reset.
 func (m Message) description(a Alert) string {
 	text := strings.TrimSpace(a.Annotations["description"])
+	repeatsQuorumLoss := a.isQuorumLoss() && !a.firstStart.IsZero()
+
 	switch {
-	case a.isQuorumLoss() && !a.firstStart.IsZero() && len(m.story.Lines) > 0:
+	case repeatsQuorumLoss && len(m.story.Lines) > 0:
 		return ""
+	case repeatsQuorumLoss:
+		return strings.TrimSpace(guestsOfReset.ReplaceAllString(text, ""))
 	case !m.story.Explains:
 		return text
 	case a.isQuorumLoss():

@@ -106,7 +106,7 @@ func TestAMessageHasTheStoryOfTheBestExporter(t *testing.T) {
 }
 
 func TestASecondMessageAboutQuorumHasOnlyTheStory(t *testing.T) {
-	const description = "That stops these guests: vm:100."
+	const description = "1 node does not answer: pve2."
 	story := verdict.Story{Lines: []string{"pve1 has no quorum"}}
 	for name, c := range map[string]struct {
 		alert      string
@@ -124,6 +124,22 @@ func TestASecondMessageAboutQuorumHasOnlyTheStory(t *testing.T) {
 
 		if _, body := (Message{Alerts: []Alert{a}, story: c.story}).Text(endNow()); strings.Contains(body, description) != c.want {
 			t.Errorf("%s: %s", name, body)
+		}
+	}
+}
+
+func TestASecondMessageAboutQuorumDoesNotSayWhichGuestsAResetWillStop(t *testing.T) {
+	const before, guests, port = "1 node does not answer: pve2.", " That stops 1 guest: vm:100 (web.example).", " On pve1, eno1 is down."
+	for _, after := range []string{"", port} {
+		a := Alert{Labels: map[string]string{"alertname": pager.QuorumAlert}}
+		a.Annotations = map[string]string{"description": before + guests + after}
+		if got := (Message{}).description(a); got != before+guests+after {
+			t.Errorf("the first message has %q", got)
+		}
+
+		a.firstStart = endNow()
+		if got := (Message{}).description(a); got != before+after {
+			t.Errorf("the second message has %q", got)
 		}
 	}
 }
