@@ -108,7 +108,7 @@ func TestABackupIsRecentOnlyIfTheAlertCanJudgeIt(t *testing.T) {
 		sample{`{what="vm:103"}`, 4})})
 }
 
-func TestTheTimeBetweenTwoManualBackupsDoesNotMakeAnOldOneRecent(t *testing.T) {
+func TestABackupIsRecentOnlyByItsSchedule(t *testing.T) {
 	days := func(n int) string { return fmt.Sprint(n * 86400) }
 	series := map[string]string{
 		// Two manual backups long ago, and a new job that has not run yet.
@@ -122,8 +122,11 @@ func TestTheTimeBetweenTwoManualBackupsDoesNotMakeAnOldOneRecent(t *testing.T) {
 		// Its last run has left out this guest.
 		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/102"}`: days(79),
 		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/102"}`: days(50),
+		// A daily job has left out this guest for five days.
+		`quorate_guest_backup_due_timestamp_seconds{cluster="a",id="qemu/103"}`: days(99),
+		`quorate:guest_backup_timestamp_seconds:max{cluster="a",id="qemu/103"}`: days(95),
 	}
-	for _, id := range []string{"qemu/100", "qemu/101", "qemu/102"} {
+	for _, id := range []string{"qemu/100", "qemu/101", "qemu/102", "qemu/103"} {
 		series[`pve_guest_info{cluster="a",id="`+id+`"}`] = "1"
 		series[`quorate:guest_up{cluster="a",id="`+id+`"}`] = "1"
 	}

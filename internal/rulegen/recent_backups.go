@@ -3,13 +3,13 @@ package rulegen
 // RecentBackups is a query for the guests whose last good backup is recent, unless the alert GuestBackupOld is pending or firing for them.
 // The status page and the dashboards both use it. Its series have the labels cluster and id.
 //
-// A backup of up to 62 days is recent if a run of its job has been due, and the rules have found no missed run.
-const RecentBackups = `(
+// A backup of up to 62 days is recent if a run of its job has been due. After a missed run, no backup is recent, even
+// if the alert is switched off.
+const RecentBackups = `((
   ` + backupAge + ` < (` + maxRecentAge + `)
   or ` + backupAge + ` < 62 * 86400
   and on (cluster, id) quorate_guest_backup_due_timestamp_seconds > 0
-  unless on (cluster, id) quorate:guest_backup_missed:seconds
-)`
+) unless on (cluster, id) quorate:guest_backup_missed:seconds)`
 
 const backupAge = `time() - max by (cluster, id) (quorate:guest_backup_timestamp_seconds:max)`
 
