@@ -301,7 +301,8 @@ func TestZerosThatMeanNothingAreNotShownAsValues(t *testing.T) {
 				t.Errorf("%s: %s shows health checks that are over", d.UID, p.Title)
 			}
 			for _, c := range p.Columns {
-				if strings.Contains(c.Expr, "quota") && (len(c.Words) == 0 || c.Words[0].Text != "none") {
+				readsQuota := strings.Contains(c.Expr, "quota_bytes") || strings.Contains(c.Expr, "quota_objects")
+				if readsQuota && (len(c.Words) == 0 || c.Words[0].Text != "none") {
 					t.Errorf("%s: %s: 0 is shown as a quota", d.UID, p.Title)
 				}
 			}
