@@ -8,13 +8,16 @@ groups:
         expr: quorate:node_pmxcfs_down == 1 and on (cluster, node) quorate_node_not_joined == 1
 
       # A node that has left corosync is in NodeDown, or shuts down. One exporter must report the fault in two scrapes in a row.
+      # The repair is often a reboot, which also restarts the pager on that node. The 0 then replaces the value from before the reboot.
       - alert: NodeClusterServiceDown
         fault: |
           quorate:node_pmxcfs_down == 1
           and on (cluster, node) (quorate_node_pmxcfs_down == 1 and idelta(quorate_node_pmxcfs_down[135s]) == 0)
           and on (cluster) $watched()
           unless quorate:node_up == 0
+          or 0 * quorate:node_pmxcfs_down
         recorded_as: quorate:node_pmxcfs_down:seen
+        zero_without_fault: true
         # The node's exporter reads pmxcfs, or the node was removed. Without that exporter, new values from the node count, because a
         # pmxcfs that hangs stays online.
         healthy: |
@@ -32,7 +35,7 @@ groups:
         end: pve-cluster no longer fails on node {{ $labels.node }}
         description: >-
           {{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
-          {{- $ran := printf "quorate:guest_ran{%s}" $of -}}
+          {{- $ran := printf "quorate:guest_ran{%s, name!=''} or on (id) quorate:guest_ran{%[1]s}" $of -}}
           No guest can start on {{ $labels.node }}.
           {{- if printf "quorate:node_without_pmxcfs_since_boot{%s}" $of | query }}
           {{- with printf "group by (id, name) (%s or on (id) quorate:guest_listed{%s})" $ran $of | query | sortByLabel "id" }}

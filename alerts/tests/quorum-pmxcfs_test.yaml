@@ -120,3 +120,23 @@ tests:
       - {series: 'quorate_node_pmxcfs_down{cluster="a",job="proxmox",instance="pve3",node="pve3"}', values: '0x7 1x3 stale _x7 0x12'}
     promql_expr_test:
       - {eval_time: 8m, expr: 'count_over_time(ALERTS{alertname="NodeClusterServiceDown", alertstate="firing"}[8m])', exp_samples: []}
+
+  - name: a reboot repairs it, and the pager of that node finds its old values without a mark of their end
+    interval: 15s
+    input_series:
+      - {series: 'quorate:node_pmxcfs_down:seen{cluster="a",node="pve3"}', values: '1x2'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3"}', values: '1x16'}
+      - {series: 'quorate_node_pmxcfs_down{cluster="a",job="proxmox",instance="pve3",node="pve3"}', values: '_x8 0x8'}
+      - {series: 'quorate:guest_ran{cluster="a",id="qemu/120",node="pve3"}', values: '1x2'}
+      - {series: 'quorate:guest_ran{cluster="a",id="qemu/120",node="pve3",name="web"}', values: '_x3 1x8'}
+    alert_rule_test:
+      # Only in the text: a guest with two series counts once.
+      - eval_time: 1m
+        alertname: NodeClusterServiceDown
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
+            exp_annotations:
+              summary: 'pve-cluster does not work on node pve3 (a)'
+              description: 'No guest can start on pve3. Proxmox VE cannot manage 1 guest: vm:120 (web). A node with active HA guests resets itself 60 s after pve-cluster fails.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
+      - {eval_time: 2m15s, alertname: NodeClusterServiceDown, exp_alerts: []}
