@@ -47,16 +47,6 @@ WantedBy=multi-user.target
 // server has many. Prometheus gets all cores, because with few threads it misses evaluations on an overloaded node.
 const twoCores = "GOMAXPROCS=2"
 
-// heapGrowth returns an addition to Environment= that saves memory by more frequent garbage collections. A large pager
-// keeps the default, because its rules already need much CPU time. Prometheus 2.53 keeps its own value of 75: it reads
-// the variable only if its configuration has the section "runtime", which 2.42 refuses.
-func heapGrowth(limits Limits) string {
-	if limits.Series > leanSeriesThreshold {
-		return ""
-	}
-	return " GOGC=50"
-}
-
 // queryLimits, together with --query.max-samples, make a query fail before it uses up the memory of the Prometheus that evaluates the
 // alerts. The defaults allow 20 concurrent queries of 50 million samples each. The timeout is short because rule evaluations wait in the
 // same queue as all other queries.
@@ -71,7 +61,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 	memory := limits.Memory / mebibyte
 	settings = append(settings,
 		"# Collect garbage before the kernel ends the process.",
-		fmt.Sprintf("Environment=GOMEMLIMIT=%dMiB", memory*8/10)+heapGrowth(limits),
+		fmt.Sprintf("Environment=GOMEMLIMIT=%dMiB", memory*8/10),
 		"ExecStart=/usr/bin/prometheus --config.file="+pager.Dir+"/prometheus.yml --web.listen-address="+pager.Local(pager.PrometheusPort)+
 			" --storage.tsdb.path=/var/lib/quorate-prometheus"+
 			fmt.Sprintf(" --storage.tsdb.retention.time=%s --storage.tsdb.retention.size=%dMB", limits.Retention, limits.Disk/mebibyte)+
@@ -140,7 +130,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 	}
 	return c.service("Alertmanager", "256M",
 		"StateDirectory=quorate-alertmanager",
-		"Environment="+twoCores+heapGrowth(c.Limits(self.Disk)),
+		"Environment="+twoCores,
 		"# The port for the other pagers has no login, and each peer can silence alerts.",
 		"IPAddressDeny=any",
 		"IPAddressAllow="+strings.Join(allowed, " "),
