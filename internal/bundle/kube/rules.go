@@ -23,12 +23,7 @@ type ruleGroup struct {
 	QueryOffset string            `yaml:"query_offset,omitempty"`
 	Limit       int               `yaml:"limit,omitempty"`
 	Labels      map[string]string `yaml:"labels,omitempty"`
-	Rules       []rule            `yaml:"rules"`
-}
-
-type rule struct {
-	alerts.Rule   `yaml:",inline"`
-	KeepFiringFor string `yaml:"keep_firing_for,omitempty"`
+	Rules       []alerts.Rule     `yaml:"rules"`
 }
 
 // prometheusRule returns the PrometheusRule for a rule file. It decodes the file instead of copying its text, so that label values such as
