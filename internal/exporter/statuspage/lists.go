@@ -84,7 +84,7 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 
 		var root, running, uptime cell
 		if n.Online {
-			root = fullnessCell(float64(s.RootOf(n).Used), float64(n.RootSize))
+			root = rootCell(s, n)
 			root.Severity = found.RootSeverity(n.Name)
 			uptime = durationCell(float64(n.Uptime))
 		}
@@ -247,4 +247,10 @@ func osdTable(f collector.Facts, s cluster.State) table {
 		})
 	}
 	return t
+}
+
+// rootCell shows the root file system of a node as df does: only the percentage counts the blocks that are reserved for root.
+func rootCell(s cluster.State, n cluster.Node) cell {
+	bytes := fullnessCell(float64(n.RootUsed), float64(n.RootSize)).Note
+	return percentCell(float64(s.RootOf(n).Used), float64(n.RootSize), bytes)
 }
