@@ -22,11 +22,12 @@ func TestRulesWorkBeforeTheSlowGroupsHaveRun(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")
 	graph := slices.DeleteFunc(ruleGraph(t), func(r *ruleNode) bool { return r.interval > time.Minute })
 	checked := slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool {
-		return !slices.Contains([]string{"NodeDown", "NodeAway", "TemperatureUnusual"}, r.Alert)
+		return !slices.Contains([]string{"NodeDown", "NodeAway", "NodeClusterServiceDown", "TemperatureUnusual"}, r.Alert)
 	})
+	withTexts := slices.DeleteFunc(slices.Clone(checked), func(r *ruleNode) bool { return r.Alert != "NodeClusterServiceDown" })
 
 	dir := t.TempDir()
-	writeYAML(t, filepath.Join(dir, "rules.yaml"), map[string][]Group{"groups": groupsOf(neededFor(graph, checked), nil, nil)})
+	writeYAML(t, filepath.Join(dir, "rules.yaml"), map[string][]Group{"groups": groupsOf(neededFor(graph, checked), withTexts, nil)})
 	text, err := os.ReadFile("testdata/pause_test.yaml")
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, "test.yaml"), text, 0o600)

@@ -1,7 +1,7 @@
-# Prometheus was off for 3 hours, and the group with the last known values has not run yet. The test writes rules.yaml without that group.
+# Prometheus was off, and the group with the last known values has not run yet. The test writes rules.yaml without that group.
 rule_files: [rules.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-pause]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-pmxcfs]
 tests:
   - name: after a shutdown of the cluster, a slow node has 10 minutes
     interval: 1m
@@ -25,3 +25,23 @@ tests:
       - {series: 'node_hwmon_temp_celsius{cluster="a",job="proxmox",instance="pve1",chip="a",sensor="t"}', values: '90x5'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'count(ALERTS{alertname="TemperatureUnusual"})', exp_samples: [{value: 1}]}
+
+  - name: a reboot repairs pve-cluster, and the pager of that node finds its old values without a mark of their end
+    interval: 1m
+    input_series:
+      - {series: 'quorate:node_pmxcfs_down:seen{cluster="a",node="pve3"}', values: '1x2'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3"}', values: '1x6'}
+      - {series: 'quorate_node_pmxcfs_down{cluster="a",job="proxmox",instance="pve3",node="pve3"}', values: '_x4 0x2'}
+      - {series: 'quorate:guest_ran{cluster="a",id="qemu/120",node="pve3"}', values: '1x2'}
+      - {series: 'quorate:guest_ran{cluster="a",id="qemu/120",node="pve3",name="web"}', values: '_x2 1x4'}
+    alert_rule_test:
+      # A guest with two series counts once.
+      - eval_time: 2m
+        alertname: NodeClusterServiceDown
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
+            exp_annotations:
+              summary: 'pve-cluster does not work on node pve3 (a)'
+              description: 'No guest can start on pve3. Proxmox VE cannot manage 1 guest: vm:120 (web). A node with active HA guests resets itself 60 s after pve-cluster fails.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
+      - {eval_time: 5m, alertname: NodeClusterServiceDown, exp_alerts: []}
