@@ -7,6 +7,7 @@
 # - One fault can fire two or more true alerts, such as NodeDown and CephOSDDown.
 # - An alert ends when its data ends, so "resolved" does not prove a repair. ClusterQuorumLost or an alert of the last
 #   group then says that data is missing.
+# - A gap in the data, as in a restart of an exporter, starts the wait ("for") again.
 #
 # Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
 # A wait of 15 minutes or more lets a node reboot without an alert.
