@@ -22,7 +22,9 @@ func TestRulesWorkBeforeTheSlowGroupsHaveRun(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")
 	graph := slices.DeleteFunc(ruleGraph(t), func(r *ruleNode) bool { return r.interval > time.Minute })
 	checked := slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool {
-		return !slices.Contains([]string{"NodeDown", "NodeAway", "NodeClusterServiceDown", "TemperatureUnusual"}, r.Alert)
+		return !slices.Contains([]string{
+			"GuestDown", "GuestStillDown", "NodeDown", "NodeAway", "NodeClusterServiceDown", "TemperatureUnusual",
+		}, r.Alert)
 	})
 	withTexts := slices.DeleteFunc(slices.Clone(checked), func(r *ruleNode) bool { return r.Alert != "NodeClusterServiceDown" })
 

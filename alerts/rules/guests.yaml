@@ -108,13 +108,15 @@ groups:
       # while it moves a guest, or has given up.
       - record: quorate:guest_missing
         expr: |-
-          (quorate:guest_up{name!=""} == 0) + 1
+          group by (cluster, id, node, name) (quorate:guest_up{name!=""} == 0)
           and on (cluster, id) quorate:guest_reported_off
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_excused or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
 
-      # Those of them that ran when their node failed, and that nothing starts.
+      # 1 for those of them that ran when their node failed, and that nothing starts. 0 for other guests that were missing lately.
       - record: quorate:guest_interrupted
-        expr: quorate:guest_missing and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
+        expr: |-
+          quorate:guest_missing and present_over_time(quorate:guest_missing[45s]) and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
+          or 0 * last_over_time(quorate:guest_missing[15m])
 
       # The time of the boot of the node of a missing guest, in the first 15 minutes after it. The node's exporter counts first,
       # because the uptime stands still without pvestatd.
@@ -127,11 +129,10 @@ groups:
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
       # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent is dead.
-      # After a restart of Prometheus, quorate:guest_missing can stay for 5 minutes although the guest runs.
       - record: quorate:guest_down:seen
         expr: |-
-          quorate:guest_missing unless quorate:guest_interrupted
-          unless on (cluster, id) quorate:guest_up == 1
+          quorate:guest_missing
+          unless on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
           unless on (cluster, id)
           (
             quorate:guest_boot_timestamp_seconds
@@ -145,36 +146,35 @@ groups:
         expr: |-
           group by (cluster, id, node, name) (
             quorate:guest_of_absent_node{outcome="no-ha"} unless on (cluster, node) (quorate:node_left or quorate:node_alive == 1)
-            or quorate:guest_interrupted
+            or quorate:guest_interrupted > 0
           )
 
       # The fault that GuestDown reports.
       - record: quorate:guest_down
         expr: |-
-          quorate:guest_down:seen
+          quorate:guest_down:seen and present_over_time(quorate:guest_missing[45s])
           or on (cluster, id)
           last_over_time(quorate:guest_down:seen[6m])
           and on (cluster, node) quorate:node_left
           and on (cluster, id, node) last_over_time(quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[6m]) > 0
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_of_absent_node)
+          or 0 * last_over_time(quorate:guest_down:seen[15m])
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestDown reads the last value.
       - record: quorate:guest_down:lasting
         expr: |-
-          group without () (quorate:guest_down) and quorate:guest_down offset 1m30s and quorate:guest_down offset 3m
+          quorate:guest_down and quorate:guest_down offset 3m > 0 and min_over_time(quorate:guest_down[3m]) > 0
           or 0 * (
             ((last_over_time(quorate:guest_down:lasting[2h]) or last_over_time(quorate:guest_down:lasting:last_14d[2h])) > 0) and on (cluster) (quorate:node_online or quorate:guest_listed)
           unless on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:node_online) unless on (cluster) quorate:node_up)
           unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
-          ) unless quorate:guest_down
+          )
 
       # The shutdown of a node explains only the guests that it has stopped. One that was down before has no status now, and stays down
       # unless HA moves it. The ranges last until the alert is held.
       # The alert keeps its labels if the guest moves, or gets another name.
       - alert: GuestDown
-        expr: |-
-          (((last_over_time(quorate:guest_down:lasting[2h]) or last_over_time(quorate:guest_down:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down)
-          unless on (cluster, id) quorate:guest_fine
+        expr: ((last_over_time(quorate:guest_down:lasting[2h]) or last_over_time(quorate:guest_down:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down > 0
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         labels:
           severity: critical
@@ -187,17 +187,15 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestStillDown reads the last value.
       - record: quorate:guest_interrupted:lasting
         expr: |-
-          group without () (quorate:guest_interrupted) and quorate:guest_interrupted offset 1m and quorate:guest_interrupted offset 2m
+          quorate:guest_interrupted and quorate:guest_interrupted offset 2m > 0 and min_over_time(quorate:guest_interrupted[2m]) > 0
           or 0 * (
             ((last_over_time(quorate:guest_interrupted:lasting[2h]) or last_over_time(quorate:guest_interrupted:lasting:last_14d[2h])) > 0) and on (cluster) (quorate:node_online or quorate:guest_listed)
           unless on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:node_online) unless on (cluster) quorate:node_up)
           unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
-          ) unless quorate:guest_interrupted
+          )
 
       - alert: GuestStillDown
-        expr: |-
-          (((last_over_time(quorate:guest_interrupted:lasting[2h]) or last_over_time(quorate:guest_interrupted:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted)
-          unless on (cluster, id) quorate:guest_fine
+        expr: ((last_over_time(quorate:guest_interrupted:lasting[2h]) or last_over_time(quorate:guest_interrupted:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted > 0
         for: 2m # nothing starts this guest, so this is only the time in which the node's services and its exporter start
         labels:
           severity: warning

@@ -12,6 +12,12 @@ macros:
       unless on (cluster, node) $unlisted(quorate:node_online)
       unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
 
+  # Those of some guests that are missing now. A restarted Prometheus finds its old records for 5 minutes, also those of a guest that has
+  # started meanwhile. The range allows for rule engines that read the result of the previous evaluation.
+  - name: still_missing
+    parameters: [GUESTS]
+    text: GUESTS and present_over_time(quorate:guest_missing[45s])
+
 groups:
   - name: quorate-guests
     interval: 15s
@@ -61,13 +67,15 @@ groups:
       # while it moves a guest, or has given up.
       - record: quorate:guest_missing
         expr: |
-          (quorate:guest_up{name!=""} == 0) + 1
+          group by (cluster, id, node, name) (quorate:guest_up{name!=""} == 0)
           and on (cluster, id) quorate:guest_reported_off
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_excused or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
 
-      # Those of them that ran when their node failed, and that nothing starts.
+      # 1 for those of them that ran when their node failed, and that nothing starts. 0 for other guests that were missing lately.
       - record: quorate:guest_interrupted
-        expr: quorate:guest_missing and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
+        expr: |
+          $still_missing(quorate:guest_missing) and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
+          or 0 * last_over_time(quorate:guest_missing[15m])
 
       # The time of the boot of the node of a missing guest, in the first 15 minutes after it. The node's exporter counts first,
       # because the uptime stands still without pvestatd.
@@ -80,11 +88,10 @@ groups:
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
       # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent is dead.
-      # After a restart of Prometheus, quorate:guest_missing can stay for 5 minutes although the guest runs.
       - record: quorate:guest_down:seen
         expr: |
-          quorate:guest_missing unless quorate:guest_interrupted
-          unless on (cluster, id) quorate:guest_up == 1
+          quorate:guest_missing
+          unless on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
           unless on (cluster, id)
           (
             quorate:guest_boot_timestamp_seconds
@@ -98,26 +105,26 @@ groups:
         expr: |
           group by (cluster, id, node, name) (
             quorate:guest_of_absent_node{outcome="no-ha"} unless on (cluster, node) (quorate:node_left or quorate:node_alive == 1)
-            or quorate:guest_interrupted
+            or quorate:guest_interrupted > 0
           )
 
       # The shutdown of a node explains only the guests that it has stopped. One that was down before has no status now, and stays down
       # unless HA moves it. The ranges last until the alert is held.
       - alert: GuestDown
         fault: |
-          quorate:guest_down:seen
+          $still_missing(quorate:guest_down:seen)
           or on (cluster, id)
           last_over_time(quorate:guest_down:seen[$twice_for()])
           and on (cluster, node) quorate:node_left
           and on (cluster, id, node) last_over_time(quorate_guest_off_timestamp_seconds[$twice_for()]) > 0
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_of_absent_node)
+          or 0 * last_over_time(quorate:guest_down:seen[15m])
         recorded_as: quorate:guest_down
+        zero_without_fault: true
         healthy: $guest_is_back()
         hold: 14d
         # The alert keeps its labels if the guest moves, or gets another name.
-        expr: |
-          ($held() and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down)
-          unless on (cluster, id) quorate:guest_fine
+        expr: $held() and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down > 0
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         severity: critical
         short: The guest does not run
@@ -137,11 +144,10 @@ groups:
 
       - alert: GuestStillDown
         fault: quorate:guest_interrupted
+        zero_without_fault: true
         healthy: $guest_is_back()
         hold: 14d
-        expr: |
-          ($held() and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted)
-          unless on (cluster, id) quorate:guest_fine
+        expr: $held() and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted > 0
         for: 2m # nothing starts this guest, so this is only the time in which the node's services and its exporter start
         severity: warning
         short: The guest is still off

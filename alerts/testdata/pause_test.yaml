@@ -1,7 +1,7 @@
 # Prometheus was off, and the group with the last known values has not run yet. The test writes rules.yaml without that group.
 rule_files: [rules.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-pmxcfs]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-pause, quorate-pmxcfs]
 tests:
   - name: after a shutdown of the cluster, a slow node has 10 minutes
     interval: 1m
@@ -45,3 +45,36 @@ tests:
               description: 'No guest can start on pve3. Proxmox VE cannot manage 1 guest: vm:120 (web). A node with active HA guests resets itself 60 s after pve-cluster fails.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
       - {eval_time: 5m, alertname: NodeClusterServiceDown, exp_alerts: []}
+
+  # The stored records end at 3m, without a mark. Prometheus sees the guests run at 5m, and loses its data at 7m.
+  - name: guests that started while Prometheus restarted are not reported in the next outage
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x6 0x9'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="node/pve1"}', values: '_x5 1 1 stale'}
+      - {series: 'quorate:guest_missing{cluster="a",id="qemu/100",node="pve1",name="g100"}', values: '1x3'}
+      - {series: 'quorate:guest_down:seen{cluster="a",id="qemu/100",node="pve1",name="g100"}', values: '1x3'}
+      - {series: 'quorate:guest_down{cluster="a",id="qemu/100",node="pve1",name="g100"}', values: '1x3'}
+      - {series: 'quorate:guest_down:lasting{cluster="a",id="qemu/100",node="pve1",name="g100"}', values: '1x3'}
+      - {series: 'quorate:guest_missing{cluster="a",id="qemu/101",node="pve1",name="g101"}', values: '1x3'}
+      - {series: 'quorate:guest_interrupted{cluster="a",id="qemu/101",node="pve1",name="g101"}', values: '1x3'}
+      - {series: 'quorate:guest_interrupted:lasting{cluster="a",id="qemu/101",node="pve1",name="g101"}', values: '1x3'}
+      - {series: 'quorate:guest_reported_off{cluster="a",id="qemu/101",cause="interrupted"}', values: '1x3'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="g100"}', values: '_x5 1 1 stale'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '_x5 1 1 stale'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/101",node="pve1",name="g101"}', values: '_x5 1 1 stale'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/101"}', values: '_x5 1 1 stale'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS{subject="guests",alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 15m, expr: 'count_over_time(ALERTS{subject="guests"}[10m])', exp_samples: []}
+
+  - name: a guest that crashed while Prometheus restarted is reported after the usual wait
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x6'}
+      - {series: 'quorate:guest_runs{cluster="a",id="qemu/100"}', values: '1'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="g100"}', values: '_ 1x5'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '_ 0x5'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="g100",cause="onboot"}', values: '_ 30x5'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS{alertname="GuestDown",alertstate="firing"})', exp_samples: [{value: 1}]}
