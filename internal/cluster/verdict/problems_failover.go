@@ -28,7 +28,7 @@ func failedFailoverFrom(s cluster.State, v pve.HAService) string {
 
 // asFailedFailover turns the problem of an HA guest that does not run into that of its failed failover from a node.
 func asFailedFailover(s cluster.State, p cluster.Problem, v pve.HAService, from string) cluster.Problem {
-	p.OtherAlerts = []cluster.Code{p.Code, cluster.HAFailoverSlow}
+	p.OtherAlerts = append(p.OtherAlerts, p.Code, cluster.HAFailoverSlow)
 	p.Code = cluster.HAFailoverFailed
 	p.Severity = cluster.Critical
 	if s.IsOffline(from) {

@@ -45,3 +45,21 @@ func TestAFailedFailoverIsAnEffectOfItsLostNode(t *testing.T) {
 		}
 	}
 }
+
+// GuestDown is pending while HA tries to start a guest, and can still be so when HA has given up.
+func TestAGuestInStateErrorIsListedOnce(t *testing.T) {
+	for name, lostWith := range map[string]map[string]string{"after a failover": {"vm:100": "pve3"}, "on its own node": {}} {
+		s := named()
+		s.HA.Services = []pve.HAService{{SID: "vm:100", Known: true, Node: "pve1", State: "error", Requested: pve.HARequestStarted}}
+		s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
+		s.LostWith = lostWith
+		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
+			{Code: cluster.GuestDown, Severity: cluster.Critical, Node: "pve1", Guest: cluster.Guest{ID: "vm:100"}},
+		}})
+
+		story := strings.Join(StoryOf(s, cluster.Alert{}).Lines, "\n")
+		if strings.Count(story, "vm:100") != 1 || !strings.Contains(story, "state error") {
+			t.Errorf("%s, want one line about the state error:\n%s", name, story)
+		}
+	}
+}

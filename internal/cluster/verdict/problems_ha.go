@@ -48,6 +48,7 @@ func haProblems(s cluster.State) []cluster.Problem {
 		switch {
 		case v.State == pve.HAServiceError:
 			p.Code = cluster.HAServiceError
+			p.OtherAlerts = []cluster.Code{cluster.GuestDown}
 			p.Severity = cluster.Critical
 			p.Cause = cluster.Cause{} // the state error remains when the node is back, so the node is not its cause
 			p.Text = fmt.Sprintf("HA guest %s is in state error on %s", g, v.Node)
