@@ -55,13 +55,18 @@ func forEachGuest(expr string, fallback int) string {
 // Values of the column "Full in", in days.
 const (
 	poolGrowthHorizon = 5   // how far the alert CephPoolGrowth looks ahead; it gives no date
-	notMeasured       = 365 // sorts after the forecasts
-	noForecast        = 366 // sorts last
+	forecastLimit     = 365 // a later date counts as no forecast
+	nearlyFull        = 366 // without a forecast; sorts before the unknown rows, of which one lost NAS gives one for each node
+	notMeasured       = 367
+	noForecast        = 368 // sorts last
 )
 
 // fullShare is the used share above which a storage is full: the default limit of the alert StorageFull. The table needs it because that
 // alert leaves out the storages for backups, and a full storage does not grow, so it has no forecast.
 const fullShare = 0.98
+
+// nearlyFullShare is the default limit of the alert StorageNearFull.
+const nearlyFullShare = 0.9
 
 // fullFirstTable lists the storages, root file systems and Ceph pools in the order in which they become full.
 func fullFirstTable() Panel {
@@ -73,19 +78,22 @@ func fullFirstTable() Panel {
 
 	fullIn := fmt.Sprintf(`0 * %[1]s and on (cluster, node, storage) ALERTS{alertname="StorageFull"}
 or 0 * ((%[1]s or %[2]s) > %[6]g)
-or quorate:storage_full:seconds / 86400 < %[5]d and %[1]s
+or quorate:storage_full:seconds / 86400 < %[8]d and %[1]s
 or min without (alertname) (
-  %[7]s / 86400 < %[5]d and %[2]s
+  %[7]s / 86400 < %[8]d and %[2]s
   or %[4]d * group by (cluster, pool_id, pool, alertname) (ALERTS{CLUSTER, alertname="CephPoolGrowth"}) and on (cluster, pool) %[2]s
 )
+or 0 * ((%[1]s or %[2]s) > %[9]g) + %[10]d
 or 0 * (%[1]s or %[2]s) + %[3]d
 or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTER, node!=""}) + %[5]d`,
-		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare, rulegen.PoolFullSeconds())
+		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare, rulegen.PoolFullSeconds(),
+		forecastLimit, nearlyFullShare, nearlyFull)
 
 	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
 		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, pixels: 92, Words: []Word{
 			{0, "now", red, "StorageFull"},
 			{poolGrowthHorizon, "~5 days", orange, "CephPoolGrowth"},
+			{nearlyFull, "no forecast", grey, ""},
 			{notMeasured, "unknown", purple, ""},
 			{noForecast, "no forecast", grey, ""},
 		}},

@@ -146,6 +146,7 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 		`quorate:storage_used:ratio{cluster="a",node="pve2",storage="/"}`:     "0.2",
 		`quorate:storage_full:seconds{cluster="a",node="pve2",storage="/"}`:   "100",
 		`quorate:storage_used:ratio{cluster="a",storage="pbs"}`:               "1",
+		`quorate:storage_used:ratio{cluster="a",storage="san"}`:               "0.95",
 		`quorate:storage_unmeasured{cluster="a",node="pve1",storage="usb"}`:   "1",
 		`quorate:storage_unmeasured{cluster="a",storage="usb"}`:               "1",
 		`quorate:node_up{cluster="a",node="pve2"}`:                            "0",
@@ -160,6 +161,7 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 			sample{`{place="Ceph pool vms"}`, poolGrowthHorizon},
 			sample{`{place="pbs"}`, 0},
 			sample{`{place="nas"}`, 9},
+			sample{`{place="san"}`, nearlyFull},
 			sample{`{place="usb on pve1"}`, notMeasured},
 			sample{`{place="root disk of pve2"}`, notMeasured},
 			sample{`{place="local on pve1"}`, noForecast},
@@ -169,6 +171,7 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 			sample{`{place="Ceph pool vms"}`, 0.7},
 			sample{`{place="pbs"}`, 1},
 			sample{`{place="nas"}`, 0.8},
+			sample{`{place="san"}`, 0.95},
 			sample{`{place="local on pve1"}`, 0.5},
 			sample{`{place="Ceph pool iso"}`, 0.1}),
 	})
