@@ -49,6 +49,7 @@ func (v view) IsIncident() bool { return v.Worst() == cluster.Critical }
 // what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
 func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) view {
 	latest := day.Latest
+	s.RootUse = withOwnValue(latest.RootUse, f, s, metricname.RootUsedRatio)
 	found := verdict.Of(s)
 	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: found.Problems}
 	for _, p := range found.Risks {

@@ -20,6 +20,7 @@ type Latest struct {
 	Temperature map[string]float64 // °C of the hottest sensor
 	Updates     map[string]float64 // packages with an update
 	Reboot      map[string]float64 // 1 if a reboot is pending, else 0
+	RootUse     map[string]float64 // used share of the root file system, as in df
 
 	// By guest ID.
 	Backup       map[string]float64 // Unix time at which the last backup ended; the rules remember it if its node is lost
@@ -52,6 +53,7 @@ func (r reader) latest(ctx context.Context, clusterName string) (l Latest, faile
 		{&l.Temperature, `max by (node)`, metricname.NodeHwmonTempCelsius + withNode},
 		{&l.Updates, `max by (node)`, metricname.UpdatesPending + withNode},
 		{&l.Reboot, `max by (node)`, metricname.RebootPending + withNode},
+		{&l.RootUse, `max by (node)`, metricname.RootUsedRatio},
 		{&l.Backup, `max by (id)`, `quorate:guest_backup_timestamp_seconds:max`},
 		{&l.BackupFailed, `max by (id)`, metricname.GuestBackupFailed},
 		{&l.BackupOld, `group by (id)`, `ALERTS{alertname="GuestBackupOld"}`},
