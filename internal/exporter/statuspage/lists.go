@@ -2,6 +2,7 @@ package statuspage
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -148,6 +149,10 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 			if used := load.disk[id]; used > 0 { // always 0 for a VM, because Proxmox VE does not read its file systems
 				disk.Note = human.Size(used) + " used"
 			}
+		}
+		if used := load.containerRootUse(g); verdict.IsNearlyFull(used) {
+			disk.Severity = cluster.Warning
+			disk.Note = fmt.Sprintf("%.0f %% used", 100*used)
 		}
 
 		t.Rows = append(t.Rows, []cell{

@@ -3,13 +3,21 @@ package statuspage
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// card lists the guests without a recent good backup, the oldest backup first.
+// The reasons why a guest has no recent good backup.
+const (
+	backupFailed = "failed"
+	backupTooOld = "too old"
+	noBackupJob  = "no backup job"
+)
+
+// card lists the guests without a recent good backup, the worst first.
 func (b backups) card() card {
 	c := card{Title: "Guests without a recent backup", Tab: "backups"}
 	if !b.state.HasQuorum() || b.state.Guests == nil {
@@ -21,10 +29,13 @@ func (b backups) card() card {
 	var stopped []verdict.Line   // stopped guests without any backup
 	var undecided []verdict.Line // guests with an older backup that the rules cannot check
 	var times []float64          // of the backups that are recent
-	for _, g := range b.oldestFirst() {
+	faults := map[string]int{}   // the number of guests with each fault
+	for _, g := range b.worstFirst() {
 		at, isKnown := b.lastBackup[g.ID().Label()]
+		fault := b.fault(g)
+		faults[fault]++
 
-		switch fault := b.fault(g); {
+		switch {
 		case fault != "" && isKnown:
 			c.add(cluster.Warning, g.Guest.String(), fault+"; last good one "+ago(at, b.state.At).Text)
 		case fault != "":
@@ -44,9 +55,10 @@ func (b backups) card() card {
 	}
 
 	without := len(c.lines) + len(stopped)
-	if failedOn := b.nodesWithFailedTask(); failedOn != nil && c.lines == nil {
+	if failedOn := b.nodesWithFailedTask(); failedOn != nil && faults[backupFailed] == 0 {
 		// The log of a task does not always show which guests it has left out.
-		c.add(cluster.Warning, human.ShortList(failedOn), "a backup task failed")
+		task := verdict.Line{Severity: cluster.Warning, Name: human.ShortList(failedOn), Text: "a backup task failed"}
+		c.lines = slices.Insert(c.lines, 0, task)
 	}
 	c.lines = slices.Concat(c.lines, undecided, stopped)
 
@@ -69,6 +81,9 @@ func (b backups) card() card {
 		c.Severity = c.lines[0].Severity
 	}
 	c.Note = b.cardNote(times)
+	if n := faults[noBackupJob]; n > 0 && c.More() > 0 {
+		c.Note = strings.TrimSpace("No backup job: " + human.Count(n, "running guest") + ". " + c.Note)
+	}
 	return c
 }
 
@@ -83,6 +98,20 @@ func (b backups) cardNote(recent []float64) string {
 	return "Recent backups: " + human.Count(len(recent), "guest") + ", the oldest " + ago(slices.Min(recent), b.state.At).Text + "."
 }
 
+// worstFirst orders the guests by their faults, and then by their last backups. Guests without a job are last: they are
+// the same each morning, and must not push a failure of last night off the card.
+func (b backups) worstFirst() []verdict.GuestCondition {
+	order := []string{backupFailed, backupTooOld, "", noBackupJob}
+	rank := map[int]int{} // by VMID
+	for _, g := range b.guests {
+		rank[g.VMID] = slices.Index(order, b.fault(g))
+	}
+
+	return slices.SortedStableFunc(slices.Values(b.oldestFirst()), func(x, y verdict.GuestCondition) int {
+		return rank[x.VMID] - rank[y.VMID]
+	})
+}
+
 // oldestFirst returns the guests in the order of their last backups. Those without a known backup are first.
 func (b backups) oldestFirst() []verdict.GuestCondition {
 	return slices.SortedStableFunc(slices.Values(b.guests), func(x, y verdict.GuestCondition) int {
@@ -94,13 +123,13 @@ func (b backups) oldestFirst() []verdict.GuestCondition {
 func (b backups) fault(g verdict.GuestCondition) string {
 	switch {
 	case b.failed[g.ID().Label()] > 0:
-		return "failed"
+		return backupFailed
 	case g.IsOff():
 		return ""
 	case !b.hasJob(g):
-		return "no backup job"
+		return noBackupJob
 	case b.isOld(g):
-		return "too old"
+		return backupTooOld
 	}
 	return ""
 }

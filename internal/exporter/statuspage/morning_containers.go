@@ -15,17 +15,22 @@ import (
 // reports no usage for their other mount points, or for the disks of VMs.
 func nearlyFullContainers(guests []verdict.GuestCondition, load loads) (all []space) {
 	for _, g := range guests {
-		id := g.ID().Label()
-		if g.Kind != pve.KindContainer || !g.IsOn() || !load.areCurrent(id, g.Condition) || load.diskSize[id] <= 0 {
-			continue
-		}
-		if used := load.disk[id] / load.diskSize[id]; verdict.IsNearlyFull(used) {
+		if used := load.containerRootUse(g); verdict.IsNearlyFull(used) {
 			all = append(all, space{name: g.Guest.String(), used: used})
 		}
 	}
 
 	slices.SortStableFunc(all, func(a, b space) int { return cmp.Compare(b.used, a.used) })
 	return all
+}
+
+// containerRootUse returns the used share of the root disk of a running container, or 0 if that is unknown.
+func (l loads) containerRootUse(g verdict.GuestCondition) float64 {
+	id := g.ID().Label()
+	if g.Kind != pve.KindContainer || !g.IsOn() || !l.areCurrent(id, g.Condition) || l.diskSize[id] <= 0 {
+		return 0
+	}
+	return l.disk[id] / l.diskSize[id]
 }
 
 // addContainers adds the result of nearlyFullContainers to the card of storages. The containers share one line that

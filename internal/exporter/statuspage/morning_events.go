@@ -24,14 +24,18 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 	slices.SortStableFunc(groups, compareEvents)
 
 	var migrations int
+	var gaps []string
 	for _, group := range groups {
-		cause := group[0]
-		if cause.Kind == "migration" {
+		switch cause := group[0]; cause.Kind {
+		case "migration":
 			migrations += cause.Migrations
-			continue
+		case "data": // nothing that happened in the cluster
+			gaps = append(gaps, gapPeriod(cause, s.At))
+		default:
+			c.add(eventSeverity(group), eventStart(cause, s.At), eventText(cause, s.At))
 		}
-		c.add(eventSeverity(group), eventStart(cause, s.At), eventText(cause, s.At))
 	}
+	c.Note = missingEventsNote(gaps, day)
 
 	switch {
 	case errors.Is(err, history.ErrLoading):
@@ -43,7 +47,7 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 	case err != nil:
 		c.setUnknown()
 		c.Note = "Prometheus cannot be read, so events can be missing."
-	case c.lines == nil && day.Note != "":
+	case c.lines == nil && c.Note != "":
 		c.setUnknown()
 	case c.lines != nil && migrations > 0:
 		c.Answer = human.Count(len(c.lines), "event") + " and " + human.Count(migrations, "migration")
@@ -55,13 +59,29 @@ func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) 
 		c.Answer = "no events"
 	}
 
-	if err == nil && day.Note != "" {
-		c.Note = "Events can be missing: the tab History has the reason."
-	}
 	if err != nil && c.lines == nil {
 		c.lines = slices.Concat(recentBoots(s), countedEvents(f, s))
 	}
 	return c
+}
+
+// missingEventsNote says why events can be missing, or is "" if the day is complete. gaps are results of gapPeriod.
+func missingEventsNote(gaps []string, day history.Day) string {
+	switch {
+	case gaps != nil:
+		return "Events can be missing: no data " + human.ShortList(gaps) + "."
+	case day.Note != "":
+		return "Events can be missing: the tab History has the reason."
+	}
+	return ""
+}
+
+// gapPeriod returns the time of a gap in the data, such as "since today 06:00".
+func gapPeriod(gap history.Event, now time.Time) string {
+	if gap.End == nil {
+		return "since " + dayAndTime(gap.Start, now)
+	}
+	return "from " + dayAndTime(gap.Start, now) + " to " + dayAndTime(*gap.End, now)
 }
 
 // eventSeverity rates an event with its effects. A loss of quorum and a crash are critical without an alert among

@@ -83,12 +83,12 @@ Recent backups: 11 guests, the oldest 9h 0m ago.`},
 			},
 			want: `
 [warning] 5 guests
-[warning] vm:102 (db1): no backup job
-[warning] vm:105 (wiki1): too old; last good one 3d 8h ago
 [warning] vm:101 (web1): failed; last good one 8h 59m ago
+[warning] vm:105 (wiki1): too old; last good one 3d 8h ago
+[warning] vm:102 (db1): no backup job
 [warning] vm:103 (mail1): no backup job; last good one 8h 57m ago
 and 1 more
-Recent backups: 6 guests, the oldest 9h 0m ago.`},
+No backup job: 3 running guests. Recent backups: 6 guests, the oldest 9h 0m ago.`},
 		"no backup of a guest is known": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/101") }, want: `
 [warning] 1 guest
 [warning] vm:101 (web1): no backup known
@@ -125,6 +125,14 @@ Recent backups: 9 guests, the oldest 9h 0m ago.`},
 [warning] unknown
 [warning] pve2: a backup task failed
 Recent backups: 11 guests, the oldest 9h 0m ago.`},
+		"a failed task names no guest, and a guest has no job": {
+			metrics: []string{`pve_not_backed_up_info{id="qemu/102"} 1`},
+			change:  withAlert(cluster.Alert{Code: cluster.BackupFailed, Node: "pve2"}),
+			want: `
+[warning] at least 1 guest
+[warning] pve2: a backup task failed
+[warning] vm:102 (db1): no backup job; last good one 8h 58m ago
+Recent backups: 10 guests, the oldest 9h 0m ago.`},
 		"no pager": {change: withoutPager, want: `
 [unknown] unknown
 Old backups, and those of other nodes, need a working Prometheus: ` + wantAdvice},
@@ -193,6 +201,15 @@ From the growth of the last two days.`},
 			want: `
 [warning] no forecast; the fullest is rbd; 1 container low on space
 rbd: 38 % used` + roots + `[warning] ct:104 (dns1): root disk 95 % used
+From the growth of the last two days.`},
+		"root disks count as in df, and this node's own value is newer": {
+			metrics: []string{`quorate_root_used_ratio{node="pve1"} 0.21`, `pve_disk_usage_bytes{id="node/pve2"} 0.95e11`},
+			change:  func(known *remembered) { known.latest.RootUse = map[string]float64{"pve1": 0.9, "pve2": 1} },
+			want: `
+[critical] root disk of pve2: full now
+[critical] root disk of pve2: 100 % used, full now
+rbd: 38 % used
+root disk of pve1: 21 % used
 From the growth of the last two days.`},
 		"a full container is stopped": {
 			metrics: []string{`pve_disk_usage_bytes{id="lxc/104"} 1.3e11`, `pve_up{id="lxc/104"} 0`},
@@ -307,6 +324,27 @@ today 02:00: a backup failed on pve1`},
 [critical] today 03:00: pve1 was reset
 [critical] today 04:00: alert GuestDown
 today 05:00: pve2 was off for maintenance`},
+		"a new pager": {
+			change: func(known *remembered) {
+				known.events = []history.Event{
+					{Start: sevenOClock().Add(-24 * time.Hour), End: new(sevenOClock().Add(-time.Hour)), Kind: "data"},
+				}
+			},
+			want: `
+[unknown] unknown
+Events can be missing: no data from yesterday 07:00 to today 06:00.`},
+		"an event between two gaps in the data": {
+			change: func(known *remembered) {
+				known.events = []history.Event{
+					{Start: sevenOClock().Add(-4 * time.Hour), End: new(sevenOClock().Add(-3 * time.Hour)), Kind: "data"},
+					{Start: sevenOClock().Add(-2 * time.Hour), Kind: "boot", Text: "pve2 booted"},
+					{Start: sevenOClock().Add(-time.Hour), Lasts: true, Kind: "data"},
+				}
+			},
+			want: `
+1 event
+today 05:00: pve2 booted
+Events can be missing: no data since today 06:00, from today 03:00 to today 04:00.`},
 		"the pager hangs": {change: func(known *remembered) { *known = remembered{historyErr: errors.New("timeout")} }, want: `
 [unknown] unknown
 Prometheus cannot be read, so events can be missing.`},
