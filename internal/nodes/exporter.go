@@ -19,15 +19,20 @@ import (
 // Any user and any container can give a process the exporter's name, so the name alone does not count. The exporter is the main
 // process of quorate.service. While the service starts or stops, its port can belong to another program. Without a main process,
 // systemd prints 0, which /proc does not have. The exporter is then one that root has started in the node's network namespace, by
-// hand or in a container.
+// hand or in a container. Or it is the main process of another system service whose unit, which only root can write, runs
+// `quorate serve` as any user.
 //
 // With exit code 1, the output has the IDs of the processes of other users that have the exporter's name.
 func ExporterProcess() Command {
 	script := `pid=$(systemctl show --property=MainPID --value quorate.service) || exit 2; ` +
 		`named() { pgrep --ns $$ --nslist net "$@" --full "^[^ ]*quorate serve" 2>/dev/null; }; ` +
+		`of_service() { for p in $(named); do unit=$(ps -o unit= -p "$p") && ` +
+		`test "$(systemctl show --property=MainPID --value -- "$unit")" = "$p" && ` +
+		`systemctl show --property=ExecStart --value -- "$unit" | grep -q "quorate serve" && ` +
+		`echo "$p" && return; done 2>/dev/null; false; }; ` +
 		`if test -d "/proc/${pid:-0}"; ` +
 		`then case $(systemctl is-active quorate.service) in activating|deactivating) exit 1;; esac; ` +
-		`else pid=$(named --oldest --uid ` + strconv.Itoa(secure.ExporterID) + `) || { named; exit 1; }; fi; ` +
+		`else pid=$(named --oldest --uid ` + strconv.Itoa(secure.ExporterID) + ` || of_service) || { named; exit 1; }; fi; ` +
 		`tr "\0" " " <"/proc/$pid/cmdline"`
 	return Query("sh", "-c", script, "find-exporter")
 }

@@ -113,17 +113,19 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 }
 
 // readWhyNoExporter handles a node without an exporter process. If the systemd unit is enabled, the exporter should run, which is a
-// problem. Otherwise the exporter counts as not installed, unless a process of another user than root has its name.
+// problem. Otherwise the exporter counts as not installed, unless a process of another user than root has its name. Such a
+// process is not trusted, but may have found a fault, so the state of the node is unknown.
 func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, node string, runsAsOtherUser bool) {
 	const unit = "quorate"
 	units, err := nodes.ReadUnits(ctx, shell, unit)
 	switch {
-	case err != nil:
-		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
 	case units[unit].Enabled:
 		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: "the exporter does not run"})
 	case runsAsOtherUser:
-		n.skip(fmt.Sprintf("%s of %s: the exporter was not started by root; start it as root, or run `quorate setup`", exporterFacts, node))
+		const why = "an exporter runs outside of a system service and was not started by root, so it is not asked"
+		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: why})
+	case err != nil:
+		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
 	default:
 		n.noExporter = true
 	}

@@ -21,10 +21,9 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 		{name: "other nodes have none", healthy: true, want: "halted VMs of pve1, pve3: `quorate setup` installs"},
 		{name: "it has crashed", rule: pvesim.Rule{Command: "find-exporter", Status: 1}, want: "halted VMs of pve2: the exporter does not run"},
 		{
-			name:    "another user has started one",
-			rule:    pvesim.Rule{Node: 1, Command: "find-exporter", Status: 1, Body: "4711\n"},
-			healthy: true,
-			want:    "of pve1: the exporter was not started by root",
+			name: "another user has started one",
+			rule: pvesim.Rule{Node: 1, Command: "find-exporter", Status: 1, Body: "4711\n"},
+			want: "of pve1: an exporter runs outside of a system service",
 		},
 		{
 			name: "it has crashed, and another process has its name",

@@ -63,17 +63,21 @@ func readWithService(t *testing.T, state string, pid int) (*Report, error) {
 // fakeService installs a systemctl that reports this state of quorate.service, and limits pgrep to the processes of this test.
 func fakeService(t *testing.T, state string, pid int) {
 	t.Helper()
-	dir := t.TempDir()
-	script := fmt.Sprintf("#!/bin/sh\ncase $1 in show) echo %d;; is-active) echo %s;; esac\n", pid, state)
-	if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	script := fmt.Sprintf("case $1 in show) echo %d;; is-active) echo %s;; esac\n", pid, state)
+	fakeProgram(t, "systemctl", script)
+	fakeProgram(t, "ps", "echo -")
 
 	if pgrep, err := exec.LookPath("pgrep"); err == nil {
-		script = fmt.Sprintf("#!/bin/sh\nexec '%s' --parent %d \"$@\"\n", pgrep, os.Getpid())
-		if err := os.WriteFile(filepath.Join(dir, "pgrep"), []byte(script), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		fakeProgram(t, "pgrep", fmt.Sprintf(`exec '%s' --parent %d "$@"`, pgrep, os.Getpid()))
+	}
+}
+
+// fakeProgram puts a shell script with this name first in PATH.
+func fakeProgram(t *testing.T, name, script string) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script), 0o755); err != nil {
+		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
@@ -96,6 +100,44 @@ func TestAnExporterThatRootHasStartedByHandIsRead(t *testing.T) {
 	n.readExporter(t.Context(), runner.LocalShell{Node: "pve1"}, "pve1")
 	if len(n.blind) > 0 || len(n.failedRoots) != 1 {
 		t.Errorf("unknown: %v; not read: %v; failed root file systems: %v", n.blind, n.notRead, n.failedRoots)
+	}
+}
+
+func TestAnExporterOfAnotherUserIsReadOnlyIfASystemServiceStartsIt(t *testing.T) {
+	if _, err := exec.LookPath("pgrep"); err != nil {
+		t.Skip(err)
+	}
+	pid := startNamedProcess(t, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, `quorate_root_filesystem_failed{node="pve1"} 1`)
+	})
+	fakeService(t, "inactive", 0)
+
+	const systemctl = `case "$*" in
+		*MainPID*own.service) echo %d;;
+		*ExecStart*own.service) echo '{ argv[]=%s ; }';;
+		*MainPID*) echo 0;;
+		*) exit 1;;
+	esac`
+	for _, tt := range []struct {
+		name, command string
+		mainPID       int
+		isRead        bool
+	}{
+		{"the user's own unit", "/usr/bin/quorate serve", pid, true},
+		{"not the main process", "/usr/bin/quorate serve", 1, false},
+		{"the unit of another program", "/usr/sbin/nginx", pid, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			fakeProgram(t, "ps", "echo own.service")
+			fakeProgram(t, "systemctl", fmt.Sprintf(systemctl, tt.mainPID, tt.command))
+
+			var n nodeReport
+			n.readExporter(t.Context(), runner.LocalShell{Node: "pve1"}, "pve1")
+			isRead, isUnknown := len(n.failedRoots) > 0, len(n.blind) > 0
+			if isRead != tt.isRead || isUnknown == tt.isRead {
+				t.Errorf("read: %t, want %t; unknown: %v", isRead, tt.isRead, n.blind)
+			}
+		})
 	}
 }
 
