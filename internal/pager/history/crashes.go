@@ -1,6 +1,7 @@
 package history
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -88,7 +89,7 @@ func (b *builder) quorumLossBeforeReset(c crash) (span, bool) {
 
 // addUnseenCrashes adds events for the crashes that belong to no known outage. That happens if the node was back before the cluster missed
 // it, or if no pager ran while it was off.
-func (b *builder) addUnseenCrashes(crashes []crash) {
+func (b *builder) addUnseenCrashes(crashes []crash) error {
 	for _, c := range crashes {
 		around := span{from: c.from.Add(-b.step), to: c.to.Add(b.step)}
 		isReported := slices.ContainsFunc(b.outages, func(o span) bool { return sameNode(o, c.span) && o.overlaps(around) })
@@ -100,13 +101,38 @@ func (b *builder) addUnseenCrashes(crashes []crash) {
 		// says that it may have happened earlier.
 		_, wasDue := b.quorumLossBeforeReset(c)
 		isLate := !wasDue && c.booted.Sub(c.from) > detectionDelay
-		off := c.span
+		off, err := b.sinceLastScrape(c)
+		if err != nil {
+			return err
+		}
 		if isLate {
 			off.from = c.booted
 		}
 		b.addCrash(c, off)
 		b.lastEvent().maybeEarlier = isLate
 	}
+	return nil
+}
+
+// sinceLastScrape returns the time in which a node was off after a crash. If Prometheus was reset too, it repeats the old
+// boot ID for two steps, so the node can seem to answer until its boot. The crash then begins at the first missing scrape.
+func (b *builder) sinceLastScrape(c crash) (span, error) {
+	off := c.span
+	if c.from.Before(c.booted) {
+		return off, nil
+	}
+
+	expr := fmt.Sprintf(`max(timestamp(quorate_boot_id{cluster=%q, node=%q}))`, c.label("cluster"), c.label("node"))
+	found, err := b.vector(b.ctx, expr, c.booted)
+	if err != nil || len(found) == 0 {
+		return off, err
+	}
+
+	missed := time.Unix(int64(found[0].Value), 0).Add(scrapeInterval)
+	if off.startsNear(missed, skewSteps*scrapeInterval) {
+		off.from = earlier(off.from, missed)
+	}
+	return off, nil
 }
 
 // addCrash adds the event and the outage for the time off, in which a node was down after a crash.

@@ -29,6 +29,27 @@ func TestAResetByTheWatchdogIsAnEventWithItsGuests(t *testing.T) {
 `)
 }
 
+// Prometheus is reset too, so it repeats the old boot ID. After the return of quorum, the API needs two more minutes.
+func TestAfterAResetOfAllNodesAGuestIsOffFromTheResetUntilItsStart(t *testing.T) {
+	n := newNight(t)
+	quorum := [][2]float64{at(0, 1), at(10, 0), at(14, 1)}
+	n.add(`quorate:cluster_quorate`, quorum...)
+	n.add(`pve_up{id="cluster/home"}`, quorum...)
+	n.add(`quorate_source_up{source="pve"}`, at(0, 1), at(10, 0), at(16, 1))
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1))
+	n.add(`quorate_boot_id{node="pve2",instance="old"}`, at(0, 900), at(11, nan))
+	n.add(`up{instance="old"}`, at(0, 1), at(11, nan), at(12, 0))
+	n.bootWithJournal("read", "ha_watchdog", 11.5, 12, 60)
+	n.guest(104, "db", "pve2", "", 0, at(0, 1), at(11, nan), at(14, 0), at(15, 1))
+	n.add(`quorate_guest_off_timestamp_seconds{id="qemu/104"}`, at(14, 1000), at(15, 0))
+	n.expect(t, `
+02:10  4m 0s        no node had quorum
+02:11  1m 0s        pve2 was reset by the HA watchdog
+02:11  4m 0s          guests off: vm:104 (db) (not under HA)
+02:11               pve2 booted: reset by the HA watchdog
+`)
+}
+
 // No scrape shows the node or its guest as off.
 func TestABootWithoutAShutdownImpliesThatTheGuestsWereOff(t *testing.T) {
 	n := newNight(t)

@@ -166,6 +166,10 @@ func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []a
 			a := absenceIn(outage, guest, facts)
 			if a.movedAt.IsZero() && nodeMayBeOff {
 				a.span = facts.untilSeenRunning(a.id, b.untilQuorum(a.span), outages)
+				a.span, err = b.whileExportersReportOff(a, facts)
+				if err != nil {
+					return nil, nil, err
+				}
 			}
 			unexplained, err = b.extendAbsence(&a, unexplained, nodeMayBeOff, facts)
 			if err != nil {

@@ -81,6 +81,30 @@ func (b *builder) untilQuorum(outage span) span {
 	return b.extendOverUnknown([]span{outage}, losses)[0]
 }
 
+// whileExportersReportOff extends an absence at whose end the guest has no status. After a boot, the API can fail for
+// longer than the quorum. The exporters need no API to report that a guest is still off.
+func (b *builder) whileExportersReportOff(a absence, facts *guestFacts) (span, error) {
+	next, found := facts.nextStatus(a.id, a.to)
+	if !found {
+		next = b.to.Add(b.step)
+	}
+	if a.lasts || !next.After(a.to) {
+		return a.span, nil
+	}
+
+	series := fmt.Sprintf(`quorate_guest_off_timestamp_seconds{cluster=%q, id=%q}`, b.cluster, a.id)
+	runs, err := b.between(a.to.Truncate(b.step), next).runs(b.ctx, "group(("+freshOnly(series)+") > 0)")
+	if err != nil {
+		return span{}, err
+	}
+
+	if len(runs) > 0 && runs[0].startsNear(a.to, skewSteps*b.step) {
+		a.to = runs[0].to
+		a.lasts = a.to.After(b.to)
+	}
+	return a.span, nil
+}
+
 // untilNextStatus takes a span s in which a guest was off. If s ends only because no node with quorum answered any more, it is extended
 // until the guest's next known status. Otherwise it is returned unchanged.
 func (b *builder) untilNextStatus(s span, facts *guestFacts) (span, error) {

@@ -68,8 +68,7 @@ func (b *builder) addNodeOutages() error {
 		b.lastEvent().IsCrash = hasCrashed(l.span, crashes, reasons)
 		b.outages = append(b.outages, l.span)
 	}
-	b.addUnseenCrashes(crashes)
-	return nil
+	return b.addUnseenCrashes(crashes)
 }
 
 // hasCrashed reports whether a node crashed in an outage. Without a journal, an orderly reboot is among the crashes
