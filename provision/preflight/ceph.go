@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -48,7 +49,7 @@ func monsOdd(r *run) {
 	const at, fix = "spec.ceph.monitors", "use 3 monitors, or 5 in a large cluster"
 	switch n := len(r.spec.Ceph.Monitors); {
 	case n < 3:
-		r.add(Error, at, fix, "with %d monitors, the loss of one stops Ceph", n)
+		r.add(Error, at, fix, "with %s, the loss of one stops Ceph", human.Count(n, "monitor"))
 	case n%2 == 0:
 		r.add(Error, at, fix, "%d monitors survive no more failures than %d monitors", n, n-1)
 	case n > 5:
@@ -86,10 +87,13 @@ func poolSize(r *run) {
 	hosts := r.countOSDHosts()
 	r.forEachReplicatedPool(func(p spec.Pool, at string) {
 		if p.FailureDomain == "host" && hosts > 0 && p.Size > hosts {
-			r.add(Error, at+".size", fmt.Sprintf("write size: %d, or add OSDs on more nodes", hosts), "pool %s needs %d nodes with OSDs for its copies, but there are only %d: it would never become active+clean", p.Name, p.Size, hosts)
+			r.add(Error, at+".size", fmt.Sprintf("write size: %d, or add OSDs on more nodes", hosts),
+				"pool %s needs %d nodes with OSDs for its copies, but there %s only %d: it would never become active+clean",
+				p.Name, p.Size, human.Plural(hosts, "is", "are"), hosts)
 		}
 		if p.Size < 3 {
-			r.add(Warning, at+".size", "write size: 3", "pool %s has only %d copies: a second failure during recovery causes data loss or stops the pool", p.Name, p.Size)
+			r.add(Warning, at+".size", "write size: 3", "pool %s has only %d %s: a second failure during recovery causes data loss or stops the pool",
+				p.Name, p.Size, human.Plural(p.Size, "copy", "copies"))
 		}
 	})
 }
@@ -100,7 +104,8 @@ func poolMinSize(r *run) {
 		case p.MinSize < 2:
 			r.add(Error, at+".minSize", "write minSize: 2", "pool %s with min_size %d accepts writes with a single copy: if this disk fails, the data is lost", p.Name, p.MinSize)
 		case p.MinSize > p.Size:
-			r.add(Error, at+".minSize", fmt.Sprintf("write minSize: %d", max(2, p.Size-1)), "pool %s has min_size %d, but only %d copies: it would never work", p.Name, p.MinSize, p.Size)
+			r.add(Error, at+".minSize", fmt.Sprintf("write minSize: %d", max(2, p.Size-1)), "pool %s has min_size %d, but only %d %s: it would never work",
+				p.Name, p.MinSize, p.Size, human.Plural(p.Size, "copy", "copies"))
 		case p.MinSize == p.Size:
 			r.add(Warning, at+".minSize", fmt.Sprintf("write minSize: %d", max(2, p.Size-1)), "pool %s stops if one of its %d copies is missing, for example when a node reboots", p.Name, p.Size)
 		}
@@ -117,7 +122,8 @@ func ecFits(r *run) {
 		k, m := p.Erasure.K, p.Erasure.M
 		switch {
 		case k+m > hosts:
-			r.add(Error, at, fmt.Sprintf("use k + m of at most %d, or failureDomain: osd", hosts), "pool %s needs %d + %d = %d nodes with OSDs, but there are only %d", p.Name, k, m, k+m, hosts)
+			r.add(Error, at, fmt.Sprintf("use k + m of at most %d, or failureDomain: osd", hosts), "pool %s needs %d + %d = %d nodes with OSDs, but there %s only %d",
+				p.Name, k, m, k+m, human.Plural(hosts, "is", "are"), hosts)
 		case m == 1:
 			r.add(Warning, at, "use m: 2 with more nodes, or a pool with copies", "pool %s survives only one failure, and accepts writes after it: a second failure then causes data loss", p.Name)
 		case k+m == hosts:
@@ -157,7 +163,7 @@ func racksFit(r *run) {
 		at := fmt.Sprintf("spec.ceph.pools[%d].failureDomain", i)
 		if racks < p.Places() {
 			r.add(Error, at, "add rack: to the nodes, or write failureDomain: host",
-				"pool %s needs %d racks with OSDs, but the nodes are in %d: it would never become active+clean", p.Name, p.Places(), racks)
+				"pool %s needs %s with OSDs, but the nodes are in %d: it would never become active+clean", p.Name, human.Count(p.Places(), "rack"), racks)
 			continue
 		}
 		for _, n := range r.spec.Nodes {
@@ -208,7 +214,11 @@ func pgTarget(r *run) {
 
 	// The advice assumes three copies, and the same pg_num for all pools.
 	pgsPerPool := max(1, osds*targetPGs/3/(len(pools)+len(filesystems)))
-	fix := fmt.Sprintf("use about pgNum: %d for each of the %d pools", floorPowerOfTwo(pgsPerPool), len(pools))
+	fix := fmt.Sprintf("use about pgNum: %d", floorPowerOfTwo(pgsPerPool))
+	if len(pools) > 1 {
+		fix += fmt.Sprintf(" for each of the %d pools", len(pools))
+	}
+
 	const at = "spec.ceph.pools"
 	switch perOSD := copies / osds; {
 	case perOSD > maxPGs:
@@ -216,7 +226,8 @@ func pgTarget(r *run) {
 	case perOSD > 2*targetPGs:
 		r.add(Warning, at, fix, "%d placement groups per OSD are many: about %d are recommended, and the number grows when a node fails", perOSD, targetPGs)
 	case perOSD < minPGs:
-		r.add(Warning, at, fix, "%d placement groups per OSD are few: with less than %d the disks fill unevenly", perOSD, minPGs)
+		r.add(Warning, at, fix, "%s per OSD %s few: with less than %d the disks fill unevenly",
+			human.Count(perOSD, "placement group"), human.Plural(perOSD, "is", "are"), minPGs)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -43,7 +44,8 @@ func votesOdd(r *run) {
 		r.add(Warning, "spec.nodes", "add a node, or corosync: {qdevice: ADDRESS}",
 			"with %d votes the cluster survives the loss of %d, the same as with %d votes; if the network splits it into halves, both lose quorum", n, (n-1)/2, n-1)
 	case n%2 == 1 && r.Spec.HasQDevice():
-		r.add(Warning, "spec.corosync.qdevice", "remove the quorum device", "with %d nodes the quorum device has %d votes: if it fails, the loss of a single node causes a loss of quorum", n, n-1)
+		r.add(Warning, "spec.corosync.qdevice", "remove the quorum device",
+			"with %s the quorum device has %d votes: if it fails, the loss of a single node causes a loss of quorum", human.Count(n, "node"), n-1)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -85,7 +86,8 @@ func haGroupOn9(r *run) {
 		return
 	}
 	if groups := r.Facts.HAGroups.Or(nil); len(groups) > 0 {
-		r.add(Warning, "", "upgrade all nodes to 9, and wait until the HA manager has converted the groups", "%d HA groups of Proxmox VE 8 are not yet converted to rules", len(groups))
+		r.add(Warning, "", "upgrade all nodes to 9, and wait until the HA manager has converted the groups",
+			"%s of Proxmox VE 8 %s not yet converted to rules", human.Count(len(groups), "HA group"), human.Plural(len(groups), "is", "are"))
 	}
 }
 

@@ -363,7 +363,8 @@ func cpuForCeph(r *run) {
 	for _, n := range r.reachableNodes() {
 		osds, others := r.countDaemons(n.Node)
 		if cpus, ok := fact(r, n.Name, "its processor", n.facts.CPUs()); ok && int(cpus) < osds+others {
-			r.addNode(n.Name, Warning, "use fewer OSDs, or a CPU with more cores", "has %d CPU threads for %d Ceph daemons", cpus, osds+others)
+			r.addNode(n.Name, Warning, "use fewer OSDs, or a CPU with more cores", "has %s for %s",
+				human.Count(int(cpus), "CPU thread"), human.Count(osds+others, "Ceph daemon"))
 		}
 	}
 }

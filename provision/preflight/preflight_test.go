@@ -494,3 +494,17 @@ func TestTheExampleInTheDocumentationIsAGoodCluster(t *testing.T) {
 		t.Errorf("%v, %v", r.Findings, err)
 	}
 }
+
+func TestTheAdviceForOnePoolHasNoCount(t *testing.T) {
+	c, _ := good(t)
+	c.Spec.Ceph.Pools = c.Spec.Ceph.Pools[:1]
+	c.Spec.Ceph.Pools[0].PGNum = 1024
+
+	r, err := Run(Input{Spec: c, Now: now}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Fix == "use about pgNum: 256" }) {
+		t.Errorf("the findings are %v", r.Findings)
+	}
+}

@@ -36,7 +36,7 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	}
 
 	if hidden > 0 {
-		fmt.Fprintf(&b, "… and %d more findings of these checks (see all with quorate provision preflight -o json)\n", hidden)
+		fmt.Fprintf(&b, "… and %s of these checks (see all with quorate provision preflight -o json)\n", human.Count(hidden, "more finding"))
 	}
 	fmt.Fprintf(&b, "%s: %s passed, %s, %s\n", title, human.Count(len(r.Passed), "check"), human.Count(r.Count(Error), "error"), human.Count(r.Count(Warning), "warning"))
 	_, err := io.WriteString(w, b.String())

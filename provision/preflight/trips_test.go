@@ -71,11 +71,13 @@ func specTrips() []trip {
 		on("CephVersion", "too old for packages", Error, "no packages for Ceph pacific", func(s *spec.Spec) { s.Ceph.Release = "pacific" }),
 		on("CephVersion", "replaced", Error, "the support for Ceph squid ended on 2026-09-19", func(s *spec.Spec) { s.Ceph.Release = "squid" }),
 		on("CephVersion", "newest of 8", Warning, "Proxmox VE 8 has no newer", func(s *spec.Spec) { s.PVE.Major, s.Ceph.Release = 8, "squid" }),
+		on("MonsOdd", "one", Error, "with 1 monitor,", func(s *spec.Spec) { s.Ceph.Monitors = s.Ceph.Monitors[:1] }),
 		on("MonsOdd", "two", Error, "2 monitors", func(s *spec.Spec) { s.Ceph.Monitors = s.Ceph.Monitors[:2] }),
 		on("MonsOdd", "four", Error, "4 monitors", func(s *spec.Spec) { s.Ceph.Monitors = append(s.Ceph.Monitors, "pve4") }),
 		on("MonsOdd", "seven", Warning, "7 monitors", func(s *spec.Spec) { s.Ceph.Monitors = append(s.Ceph.Monitors, "4", "5", "6", "7") }),
 		on("MgrStandby", "one", Warning, "no standby manager", func(s *spec.Spec) { s.Ceph.Managers = s.Ceph.Managers[:1] }),
 		on("PoolSize", "more than hosts", Error, "needs 4 nodes with OSDs for its copies, but there are only 3", pool(func(p *spec.Pool) { p.Size = 4 })),
+		on("PoolSize", "one", Warning, "only 1 copy:", pool(func(p *spec.Pool) { p.Size = 1 })),
 		on("PoolSize", "two", Warning, "2 copies", pool(func(p *spec.Pool) { p.Size = 2 })),
 		on("PoolMinSize", "one", Error, "min_size 1", pool(func(p *spec.Pool) { p.MinSize = 1 })),
 		on("PoolMinSize", "above size", Error, "min_size 4, but only 3 copies", pool(func(p *spec.Pool) { p.MinSize = 4 })),
@@ -245,7 +247,7 @@ func factTrips() []trip {
 			c.Spec.HA.Watchdog = ""
 			f.Nodes[1].Host.Watchdog = nodes.Is("softdog")
 		}},
-		{"HAGroupOn9", "left over", Warning, "1 HA groups of Proxmox VE 8", func(_ *spec.Cluster, f *machines) {
+		{"HAGroupOn9", "left over", Warning, "1 HA group of Proxmox VE 8 is not", func(_ *spec.Cluster, f *machines) {
 			f.HAGroups = nodes.Is([]pve.HAGroup{{Name: "old"}})
 		}},
 	}

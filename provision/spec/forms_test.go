@@ -161,7 +161,8 @@ func TestChooseDisks(t *testing.T) {
 		{"by type, those in use left out", OSD{Match: &Match{Type: "ssd"}}, []string{"/dev/sdc", "/dev/sdb", "/dev/sdaa"}, ""},
 		{"by size", OSD{Match: &Match{MinSize: 1e12, MaxSize: 2e12}}, []string{"/dev/nvme0n1"}, ""},
 		{"by model, in any case", OSD{Match: &Match{Model: "wdc"}}, []string{"/dev/sdd"}, ""},
-		{"fewer than wanted", OSD{Match: &Match{Type: "hdd", Count: 2}}, []string{"/dev/sdd"}, "2 disks are needed, but only 1 match"},
+		{"fewer than wanted", OSD{Match: &Match{Type: "hdd", Count: 2}}, []string{"/dev/sdd"}, "2 disks are needed, but only 1 matches"},
+		{"one wanted", OSD{Match: &Match{Type: "hdd", Model: "none", Count: 1}}, nil, "1 disk is needed, but none matches"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			found, lack := tt.osd.Choose(all, map[string]bool{})

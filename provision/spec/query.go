@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 func find[T any](items []T, match func(T) bool) (item T, ok bool) {
@@ -264,7 +265,11 @@ func (m Match) choose(disks []pve.Disk, taken map[string]bool) ([]pve.Disk, stri
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), compareDeviceNames(a.Dev, b.Dev))
 	})
 	if len(fit) < m.Count {
-		return fit, fmt.Sprintf("%d disks are needed, but only %d match", m.Count, len(fit))
+		found := fmt.Sprintf("only %d %s", len(fit), human.Plural(len(fit), "matches", "match"))
+		if len(fit) == 0 {
+			found = "none matches"
+		}
+		return fit, fmt.Sprintf("%d %s needed, but %s", m.Count, human.Plural(m.Count, "disk is", "disks are"), found)
 	}
 	if m.Count > 0 {
 		fit = fit[:m.Count]
