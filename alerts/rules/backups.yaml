@@ -364,8 +364,10 @@ groups:
       # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
       - alert: GuestStorageLost
         expr: |-
-          quorate:storage_needed_away:seen
-          or ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
+          (quorate:storage_needed_away:seen
+          or ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless (quorate:storage_up == 1
+          or group by (cluster, storage) (quorate:storage_up == 1)
+          unless on (cluster, storage) (quorate:storage_missed unless quorate:storage_up == 1))
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         labels:
           severity: critical
@@ -400,8 +402,10 @@ groups:
       # If it shrinks, no new alert begins.
       - alert: StorageUnavailable
         expr: |-
-          quorate:storage_away:seen
-          or 0 * ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
+          (quorate:storage_away:seen
+          or 0 * ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless (quorate:storage_up == 1
+          or group by (cluster, storage) (quorate:storage_up == 1)
+          unless on (cluster, storage) (quorate:storage_missed unless quorate:storage_up == 1))
         for: 15m # longer than a file server or a backup server takes to reboot
         labels:
           severity: warning
@@ -524,10 +528,11 @@ groups:
           ) unless quorate:storage_full:seen
 
       # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
+      # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
       - alert: StorageFull
         expr: |-
-          quorate:storage_full:seen
-          or 0 * ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
+          (quorate:storage_full:seen
+          or 0 * ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless (quorate:storage_used:ratio <= 0.98 unless on (cluster, node) quorate:storages_outdated)
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         labels:
           severity: critical

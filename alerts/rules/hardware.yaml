@@ -560,10 +560,14 @@ groups:
           ) unless quorate:temperature_critical:seen
 
       # A node that is off may have switched itself off because of the heat.
+      # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
       - alert: TemperatureCritical
         expr: |-
-          max by (cluster, node, chip, sensor) ((quorate:temperature_critical:seen
-          or 0 * ((last_over_time(quorate:temperature_critical:lasting[2h]) or last_over_time(quorate:temperature_critical:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
+          max by (cluster, node, chip, sensor) (
+            (quorate:temperature_critical:seen
+          or 0 * ((last_over_time(quorate:temperature_critical:lasting[2h]) or last_over_time(quorate:temperature_critical:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance, chip, sensor)
+            node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} < on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius
+          )
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         labels:
           severity: critical

@@ -23,6 +23,14 @@ macros:
       unless (quorate:storage_used:ratio > SHARE or quorate:storage_unmeasured)
       unless on (cluster, node) quorate:storages_unlisted
 
+  # The storages that work on a node, and without the label node those that work again on all nodes. The alerts leave them out, because
+  # a restarted Prometheus finds the old records of a fault for 5 minutes, and the repair is often a reboot.
+  - name: working_storages
+    text: |
+      quorate:storage_up == 1
+      or group by (cluster, storage) (quorate:storage_up == 1)
+      unless on (cluster, storage) (quorate:storage_missed unless quorate:storage_up == 1)
+
   - name: storage
     text: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }}'
 
@@ -349,6 +357,7 @@ groups:
         recorded_as: quorate:storage_needed_away:seen
         healthy: $held() and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
         hold: 7d
+        expr: $firing() unless ($working_storages())
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         severity: critical
         object: [storage]
@@ -379,6 +388,7 @@ groups:
         recorded_as: quorate:storage_away:seen
         healthy: $held() and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
         hold: 7d
+        expr: $firing() unless ($working_storages())
         for: 15m # longer than a file server or a backup server takes to reboot
         severity: warning
         object: [storage]
@@ -485,6 +495,8 @@ groups:
         recorded_as: quorate:storage_full:seen
         healthy: $storage_has_room($threshold(StorageFull)) unless on (cluster, node) quorate:storages_outdated
         hold: 7d
+        # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
+        expr: $firing() unless (quorate:storage_used:ratio <= $threshold(StorageFull) unless on (cluster, node) quorate:storages_outdated)
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: critical

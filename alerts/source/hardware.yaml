@@ -528,7 +528,12 @@ groups:
         healthy: $held() and on (cluster, instance) node_hwmon_temp_celsius
         hold: 7d
         while: on (cluster, instance) up
-        expr: max by (cluster, node, chip, sensor) ($firing())
+        # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
+        expr: |
+          max by (cluster, node, chip, sensor) (
+            $firing() unless on (cluster, job, instance, chip, sensor)
+            node_hwmon_temp_celsius < on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius
+          )
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         severity: critical
         no_problem: a CPU reaches this temperature for seconds under load, so one moment says nothing

@@ -78,3 +78,34 @@ tests:
       - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="g100",cause="onboot"}', values: '_ 30x5'}
     promql_expr_test:
       - {eval_time: 4m, expr: 'count(ALERTS{alertname="GuestDown",alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  # The stored records end at 3m, without a mark. From 5m, only the storage "san" of pve2 is not known to work.
+  - name: storages that came back while Prometheus restarted are not reported again
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x7'}
+      - {series: 'quorate:storage_needed_away:seen{cluster="a",node="pve1",storage="usb"}', values: '1x3'}
+      - {series: 'quorate:storage_needed_away:seen{cluster="a",storage="nas"}', values: '2x3'}
+      - {series: 'quorate:storage_needed_away:seen{cluster="a",storage="san"}', values: '2x3'}
+      - {series: 'quorate:storage_away:seen{cluster="a",storage="nas"}', values: '2x3'}
+      - {series: 'quorate:storage_missed{cluster="a",node="pve1",storage="nas"}', values: '1x3'}
+      - {series: 'quorate:storage_missed{cluster="a",node="pve2",storage="san"}', values: '1x7'}
+      - {series: 'quorate:storage_up{cluster="a",node="pve1",storage="usb"}', values: '_x5 1x2'}
+      - {series: 'quorate:storage_up{cluster="a",node="pve1",storage="nas"}', values: '_x5 1x2'}
+      - {series: 'quorate:storage_up{cluster="a",node="pve1",storage="san"}', values: '_x5 1x2'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS)', exp_samples: [{value: 4}]}
+      - {eval_time: 6m, expr: 'count by (storage) (ALERTS)', exp_samples: [{labels: '{storage="san"}', value: 1}]}
+
+  - name: a storage that got room, and a CPU that cooled down, while Prometheus restarted are not reported again
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x7'}
+      - {series: 'quorate:storage_full:seen{cluster="a",node="pve1",storage="/"}', values: '1x3'}
+      - {series: 'quorate:storage_used:ratio{cluster="a",node="pve1",storage="/"}', values: '_x5 0.5x2'}
+      - {series: 'quorate:temperature_critical:seen{cluster="a",job="proxmox",instance="pve1",node="pve1",chip="a",sensor="t"}', values: '100x3'}
+      - {series: 'node_hwmon_temp_celsius{cluster="a",job="proxmox",instance="pve1",chip="a",sensor="t"}', values: '_x5 50x2'}
+      - {series: 'node_hwmon_temp_crit_celsius{cluster="a",job="proxmox",instance="pve1",chip="a",sensor="t"}', values: '_x5 95x2'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS)', exp_samples: [{value: 2}]}
+      - {eval_time: 6m, expr: 'ALERTS', exp_samples: []}
