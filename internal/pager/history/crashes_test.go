@@ -30,6 +30,7 @@ func TestAResetByTheWatchdogIsAnEventWithItsGuests(t *testing.T) {
 }
 
 // Prometheus is reset too, so it repeats the old boot ID. After the return of quorum, the API needs two more minutes.
+// Two exporters miss the start of the guest: one has an old status, and one has no list of guests.
 func TestAfterAResetOfAllNodesAGuestIsOffFromTheResetUntilItsStart(t *testing.T) {
 	n := newNight(t)
 	quorum := [][2]float64{at(0, 1), at(10, 0), at(14, 1)}
@@ -41,7 +42,9 @@ func TestAfterAResetOfAllNodesAGuestIsOffFromTheResetUntilItsStart(t *testing.T)
 	n.add(`up{instance="old"}`, at(0, 1), at(11, nan), at(12, 0))
 	n.bootWithJournal("read", "ha_watchdog", 11.5, 12, 60)
 	n.guest(104, "db", "pve2", "", 0, at(0, 1), at(11, nan), at(14, 0), at(15, 1))
-	n.add(`quorate_guest_off_timestamp_seconds{id="qemu/104"}`, at(14, 1000), at(15, 0))
+	n.add(`quorate_guest_off_timestamp_seconds{id="qemu/104"}`, at(14, 1000), at(15.5, 0))
+	n.add(`quorate_guest_process_up{id="qemu/104"}`, at(15, 1), at(15.5, nan))
+	n.add(`quorate_guest_off_timestamp_seconds{id="qemu/104",instance="blind"}`, at(14, 1000))
 	n.expect(t, `
 02:10  4m 0s        no node had quorum
 02:11  1m 0s        pve2 was reset by the HA watchdog

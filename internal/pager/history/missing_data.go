@@ -82,7 +82,8 @@ func (b *builder) untilQuorum(outage span) span {
 }
 
 // whileExportersReportOff extends an absence at whose end the guest has no status. After a boot, the API can fail for
-// longer than the quorum. The exporters need no API to report that a guest is still off.
+// longer than the quorum. An exporter repeats that a guest is off until it sees it run. So its report counts only while
+// it has the guest in its list, and the guest has no process.
 func (b *builder) whileExportersReportOff(a absence, facts *guestFacts) (span, error) {
 	next, found := facts.nextStatus(a.id, a.to)
 	if !found {
@@ -92,8 +93,10 @@ func (b *builder) whileExportersReportOff(a absence, facts *guestFacts) (span, e
 		return a.span, nil
 	}
 
-	series := fmt.Sprintf(`quorate_guest_off_timestamp_seconds{cluster=%q, id=%q}`, b.cluster, a.id)
-	runs, err := b.between(a.to.Truncate(b.step), next).runs(b.ctx, "group(("+freshOnly(series)+") > 0)")
+	series := func(metric string) string { return fmt.Sprintf(`%s{cluster=%q, id=%q}`, metric, b.cluster, a.id) }
+	expr := fmt.Sprintf(`group((%s) > 0 and on (instance) %s unless on (id) %s == 1)`,
+		freshOnly(series("quorate_guest_off_timestamp_seconds")), series("pve_up"), series("quorate_guest_process_up"))
+	runs, err := b.between(a.to.Truncate(b.step), next).runs(b.ctx, expr)
 	if err != nil {
 		return span{}, err
 	}
