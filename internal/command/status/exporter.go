@@ -122,7 +122,7 @@ func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, n
 	case units[unit].Enabled:
 		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: "the exporter does not run"})
 	case runsAsOtherUser:
-		const why = "an exporter runs outside of a system service and was not started by root, so it is not asked"
+		const why = "the exporter is not asked, because any user can have started it; start it as root or from a system service"
 		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: why})
 	case err != nil:
 		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))

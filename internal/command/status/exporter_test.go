@@ -23,7 +23,7 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 		{
 			name: "another user has started one",
 			rule: pvesim.Rule{Node: 1, Command: "find-exporter", Status: 1, Body: "4711\n"},
-			want: "of pve1: an exporter runs outside of a system service",
+			want: "of pve1: the exporter is not asked, because any user can have started it; start it as root or from a system service",
 		},
 		{
 			name: "it has crashed, and another process has its name",
