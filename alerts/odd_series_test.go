@@ -24,7 +24,7 @@ func TestRulesWorkBeforeTheSlowGroupsHaveRun(t *testing.T) {
 	checked := slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool {
 		return !slices.Contains([]string{
 			"GuestDown", "GuestStillDown", "NodeDown", "NodeAway", "NodeClusterServiceDown", "TemperatureUnusual",
-			"GuestStorageLost", "StorageUnavailable", "StorageFull", "TemperatureCritical",
+			"GuestStorageLost", "StorageUnavailable", "StorageFull", "TemperatureCritical", "RAIDArrayFailed",
 		}, r.Alert)
 	})
 	withTexts := slices.DeleteFunc(slices.Clone(checked), func(r *ruleNode) bool { return r.Alert != "NodeClusterServiceDown" })

@@ -142,17 +142,17 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestNotBackedUp reads the last value.
       - record: quorate:guest_not_backed_up:lasting
         expr: |-
-          quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 12h and quorate:guest_not_backed_up:seen offset 1d
+          quorate:guest_not_backed_up:seen and present_over_time(quorate:guest_not_backed_up:seen[2m15s]) and quorate:guest_not_backed_up:seen offset 12h and quorate:guest_not_backed_up:seen offset 1d
           or 0 * (
             ((last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting:last_7d[2h])) > 0) and on (cluster) quorate:not_backed_up and on (cluster) quorate:node_online
             unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-          ) unless quorate:guest_not_backed_up:seen
+          ) unless (quorate:guest_not_backed_up:seen and present_over_time(quorate:guest_not_backed_up:seen[2m15s]))
 
       # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
       # whose jobs are all disabled; such a guest has the value 2.
       - alert: GuestNotBackedUp
         expr: |-
-          quorate:guest_not_backed_up:seen
+          quorate:guest_not_backed_up:seen and present_over_time(quorate:guest_not_backed_up:seen[2m15s])
           or ((last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1d # time to add a new guest to a backup job
         labels:
@@ -207,7 +207,7 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestBackupOld reads the last value.
       - record: quorate:guest_backup_old:lasting
         expr: |-
-          group without () (quorate:guest_backup_old:seen) and quorate:guest_backup_old:seen offset 30m and quorate:guest_backup_old:seen offset 1h
+          group without () (quorate:guest_backup_old:seen and present_over_time(quorate:guest_backup_old:seen[2m15s])) and quorate:guest_backup_old:seen offset 30m and quorate:guest_backup_old:seen offset 1h
           or 0 * (
             quorate:guest_backup_old:earlier{storage=""}
             or quorate:guest_backup_old:earlier and (
@@ -217,14 +217,14 @@ groups:
             or quorate:guest_backup_old:earlier unless on (cluster, id) quorate:guest_up == 1
             or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"} > 0
             unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
-          ) unless quorate:guest_backup_old:seen
+          ) unless (quorate:guest_backup_old:seen and present_over_time(quorate:guest_backup_old:seen[2m15s]))
 
       # The second part is for guests whose schedules no exporter reports. It assumes that a backup is missing after two intervals and
       # at least two days. If only one backup is known, it may be weekly.
       # It is over with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
       - alert: GuestBackupOld
         expr: |-
-          quorate:guest_backup_old:seen
+          quorate:guest_backup_old:seen and present_over_time(quorate:guest_backup_old:seen[2m15s])
           or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1h # time for a node that has the log of the last backup to reboot
         labels:
@@ -262,20 +262,20 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, ReplicationFailed reads the last value.
       - record: quorate:replication_failed:lasting
         expr: |-
-          group without () (quorate:replication_failed:seen) and quorate:replication_failed:seen offset 15m and quorate:replication_failed:seen offset 30m
+          group without () (quorate:replication_failed:seen and present_over_time(quorate:replication_failed:seen[2m15s])) and quorate:replication_failed:seen offset 15m and quorate:replication_failed:seen offset 30m
           or 0 * (
             ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) == 0
             or ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) unless on (cluster, id) present_over_time(pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}[2m])
             and on (cluster, instance)
             quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} * quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1
-          ) unless quorate:replication_failed:seen
+          ) unless (quorate:replication_failed:seen and present_over_time(quorate:replication_failed:seen[2m15s]))
 
       # The number of failures, or 0.5 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
       # first one copies whole disks, and gets a day.
       # It is over with a successful replication, or if its node answers and no node has the job.
       - alert: ReplicationFailed
         expr: |-
-          max by (cluster, id) ((quorate:replication_failed:seen
+          max by (cluster, id) ((quorate:replication_failed:seen and present_over_time(quorate:replication_failed:seen[2m15s])
           or 0 * ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         labels:
@@ -356,15 +356,15 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestStorageLost reads the last value.
       - record: quorate:storage_needed_away:lasting
         expr: |-
-          group without () (quorate:storage_needed_away:seen) and quorate:storage_needed_away:seen offset 1m30s and quorate:storage_needed_away:seen offset 3m
+          group without () (quorate:storage_needed_away:seen and present_over_time(quorate:storage_needed_away:seen[45s])) and quorate:storage_needed_away:seen offset 1m30s and quorate:storage_needed_away:seen offset 3m
           or 0 * (
             ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
-          ) unless quorate:storage_needed_away:seen
+          ) unless (quorate:storage_needed_away:seen and present_over_time(quorate:storage_needed_away:seen[45s]))
 
       # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
       - alert: GuestStorageLost
         expr: |-
-          (quorate:storage_needed_away:seen
+          (quorate:storage_needed_away:seen and present_over_time(quorate:storage_needed_away:seen[45s])
           or ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless (quorate:storage_up == 1
           or group by (cluster, storage) (quorate:storage_up == 1)
           unless on (cluster, storage) (quorate:storage_missed unless quorate:storage_up == 1))
@@ -393,16 +393,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageUnavailable reads the last value.
       - record: quorate:storage_away:lasting
         expr: |-
-          group without () (quorate:storage_away:seen) and quorate:storage_away:seen offset 7m30s and quorate:storage_away:seen offset 15m
+          group without () (quorate:storage_away:seen and present_over_time(quorate:storage_away:seen[45s])) and quorate:storage_away:seen offset 7m30s and quorate:storage_away:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
-          ) unless quorate:storage_away:seen
+          ) unless (quorate:storage_away:seen and present_over_time(quorate:storage_away:seen[45s]))
 
       # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is added.
       # If it shrinks, no new alert begins.
       - alert: StorageUnavailable
         expr: |-
-          (quorate:storage_away:seen
+          (quorate:storage_away:seen and present_over_time(quorate:storage_away:seen[45s])
           or 0 * ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless (quorate:storage_up == 1
           or group by (cluster, storage) (quorate:storage_up == 1)
           unless on (cluster, storage) (quorate:storage_missed unless quorate:storage_up == 1))
@@ -520,18 +520,18 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageFull reads the last value.
       - record: quorate:storage_full:lasting
         expr: |-
-          group without () (quorate:storage_full:seen) and quorate:storage_full:seen offset 2m30s and quorate:storage_full:seen offset 5m
+          group without () (quorate:storage_full:seen and present_over_time(quorate:storage_full:seen[2m15s])) and quorate:storage_full:seen offset 2m30s and quorate:storage_full:seen offset 5m
           or 0 * (
             ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
           unless (quorate:storage_used:ratio > 0.98 or quorate:storage_unmeasured)
           unless on (cluster, node) quorate:storages_unlisted unless on (cluster, node) quorate:storages_outdated
-          ) unless quorate:storage_full:seen
+          ) unless (quorate:storage_full:seen and present_over_time(quorate:storage_full:seen[2m15s]))
 
       # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
-      # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
+      # A restarted Prometheus still finds the old record of the fault at first, so the current value counts first.
       - alert: StorageFull
         expr: |-
-          (quorate:storage_full:seen
+          (quorate:storage_full:seen and present_over_time(quorate:storage_full:seen[2m15s])
           or 0 * ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless (quorate:storage_used:ratio <= 0.98 unless on (cluster, node) quorate:storages_outdated)
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         labels:
@@ -549,16 +549,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageNearFull reads the last value.
       - record: quorate:storage_near_full:lasting
         expr: |-
-          group without () (quorate:storage_near_full:seen) and quorate:storage_near_full:seen offset 3h and quorate:storage_near_full:seen offset 6h
+          group without () (quorate:storage_near_full:seen and present_over_time(quorate:storage_near_full:seen[2m15s])) and quorate:storage_near_full:seen offset 3h and quorate:storage_near_full:seen offset 6h
           or 0 * (
             ((last_over_time(quorate:storage_near_full:lasting[2h]) or last_over_time(quorate:storage_near_full:lasting:last_7d[2h])) > 0) and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
           unless (quorate:storage_used:ratio > 0.9 or quorate:storage_unmeasured)
           unless on (cluster, node) quorate:storages_unlisted
-          ) unless quorate:storage_near_full:seen
+          ) unless (quorate:storage_near_full:seen and present_over_time(quorate:storage_near_full:seen[2m15s]))
 
       - alert: StorageNearFull
         expr: |-
-          quorate:storage_near_full:seen
+          quorate:storage_near_full:seen and present_over_time(quorate:storage_near_full:seen[2m15s])
           or 0 * ((last_over_time(quorate:storage_near_full:lasting[2h]) or last_over_time(quorate:storage_near_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 6h # longer than the backups of a night, after which old ones are removed
         labels:
@@ -589,17 +589,17 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageGrowth reads the last value.
       - record: quorate:storage_growth:lasting
         expr: |-
-          group without () (quorate:storage_growth:seen) and quorate:storage_growth:seen offset 1h30m and quorate:storage_growth:seen offset 3h
+          group without () (quorate:storage_growth:seen and present_over_time(quorate:storage_growth:seen[2m15s])) and quorate:storage_growth:seen offset 1h30m and quorate:storage_growth:seen offset 3h
           or 0 * (
             ((last_over_time(quorate:storage_growth:lasting[2h]) or last_over_time(quorate:storage_growth:lasting:last_30d[2h])) > 0) and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
           unless (quorate:storage_used:ratio > 0.9 or quorate:storage_unmeasured)
           unless on (cluster, node) quorate:storages_unlisted
-          ) unless quorate:storage_growth:seen
+          ) unless (quorate:storage_growth:seen and present_over_time(quorate:storage_growth:seen[2m15s]))
 
       # If the storage becomes nearly full, the alert goes on.
       - alert: StorageGrowth
         expr: |-
-          quorate:storage_growth:seen
+          quorate:storage_growth:seen and present_over_time(quorate:storage_growth:seen[2m15s])
           or 0 * ((last_over_time(quorate:storage_growth:lasting[2h]) or last_over_time(quorate:storage_growth:lasting:last_30d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 3h # longer than a backup takes, after which old ones are removed
         labels:

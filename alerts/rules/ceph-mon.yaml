@@ -29,14 +29,14 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephMonitorsUnreachable reads the last value.
       - record: quorate:ceph_unreachable:lasting
         expr: |-
-          group without () (quorate:ceph_unreachable:seen) and quorate:ceph_unreachable:seen offset 30s and quorate:ceph_unreachable:seen offset 1m
+          group without () (quorate:ceph_unreachable:seen and present_over_time(quorate:ceph_unreachable:seen[45s])) and quorate:ceph_unreachable:seen offset 30s and quorate:ceph_unreachable:seen offset 1m
           or 0 * (
             ((last_over_time(quorate:ceph_unreachable:lasting[2h]) or last_over_time(quorate:ceph_unreachable:lasting:last_1d[2h])) > 0) and quorate:ceph_unreachable == 0
-          ) unless quorate:ceph_unreachable:seen
+          ) unless (quorate:ceph_unreachable:seen and present_over_time(quorate:ceph_unreachable:seen[45s]))
 
       - alert: CephMonitorsUnreachable
         expr: |-
-          (quorate:ceph_unreachable:seen
+          (quorate:ceph_unreachable:seen and present_over_time(quorate:ceph_unreachable:seen[45s])
           or ((last_over_time(quorate:ceph_unreachable:lasting[2h]) or last_over_time(quorate:ceph_unreachable:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:ceph_unreachable == 0
         for: 1m # the election after the loss of a leader takes up to 30 s; after an outage the monitors start first
         labels:
@@ -70,18 +70,18 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephNodeCutOff reads the last value.
       - record: quorate:ceph_cut_off:lasting
         expr: |-
-          group without () (quorate:ceph_cut_off:seen) and quorate:ceph_cut_off:seen offset 45s and quorate:ceph_cut_off:seen offset 1m30s
+          group without () (quorate:ceph_cut_off:seen and present_over_time(quorate:ceph_cut_off:seen[45s])) and quorate:ceph_cut_off:seen offset 45s and quorate:ceph_cut_off:seen offset 1m30s
           or 0 * (
             ((last_over_time(quorate:ceph_cut_off:lasting[2h]) or last_over_time(quorate:ceph_cut_off:lasting:last_7d[2h])) > 0) and quorate:ceph_reached == 1
             or ((last_over_time(quorate:ceph_cut_off:lasting[2h]) or last_over_time(quorate:ceph_cut_off:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless quorate:ceph_storage_not_up
-          ) unless quorate:ceph_cut_off:seen
+          ) unless (quorate:ceph_cut_off:seen and present_over_time(quorate:ceph_cut_off:seen[45s]))
 
       # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph
       # either. The alert ends when one of them has access again, or the node is removed.
       # It ends 45 s late, so that the alerts about the daemons of the node end first.
       - alert: CephNodeCutOff
         expr: |-
-          ((quorate:ceph_cut_off:seen
+          ((quorate:ceph_cut_off:seen and present_over_time(quorate:ceph_cut_off:seen[45s])
           or ((last_over_time(quorate:ceph_cut_off:lasting[2h]) or last_over_time(quorate:ceph_cut_off:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) or max_over_time(quorate:ceph_cut_off:lasting[45s]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
           unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
@@ -133,14 +133,14 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephMonDown reads the last value.
       - record: quorate:ceph_mon_down:lasting
         expr: |-
-          group without () (quorate:ceph_mon_down:seen) and quorate:ceph_mon_down:seen offset 2m30s and quorate:ceph_mon_down:seen offset 5m
+          group without () (quorate:ceph_mon_down:seen and present_over_time(quorate:ceph_mon_down:seen[45s])) and quorate:ceph_mon_down:seen offset 2m30s and quorate:ceph_mon_down:seen offset 5m
           or 0 * (
             ((last_over_time(quorate:ceph_mon_down:lasting[2h]) or last_over_time(quorate:ceph_mon_down:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
-          ) unless quorate:ceph_mon_down:seen
+          ) unless (quorate:ceph_mon_down:seen and present_over_time(quorate:ceph_mon_down:seen[45s]))
 
       - alert: CephMonDown
         expr: |-
-          (quorate:ceph_mon_down:seen
+          (quorate:ceph_mon_down:seen and present_over_time(quorate:ceph_mon_down:seen[45s])
           or ((last_over_time(quorate:ceph_mon_down:lasting[2h]) or last_over_time(quorate:ceph_mon_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless ceph_daemon:ceph_mon_quorum_status:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN", job=~".+"}
         for: 5m # a monitor that was away for long first copies the database of another one

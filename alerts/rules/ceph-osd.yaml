@@ -18,16 +18,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephOSDDown reads the last value.
       - record: quorate:osd_down:lasting
         expr: |-
-          group without () (quorate:osd_down:seen) and quorate:osd_down:seen offset 2m30s and quorate:osd_down:seen offset 5m
+          group without () (quorate:osd_down:seen and present_over_time(quorate:osd_down:seen[45s])) and quorate:osd_down:seen offset 2m30s and quorate:osd_down:seen offset 5m
           or 0 * (
             ((last_over_time(quorate:osd_down:lasting[2h]) or last_over_time(quorate:osd_down:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
-          ) unless quorate:osd_down:seen
+          ) unless (quorate:osd_down:seen and present_over_time(quorate:osd_down:seen[45s]))
 
       # Ceph's own check OSD_DOWN ends when the OSD is marked out, 10 minutes after it failed. The health is then
       # HEALTH_OK, although a disk is dead. So this alert uses the OSD map. It does not end if the other OSDs of the node fail too.
       - alert: CephOSDDown
         expr: |-
-          (quorate:osd_down:seen
+          (quorate:osd_down:seen and present_over_time(quorate:osd_down:seen[45s])
           or ((last_over_time(quorate:osd_down:lasting[2h]) or last_over_time(quorate:osd_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN", job=~".+"}
         for: 5m # a restart takes a minute; after 10 minutes Ceph marks the OSD out and moves its data
@@ -46,14 +46,14 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephOSDHostDown reads the last value.
       - record: quorate:osd_host_down:lasting
         expr: |-
-          group without () (quorate:osd_host_down:seen) and quorate:osd_host_down:seen offset 2m30s and quorate:osd_host_down:seen offset 5m
+          group without () (quorate:osd_host_down:seen and present_over_time(quorate:osd_host_down:seen[45s])) and quorate:osd_host_down:seen offset 2m30s and quorate:osd_host_down:seen offset 5m
           or 0 * (
             ((last_over_time(quorate:osd_host_down:lasting[2h]) or last_over_time(quorate:osd_host_down:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_osd_up:max
-          ) unless quorate:osd_host_down:seen
+          ) unless (quorate:osd_host_down:seen and present_over_time(quorate:osd_host_down:seen[45s]))
 
       - alert: CephOSDHostDown
         expr: |-
-          (quorate:osd_host_down:seen
+          (quorate:osd_host_down:seen and present_over_time(quorate:osd_host_down:seen[45s])
           or 0 * ((last_over_time(quorate:osd_host_down:lasting[2h]) or last_over_time(quorate:osd_host_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN", job=~".+"}
         for: 5m # like CephOSDDown
@@ -111,16 +111,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephOSDSlow reads the last value.
       - record: quorate:osd_slow:lasting
         expr: |-
-          group without () (quorate:osd_slow:seen) and quorate:osd_slow:seen offset 7m30s and quorate:osd_slow:seen offset 15m
+          group without () (quorate:osd_slow:seen and present_over_time(quorate:osd_slow:seen[45s])) and quorate:osd_slow:seen offset 7m30s and quorate:osd_slow:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:osd_slow:lasting[2h]) or last_over_time(quorate:osd_slow:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_osd_commit_latency_ms:avg10m
             unless on (cluster, ceph_daemon) (quorate:osd_slow:seen or ceph_daemon:ceph_osd_up:max == 0)
-          ) unless quorate:osd_slow:seen
+          ) unless (quorate:osd_slow:seen and present_over_time(quorate:osd_slow:seen[45s]))
 
       # An OSD that is down is not repaired.
       - alert: CephOSDSlow
         expr: |-
-          quorate:osd_slow:seen
+          quorate:osd_slow:seen and present_over_time(quorate:osd_slow:seen[45s])
           or 0 * ((last_over_time(quorate:osd_slow:lasting[2h]) or last_over_time(quorate:osd_slow:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m # a deep scrub of a PG takes minutes, and OSDs take turns
         labels:
@@ -215,16 +215,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephPoolNearFull reads the last value.
       - record: quorate:ceph_pool_near_full:lasting
         expr: |-
-          group without () (quorate:ceph_pool_near_full:seen) and quorate:ceph_pool_near_full:seen offset 15m and quorate:ceph_pool_near_full:seen offset 30m
+          group without () (quorate:ceph_pool_near_full:seen and present_over_time(quorate:ceph_pool_near_full:seen[45s])) and quorate:ceph_pool_near_full:seen offset 15m and quorate:ceph_pool_near_full:seen offset 30m
           or 0 * (
             ((last_over_time(quorate:ceph_pool_near_full:lasting[2h]) or last_over_time(quorate:ceph_pool_near_full:lasting:last_30d[2h])) > 0) and on (cluster) pool:ceph_pool_percent_used:max
             unless (pool:ceph_pool_quota_used:max > 0.85 or pool:ceph_pool_percent_used:max > 0.85)
-          ) unless quorate:ceph_pool_near_full:seen
+          ) unless (quorate:ceph_pool_near_full:seen and present_over_time(quorate:ceph_pool_near_full:seen[45s]))
 
       # ceph_pool_percent_used is a ratio from 0 to 1. This alert and the next one do not end because the next limit is reached.
       - alert: CephPoolNearFull
         expr: |-
-          quorate:ceph_pool_near_full:seen
+          quorate:ceph_pool_near_full:seen and present_over_time(quorate:ceph_pool_near_full:seen[45s])
           or 0 * ((last_over_time(quorate:ceph_pool_near_full:lasting[2h]) or last_over_time(quorate:ceph_pool_near_full:lasting:last_30d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 30m # like CephOSDNearFull
         labels:
@@ -255,16 +255,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephPoolGrowth reads the last value.
       - record: quorate:ceph_pool_grows:lasting
         expr: |-
-          group without () (quorate:ceph_pool_grows:seen) and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
+          group without () (quorate:ceph_pool_grows:seen and present_over_time(quorate:ceph_pool_grows:seen[2m15s])) and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
           or 0 * (
             ((last_over_time(quorate:ceph_pool_grows:lasting[2h]) or last_over_time(quorate:ceph_pool_grows:lasting:last_30d[2h])) > 0) and on (cluster) pool:ceph_pool_percent_used:max
             unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > 0.85)
-          ) unless quorate:ceph_pool_grows:seen
+          ) unless (quorate:ceph_pool_grows:seen and present_over_time(quorate:ceph_pool_grows:seen[2m15s]))
 
       # One import also makes such a trend. So the pool must still grow that fast, or have done so on each of the last two days.
       - alert: CephPoolGrowth
         expr: |-
-          quorate:ceph_pool_grows:seen
+          quorate:ceph_pool_grows:seen and present_over_time(quorate:ceph_pool_grows:seen[2m15s])
           or ((last_over_time(quorate:ceph_pool_grows:lasting[2h]) or last_over_time(quorate:ceph_pool_grows:lasting:last_30d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 6h # longer than a large import takes
         labels:

@@ -31,15 +31,15 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, CephPGsInactive reads the last value.
       - record: quorate:ceph_data_blocked:lasting
         expr: |-
-          group without () (quorate:ceph_data_blocked:seen) and quorate:ceph_data_blocked:seen offset 30s and quorate:ceph_data_blocked:seen offset 1m
+          group without () (quorate:ceph_data_blocked:seen and present_over_time(quorate:ceph_data_blocked:seen[45s])) and quorate:ceph_data_blocked:seen offset 30s and quorate:ceph_data_blocked:seen offset 1m
           or 0 * (
             ((last_over_time(quorate:ceph_data_blocked:lasting[2h]) or last_over_time(quorate:ceph_data_blocked:lasting:last_1d[2h])) > 0) and quorate:ceph_data_blocked == 0
-          ) unless quorate:ceph_data_blocked:seen
+          ) unless (quorate:ceph_data_blocked:seen and present_over_time(quorate:ceph_data_blocked:seen[45s]))
 
       # It does not begin during an outage that explains it.
       - alert: CephPGsInactive
         expr: |-
-          (quorate:ceph_data_blocked:seen
+          (quorate:ceph_data_blocked:seen and present_over_time(quorate:ceph_data_blocked:seen[45s])
           or 0 * ((last_over_time(quorate:ceph_data_blocked:lasting[2h]) or last_over_time(quorate:ceph_data_blocked:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:ceph_data_blocked == 0
         for: 1m # peering takes seconds, and guests report hung tasks after 2 minutes
         labels:

@@ -62,17 +62,17 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeNotMonitored reads the last value.
       - record: quorate:node_not_monitored:lasting
         expr: |-
-          group without () (quorate:node_not_monitored:seen) and quorate:node_not_monitored:seen offset 15m and quorate:node_not_monitored:seen offset 30m
+          group without () (quorate:node_not_monitored:seen and present_over_time(quorate:node_not_monitored:seen[45s])) and quorate:node_not_monitored:seen offset 15m and quorate:node_not_monitored:seen offset 30m
           or 0 * (
             ((last_over_time(quorate:node_not_monitored:lasting[2h]) or last_over_time(quorate:node_not_monitored:lasting:last_7d[2h])) > 0) and on (cluster) quorate:node_up unless (quorate:node_up unless on (cluster, node) quorate:instance_node)
-          ) unless quorate:node_not_monitored:seen
+          ) unless (quorate:node_not_monitored:seen and present_over_time(quorate:node_not_monitored:seen[45s]))
 
       # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
       # also be fewer targets than nodes.
       # It is over when the node has a target, or is removed.
       - alert: NodeNotMonitored
         expr: |-
-          quorate:node_not_monitored:seen
+          quorate:node_not_monitored:seen and present_over_time(quorate:node_not_monitored:seen[45s])
           or ((last_over_time(quorate:node_not_monitored:lasting[2h]) or last_over_time(quorate:node_not_monitored:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 30m # time to install the exporter on a node that has just joined
         labels:
@@ -95,10 +95,10 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, QuorateSourceDown reads the last value.
       - record: quorate:source_down:lasting
         expr: |-
-          group without () (quorate:source_down:seen) and quorate:source_down:seen offset 3m30s and quorate:source_down:seen offset 7m
+          group without () (quorate:source_down:seen and present_over_time(quorate:source_down:seen[45s])) and quorate:source_down:seen offset 3m30s and quorate:source_down:seen offset 7m
           or 0 * (
             ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"} == 1 unless quorate_source_up{job=~".+"} == 0
-          ) unless quorate:source_down:seen
+          ) unless (quorate:source_down:seen and present_over_time(quorate:source_down:seen[45s]))
 
       # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer other
       # exporters. Otherwise this alert would be sent at the end of their outage, for the node that is scraped last.
@@ -110,7 +110,7 @@ groups:
       - alert: QuorateSourceDown
         expr: |-
           max by (cluster, node, source) (
-            ((quorate:source_down:seen
+            ((quorate:source_down:seen and present_over_time(quorate:source_down:seen[45s])
           or ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"}) unless quorate_source_up{job=~".+"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
@@ -132,10 +132,10 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, QuorateSourceStuck reads the last value.
       - record: quorate:source_stuck:lasting
         expr: |-
-          group without () (quorate:source_stuck:seen) and quorate:source_stuck:seen offset 3m30s and quorate:source_stuck:seen offset 7m
+          group without () (quorate:source_stuck:seen and present_over_time(quorate:source_stuck:seen[45s])) and quorate:source_stuck:seen offset 3m30s and quorate:source_stuck:seen offset 7m
           or 0 * (
             ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"} == 1 unless quorate_source_up{job=~".+"} == 0
-          ) unless quorate:source_stuck:seen
+          ) unless (quorate:source_stuck:seen and present_over_time(quorate:source_stuck:seen[45s]))
 
       # A call normally takes less than 3 s. If it has not returned after 30 s, the service hangs.
       # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must
@@ -143,7 +143,7 @@ groups:
       - alert: QuorateSourceStuck
         expr: |-
           max by (cluster, node, source) (
-            ((quorate:source_stuck:seen
+            ((quorate:source_stuck:seen and present_over_time(quorate:source_stuck:seen[45s])
           or 0 * ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"}) unless (quorate_source_up{job=~".+"} == 1 and quorate_source_stuck_seconds{job=~".+"} <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
@@ -165,18 +165,18 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, QuorateCollectorFailing reads the last value.
       - record: quorate:collector_failing:lasting
         expr: |-
-          group without () (quorate:collector_failing:seen) and quorate:collector_failing:seen offset 2m30s and quorate:collector_failing:seen offset 5m
+          group without () (quorate:collector_failing:seen and present_over_time(quorate:collector_failing:seen[45s])) and quorate:collector_failing:seen offset 2m30s and quorate:collector_failing:seen offset 5m
           or 0 * (
             ((last_over_time(quorate:collector_failing:lasting[2h]) or last_over_time(quorate:collector_failing:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~".+"} == 1
             unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{job=~".+"}[10m]) < 0.5
-          ) unless quorate:collector_failing:seen
+          ) unless (quorate:collector_failing:seen and present_over_time(quorate:collector_failing:seen[45s]))
 
       # All sources answer, so the cause is the exporter itself, or the answers come too late. If a source is down, only
       # QuorateSourceDown fires. For disks, DisksNotRead fires.
       # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
       - alert: QuorateCollectorFailing
         expr: |-
-          max by (cluster, node, collector) ((quorate:collector_failing:seen
+          max by (cluster, node, collector) ((quorate:collector_failing:seen and present_over_time(quorate:collector_failing:seen[45s])
           or 0 * ((last_over_time(quorate:collector_failing:lasting[2h]) or last_over_time(quorate:collector_failing:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 5m
         labels:
@@ -226,12 +226,12 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeStatusUnknown reads the last value.
       - record: quorate:node_status_unknown:lasting
         expr: |-
-          group without () (quorate:node_status_unknown:seen) and quorate:node_status_unknown:seen offset 1m and quorate:node_status_unknown:seen offset 2m
+          group without () (quorate:node_status_unknown:seen and present_over_time(quorate:node_status_unknown:seen[2m15s])) and quorate:node_status_unknown:seen offset 1m and quorate:node_status_unknown:seen offset 2m
           or 0 * (
             ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) quorate:node_online
             unless (quorate:node_online unless quorate:node_uptime:seconds)
             unless on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:node_online) unless on (cluster) quorate:node_up)
-          ) unless quorate:node_status_unknown:seen
+          ) unless (quorate:node_status_unknown:seen and present_over_time(quorate:node_status_unknown:seen[2m15s]))
 
       # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
       # guests and storages without a status show that the list of resources was read.
@@ -239,7 +239,7 @@ groups:
       # Proxmox VE has waited five minutes already. After a boot, pvestatd reports the node before it reads any storage.
       - alert: NodeStatusUnknown
         expr: |-
-          quorate:node_status_unknown:seen
+          quorate:node_status_unknown:seen and present_over_time(quorate:node_status_unknown:seen[2m15s])
           or ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 2m
         labels:

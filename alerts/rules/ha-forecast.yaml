@@ -56,7 +56,7 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, HAFailoverImpossible reads the last value.
       - record: quorate:failover_impossible:lasting
         expr: |-
-          group without () (quorate:failover_impossible:seen) and quorate:failover_impossible:seen offset 4m and quorate:failover_impossible:seen offset 8m
+          group without () (quorate:failover_impossible:seen and present_over_time(quorate:failover_impossible:seen[1m15s])) and quorate:failover_impossible:seen offset 4m and quorate:failover_impossible:seen offset 8m
           or 0 * (
             ((last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting:last_7d[2h])) > 0) and on (cluster, id) (
               quorate_guest_failover_info{job=~"proxmox|ceph|quorate-ceph"}
@@ -66,7 +66,7 @@ groups:
             unless on (cluster, id) quorate:failover_issue
             unless on (cluster) pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} == 1
             or ((last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting:last_7d[2h])) > 0) and on (cluster) quorate:ha_read unless on (cluster, id) quorate:ha_requested{state="started"}
-          ) unless quorate:failover_impossible:seen
+          ) unless (quorate:failover_impossible:seen and present_over_time(quorate:failover_impossible:seen[1m15s]))
 
       # While a node is offline or in maintenance mode, rules, memory and replicas are short because of that. It does not explain a
       # local disk.
@@ -74,7 +74,7 @@ groups:
       # look for issues. What only another exporter checks is not open, if that exporter has answered.
       - alert: HAFailoverImpossible
         expr: |-
-          quorate:failover_impossible:seen
+          quorate:failover_impossible:seen and present_over_time(quorate:failover_impossible:seen[1m15s])
           or ((last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 8m # an ISO image can be in a guest for some minutes; the exporter needs up to 5 minutes to notice a change on another node
         labels:

@@ -212,17 +212,17 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, HAFailoverFailed reads the last value.
       - record: quorate:ha_failover_failed:lasting
         expr: |-
-          group without () (quorate:ha_failover_failed:seen) and quorate:ha_failover_failed:seen offset 15s and quorate:ha_failover_failed:seen offset 30s
+          group without () (quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])) and quorate:ha_failover_failed:seen offset 15s and quorate:ha_failover_failed:seen offset 30s
           or 0 * (
             ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) present_over_time(quorate_ha_condition_seconds{condition="manager", job=~"proxmox|ceph|quorate-ceph"}[90s])
             unless on (cluster, id) quorate:ha_failover_awaited > 0
-          ) unless quorate:ha_failover_failed:seen
+          ) unless (quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s]))
 
       # HA has given up, finds no node, or has needed twice the usual time. The label node is the lost node. An exporter that has
       # restarted may not know that node. It then reports only the condition "failover", with which the alert goes on.
       - alert: HAFailoverFailed
         expr: |-
-          quorate:ha_failover_failed:seen
+          quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])
           or ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 30s # as HARecoveryStuck; 6 minutes with the limit in the fault
         labels:

@@ -304,15 +304,15 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, ZFSPoolDegraded reads the last value.
       - record: quorate:zfs_pool_degraded:lasting
         expr: |-
-          group without () (quorate:zfs_pool_degraded:seen) and quorate:zfs_pool_degraded:seen offset 7m30s and quorate:zfs_pool_degraded:seen offset 15m
+          group without () (quorate:zfs_pool_degraded:seen and present_over_time(quorate:zfs_pool_degraded:seen[2m15s])) and quorate:zfs_pool_degraded:seen offset 7m30s and quorate:zfs_pool_degraded:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:zfs_pool_degraded:lasting[2h]) or last_over_time(quorate:zfs_pool_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed)
-          ) unless quorate:zfs_pool_degraded:seen
+          ) unless (quorate:zfs_pool_degraded:seen and present_over_time(quorate:zfs_pool_degraded:seen[2m15s]))
 
       # It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
         expr: |-
-          group by (cluster, node, pool) ((quorate:zfs_pool_degraded:seen
+          group by (cluster, node, pool) ((quorate:zfs_pool_degraded:seen and present_over_time(quorate:zfs_pool_degraded:seen[2m15s])
           or ((last_over_time(quorate:zfs_pool_degraded:lasting[2h]) or last_over_time(quorate:zfs_pool_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed))
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         labels:
@@ -330,14 +330,14 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, ZFSPoolUnavailable reads the last value.
       - record: quorate:zfs_pool_unavailable:lasting
         expr: |-
-          group without () (quorate:zfs_pool_unavailable:seen) and quorate:zfs_pool_unavailable:seen offset 1m and quorate:zfs_pool_unavailable:seen offset 2m
+          group without () (quorate:zfs_pool_unavailable:seen and present_over_time(quorate:zfs_pool_unavailable:seen[2m15s])) and quorate:zfs_pool_unavailable:seen offset 1m and quorate:zfs_pool_unavailable:seen offset 2m
           or 0 * (
             ((last_over_time(quorate:zfs_pool_unavailable:lasting[2h]) or last_over_time(quorate:zfs_pool_unavailable:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed)
-          ) unless quorate:zfs_pool_unavailable:seen
+          ) unless (quorate:zfs_pool_unavailable:seen and present_over_time(quorate:zfs_pool_unavailable:seen[2m15s]))
 
       - alert: ZFSPoolUnavailable
         expr: |-
-          group by (cluster, node, pool) ((quorate:zfs_pool_unavailable:seen
+          group by (cluster, node, pool) ((quorate:zfs_pool_unavailable:seen and present_over_time(quorate:zfs_pool_unavailable:seen[2m15s])
           or ((last_over_time(quorate:zfs_pool_unavailable:lasting[2h]) or last_over_time(quorate:zfs_pool_unavailable:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
         for: 2m # several readings of the pool
         labels:
@@ -394,15 +394,15 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, RAIDArrayDegraded reads the last value.
       - record: quorate:md_array_degraded:lasting
         expr: |-
-          group without () (quorate:md_array_degraded:seen) and quorate:md_array_degraded:seen offset 7m30s and quorate:md_array_degraded:seen offset 15m
+          group without () (quorate:md_array_degraded:seen and present_over_time(quorate:md_array_degraded:seen[2m15s])) and quorate:md_array_degraded:seen offset 7m30s and quorate:md_array_degraded:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:md_array_degraded:lasting[2h]) or last_over_time(quorate:md_array_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:md_array_state{state="online"} or quorate:md_array_removed)
-          ) unless quorate:md_array_degraded:seen
+          ) unless (quorate:md_array_degraded:seen and present_over_time(quorate:md_array_degraded:seen[2m15s]))
 
       # It also fires for a failed array, so that it does not end when the next disk fails.
       - alert: RAIDArrayDegraded
         expr: |-
-          group by (cluster, node, pool) ((quorate:md_array_degraded:seen
+          group by (cluster, node, pool) ((quorate:md_array_degraded:seen and present_over_time(quorate:md_array_degraded:seen[2m15s])
           or ((last_over_time(quorate:md_array_degraded:lasting[2h]) or last_over_time(quorate:md_array_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         labels:
@@ -420,14 +420,14 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, RAIDArrayFailed reads the last value.
       - record: quorate:md_array_failed:lasting
         expr: |-
-          group without () (quorate:md_array_failed:seen) and quorate:md_array_failed:seen offset 1m and quorate:md_array_failed:seen offset 2m
+          group without () (quorate:md_array_failed:seen and present_over_time(quorate:md_array_failed:seen[2m15s])) and quorate:md_array_failed:seen offset 1m and quorate:md_array_failed:seen offset 2m
           or 0 * (
             ((last_over_time(quorate:md_array_failed:lasting[2h]) or last_over_time(quorate:md_array_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:md_array_state{state=~"online|building|degraded"} or quorate:md_array_removed)
-          ) unless quorate:md_array_failed:seen
+          ) unless (quorate:md_array_failed:seen and present_over_time(quorate:md_array_failed:seen[2m15s]))
 
       - alert: RAIDArrayFailed
         expr: |-
-          group by (cluster, node, pool) ((quorate:md_array_failed:seen
+          group by (cluster, node, pool) ((quorate:md_array_failed:seen and present_over_time(quorate:md_array_failed:seen[2m15s])
           or ((last_over_time(quorate:md_array_failed:lasting[2h]) or last_over_time(quorate:md_array_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 2m # several readings of the array
         labels:
@@ -554,17 +554,17 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, TemperatureCritical reads the last value.
       - record: quorate:temperature_critical:lasting
         expr: |-
-          group without () (quorate:temperature_critical:seen) and quorate:temperature_critical:seen offset 1m and quorate:temperature_critical:seen offset 2m
+          group without () (quorate:temperature_critical:seen and present_over_time(quorate:temperature_critical:seen[2m15s])) and quorate:temperature_critical:seen offset 1m and quorate:temperature_critical:seen offset 2m
           or 0 * (
             ((last_over_time(quorate:temperature_critical:lasting[2h]) or last_over_time(quorate:temperature_critical:lasting:last_7d[2h])) > 0) and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}
-          ) unless quorate:temperature_critical:seen
+          ) unless (quorate:temperature_critical:seen and present_over_time(quorate:temperature_critical:seen[2m15s]))
 
       # A node that is off may have switched itself off because of the heat.
-      # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
+      # A restarted Prometheus still finds the old record of the fault at first, so the current value counts first.
       - alert: TemperatureCritical
         expr: |-
           max by (cluster, node, chip, sensor) (
-            (quorate:temperature_critical:seen
+            (quorate:temperature_critical:seen and present_over_time(quorate:temperature_critical:seen[2m15s])
           or 0 * ((last_over_time(quorate:temperature_critical:lasting[2h]) or last_over_time(quorate:temperature_critical:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance, chip, sensor)
             node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} < on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius
           )
@@ -597,16 +597,16 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, TemperatureUnusual reads the last value.
       - record: quorate:temperature_unusual:lasting
         expr: |-
-          group without () (quorate:temperature_unusual:seen) and quorate:temperature_unusual:seen offset 15m and quorate:temperature_unusual:seen offset 30m
+          group without () (quorate:temperature_unusual:seen and present_over_time(quorate:temperature_unusual:seen[2m15s])) and quorate:temperature_unusual:seen offset 15m and quorate:temperature_unusual:seen offset 30m
           or 0 * (
             ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) and on (cluster, instance) (node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} and last_over_time(quorate:temperature_of_week:max[2h]))
             unless quorate:temperature_high
-          ) unless quorate:temperature_unusual:seen
+          ) unless (quorate:temperature_unusual:seen and present_over_time(quorate:temperature_unusual:seen[2m15s]))
 
       # A rare load is not in that week, such as the first weekly backup. With a failed fan, the node is also hot at its usual load.
       - alert: TemperatureUnusual
         expr: |-
-          max by (cluster, node, chip, sensor) (quorate:temperature_high and ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) or (quorate:temperature_unusual:seen
+          max by (cluster, node, chip, sensor) (quorate:temperature_high and ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) or (quorate:temperature_unusual:seen and present_over_time(quorate:temperature_unusual:seen[2m15s])
           or 0 * ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 30m # longer than a short load
         labels:

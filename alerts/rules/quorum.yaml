@@ -541,17 +541,17 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeCorosyncDown reads the last value.
       - record: quorate:node_corosync_down:lasting
         expr: |-
-          group without () (quorate:node_corosync_down:seen) and quorate:node_corosync_down:seen offset 45s and quorate:node_corosync_down:seen offset 1m30s
+          group without () (quorate:node_corosync_down:seen and present_over_time(quorate:node_corosync_down:seen[45s])) and quorate:node_corosync_down:seen offset 45s and quorate:node_corosync_down:seen offset 1m30s
           or 0 * (
             ((last_over_time(quorate:node_corosync_down:lasting[2h]) or last_over_time(quorate:node_corosync_down:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
-          ) unless quorate:node_corosync_down:seen
+          ) unless (quorate:node_corosync_down:seen and present_over_time(quorate:node_corosync_down:seen[45s]))
 
       # If the node stops answering, NodeDown suppresses it.
       # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
       # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
       - alert: NodeCorosyncDown
         expr: |-
-          (quorate:node_corosync_down:seen
+          (quorate:node_corosync_down:seen and present_over_time(quorate:node_corosync_down:seen[45s])
           or 0 * ((last_over_time(quorate:node_corosync_down:lasting[2h]) or last_over_time(quorate:node_corosync_down:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_absent == 0
         for: 90s
         labels:
@@ -659,15 +659,15 @@ groups:
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeNotBack reads the last value.
       - record: quorate:node_left:lasting
         expr: |-
-          group without () (quorate:node_left:seen) and quorate:node_left:seen offset 7m30s and quorate:node_left:seen offset 15m
+          group without () (quorate:node_left:seen and present_over_time(quorate:node_left:seen[45s])) and quorate:node_left:seen offset 7m30s and quorate:node_left:seen offset 15m
           or 0 * (
             ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_back == 0
-          ) unless quorate:node_left:seen
+          ) unless (quorate:node_left:seen and present_over_time(quorate:node_left:seen[45s]))
 
       # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
       - alert: NodeNotBack
         expr: |-
-          (quorate:node_left:seen
+          (quorate:node_left:seen and present_over_time(quorate:node_left:seen[45s])
           or ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_back == 0
         for: 15m
         labels:

@@ -495,7 +495,7 @@ groups:
         recorded_as: quorate:storage_full:seen
         healthy: $storage_has_room($threshold(StorageFull)) unless on (cluster, node) quorate:storages_outdated
         hold: 7d
-        # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
+        # A restarted Prometheus still finds the old record of the fault at first, so the current value counts first.
         expr: $firing() unless (quorate:storage_used:ratio <= $threshold(StorageFull) unless on (cluster, node) quorate:storages_outdated)
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}

@@ -528,7 +528,7 @@ groups:
         healthy: $held() and on (cluster, instance) node_hwmon_temp_celsius
         hold: 7d
         while: on (cluster, instance) up
-        # A restarted Prometheus finds the old record of the fault for 5 minutes, so the current value counts first.
+        # A restarted Prometheus still finds the old record of the fault at first, so the current value counts first.
         expr: |
           max by (cluster, node, chip, sensor) (
             $firing() unless on (cluster, job, instance, chip, sensor)

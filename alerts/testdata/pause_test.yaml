@@ -84,10 +84,10 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x7'}
-      - {series: 'quorate:storage_needed_away:seen{cluster="a",node="pve1",storage="usb"}', values: '1x3'}
+      - {series: 'quorate:storage_needed_away{cluster="a",node="pve1",storage="usb"}', values: '1x3'}
       - {series: 'quorate:storage_needed_away:seen{cluster="a",storage="nas"}', values: '2x3'}
       - {series: 'quorate:storage_needed_away:seen{cluster="a",storage="san"}', values: '2x3'}
-      - {series: 'quorate:storage_away:seen{cluster="a",storage="nas"}', values: '2x3'}
+      - {series: 'quorate:storage_away{cluster="a",node="pve1",storage="nas"}', values: '1x3'}
       - {series: 'quorate:storage_missed{cluster="a",node="pve1",storage="nas"}', values: '1x3'}
       - {series: 'quorate:storage_missed{cluster="a",node="pve2",storage="san"}', values: '1x7'}
       - {series: 'quorate:storage_up{cluster="a",node="pve1",storage="usb"}', values: '_x5 1x2'}
@@ -108,4 +108,20 @@ tests:
       - {series: 'node_hwmon_temp_crit_celsius{cluster="a",job="proxmox",instance="pve1",chip="a",sensor="t"}', values: '_x5 95x2'}
     promql_expr_test:
       - {eval_time: 4m, expr: 'count(ALERTS)', exp_samples: [{value: 2}]}
-      - {eval_time: 6m, expr: 'ALERTS', exp_samples: []}
+      - {eval_time: 5m, expr: 'ALERTS', exp_samples: []}
+
+  # The stored records end at 3m, without a mark. At 5m and 6m, the array of pve1 works. Nothing is known about that of pve2.
+  - name: an old record of a fault does not keep its hold from ending, and the hold still needs evidence to end
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x6 0x3'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2"}', values: '1x3 0x6'}
+      - {series: 'quorate:md_array_failed:seen{cluster="a",instance="pve1",node="pve1",pool="md0"}', values: '1x3'}
+      - {series: 'quorate:md_array_failed:lasting{cluster="a",instance="pve1",node="pve1",pool="md0"}', values: '1x3'}
+      - {series: 'quorate:md_array_failed:seen{cluster="a",instance="pve2",node="pve2",pool="md0"}', values: '1x3'}
+      - {series: 'quorate:md_array_failed:lasting{cluster="a",instance="pve2",node="pve2",pool="md0"}', values: '1x3'}
+      - {series: 'quorate_md_array_state{cluster="a",job="proxmox",instance="pve1",node="pve1",pool="md0",state="online"}', values: '_x5 1 1 stale'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 6m, expr: 'count by (node) (ALERTS{pool="md0"})', exp_samples: [{labels: '{node="pve2"}', value: 1}]}
+      - {eval_time: 10m, expr: 'count by (node) (ALERTS{pool="md0"})', exp_samples: [{labels: '{node="pve2"}', value: 1}]}

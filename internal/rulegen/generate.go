@@ -100,7 +100,7 @@ func (g generator) group(file string, source sourceGroup) (Group, error) {
 	g.memory.file = file
 	group := Group{Name: source.Name, Interval: source.Interval, comments: source.comments}
 	for _, rule := range source.Rules {
-		rules, err := g.rules(file, rule)
+		rules, err := g.rules(file, source.Interval, rule)
 		if err != nil {
 			return group, fmt.Errorf("%s%s: %w", rule.Alert, rule.Record, err)
 		}
@@ -114,14 +114,14 @@ func (g generator) group(file string, source sourceGroup) (Group, error) {
 	return group, nil
 }
 
-// rules returns the Prometheus rules for one rule of the source, with all macros expanded.
-func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) {
+// rules returns the Prometheus rules for one rule of the source, with all macros expanded. interval is that of its group.
+func (g generator) rules(file, interval string, source sourceRule) ([]alerts.Rule, error) {
 	rules := []alerts.Rule{{Record: source.Record, Expr: source.Expr, Labels: source.Labels}}
 	functions := g.functions
 	var err error
 	if source.Alert != "" {
 		functions = maps.Clone(functions)
-		if rules, err = g.alertRules(file, source, functions); err != nil {
+		if rules, err = g.alertRules(file, interval, source, functions); err != nil {
 			return nil, err
 		}
 	}
@@ -146,7 +146,7 @@ func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) 
 
 // alertRules returns the recording rules that keep an alert firing without data, followed by the alert itself. It adds the macros that
 // are specific to this alert, such as $held(), to functions.
-func (g generator) alertRules(file string, source sourceRule, functions map[string]function) ([]alerts.Rule, error) {
+func (g generator) alertRules(file, interval string, source sourceRule, functions map[string]function) ([]alerts.Rule, error) {
 	changedFor := g.Changes[source.Alert].For
 	alert := alerts.Rule{
 		Alert:  source.Alert,
@@ -181,7 +181,11 @@ func (g generator) alertRules(file string, source sourceRule, functions map[stri
 		return []alerts.Rule{alert}, nil
 	}
 
-	h, err := holdOf(source, time.Duration(wait))
+	step, err := model.ParseDuration(cmp.Or(interval, "1m")) // the default of Prometheus
+	if err != nil {
+		return nil, fmt.Errorf("the interval of its group: %w", err)
+	}
+	h, err := holdOf(source, time.Duration(wait), time.Duration(step))
 	if err != nil {
 		return nil, err
 	}

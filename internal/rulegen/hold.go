@@ -29,12 +29,12 @@ type hold struct {
 	firing  string // a query for the subjects for which the alert fires
 }
 
-// holdOf returns the hold for an alert that has the key "fault". wait is the "for" of that alert.
+// holdOf returns the hold for an alert that has the key "fault". wait is the "for" of that alert, and interval that of its group.
 //
 // An alert cannot simply keep the last value of its fault, because most faults also occur briefly in normal operation. If the data ended at
 // such a moment, the old value would last for the whole wait, and the alert would fire. So a series NAME:lasting records the fault only
 // after it has lasted for the whole wait, and records 0 when it is over. Without data, the alert reads the last value of that series.
-func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
+func holdOf(rule sourceRule, wait, interval time.Duration) (hold, error) {
 	var h hold
 	fault := strings.TrimSpace(rule.Fault)
 	if rule.RecordedAs != "" {
@@ -74,8 +74,11 @@ func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 		// The series exists only while the fault lasts. Record the fault if the series exists at the start, the middle and the end of the
 		// wait. Record 0 if rule.Healthy matches and the series is absent.
 		seen = fault
-		expr = fmt.Sprintf("%[1]s and %[2]s offset %[3]s and %[2]s offset %[4]s\n%[5]s unless %[2]s",
-			positive(fault, rule.KeepsValue), fault, inSeconds(wait/2), inSeconds(wait), orEnd(rule))
+		if rule.RecordedAs != "" {
+			seen = current(fault, interval)
+		}
+		expr = fmt.Sprintf("%[1]s and %[2]s offset %[3]s and %[2]s offset %[4]s\n%[5]s unless (%[6]s)",
+			positive(seen, rule.KeepsValue), fault, inSeconds(wait/2), inSeconds(wait), orEnd(rule), seen)
 	}
 
 	h.records = append(h.records, alerts.Rule{Record: lasting, Expr: expr})
@@ -93,6 +96,14 @@ func checkHold(rule sourceRule, fault string) error {
 		return nil
 	}
 	return errors.New("the fault is an expression, so it needs recorded_as: a name with a colon")
+}
+
+// current returns a query for the series of a record that its rule still writes. A restarted Prometheus finds the last values of the
+// others for 5 minutes, so it would report a fault that ended during the restart. The range allows for rule engines that read the result
+// of an earlier evaluation.
+func current(record string, interval time.Duration) string {
+	const writeDelay = 15 * time.Second
+	return fmt.Sprintf("%[1]s and present_over_time(%[1]s[%[2]s])", record, inSeconds(2*interval+writeDelay))
 }
 
 // orEnd returns the part of a NAME:lasting rule that records 0 when the fault is over. rule.Healthy uses $held(), which has a result only
