@@ -106,11 +106,23 @@ func groupGuests(all []cluster.Problem) (out []cluster.Problem) {
 			out = append(out, p)
 		case alike[0].Subject == p.Subject:
 			others := cluster.Problem{Severity: p.Severity, Cause: p.AsCause(), Guests: guestsOfAll(alike[1:])}
-			others.Text = strconv.Itoa(len(others.Guests)) + " more guests have a problem of this kind"
+			others.Text = moreGuestsText(len(others.Guests), alike[1:])
 			out = append(out, p, others)
 		}
 	}
 	return out
+}
+
+// moreGuestsText sums up the problems of n guests, which have one code. GuestDown has many reasons, some of them only for HA guests. So
+// its text must not refer to the problem above it.
+func moreGuestsText(n int, all []cluster.Problem) string {
+	switch {
+	case all[0].Code != cluster.GuestDown:
+		return strconv.Itoa(n) + " more guests have a problem of this kind"
+	case slices.ContainsFunc(all, func(p cluster.Problem) bool { return p.IsPast }):
+		return strconv.Itoa(n) + " more guests may still be off"
+	}
+	return strconv.Itoa(n) + " more guests do not run"
 }
 
 // guestsOfAll returns each guest of some problems once.
