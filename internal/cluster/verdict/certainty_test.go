@@ -74,6 +74,12 @@ func TestAGuestWithoutItsHAAgentIsListedOnce(t *testing.T) {
 
 		expectLines(t, s, "critical GuestDown: HA guest vm:100 (web) should be started", "It is off")
 		expectLines(t, s, "the HA agent (pve-ha-lrm) of pve1 does not report", "HA tries")
+
+		s.Boots = []cluster.Boot{{Node: "pve1", At: s.At.Add(-40 * time.Second)}}
+		expectLines(t, s, "GuestDown: HA guest", "HA cannot start it")
+
+		s.Boots = []cluster.Boot{{Node: "pve1", At: s.At.Add(-5 * time.Minute)}, {Node: "pve2", At: s.At}}
+		expectLines(t, s, "HA cannot start it", "HA tries")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/forecast"
@@ -57,7 +58,9 @@ func haProblems(s cluster.State) []cluster.Problem {
 			p.Cause = cluster.Cause{Code: cluster.HADisarmed, Subject: "HA"}
 		case waitsForAgent(s, v):
 			p.Code = cluster.GuestDown
-			p.Next = "the HA agent (pve-ha-lrm) of " + v.Node + " does not report, so HA cannot start it"
+			if !hasJustBooted(s, v.Node) {
+				p.Next = "the HA agent (pve-ha-lrm) of " + v.Node + " does not report, so HA cannot start it"
+			}
 		case isStarting(s, v):
 			p.Code = cluster.GuestDown
 			if v.State == pve.HAServiceStarted {
@@ -84,6 +87,12 @@ func waitsForAgent(s cluster.State, v pve.HAService) bool {
 		return v.Requested == pve.HARequestStarted && g.IsOff()
 	}
 	return v.State == pve.HAServiceStarted && isStarting(s, v)
+}
+
+// hasJustBooted reports whether a node has booted so recently that its HA agent may not have started yet.
+func hasJustBooted(s cluster.State, node string) bool {
+	const startTime = 2 * time.Minute
+	return slices.ContainsFunc(s.Boots, func(b cluster.Boot) bool { return b.Node == node && s.At.Sub(b.At) < startTime })
 }
 
 // managerProblems returns a problem if HA is disarmed or has no working master. A master on an offline node is only a warning until

@@ -62,15 +62,24 @@ func quorumProblems(s cluster.State) []cluster.Problem {
 		return s.UnreadProblems(cluster.PartQuorum)
 	default:
 		p.Text = withoutQuorum(s) + ", and nothing can be changed"
-		p.Next = "nodes with HA guests reset themselves 60 s after the loss"
-		if v := s.Votes; v != nil && v.Present < v.Majority {
-			p.Next += ", and quorum returns only with " + human.Count(v.Majority-v.Present, "more vote")
-		}
+		p.Next = nextWithoutQuorum(s)
 		if services := serviceProblems(s); services != nil {
 			p.Cause = services[0].AsCause()
 		}
 	}
 	return []cluster.Problem{p}
+}
+
+// nextWithoutQuorum says what follows from a loss of quorum. A node that has booted since then announces no reset: its own is over.
+func nextWithoutQuorum(s cluster.State) string {
+	var parts []string
+	if !s.NotJoined {
+		parts = append(parts, "nodes with HA guests reset themselves 60 s after the loss")
+	}
+	if v := s.Votes; v != nil && v.Present < v.Majority {
+		parts = append(parts, "quorum returns only with "+human.Count(v.Majority-v.Present, "more vote"))
+	}
+	return strings.Join(parts, ", and ")
 }
 
 // notJoinedProblems returns a problem if Reader has had no quorum since its boot, as after a reset by its watchdog. It names no guests,

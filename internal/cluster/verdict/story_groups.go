@@ -119,8 +119,8 @@ func moreGuestsText(n int, all []cluster.Problem) string {
 	switch {
 	case all[0].Code != cluster.GuestDown:
 		return strconv.Itoa(n) + " more guests have a problem of this kind"
-	case slices.ContainsFunc(all, func(p cluster.Problem) bool { return p.IsPast }):
-		return strconv.Itoa(n) + " more guests may still be off"
+	case slices.ContainsFunc(all, func(p cluster.Problem) bool { return p.OnlyAlert }): // an alert can outlast its fault
+		return strconv.Itoa(n) + " more guests were not seen running"
 	}
 	return strconv.Itoa(n) + " more guests do not run"
 }

@@ -85,7 +85,7 @@ the cluster does not survive the loss of pve1 or pve2`},
 			loseQuorum(s, 2*time.Minute)
 			s.Guests[0].Status = "stopped"
 			s.NotJoined = true
-		}, quorum, true, noQuorum + `
+		}, quorum, true, `pve1 has no quorum: no guest can start, and nothing can be changed; quorum returns only with 1 more vote
 - pve1 has booted, and no guest has started there since` + notReached},
 		{"a warning has only its effects", func(s *cluster.State) {
 			stopOSD(s, 1)

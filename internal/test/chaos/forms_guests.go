@@ -26,7 +26,7 @@ func guestForms() []form {
 		says(`their loss affects {X} guests?: {G}`, countsGuests, guestsAreOfLostNodes),
 		says(`{X} guests? there may be off: {G}`, countsGuests, guestsMayBeOff),
 		says(`{X} guests? there (may still run|(is|are) in an unknown state): {G}`, countsGuests),
-		says(`{X} more guests (have a problem of this kind|do not run|may still be off): {G}`, countsGuests, guestsAreOff),
+		says(`{X} more guests (have a problem of this kind|do not run|were not seen running): {G}`, countsGuests, guestsAreOff),
 		says(`if the task fails, the guest normally stays on {N}`),
 		says(`{X} HA guests? (is|are) probably off`+list, maybeLost(true)...),
 		says(`HA tries to restart (it|them) when the node is fenced, which may fail: the HA agent of {N} does not report`,

@@ -18,6 +18,7 @@ func nodeForms() []form {
 		says(`{X} nodes? still answers? in Ceph: {N}`, nodesRun),
 		says(`{N} has no quorum`+noStart, nodesLack(nodeInCluster)),
 		says(`Nodes with HA guests reset themselves {P} after the loss, and quorum returns only with {X} more votes?`, countsOnNodes(missingVotes)),
+		says(`Quorum returns only with {X} more votes?`, countsOnNodes(missingVotes)),
 		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, works(hasQuorum)),
 		says(`Quorum was lost on {N}|At {T}, the cluster had no quorum, or {N} was cut off from it`), // the reader checks a late message
 		says(`The pager does not know whether quorum is back: run {C}`),
