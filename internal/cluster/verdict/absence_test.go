@@ -21,6 +21,14 @@ func TestTheVerdictUsesWhatTheExportersRemember(t *testing.T) {
 				Alerts:   []cluster.Alert{{Code: cluster.NodeDown, Node: "pve1", Since: s.At.Add(-20 * time.Second), OnlySeen: true}},
 			})
 		},
+		"1 HA guest is on pve1: vm:100 (web); HA has frozen it": func(s *cluster.State) {
+			s.Absences = []cluster.Absence{{Node: "pve1", Life: cluster.Alive}}
+			s.HA.Services[0].State = "freeze"
+		},
+		"1 HA guest is on pve1: vm:100 (web); nothing restarts it while HA is disarmed": func(s *cluster.State) {
+			s.Absences = []cluster.Absence{{Node: "pve1", Life: cluster.Alive}}
+			s.HA.Arming = "disarmed"
+		},
 		"1 HA guest is on pve1, which resets itself if it still runs": func(s *cluster.State) {
 			s.Absences = []cluster.Absence{{Node: "pve1", Life: cluster.Alive}}
 		},

@@ -157,7 +157,11 @@ func failoverProblems(s cluster.State) (all []cluster.Problem) {
 		n := len(p.Guests)
 		all[i].Text = human.Count(n, "HA guest") + offPhrase(s, n, p.Subject)
 		if s.LifeOf(p.Subject) == cluster.Alive {
-			all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is on ", " are on ") + p.Subject + ", which resets itself if it still runs"
+			all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is on ", " are on ") + p.Subject
+			// An HA agent closes its watchdog once its guests are frozen, as in a reboot, and when HA is disarmed.
+			if p.Code != cluster.HAServiceFrozenOnDeadNode && p.Code != cluster.HAFailoverDisarmed {
+				all[i].Text += ", which resets itself if it still runs"
+			}
 		}
 		all[i].Next = fmt.Sprintf(p.Next, human.Plural(n, "it", "them"))
 	}

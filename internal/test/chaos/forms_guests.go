@@ -56,7 +56,7 @@ func guestForms() []form {
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
 		says(`{X} guests? without HA may still run, but cannot be managed`+list, guestsMayRun, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} HA guests? (is|are) off`+list, lostAnd(underHA(true))...),
-		says(`{X} HA guests? (is|are) on {N}, which resets itself if it still runs`+list, guestsMayRun, guestsAreOfLostNodes, underHA(true)),
+		says(`{X} HA guests? (is|are) on {N}(, which resets itself if it still runs)?`+list, guestsMayRun, guestsAreOfLostNodes, underHA(true)),
 		says(`About {P} after the loss, HA restarts {X} guests?: {G}`, guestsAreOfLostNodes, underHA(true), countsGuests, restartsAfterLoss),
 		says(`HA is disarmed, and does not restart {X} guests?: {G}`, thereIs(disarmed), guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? cannot start on another node: {G}`, guestsAreOfLostNodes, underHA(true), staysOff),
