@@ -12,8 +12,8 @@ macros:
       unless on (cluster, node) $unlisted(quorate:node_online)
       unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
 
-  # Those of some guests that are missing now. A restarted Prometheus finds its old records for 5 minutes, also those of a guest that has
-  # started meanwhile. The range allows for rule engines that read the result of the previous evaluation.
+  # Keeps only the GUESTS that were missing in the last 45 s. A restarted Prometheus finds its old records for 5 minutes, even if the
+  # guest runs again. The range is longer than one interval, because some rule engines store their results late.
   - name: still_missing
     parameters: [GUESTS]
     text: GUESTS and present_over_time(quorate:guest_missing[45s])
