@@ -131,6 +131,7 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 	}
 
 	own := &faults.OwnGuests{Boot: tasks.Boot, ShutDown: tasks.ShutDown, Guests: map[pve.GuestID]faults.OwnGuest{}}
+	own.Processes = s.metrics.processes
 	// The series of the running tasks exist only if the tasks were read without an error. Otherwise own.Tasks stays nil: unknown.
 	if _, counted := f.By(tasksRunning.Name, "kind")["other"]; counted {
 		own.Tasks = &tasks.Running

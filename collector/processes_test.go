@@ -2,6 +2,7 @@ package collector
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,9 @@ type processNode struct {
 	node      pve.Resource
 	guest     pve.Resource
 	processes map[pve.GuestID]bool
+	apiErr    error
+	tasks     pve.LockingTasks
+	stopped   map[string]time.Time
 }
 
 func (n *processNode) ClusterStatus(context.Context) (pve.Members, error) {
@@ -28,6 +32,9 @@ func (n *processNode) ClusterStatus(context.Context) (pve.Members, error) {
 }
 
 func (n *processNode) Resources(context.Context) ([]pve.Resource, error) {
+	if n.apiErr != nil {
+		return nil, n.apiErr
+	}
 	return []pve.Resource{n.node, n.guest}, nil
 }
 
@@ -44,7 +51,8 @@ func (n *processNode) sources(id pve.GuestID) Sources {
 			Processes: func(context.Context) (map[pve.GuestID]bool, error) { return n.processes, nil },
 		},
 		Tasks: func(context.Context) (watch.TaskCounts, error) {
-			return watch.TaskCounts{Node: "pve1", Boot: boot, Started: map[string]time.Time{id.Label(): boot.Add(time.Minute)}}, nil
+			started := map[string]time.Time{id.Label(): boot.Add(time.Minute)}
+			return watch.TaskCounts{Node: "pve1", Boot: boot, Started: started, Stopped: n.stopped, Running: n.tasks}, nil
 		},
 	}
 }
@@ -105,6 +113,55 @@ func TestANodeKnowsItsGuestsWithoutPVEStatd(t *testing.T) {
 			problems, _ := cluster.Sentences(verdict.Of(state).Problems)
 			if strings.Contains(strings.Join(problems, "\n"), "vm:100 (mail) does not run") != tt.isDown {
 				t.Errorf("the problems are %q", problems)
+			}
+		})
+	}
+}
+
+func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
+	type steps = []func(*processNode)
+	var (
+		id        = pve.IDOfVM(100)
+		runs      = func(n *processNode) { n.processes = map[pve.GuestID]bool{id: true} }
+		ends      = func(n *processNode) { n.processes = map[pve.GuestID]bool{} }
+		unread    = func(n *processNode) { n.processes = nil }
+		stopTask  = func(n *processNode) { n.stopped = map[string]time.Time{id.Label(): n.now}; ends(n) }
+		backup    = func(n *processNode) { n.tasks.Backups++ }
+		otherTask = func(n *processNode) { n.tasks.Others++ }
+		idle      = func(n *processNode) { n.tasks = pve.LockingTasks{} }
+	)
+	for _, tt := range []struct {
+		name  string
+		steps steps
+		isOff bool
+	}{
+		{"it runs", steps{runs}, false},
+		{"it crashes", steps{ends}, true},
+		{"it crashes, and runs again", steps{ends, runs}, false},
+		{"the processes are unknown", steps{unread}, false},
+		{"it crashes, and the processes become unknown", steps{ends, unread}, true},
+		{"a task stops it", steps{stopTask}, false},
+		{"a backup may have stopped it", steps{backup, ends}, false},
+		{"another task may have stopped it", steps{otherTask, ends}, false},
+		{"it is still off after a backup", steps{backup, ends, idle}, true},
+		{"it was stopped, and has a process for its backup", steps{stopTask, runs, backup, ends, idle}, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			n := &processNode{now: time.Now()}
+			n.node = pve.Resource{ID: "node/pve1", Type: "node", Node: "pve1", Status: "online", Uptime: pve.Int{V: 3600, Known: true}}
+			n.guest = pve.Resource{ID: id.Label(), Type: id.Kind, Node: "pve1", Name: "mail", Status: "running"}
+			e := newTestExporter(t, Options{Now: func() time.Time { return n.now }}, n.sources(id), PVESpec(), PVENodeSpec(), TasksSpec(), FaultsSpec())
+			apiFails := func(n *processNode) { n.apiErr = errors.New("connection refused") }
+
+			var facts Facts
+			for _, step := range append(steps{runs, apiFails}, tt.steps...) {
+				step(n)
+				n.now = n.now.Add(10 * time.Minute)
+				_, facts = e.Scrape(t.Context(), Filter{}).State(n.now)
+			}
+
+			if isOff := facts.By(guestOffAt.Name, "name")["mail"] > 0; isOff != tt.isOff {
+				t.Errorf("reported as off: %t", isOff)
 			}
 		})
 	}

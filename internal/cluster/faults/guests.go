@@ -159,7 +159,7 @@ func (t *Tracker) noteBoot(own *OwnGuests) {
 
 // listGuests returns the remembered record of each guest that exists now, with its current node and name. The result listed has the guests
 // as Proxmox VE shows them, except that a left-over lock on this node is removed. If the list of guests was not read, all remembered guests
-// are kept.
+// are kept, and the status of those of this node comes from their processes.
 func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[pve.GuestID]pve.Guest) {
 	all = make(map[pve.GuestID]guest, len(t.memory.Guests))
 	listed = make(map[pve.GuestID]pve.Guest, len(r.State.Guests))
@@ -185,10 +185,15 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 		return all, listed
 	}
 	for id := range r.Own.Guests {
-		if _, is := listed[id]; !is {
-			g := t.memory.Guests[id]
-			g.Node = r.State.Reader
-			all[id] = g
+		if _, is := listed[id]; is {
+			continue
+		}
+
+		g := t.memory.Guests[id]
+		g.Node = r.State.Reader
+		all[id] = g
+		if shown, known := r.Own.shownByProcess(id, g); known && r.State.Guests == nil {
+			listed[id] = shown
 		}
 	}
 	return all, listed

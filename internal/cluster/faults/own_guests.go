@@ -12,12 +12,32 @@ type OwnGuests struct {
 	ShutDown time.Time         // when all guests were last shut down before the boot; can be zero
 	Tasks    *pve.LockingTasks // the running tasks that can lock a guest; nil if they are unknown
 	Guests   map[pve.GuestID]OwnGuest
+
+	Processes map[pve.GuestID]bool // the guests that have a process; nil if that is unknown
 }
 
 // hasNoReasonFor reports whether a lock is certain to be left over: no running task can hold it, and it is not that of a hibernated guest.
 // It is false if the running tasks are unknown. own may be nil.
 func (own *OwnGuests) hasNoReasonFor(lock pve.GuestLock) bool {
 	return own != nil && own.Tasks != nil && !own.Tasks.Explain(lock)
+}
+
+// shownByProcess returns the status of a guest of this node while the API does not answer. g is its remembered record.
+//
+// The locks are unknown then, and a backup stops and starts processes. So the process counts only if the guest should run, and no running
+// task can have locked it. HA guests are left out, because the other nodes report them.
+func (own *OwnGuests) shownByProcess(id pve.GuestID, g guest) (shown pve.Guest, known bool) {
+	isIdle := own.Tasks != nil && *own.Tasks == pve.LockingTasks{}
+	wasListed := g.Name != ""
+	if own.Processes == nil || !isIdle || !wasListed || g.HA != "" || g.Own.Wish != wishRun {
+		return pve.Guest{}, false
+	}
+
+	shown = pve.Guest{Kind: id.Kind, VMID: id.VMID, Status: pve.StatusStopped}
+	if own.Processes[id] {
+		shown.Status = pve.StatusRunning
+	}
+	return shown, true
 }
 
 // An OwnGuest has the times of the last events of a guest of this node. A time is zero if its task is not in the task lists any more.

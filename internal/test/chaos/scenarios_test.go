@@ -57,6 +57,11 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			want:   "CRITICAL Node pve1 does not answer",
 		},
 		{
+			name: "a guest crashes while pveproxy of its node is down", shape: plain, first: atBoot,
+			events: []event{{at: 8 * minute, lasts: never, action: "api-down"}, {at: 10 * minute, lasts: never, action: "guest-crash"}},
+			want:   "CRITICAL Guest ct:100 (srv-aa) does not run",
+		},
+		{
 			name: "a long power cut takes the pager too", shape: plain, first: byHand,
 			events: []event{{at: 10 * minute, lasts: 20 * minute, action: "blackout-with-pager"}},
 			want:   "ct:100 (srv-aa) is still off after the failure of pve1",
