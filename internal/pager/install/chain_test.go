@@ -70,15 +70,15 @@ type testNode struct {
 // othersWait is longer than the second and the third pager wait for the first one: 8 and 16 s.
 const othersWait = 19 * time.Second
 
-// startNode starts the relay and Alertmanager.
-func startNode(t *testing.T, c Config, self Node, out *http.Client) *testNode {
+// startNode starts the relay and Alertmanager. changes are pairs of an old and a new text for their files.
+func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...string) *testNode {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("needs Prometheus and Alertmanager")
 	}
 	root := t.TempDir()
 	prometheus, alertmanager, relayPort := testkit.Port(t), testkit.Port(t), testkit.Port(t)
-	change := strings.NewReplacer(
+	change := strings.NewReplacer(append(changes,
 		pager.Dir, root, "/var/lib/", root+"/",
 		pager.Local(pager.PrometheusPort), pager.Local(prometheus), pager.Local(pager.AlertmanagerPort), pager.Local(alertmanager), pager.Local(pager.RelayPort), pager.Local(relayPort),
 		queryLimits, queryLimits,
@@ -86,7 +86,7 @@ func startNode(t *testing.T, c Config, self Node, out *http.Client) *testNode {
 		"15s", "1s", "10s", "1s", "group_interval: 1m\n", "group_interval: 2s\n",
 		"group_interval: "+c.retryInterval().String(), "group_interval: 24s", "peer-timeout="+relay.PeerTimeout.String(), "peer-timeout=8s",
 		"--web.listen", "--log.level=warn --web.listen",
-	)
+	)...)
 	start := writeFiles(t, c, self, root, change)
 	l, err := net.Listen("tcp", pager.Local(relayPort))
 	if err != nil {

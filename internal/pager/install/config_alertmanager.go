@@ -29,11 +29,14 @@ func (c Config) alertmanager() ([]byte, error) {
 		}
 	}
 
+	doc.Route["repeat_interval"] = relay.RepeatInterval.String()
+
 	// Alertmanager retries a failed message at the next group_interval, so set that to the relay's retry interval for critical alerts.
 	routes, _ := doc.Route["routes"].([]any)
 	for _, r := range routes {
 		if route, ok := r.(object); ok && route["receiver"] == pager.PageReceiver {
 			route["group_interval"] = c.retryInterval().String()
+			route["repeat_interval"] = relay.RepeatInterval.String()
 		}
 	}
 	doc.Route["routes"] = append(pagerRoutes(), routes...)
@@ -89,12 +92,11 @@ func pagerRoutes() []any {
 
 	// If messages to one address fail, the alert about that goes to all addresses, so that it arrives at those that work.
 	undelivered := object{
-		"matchers":        []string{"alertname = " + pager.UndeliveredAlert},
-		"receiver":        pager.EveryReceiver,
-		"group_by":        []string{"alertname", "to"},
-		"group_wait":      "15s",
-		"group_interval":  "1m",
-		"repeat_interval": "1d",
+		"matchers":       []string{"alertname = " + pager.UndeliveredAlert},
+		"receiver":       pager.EveryReceiver,
+		"group_by":       []string{"alertname", "to"},
+		"group_wait":     "15s",
+		"group_interval": "1m",
 	}
 
 	// Each node has its own test alert, and each gets its own group. If they shared a group, a new test would send the others again.

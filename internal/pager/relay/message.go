@@ -43,6 +43,7 @@ type Alert struct {
 	page        string    // the URL of a status page that answers; empty until withLiveLinks sets it
 	suppressed  bool      // Alertmanager lists the alert as silenced or inhibited
 	alreadySent bool      // the alert fires, and the receiver has got its start
+	truncated   int       // the Truncated of the webhook that has listed the alert
 	end         endReason // for a resolved alert: why it has ended
 	// firstStart is the start that an earlier message gave for this alert, if the receiver has got no end since. Otherwise it is zero. It
 	// differs from StartsAt after a restart of Prometheus.

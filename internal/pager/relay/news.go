@@ -14,14 +14,13 @@ import (
 const (
 	// checkTimeout limits the total time of the Prometheus queries that decide whether one message is sent.
 	checkTimeout = 3 * time.Second
-	// criticalReminderInterval is the shortest time between two messages about one firing critical alert. It is less than Alertmanager's
-	// repeat_interval of 4 hours, so that the relay lets the regular reminder through.
-	criticalReminderInterval = 3 * time.Hour
-	// warningReminderInterval is the shortest time between two messages about one firing warning, whose repeat_interval is a day.
-	warningReminderInterval = 12 * time.Hour
-	// unverifiedReminderInterval is the shortest time between two messages about one firing alert while the log of another pager may be
-	// unreadable. It is short because that pager may have sent an end, after which the receiver believes that the fault is over.
-	unverifiedReminderInterval = 15 * time.Minute
+	// criticalReminderInterval is the time after which a critical alert that still fires is sent again.
+	criticalReminderInterval = 4 * time.Hour
+	// warningReminderInterval is the time after which a firing alert of any other severity is sent again.
+	warningReminderInterval = 24 * time.Hour
+	// unverifiedReminderInterval replaces criticalReminderInterval while the log of another pager may be unreadable. It is shorter because
+	// that pager may have sent an end, after which the receiver believes that the fault is over.
+	unverifiedReminderInterval = time.Hour
 	// endPropagationTime is how long an alert that has ended on one pager can still fire on the others.
 	endPropagationTime = time.Minute
 	// maxEndDelay is the longest time for which the relay holds back an end because the alert still fires on another pager.
@@ -53,6 +52,7 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	e := newEvidence(r)
 	byRelevance := map[relevance][]Alert{}
 	for _, a := range m.Alerts {
+		a.truncated = m.Truncated
 		a, class := e.classify(ctx, t, a)
 		byRelevance[class] = append(byRelevance[class], a)
 	}
@@ -72,11 +72,13 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 			a.end = endUnknown
 			listed = append(listed, a)
 		}
-	case m.Truncated > 0, hasNew:
+	case m.Truncated > 0 && m.Truncated != r.sentLog.last(t, listed[0]).Alert.truncated:
+		// The number of the alerts that are not listed has changed.
+	case hasNew:
 		// Send the listed alerts.
 	case hasUndecided, hasDeferred:
 		return Message{}, errUndecided
-	case !hasOutdated && listed != nil && r.deferFirstRepeat(t, listed[0]):
+	case !hasOutdated && listed != nil && !e.mayHaveUnreadPager(ctx) && r.deferFirstRepeat(t, listed[0]):
 		return Message{}, errUndecided
 	default:
 		return Message{}, nil
@@ -93,7 +95,8 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 // true for the first such webhook, and false for the second.
 //
 // One cause of a repetition is that another pager has just sent the end of the alert too early. The start must then be sent again. But this
-// relay sees that end only after the next scrape, so it needs the second webhook to decide.
+// relay sees that end only after the next scrape, so it needs the second webhook to decide. That works only if the pagers can read
+// each other's logs. Otherwise the next pager would take the failed webhook for news.
 //
 // A loss of quorum is never deferred: its webhook always repeats what the outboxSender has sent.
 func (r *Relay) deferFirstRepeat(t receiver, a Alert) bool {
@@ -252,21 +255,21 @@ func (e *evidence) isAboutVMOfLostNode(ctx context.Context, a Alert) bool {
 
 // classifyRepetition decides whether a reminder is due for a firing alert that the receiver got sentAgo ago.
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
-	switch {
-	case sentAgo >= warningReminderInterval:
-		return alertNew
-	case sentAgo >= criticalReminderInterval && a.Labels["severity"] != "warning":
-		return alertNew
-	case a.isQuorumLoss():
-		return alertKnown
-	case e.hasJustStarted():
-		return alertKnown // after a restart, Alertmanager posts each alert again
-	case !e.mayHaveUnreadPager(ctx):
-		return alertKnown // the logs of all pagers are readable, and show no end
-	case sentAgo >= unverifiedReminderInterval:
+	if sentAgo >= e.reminderInterval(ctx, a) {
 		return alertNew
 	}
-	return alertUndecided
+	return alertKnown
+}
+
+// reminderInterval returns the time after which an alert that still fires is sent again.
+func (e *evidence) reminderInterval(ctx context.Context, a Alert) time.Duration {
+	switch {
+	case a.Labels["severity"] != "critical":
+		return warningReminderInterval
+	case !a.isQuorumLoss() && !e.hasJustStarted() && e.mayHaveUnreadPager(ctx):
+		return unverifiedReminderInterval
+	}
+	return criticalReminderInterval
 }
 
 // startWasSent returns whether the last message about an alert was about the present fault, and not about an earlier one. That is certain

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Alertmanager sends a group at each interval if another pager has other alerts in it.
+// Alertmanager posts a group at each RepeatInterval, and at each group_interval if another pager has other alerts in it.
 func TestRelayLimitsRepetitions(t *testing.T) {
 	people := &inbox{}
 	hook := httptest.NewServer(people)
@@ -45,18 +45,59 @@ func TestRelayLimitsRepetitions(t *testing.T) {
 			expect("after 7 minutes", 1)
 		}
 	}
-	expect("after a day", 8)
+	expect("after a day", 6)
 	if failures := r.currentFailures(); len(failures) > 0 {
 		t.Errorf("a message that is left out counts as a failure: %v", failures)
 	}
 	send(strings.Replace(lost, "03:12:00", "04:10:00", 1))
-	expect("after the alert has fired again", 9)
+	expect("after the alert has fired again", 7)
 	now = now.Add(4 * time.Hour)
 	send(lost)
 	send(lost)
-	expect("at the repeat_interval", 10)
+	expect("after 4 hours", 8)
 	send(strings.ReplaceAll(lost, "firing", "resolved"))
-	expect("at its end", 11)
+	expect("at its end", 9)
+}
+
+func TestTheRelayAloneTimesTheReminders(t *testing.T) {
+	for _, tt := range []struct {
+		severity          string
+		hasUnreadPager    bool
+		messagesInTwoDays int
+	}{
+		{"critical", false, 12},
+		{"critical", true, 48},
+		{"warning", false, 2},
+		{"warning", true, 2},
+		{"", false, 2},
+	} {
+		l := newResetLab(t)
+		if tt.hasUnreadPager {
+			l.results[unreadPager] = samples("", 1)
+		}
+		a := l.fire("CephOSDFull", "active")
+		a.Labels["severity"] = tt.severity
+
+		for range 48 * 4 {
+			l.webhook(a, "firing")
+			l.now = l.now.Add(15 * time.Minute)
+		}
+
+		const receivers = 2
+		if got := len(l.messages) / receivers; got != tt.messagesInTwoDays {
+			t.Errorf("%+v: %d messages", tt, got)
+		}
+	}
+}
+
+func TestATruncatedGroupIsSentAgainOnlyWithAnotherCount(t *testing.T) {
+	l := newEndLab(t)
+	for _, l.truncated = range []int{7, 7, 7, 8, 8, 8} {
+		l.send("firing GuestDown a", "firing GuestDown b")
+	}
+	if len(l.messages) != 2 || !strings.Contains(l.messages[1], "8 further alerts") {
+		t.Errorf("messages %q", l.messages)
+	}
 }
 
 func TestUndeliveredAlertIsTheSameOnAllPagers(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 const (
 	sentLogName    = "sent.json"
 	sentLogVersion = 1
-	// recordRetention is how long the record of a message is kept. It is longer than each repeat_interval, so an alert that was sent and
+	// recordRetention is how long the record of a message is kept. It is longer than each reminder interval, so an alert that was sent and
 	// still fires always has a record.
 	recordRetention = 25 * time.Hour
 )
@@ -118,6 +118,7 @@ func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 		Labels:      a.Labels,
 		Annotations: map[string]string{"summary": a.Annotations["summary"]},
 		StartsAt:    a.StartsAt,
+		truncated:   a.truncated,
 	}
 	if link := a.Annotations[runbookAnnotation]; link != "" { // only an alert with this link gets the link to the history in its end
 		short.Annotations[runbookAnnotation] = link

@@ -202,7 +202,7 @@ func TestAnEndThatWasTooEarlyIsCorrected(t *testing.T) {
 
 func TestAStartIsRepeatedIfTheMessagesOfAPagerAreUnknown(t *testing.T) {
 	l, a := newLabWithOpenAlert(t, "CephOSDFull")
-	l.now = l.now.Add(20 * time.Minute)
+	l.now = l.now.Add(time.Hour)
 	l.webhook(a, "firing")
 	l.want("while all are known")
 	l.results[unreadPager] = samples("", 1)

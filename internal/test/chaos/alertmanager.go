@@ -274,7 +274,12 @@ func (m *alertmanager) notify(key string, r route, d delivery, now time.Time) er
 			next.resolved = append(next.resolved, a.labels.String())
 		}
 	}
-	if len(d.alerts) == 0 || !next.isNews(m.log[key], time.Duration(*r.Repeat)) {
+
+	last, repeat := m.log[key], time.Duration(*r.Repeat)
+	if now.Sub(last.at) > 2*repeat { // the entry of the log has expired
+		last = notification{}
+	}
+	if len(d.alerts) == 0 || !next.isNews(last, repeat) {
 		return nil
 	}
 	for _, receiver := range m.routing.Receivers {
