@@ -308,6 +308,12 @@ func provePages(t *testing.T, o lab.Options, vms []lab.VMOptions, faults []pageF
 func TestLabCeph(t *testing.T) {
 	t.Parallel()
 	p := provePages(t, lab.Options{Nodes: 3, Ceph: true}, nil, commonPages)
+
+	// An exporter shares a result between scrapes that are less than 100 ms apart. So with a second client, the first scrape of the test
+	// after a fault could get a result from just before it.
+	if err := p.l.StopPrometheus(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	proveAll(t, p.l, p.exporters, healthyCeph, cephTruths)
 	proveDropIn(t, p.l, p.exporters[0])
 }

@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -91,6 +92,11 @@ func (l *Lab) StartPaging(ctx context.Context, o PagingOptions) error {
 		return err
 	}
 	return l.startRole(ctx, forwardName, forwardName, o.ListenPrometheus+" "+o.ListenAlertmanager)
+}
+
+// StopPrometheus ends the Prometheus of StartPaging, and returns when it has ended.
+func (l *Lab) StopPrometheus(ctx context.Context) error {
+	return l.StopDaemon(ctx, 0, prometheusName, syscall.SIGKILL)
 }
 
 // writeRules writes the rule files at this pace below dir, and returns their paths.
