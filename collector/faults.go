@@ -143,6 +143,7 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 		label := id.Label()
 		g := faults.OwnGuest{OnBoot: onBoot, Started: tasks.Started[label], Stopped: tasks.Stopped[label]}
 		g.MayStopLater = tasks.LastStop[label].MayStopLater()
+		_, g.StartFailed = tasks.FailedStarts[label]
 		if at, killed := kills[label]; killed {
 			g.Killed = time.Unix(int64(at), 0)
 		}

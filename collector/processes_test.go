@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -24,6 +25,9 @@ type processNode struct {
 	apiErr    error
 	tasks     pve.LockingTasks
 	stopped   map[string]time.Time
+	started   time.Time // zero: at the boot
+	failed    map[string]watch.FailedStart
+	hasLeft   bool
 }
 
 func (n *processNode) ClusterStatus(context.Context) (pve.Members, error) {
@@ -46,13 +50,20 @@ func (n *processNode) sources(id pve.GuestID) Sources {
 		Faults: tracker,
 		PVE:    &PVESource{API: n},
 		PVENode: &PVENodeSource{
-			Members:   n.ClusterStatus,
-			Guests:    func(context.Context) (map[pve.GuestID]bool, error) { return map[pve.GuestID]bool{id: true}, nil },
+			Members: n.ClusterStatus,
+			Guests: func(context.Context) (map[pve.GuestID]bool, error) {
+				if n.hasLeft {
+					return map[pve.GuestID]bool{}, nil
+				}
+				return map[pve.GuestID]bool{id: true}, nil
+			},
 			Processes: func(context.Context) (map[pve.GuestID]bool, error) { return n.processes, nil },
 		},
 		Tasks: func(context.Context) (watch.TaskCounts, error) {
-			started := map[string]time.Time{id.Label(): boot.Add(time.Minute)}
-			return watch.TaskCounts{Node: "pve1", Boot: boot, Started: started, Stopped: n.stopped, Running: n.tasks}, nil
+			started := map[string]time.Time{id.Label(): cmp.Or(n.started, boot.Add(time.Minute))}
+			return watch.TaskCounts{
+				Node: "pve1", Boot: boot, Started: started, Stopped: n.stopped, Running: n.tasks, FailedStarts: n.failed,
+			}, nil
 		},
 	}
 }
@@ -126,6 +137,9 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 		ends      = func(n *processNode) { n.processes = map[pve.GuestID]bool{} }
 		unread    = func(n *processNode) { n.processes = nil }
 		stopTask  = func(n *processNode) { n.stopped = map[string]time.Time{id.Label(): n.now}; ends(n) }
+		startTask = func(n *processNode) { n.started = n.now.Add(time.Minute); runs(n) }
+		badStart  = func(n *processNode) { startTask(n); ends(n); n.failed = map[string]watch.FailedStart{id.Label(): {}} }
+		leaves    = func(n *processNode) { n.hasLeft = true }
 		backup    = func(n *processNode) { n.tasks.Backups++ }
 		otherTask = func(n *processNode) { n.tasks.Others++ }
 		idle      = func(n *processNode) { n.tasks = pve.LockingTasks{} }
@@ -143,6 +157,13 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 		{"a task stops it", steps{stopTask}, false},
 		{"a backup may have stopped it", steps{backup, ends}, false},
 		{"another task may have stopped it", steps{otherTask, ends}, false},
+		{"it crashes, and is started during a backup", steps{ends, backup, startTask}, false},
+		{"it crashes, and runs again during another task", steps{ends, otherTask, runs}, false},
+		{"it crashes, and has a process for its backup", steps{ends, backup, runs}, true},
+		{"its start fails, and it has a process for its backup", steps{ends, badStart, backup, runs}, true},
+		{"it crashes twice, and has a process for its backup", steps{ends, startTask, ends, backup, runs}, true},
+		{"it is stopped and started, runs, and crashes", steps{stopTask, startTask, runs, ends}, true},
+		{"it crashes, and is migrated or destroyed", steps{ends, leaves}, false},
 		{"it is still off after a backup", steps{backup, ends, idle}, true},
 		{"it was stopped, and has a process for its backup", steps{stopTask, runs, backup, ends, idle}, false},
 	} {

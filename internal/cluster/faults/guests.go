@@ -93,7 +93,7 @@ func (t *Tracker) observeGuests(r Reading) {
 			g.Own.Wish = wishRun
 		}
 
-		g.Off = t.outageOf(g, before[id], status, service, r)
+		g.Off = t.outageOf(id, g, before[id], status, service, r)
 		g.Ran = t.hasRun(g, listed[id])
 		if g.Ran {
 			g.Stopped = time.Time{}
@@ -268,8 +268,10 @@ func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 
 // causeOf returns the Cause to report if the guest is off, or "" if the guest is allowed to be off. Each node can decide that for an HA
 // guest, and for a guest that was lost with its node. For other guests, only their own node can.
-func (t *Tracker) causeOf(g guest, r Reading) Cause {
+func (t *Tracker) causeOf(id pve.GuestID, g guest, r Reading) Cause {
 	switch {
+	case r.hasLeft(id, g):
+		return ""
 	case r.isDisarmed() && g.Own.Wish == wishStop: // while HA is disarmed, a task can stop an HA guest on purpose
 		return ""
 	case g.HA == pve.HARequestStarted:
@@ -318,9 +320,9 @@ func (r Reading) isRebootOver(g guest, agent pve.HALRM) bool {
 
 // outageOf returns the outage of a guest after a reading. g is the guest's updated record, before its record from the last reading, and s
 // its current status.
-func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r Reading) outage {
+func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pve.HAService, r Reading) outage {
 	now := r.State.At
-	cause := t.causeOf(g, r)
+	cause := t.causeOf(id, g, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
 	hasEnded := before.Ran || g.Own.EndedBy != ""
 

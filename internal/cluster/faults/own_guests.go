@@ -25,25 +25,40 @@ func (own *OwnGuests) hasNoReasonFor(lock pve.GuestLock) bool {
 // shownByProcess returns the status of a guest of this node while the API does not answer. g is its remembered record.
 //
 // The locks are unknown then, and a backup stops and starts processes. So the process counts only if the guest should run, and no running
-// task can have locked it. HA guests are left out, because the other nodes report them.
+// task can explain its presence or absence. HA guests are left out, because the other nodes report them.
 func (own *OwnGuests) shownByProcess(id pve.GuestID, g guest) (shown pve.Guest, known bool) {
-	isIdle := own.Tasks != nil && *own.Tasks == pve.LockingTasks{}
 	wasListed := g.Name != ""
-	if own.Processes == nil || !isIdle || !wasListed || g.HA != "" || g.Own.Wish != wishRun {
+	if own.Processes == nil || own.Tasks == nil || !wasListed || g.HA != "" || g.Own.Wish != wishRun {
 		return pve.Guest{}, false
 	}
 
 	shown = pve.Guest{Kind: id.Kind, VMID: id.VMID, Status: pve.StatusStopped}
-	if own.Processes[id] {
-		shown.Status = pve.StatusRunning
+	if !own.Processes[id] {
+		return shown, *own.Tasks == pve.LockingTasks{}
 	}
-	return shown, true
+
+	shown.Status = pve.StatusRunning
+	mayRunForBackup := id.Kind == pve.KindVM && own.Tasks.Backups > 0
+	wasJustStarted := own.Guests[id].Started.After(g.Own.Since) && !own.Guests[id].StartFailed
+	return shown, !mayRunForBackup || wasJustStarted
+}
+
+// hasLeft reports whether a guest without HA was migrated away from this node or destroyed while the API does not answer.
+func (r Reading) hasLeft(id pve.GuestID, g guest) bool {
+	if r.State.Guests != nil || r.Own == nil || !g.staysOn(r.State.Reader) {
+		return false
+	}
+
+	_, hasFile := r.Own.Guests[id]
+	return !hasFile
 }
 
 // An OwnGuest has the times of the last events of a guest of this node. A time is zero if its task is not in the task lists any more.
 type OwnGuest struct {
 	OnBoot                   bool
 	Started, Stopped, Killed time.Time
+	// StartFailed is true if Started is the end of a task that could not start the guest.
+	StartFailed bool
 	// MayStopLater is true if Stopped is the end of a shutdown task that timed out while the guest still ran.
 	MayStopLater bool
 	// Interrupted is true if the tasks show that the guest ran until this node failed. StoppedBeforeBoot is true if they show that it was
