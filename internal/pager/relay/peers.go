@@ -132,13 +132,17 @@ var errClock = errors.New("a message has a time in the future, so the order of t
 // message can be sent while the queries run.
 func (e *evidence) isInFuture(t time.Time) bool { return t.Sub(e.now) > checkTimeout }
 
-// mayHaveUnreadPager returns whether the exporter of an online node has failed each scrape of the last minute. That node can have a pager
-// whose messages this relay does not see. A whole minute is required because a node that has just lost power still counts as online for
+// unreadPagersQuery selects the online nodes whose exporter is down. It leaves out those that are known to have no pager, or the only one.
+const unreadPagersQuery = `quorate:instance_node and on (cluster, instance) (max_over_time(up{job="proxmox"}[1m]) == 0)
+	and on (cluster, node) (quorate:node_up == 1)
+	and on (cluster, node) (quorate:pager_node or on (cluster) quorate:node_up)
+	unless on (cluster) (count by (cluster) (quorate:pager_node) == 1)`
+
+// mayHaveUnreadPager returns whether the exporter on an online pager's node has failed each scrape of the last minute. The other pagers
+// then do not see that pager's messages. A whole minute is required because a node that has just lost power still counts as online for
 // some seconds.
 func (e *evidence) mayHaveUnreadPager(ctx context.Context) bool {
-	const unread = `quorate:instance_node and on (cluster, instance) (max_over_time(up{job="proxmox"}[1m]) == 0)
-		and on (cluster, node) (quorate:node_up == 1)`
-	nodes, _ := e.query(ctx, unread, e.now) // if Prometheus is down, the alert expires in 4 minutes anyway
+	nodes, _ := e.query(ctx, unreadPagersQuery, e.now) // if Prometheus is down, the alert expires in 4 minutes anyway
 	return len(nodes) > 0
 }
 
