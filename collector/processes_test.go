@@ -135,6 +135,8 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 		id        = pve.IDOfVM(100)
 		runs      = func(n *processNode) { n.processes = map[pve.GuestID]bool{id: true} }
 		ends      = func(n *processNode) { n.processes = map[pve.GuestID]bool{} }
+		apiFails  = func(n *processNode) { n.apiErr = errors.New("connection refused") }
+		isTagged  = func(n *processNode) { n.apiErr = nil; n.guest.Tags = "no-alert;test" }
 		unread    = func(n *processNode) { n.processes = nil }
 		stopTask  = func(n *processNode) { n.stopped = map[string]time.Time{id.Label(): n.now}; ends(n) }
 		startTask = func(n *processNode) { n.started = n.now.Add(time.Minute); runs(n) }
@@ -154,6 +156,7 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 		{"it crashes, and runs again", steps{ends, runs}, false},
 		{"the processes are unknown", steps{unread}, false},
 		{"it crashes, and the processes become unknown", steps{ends, unread}, true},
+		{"it has the tag no-alert", steps{isTagged, apiFails, ends}, false},
 		{"a task stops it", steps{stopTask}, false},
 		{"a backup may have stopped it", steps{backup, ends}, false},
 		{"another task may have stopped it", steps{otherTask, ends}, false},
@@ -172,7 +175,6 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 			n.node = pve.Resource{ID: "node/pve1", Type: "node", Node: "pve1", Status: "online", Uptime: pve.Int{V: 3600, Known: true}}
 			n.guest = pve.Resource{ID: id.Label(), Type: id.Kind, Node: "pve1", Name: "mail", Status: "running"}
 			e := newTestExporter(t, Options{Now: func() time.Time { return n.now }}, n.sources(id), PVESpec(), PVENodeSpec(), TasksSpec(), FaultsSpec())
-			apiFails := func(n *processNode) { n.apiErr = errors.New("connection refused") }
 
 			var facts Facts
 			for _, step := range append(steps{runs, apiFails}, tt.steps...) {

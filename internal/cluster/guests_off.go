@@ -26,10 +26,11 @@ func (s State) IsOff(g pve.Guest) bool {
 	}
 
 	isWithoutHA := s.HA != nil && !s.UnderHA(g)
-	return isWithoutHA && !hasNoAlertTag(g)
+	return isWithoutHA && !HasNoAlertTag(g)
 }
 
-func hasNoAlertTag(g pve.Guest) bool { return slices.Contains(strings.Split(g.Tags, ";"), "no-alert") }
+// HasNoAlertTag reports whether the user has tagged a guest as one that may be off.
+func HasNoAlertTag(g pve.Guest) bool { return slices.Contains(strings.Split(g.Tags, ";"), "no-alert") }
 
 // AddCrashed adds a guest to Crashed if it has the option "Start at boot" and is off, although no task has stopped it since its last start.
 // started and stopped are the times of its last start task and stop task. The alert GuestDown has the same conditions, but can also fire if
@@ -94,7 +95,7 @@ type GuestEnd struct {
 func (s State) EndedGuests() map[int]time.Time {
 	ends := map[int]time.Time{}
 	for _, end := range s.Ended {
-		if g, _ := s.Guest(end.VMID); g.IsOff() && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskListDelay {
+		if g, _ := s.Guest(end.VMID); g.IsOff() && !HasNoAlertTag(g) && s.At.Sub(end.At) > taskListDelay {
 			ends[end.VMID] = end.At
 		}
 	}

@@ -21,6 +21,7 @@ type guest struct {
 
 	Stopped  time.Time `json:"stopped,omitzero"`   // when Ran became false
 	LostWith string    `json:"lostWith,omitempty"` // see cluster.LastSeen
+	NoAlert  bool      `json:"noAlert,omitempty"`  // it has the tag no-alert
 }
 
 // staysOn reports whether the guest is on a node and is not under HA. Nothing moves such a guest away, so that node knows its state even
@@ -178,6 +179,7 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 		g := t.memory.Guests[shown.ID()]
 		g.Name = cmp.Or(shown.Name, g.Name)
 		g.Node = shown.Node
+		g.NoAlert = cluster.HasNoAlertTag(shown)
 		all[shown.ID()] = g
 	}
 
