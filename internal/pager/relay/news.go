@@ -275,12 +275,20 @@ func (e *evidence) reminderInterval(ctx context.Context, a Alert) time.Duration 
 // startWasSent returns whether the last message about an alert was about the present fault, and not about an earlier one. That is certain
 // only if the alert has been active on some pager ever since that message. In doubt the result is false, because a duplicate message is
 // better than none.
+//
+// For a warning, it is enough that this relay still awaits its end, and no other pager has sent that. Otherwise each rolling update would
+// send all standing warnings again.
 func (e *evidence) startWasSent(ctx context.Context, a Alert, state receiverState) bool {
 	if a.isQuorumLoss() { // a pager that is cut off has this alert all the time, so its duration proves nothing
 		return false
 	}
 
 	if a.Labels["severity"] == "warning" {
+		isOpenInOwnLog := !a.firstStart.IsZero()
+		if isOpenInOwnLog && !e.mayHaveUnreadPager(ctx) {
+			return true
+		}
+
 		activeHereSince := later(a.faultStart(), e.relay.startedAt) // includes the time in which the alert was pending
 		if state.start.After(activeHereSince) {
 			return true

@@ -90,6 +90,34 @@ func TestTheRelayAloneTimesTheReminders(t *testing.T) {
 	}
 }
 
+// A rolling update gives each standing warning a new start on all pagers.
+func TestAWarningWithANewStartIsSentOnlyIfItsEndMayHaveBeenSent(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*resetLab, Alert)
+		isSent bool
+	}{
+		"no pager has sent an end":   {func(*resetLab, Alert) {}, false},
+		"a pager has sent an end":    {func(l *resetLab, a Alert) { l.results[endSent] = timeFor(a, l.now.Add(-time.Minute)) }, true},
+		"a pager cannot be read":     {func(l *resetLab, _ Alert) { l.results[unreadPager] = samples("", 1) }, true},
+		"Prometheus does not answer": {func(l *resetLab, _ Alert) { l.results[endSent] = "not JSON" }, true},
+	} {
+		l := newResetLab(t)
+		a := l.fire("CephOSDFull", "active")
+		a.Labels["severity"] = "warning"
+		l.webhook(a, "firing")
+		l.messages = nil
+
+		l.now = l.now.Add(time.Hour)
+		a.StartsAt = l.now
+		tt.change(l, a)
+		l.webhook(a, "firing")
+
+		if isSent := l.messages != nil; isSent != tt.isSent {
+			t.Errorf("%s: messages %q", name, l.messages)
+		}
+	}
+}
+
 func TestATruncatedGroupIsSentAgainOnlyWithAnotherCount(t *testing.T) {
 	l := newEndLab(t)
 	for _, l.truncated = range []int{7, 7, 7, 8, 8, 8} {
