@@ -157,6 +157,7 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 		{"the processes are unknown", steps{unread}, false},
 		{"it crashes, and the processes become unknown", steps{ends, unread}, true},
 		{"it has the tag no-alert", steps{isTagged, apiFails, ends}, false},
+		{"it crashes, gets the tag no-alert, and runs again", steps{ends, isTagged, apiFails, runs}, false},
 		{"a task stops it", steps{stopTask}, false},
 		{"a backup may have stopped it", steps{backup, ends}, false},
 		{"another task may have stopped it", steps{otherTask, ends}, false},

@@ -25,18 +25,18 @@ func (own *OwnGuests) hasNoReasonFor(lock pve.GuestLock) bool {
 // shownByProcess returns the status of a guest of this node while the API does not answer. g is its remembered record.
 //
 // The locks are unknown then, and a backup stops and starts processes. So the process counts only if the guest should run, and no running
-// task can explain its presence or absence. HA guests are left out, because the other nodes report them. So are guests with the tag
-// no-alert, because the rules learn of that tag only from an API.
+// task can explain its presence or absence. HA guests are left out, because the other nodes report them. A guest with the tag
+// no-alert does not count as stopped, because the rules learn of that tag only from an API.
 func (own *OwnGuests) shownByProcess(id pve.GuestID, g guest) (shown pve.Guest, known bool) {
 	wasListed := g.Name != ""
-	isWatched := wasListed && g.HA == "" && !g.NoAlert && g.Own.Wish == wishRun
+	isWatched := wasListed && g.HA == "" && g.Own.Wish == wishRun
 	if !isWatched || own.Processes == nil || own.Tasks == nil {
 		return pve.Guest{}, false
 	}
 
 	shown = pve.Guest{Kind: id.Kind, VMID: id.VMID, Status: pve.StatusStopped}
 	if !own.Processes[id] {
-		return shown, *own.Tasks == pve.LockingTasks{}
+		return shown, !g.NoAlert && *own.Tasks == pve.LockingTasks{}
 	}
 
 	shown.Status = pve.StatusRunning
