@@ -285,7 +285,7 @@ func (e *evidence) startWasSent(ctx context.Context, a Alert, state receiverStat
 
 	if a.Labels["severity"] == "warning" {
 		isOpenInOwnLog := !a.firstStart.IsZero()
-		if isOpenInOwnLog && !e.mayHaveUnreadPager(ctx) {
+		if isOpenInOwnLog && e.readsAllExporters(ctx) {
 			return true
 		}
 

@@ -146,6 +146,12 @@ func (e *evidence) mayHaveUnreadPager(ctx context.Context) bool {
 	return len(nodes) > 0
 }
 
+// readsAllExporters returns whether no exporter is down, so that this relay sees the messages of all pagers. After an error, it is false.
+func (e *evidence) readsAllExporters(ctx context.Context) bool {
+	down, err := e.query(ctx, `min(up{job="proxmox"}) == 0`, e.now)
+	return err == nil && len(down) == 0
+}
+
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b

@@ -92,13 +92,15 @@ func TestTheRelayAloneTimesTheReminders(t *testing.T) {
 
 // A rolling update gives each standing warning a new start on all pagers.
 func TestAWarningWithANewStartIsSentOnlyIfItsEndMayHaveBeenSent(t *testing.T) {
+	const exporterDown = `min(up{job="proxmox"}) == 0`
 	for name, tt := range map[string]struct {
 		change func(*resetLab, Alert)
 		isSent bool
 	}{
 		"no pager has sent an end":   {func(*resetLab, Alert) {}, false},
 		"a pager has sent an end":    {func(l *resetLab, a Alert) { l.results[endSent] = timeFor(a, l.now.Add(-time.Minute)) }, true},
-		"a pager cannot be read":     {func(l *resetLab, _ Alert) { l.results[unreadPager] = samples("", 1) }, true},
+		"an exporter is down":        {func(l *resetLab, _ Alert) { l.results[exporterDown] = samples("", 0) }, true},
+		"an exporter may be down":    {func(l *resetLab, _ Alert) { l.results[exporterDown] = "not JSON" }, true},
 		"Prometheus does not answer": {func(l *resetLab, _ Alert) { l.results[endSent] = "not JSON" }, true},
 	} {
 		l := newResetLab(t)
