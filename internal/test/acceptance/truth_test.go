@@ -18,7 +18,7 @@ type truth struct {
 	faults []string // as on the command line of quorate-lab, in order; "until CLAIM" waits in between
 	claims []string
 	soak   bool // by make soak alone
-	// atOnce demands that the first scrape after the fault tells of it. No other client may scrape the exporters.
+	// atOnce requires the fault to appear in the first scrape. No other client may scrape the exporters.
 	atOnce bool
 }
 
