@@ -12,6 +12,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // Each case gets only the rules on which its checks depend, which is several times quicker. With QUORATE_SOAK=1, each gets all rules
@@ -30,8 +32,8 @@ func TestRulesPassTheirTests(t *testing.T) {
 	for _, u := range unitTests(t) {
 		name := filepath.Base(u.file)
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && slices.Contains(slow, strings.TrimSuffix(name, "_test.yaml")) {
-				t.Skip("takes long: not with -short")
+			if slices.Contains(slow, strings.TrimSuffix(name, "_test.yaml")) {
+				testkit.Slow(t)
 			}
 			t.Parallel()
 			if name == "copied_test.yaml" { // has the rules of other projects

@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/promql/parser"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -32,7 +34,7 @@ func TestSlowEvaluationSilencesNoCriticalAlert(t *testing.T) {
 		t.Run(alert.Alert, func(t *testing.T) {
 			t.Parallel()
 			all := firings(t, files, alert.Rule)
-			if testing.Short() {
+			if testkit.Quick() {
 				all = all[:1]
 			}
 

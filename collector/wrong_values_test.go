@@ -182,7 +182,7 @@ func TestWrongValueOfAStorageIsUnknownOnThePage(t *testing.T) {
 
 func TestWrongValueFromCeph(t *testing.T) {
 	states := []string{"../internal/source/ceph/testdata/osd1_down"}
-	if !testing.Short() {
+	if !testkit.Quick() {
 		states = append(states, "../internal/source/ceph/testdata/healthy")
 		for _, file := range answerFiles(t, testkit.Recordings(t, "ceph")+"/*/status.json") {
 			states = append(states, filepath.Dir(file))

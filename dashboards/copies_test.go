@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A walk is what three exporters told while a lab went through the states of TestLabDashboards, which
@@ -185,9 +186,7 @@ func promtool(t *testing.T, inputs []input, tests []exprTest) {
 	t.Helper()
 	inputs = scraped(inputs)
 
-	if testing.Short() {
-		t.Skip("takes seconds: not under -short")
-	}
+	testkit.Slow(t)
 	tool, err := exec.LookPath("promtool")
 	switch {
 	case err == nil:

@@ -2,6 +2,7 @@ package dashboards
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -123,7 +124,7 @@ func TestQueriesOfCephsPagesHaveData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(names) == 0 {
-		t.Skipf("%s is not there (Debian package ceph-grafana-dashboards)", cephMixin)
+		testkit.Need(t, fmt.Errorf("needs %s: install the Debian package ceph-grafana-dashboards", cephMixin))
 	}
 	known := metrics()
 	w := readWalk(t)

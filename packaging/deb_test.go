@@ -21,7 +21,8 @@ func TestMain(m *testing.M) { programs.Main(m) }
 // need skips in short tests, and where the machine is not one that builds packages.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
-	if testing.Short() || os.Getenv("CGO_ENABLED") == "0" {
+	testkit.Slow(t)
+	if os.Getenv("CGO_ENABLED") == "0" {
 		t.Skip("builds the program with cgo")
 	}
 	for _, p := range programs {

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/webconfig"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 var (
@@ -138,10 +139,7 @@ func checkPrometheusExample(t *testing.T, example string) {
 		t.Fatal(err)
 	}
 
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("promtool is not installed")
-	}
+	promtool := testkit.Program(t, "promtool", "prometheus")
 	check := exec.CommandContext(t.Context(), promtool, "check", "config", "--syntax-only", saveExample(t, string(rest)))
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

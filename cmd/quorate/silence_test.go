@@ -21,9 +21,7 @@ type alertmanager struct{ url string }
 
 func startAlertmanager(t *testing.T) alertmanager {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Alertmanager")
-	}
+	testkit.Slow(t)
 	dir := t.TempDir()
 	config := filepath.Join(dir, "alertmanager.yml")
 	if err := os.WriteFile(config, []byte("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"), 0o600); err != nil {

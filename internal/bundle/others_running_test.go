@@ -15,9 +15,8 @@ import (
 )
 
 func TestARunningPrometheusShowsOnlyTheOtherExporters(t *testing.T) {
-	if _, err := exec.LookPath("prometheus"); err != nil || testing.Short() {
-		t.Skip("needs the package prometheus, and does not run with -short")
-	}
+	testkit.Slow(t)
+	testkit.Program(t, "prometheus", "prometheus")
 
 	config := "global: {scrape_interval: 1s}\nscrape_configs:\n"
 	for job, metrics := range map[string]string{

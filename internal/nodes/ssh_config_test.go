@@ -7,21 +7,19 @@ import (
 	"errors"
 	"net"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 	"golang.org/x/crypto/ssh/knownhosts"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // ssh(1) connects in each of these situations, so Quorate has to connect too. The only server is on loopback.
 func TestSSHConfigFiles(t *testing.T) {
-	client, err := exec.LookPath("ssh")
-	if err != nil {
-		t.Skip("needs the Debian package openssh-client")
-	}
+	client := testkit.Program(t, "ssh", "openssh-client")
 	key, pub := newSSHKey(t)
 	s := newSSHD(t, pub)
 	s.write("key", key)

@@ -29,9 +29,7 @@ type sshd struct {
 func newSSHD(t *testing.T, client ssh.PublicKey) *sshd {
 	t.Helper()
 	const program = "/usr/sbin/sshd" // it wants its whole path
-	if _, err := os.Stat(program); err != nil {
-		t.Skip("needs the Debian package openssh-server: ", err)
-	}
+	testkit.Program(t, program, "openssh-server")
 	if os.Getuid() == 0 { // made by the service otherwise
 		if err := os.MkdirAll("/run/sshd", 0o755); err != nil {
 			t.Skip(err)

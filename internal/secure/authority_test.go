@@ -211,9 +211,8 @@ func TestClientsAcceptBothCAsDuringAReplacement(t *testing.T) {
 
 // The replacement of a CA relies on this: it does not restart the pagers.
 func TestPrometheusUsesANewCAWithoutARestart(t *testing.T) {
-	if _, err := exec.LookPath("prometheus"); err != nil || testing.Short() {
-		t.Skip("needs Prometheus, and does not run with -short")
-	}
+	testkit.Slow(t)
+	testkit.Program(t, "prometheus", "prometheus")
 	n := nodeAt("pve1", "10.0.0.11")
 	old := secretsFor(t, n)
 	next, err := old.WithNewCA("home", []Node{n}, time.Now())

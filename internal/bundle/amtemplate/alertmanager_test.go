@@ -52,9 +52,7 @@ type alertmanager struct {
 
 func newAlertmanager(t *testing.T) *alertmanager {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Alertmanager")
-	}
+	testkit.Slow(t)
 	return &alertmanager{url: "http://" + testkit.Address(t), last: map[string]string{}}
 }
 

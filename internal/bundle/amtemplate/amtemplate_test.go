@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -150,9 +151,7 @@ func TestAMessageFitsIfEachOfItsPartsIsLong(t *testing.T) {
 }
 
 func TestAlertmanagerAcceptsTheFieldsOfServicesWithoutAMock(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs amtool")
-	}
+	testkit.Slow(t)
 	cmd := exec.CommandContext(t.Context(), "amtool", "check-config")
 	cmd.Stdin = strings.NewReader("route: {receiver: all}\nreceivers:\n  - name: all\n" +
 		receiver("pushover", "user_key: k, token: k") + receiver("sns", "topic_arn: a") + receiver("wechat", "api_secret: k, corp_id: c"))

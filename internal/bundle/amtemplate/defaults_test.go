@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // render returns a default text for some alerts, from amtool. kind is "text" or "html".
@@ -44,9 +45,7 @@ func render(t *testing.T, name, kind string, file []byte, alerts ...alert) (stri
 var newerService = regexp.MustCompile(`^(jira|mattermost|msteams|rocketchat)`)
 
 func TestAlertsOfTheUserKeepTheDefaultText(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs amtool")
-	}
+	testkit.Slow(t)
 	theirs, ours := firing("critical", "<b>", "Mine."), firing("warning", "ours", "A. First step: Try ping.")
 
 	for _, d := range amtemplate.Defaults() {

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // startWithDefaults starts an Alertmanager whose receiver has no texts, after `quorate bundle alertmanager`.
@@ -176,9 +177,7 @@ func incidents(nodes, guests int) []incident {
 }
 
 func TestAMessageFitsItsServiceAtEachSizeOfTheCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Alertmanager")
-	}
+	testkit.Slow(t)
 	rules := bundleRules()
 
 	for nodes, guests := range map[int]int{3: 30, 20: 500} {

@@ -1,11 +1,13 @@
 package drill
 
 import (
+	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // disconnectScript runs in a network namespace, which is the node. Its bridge has a port to another machine and one to a guest.
@@ -44,8 +46,9 @@ connected
 func TestRulesOfADisconnectionBlockNodeAndGuestsAndExpire(t *testing.T) {
 	check := exec.Command("unshare", append([]string{"--net"}, nodes.CheckDisconnect().Argv...)...)
 	check.Stdin = strings.NewReader("table bridge any {}")
-	if out, err := check.CombinedOutput(); err != nil || testing.Short() {
-		t.Skipf("needs root and nft, and no -short: %v %s", err, out)
+	testkit.Slow(t)
+	if out, err := check.CombinedOutput(); err != nil {
+		testkit.Need(t, fmt.Errorf("needs root and nft: %w %s", err, out))
 	}
 	rules := string(nodes.Disconnect().Stdin)
 	short := strings.ReplaceAll(rules, "timeout 300s", "timeout 1s")

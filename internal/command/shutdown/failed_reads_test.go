@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestOrderOfAGuestIsReadAgain(t *testing.T) {
@@ -83,9 +84,8 @@ func TestAnyReadCanFailOnce(t *testing.T) {
 	stride := 37
 	if os.Getenv("QUORATE_SOAK") != "" {
 		stride = 1
-	} else if testing.Short() {
-		t.Skip("the tests above have the reads that matter most")
 	}
+	testkit.Slow(t)
 	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		for first := 1; ; first += stride {
 			reached := false

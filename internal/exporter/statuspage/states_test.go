@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A clusterState is one state of a cluster of three nodes, and everything that shows it. In problems, > marks an effect and
@@ -173,7 +174,7 @@ func TestClusterStates(t *testing.T) {
 			if loss != s.loss || !strings.Contains(text, "Node loss  "+s.loss+"\n") && s.loss != "" {
 				t.Errorf("node loss: the page says %q", loss)
 			}
-			if promtool != "" && !testing.Short() {
+			if promtool != "" && !testkit.Quick() {
 				s.prometheus(t, promtool, samples(before, begun), samples(after, l.fake.Now()))
 			}
 			if t.Failed() {

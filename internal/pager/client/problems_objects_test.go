@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/rulecases"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // onlyDescribes reports whether a label of an alert describes its fault, and does not identify it. Each other label counts as an object,
@@ -99,9 +100,7 @@ func problemLabels(alert model.Metric) model.Metric {
 }
 
 func TestTheRulesKeepAStartForEachObject(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
+	testkit.Slow(t)
 	rules, err := filepath.Abs("../../../alerts/rules/problems.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // at is a change of a series.
@@ -16,9 +17,7 @@ func at(minute, value float64) [2]float64 { return [2]float64{minute, value} }
 
 // newNight returns a night of a cluster whose first node always answers.
 func newNight(t *testing.T) *night {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	n := &night{begin: time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)}
 	n.add(`up{job="proxmox",instance="pve1:9921"}`, at(0, 1))
 	n.add(`quorate:instance_node{instance="pve1:9921",node="pve1"}`, at(0, 1))

@@ -85,9 +85,7 @@ func (n *night) serve(t *testing.T, flags ...string) string {
 }
 
 func TestEventsOfANight(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
 	n := night{begin: from}
 	one, end := [2]float64{0, 1}, func(minute float64) [2]float64 { return [2]float64{minute, nan} }
@@ -166,9 +164,7 @@ func TestEventsOfANight(t *testing.T) {
 
 // Prometheus may hold only a hundredth of the samples of these guests in memory.
 func TestManyGuestsThatMovedNeedFewSamplesAtOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
 	n := night{begin: from}
 	one := [2]float64{0, 1}
@@ -199,9 +195,7 @@ func TestManyGuestsThatMovedNeedFewSamplesAtOnce(t *testing.T) {
 
 // The period ends at several times, so that the borders between blocks are in different places.
 func TestTimesOfGuestsAreExactInALongPeriod(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	begin := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
 	n := night{begin: begin}
 	one := [2]float64{0, 1}
@@ -226,9 +220,7 @@ func TestTimesOfGuestsAreExactInALongPeriod(t *testing.T) {
 }
 
 func TestShortEventInAWeek(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	n := night{begin: time.Now().Add(-72 * time.Hour).Truncate(time.Minute)}
 	n.add(`up{job="proxmox",cluster="home",instance="pve1:9921"}`, [2]float64{0, 1})
 	n.add(`quorate:node_up{cluster="home",node="pve3"}`, [2]float64{0, 1}, [2]float64{13, 0}, [2]float64{13.75, 1})
@@ -243,9 +235,7 @@ func TestShortEventInAWeek(t *testing.T) {
 
 // The metric stops while everything is off, and continues until all guests run again.
 func TestShutdownIsOneEvent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
 	n := night{begin: from}
 	start, on, off := float64(from.Add(10*time.Minute).Unix()), [2]float64{0, 1}, [2]float64{15, nan}
@@ -280,9 +270,7 @@ func TestASecondShutdownDuringTheStartIsTheSameOutage(t *testing.T) {
 }
 
 func TestPrometheusWithoutTheRules(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	n := night{begin: time.Now().Add(-2 * time.Hour).Truncate(time.Minute)}
 	n.add(`up{job="proxmox",instance="pve1:9921"}`, [2]float64{0, 1})
 	if _, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour)); err == nil || !strings.Contains(err.Error(), "quorate bundle write") {
@@ -305,9 +293,7 @@ func TestPrometheusWithoutScheme(t *testing.T) {
 }
 
 func TestLatestValuesOfAllNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	n := night{begin: time.Now().Add(-55 * time.Minute).Truncate(time.Minute)}
 	lastNight := float64(time.Now().Unix() - 7*3600)
 	threeDaysAgo := lastNight - 3*86400

@@ -7,12 +7,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAVeryLongPeriodShowsAShortEvent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	n := night{begin: time.Now().Add(-5 * time.Hour).Truncate(time.Minute)}
 	n.add(`up{job="proxmox",cluster="home",instance="pve1:9921"}`, at(0, 1))
 	n.add(`quorate:node_up{cluster="home",node="pve3"}`, at(0, 1), at(13, 0), at(23, 1))

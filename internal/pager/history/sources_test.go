@@ -16,9 +16,7 @@ import (
 
 // pve1 is cut off from 02:10 to 02:15, pve2 is off from 02:25 to 02:35, and no pager runs from 02:45 to 02:55.
 func TestPagersFillTheGapsOfEachOther(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
 	to := from.Add(time.Hour)
 	serve := func(node string, series map[string][][2]float64) Source {
@@ -140,9 +138,7 @@ func TestAMigrationAtTheStartOfThePeriodHasItsDirection(t *testing.T) {
 }
 
 func TestPageSaysWhichPagersItLacks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	n := night{begin: time.Now().Add(-55 * time.Minute).Truncate(time.Minute)}
 	n.add(`up{job="proxmox"}`, at(0, 1))
 	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(12, 1))
@@ -181,9 +177,7 @@ func TestAShortSplitIsReadFromThePagerWithQuorum(t *testing.T) {
 
 // The pager of pve1 misses one evaluation. Before and after it, its rules have only values from before the reboot.
 func TestAShortRebootIsNotReadFromThePagerOfThatNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
 	to := from.Add(30 * time.Minute)
 	other := night{begin: from}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // stepCounter counts the steps of range queries about a metric.
@@ -38,9 +39,7 @@ func (c *stepCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // Each series changes for one step at a random time of two days. The rules mark the rest as steady.
 func TestSteadyPeriodsHideNoEvent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus")
-	}
+	testkit.Slow(t)
 	const length = 48 * time.Hour
 	const steps = int(length / scrapeInterval)
 	n := night{begin: time.Date(2026, 3, 4, 0, 0, 0, 0, time.UTC)}

@@ -73,9 +73,7 @@ const othersWait = 19 * time.Second
 // startNode starts the relay and Alertmanager. changes are pairs of an old and a new text for their files.
 func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...string) *testNode {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Prometheus and Alertmanager")
-	}
+	testkit.Slow(t)
 	root := t.TempDir()
 	prometheus, alertmanager, relayPort := testkit.Port(t), testkit.Port(t), testkit.Port(t)
 	change := strings.NewReplacer(append(changes,

@@ -62,9 +62,7 @@ func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
 }
 
 func TestTheAlertsAboutThePagerPassTheirTests(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
+	testkit.Slow(t)
 	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", "testdata/health_test.yaml").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAlertsOfAShutdown(t *testing.T) {
@@ -172,9 +173,7 @@ func TestEachShutdownAndEachStartHasItsOwnAlert(t *testing.T) {
 // testPagerRules runs a test file of promtool, which lacks only the key rule_files, on the pager's own rules.
 func testPagerRules(t *testing.T, tests string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
+	testkit.Slow(t)
 	rules, err := filepath.Abs("rules.yaml")
 	if err != nil {
 		t.Fatal(err)

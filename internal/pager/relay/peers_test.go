@@ -7,12 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestADeadExporterHidesMessagesOnlyOnOneOfSeveralPagers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
+	testkit.Slow(t)
 	const test = `
 - name: pagers %s
   interval: 1m

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // Alertmanager posts a group at each RepeatInterval, and at each group_interval if another pager has other alerts in it.
@@ -131,9 +133,7 @@ func TestATruncatedGroupIsSentAgainOnlyWithAnotherCount(t *testing.T) {
 }
 
 func TestUndeliveredAlertIsTheSameOnAllPagers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
+	testkit.Slow(t)
 	rules, err := filepath.Abs("../install/rules.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const qemuProgram = "qemu-system-x86_64"
@@ -22,9 +24,7 @@ const qemuProgram = "qemu-system-x86_64"
 // needQEMU skips the test if QEMU is not installed. With QUORATE_LAB=required the test fails.
 func needQEMU(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real QEMU: not under -short")
-	}
+	testkit.Slow(t)
 	if _, err := exec.LookPath(qemuProgram); err != nil {
 		if os.Getenv("QUORATE_LAB") == "required" {
 			t.Fatalf("QUORATE_LAB=required: %v", err)

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // write makes a file in a directory of the test and returns its path.
@@ -22,9 +24,7 @@ func write(t *testing.T, name, text string) string {
 }
 
 func TestBadInputIsToldInOneLine(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the program: not under -short")
-	}
+	testkit.Slow(t)
 	const conf = "[global]\nfsid = 7b2d9a61-44a1-4f6a-8f43-0ed5a5ac7a9e\nmon_host = 127.0.0.1:1\n"
 	goodConf := write(t, "ceph.conf", conf)
 	for name, c := range map[string]struct {

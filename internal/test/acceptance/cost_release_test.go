@@ -47,8 +47,8 @@ func thisPagersFiles(t *testing.T, config install.Config, index int) []install.F
 }
 
 func lastRelease(t *testing.T) release {
-	dir := buildRelease(t, "24cbb4fb")
-	r := release{name: "0.9.0", program: dir + "/quorate"}
+	dir := buildRelease(t, "55a90ee8")
+	r := release{name: "0.10.0", program: dir + "/quorate"}
 
 	r.serveCluster = func(t *testing.T, size clusterSize) []install.File {
 		return printedFiles(t, dir, "-test.run=TestServe", fmt.Sprint("-nodes=", size.nodes), fmt.Sprint("-guests=", size.guests))

@@ -18,9 +18,7 @@ func TestMain(m *testing.M) {
 // program returns the path of the quorate that was built.
 func program(t testing.TB) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds the program: not under -short")
-	}
+	testkit.Slow(t)
 	return programs.Path(t, "quorate")
 }
 
@@ -36,4 +34,14 @@ func newLab(t testing.TB, o lab.Options) *lab.Lab {
 	lab.Need(t, o.Ceph)
 	o.Self = labProgram(t)
 	return lab.New(t, o)
+}
+
+// inTurn runs one of the labs that overlap with the main job and the tour, which always run.
+func inTurn(t *testing.T) {
+	t.Helper()
+	testkit.InTurn(t, 1,
+		"TestLabTheGoldenPath",
+		"TestLabPagerTellsPeople",
+		"TestLabProvisionEndsWithARealQuorumAndARealHealthyCeph",
+	)
 }

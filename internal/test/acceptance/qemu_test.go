@@ -39,9 +39,7 @@ func vmLab(t *testing.T, vms ...lab.VMOptions) *lab.Lab {
 // needVMs skips the test where no virtual machine can run.
 func needVMs(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real virtual machines: not under -short")
-	}
+	testkit.Slow(t)
 	if err := lab.VMRequirements(); err != nil {
 		if os.Getenv("QUORATE_LAB") == "required" {
 			t.Fatalf("QUORATE_LAB=required: %v", err)

@@ -36,7 +36,7 @@ go list -mod=mod -deps ./cmd/quorate >"$0"`, commit, dir))
 
 func TestEarlierReleasesBuild(t *testing.T) {
 	lab.Soak(t)
-	for _, commit := range []string{"e515c1a", "e4aa08b", "8a97bdc", "687bd9d4", "24cbb4fb"} {
+	for _, commit := range []string{"e515c1a", "e4aa08b", "8a97bdc", "687bd9d4", "24cbb4fb", "55a90ee8"} {
 		t.Run(commit, func(t *testing.T) {
 			help := runIn(t, checkOut(t, commit), `go run ./cmd/quorate serve --help >"$0" 2>&1`)
 			if !strings.Contains(string(help), "--ceph.config") {

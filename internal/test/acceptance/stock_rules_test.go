@@ -129,10 +129,7 @@ var stockNever = map[string]string{
 func TestStockCephRulesFireOnOurSeries(t *testing.T) {
 	lab.Soak(t) // hundreds of evaluations
 	t.Parallel()
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skipf("%v (Debian package prometheus)", err)
-	}
+	promtool := testkit.Program(t, "promtool", "prometheus")
 	alerts := stockAlerts(t)
 	if len(alerts) < 51 { // as many as Ceph 16 has
 		t.Errorf("Ceph has %d alerts that need monitors and manager alone, want at least 51", len(alerts))

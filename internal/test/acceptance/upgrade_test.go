@@ -30,6 +30,7 @@ func TestLabSystemdUpgrade(t *testing.T) {
 		{"8a97bdc", func(t *testing.T, source string, first booted) { installPackage(t, source, "8a97bdc", first) }},
 		{"687bd9d4", func(t *testing.T, source string, first booted) { installPackage(t, source, "687bd9d4", first) }},
 		{"24cbb4fb", func(t *testing.T, source string, first booted) { installPackage(t, source, "0.9.0", first) }},
+		{"55a90ee8", func(t *testing.T, source string, first booted) { installPackage(t, source, "0.10.0", first) }},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
 			source := checkOut(t, release.commit)

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/internal/bundle/mimir"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 var (
@@ -30,7 +31,7 @@ var (
 	listFile  = flag.String("list", "", "write each violation into this file")
 	knownFile = flag.String("known", "", "leave out the violations that an earlier run has written into this file")
 	timing    = flag.Int("timing", 0, "evaluate the rule groups at other times: 0, 1, 2 and so on")
-	update    = flag.Bool("update", false, "write the counts of the fixed seeds, if none has risen, and the page about single faults")
+	update    = flag.Bool("update", false, "write the violations of the fixed seeds, if none is new, and the page about single faults")
 	stored    = flag.Bool("stored", false, "play the sequence of testdata/plans.txt that has this seed")
 	until     = flag.Duration("until", 0, "end each sequence at this time")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
@@ -174,9 +175,7 @@ func seedsFrom(first uint64, n int) (all []uint64) {
 
 // Scrapes and evaluations are left out if their result is known. That must change no alert and no message.
 func TestShortcutsChangeNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the plain evaluation takes some seconds")
-	}
+	testkit.Slow(t)
 	b := testBundle(t)
 	p := plan{seed: 2, aftermath: longAftermath, shape: shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 1, links: 2, ha: true, master: 1, bootTime: time.Minute}}
 	for i, name := range []string{"master-power-loss", "prometheus-restart", "link-flaps", "osd-fails", "guest-crash", "blackout", "reboot"} {

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // Random plans have each of these faults in some of 300 seeds. Here each is alone, so that it must send its message.
 func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it plays a sequence for each fault")
-	}
+	testkit.Slow(t)
 	cluster := shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 2, links: 2, ha: true, master: 1, bootTime: time.Minute}
 	withoutCeph := cluster
 	withoutCeph.osdsPerNode = 0

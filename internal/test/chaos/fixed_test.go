@@ -1,12 +1,9 @@
 package chaos
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -16,119 +13,57 @@ import (
 const (
 	firstFixedSeed = 900001
 	fixedSeeds     = 100
-	fixedSeedsFile = "testdata/fixed-seeds.txt"
-	updateCommand  = "go test ./internal/test/chaos -timeout 0 -run TestFixedSeeds -update"
+	sampledSeeds   = 10
+	baselineFile   = "testdata/baseline.txt"
 )
 
-// A tally is what is stored of the fixed seeds.
-type tally struct {
-	counts map[effect]int // of the sequences that have an effect
-	harm   []string       // each harmful violation, as listLine writes it
-}
+// compareSeed returns the violations of a sequence that the baseline lacks, and the lines of its seed that no longer occur.
+// A fault of the test is always new.
+func compareSeed(r result, baseline []string) (added, gone []string) {
+	var found []string
+	for _, v := range r.violations {
+		line := listLine(r.plan, v)
+		isNew := v.class() == testFault || !slices.Contains(baseline, line)
+		if isNew && !slices.Contains(added, line) {
+			added = append(added, line)
+		}
+		found = append(found, line)
+	}
 
-func tallyOf(results []result) tally {
-	all := tally{counts: map[effect]int{}}
-	for _, r := range results {
-		counted := map[effect]bool{}
-		for _, v := range r.violations {
-			if !counted[v.effect] {
-				all.counts[v.effect]++
-			}
-			counted[v.effect] = true
-
-			v.by = ""
-			if line := listLine(r.plan, v); v.class() == harm && !slices.Contains(all.harm, line) {
-				all.harm = append(all.harm, line)
-			}
+	for _, line := range baseline {
+		if strings.HasPrefix(line, fmt.Sprintf("seed %d: ", r.plan.seed)) && !slices.Contains(found, line) {
+			gone = append(gone, line)
 		}
 	}
-	return all
+	return added, gone
 }
 
-func parseTally(lines []string) (tally, error) {
-	all := tally{counts: map[effect]int{}}
-	for _, line := range lines {
-		if strings.HasPrefix(line, "seed ") {
-			all.harm = append(all.harm, line)
-			continue
-		}
-
-		fields := strings.Split(line, ": ")
-		count, err := strconv.Atoi(fields[len(fields)-1])
-		if len(fields) != 3 || err != nil {
-			return all, fmt.Errorf("%q is not CLASS: EFFECT: COUNT", line)
-		}
-		all.counts[effect(fields[1])] = count
-	}
-	return all, nil
-}
-
-func (all tally) String() string {
-	var text strings.Builder
-	fmt.Fprintf(&text, "# How many of the %d seeds from %d have each effect, and the harm among them. The counts may only fall.\n# %s\n",
-		fixedSeeds, firstFixedSeed, updateCommand)
-	for _, c := range []class{harm, wrong, noise} {
-		for _, e := range c.effects() {
-			fmt.Fprintf(&text, "%s: %s: %d\n", c, e, all.counts[e])
-		}
-	}
-
-	fmt.Fprintln(&text)
-	for _, line := range all.harm {
-		fmt.Fprintln(&text, line)
-	}
-	return text.String()
-}
-
-// compare returns what is worse than in a stored tally, and what is better. No fault of the test is ever stored.
-func (all tally) compare(stored tally) (worse, better []string) {
-	for _, c := range classes() {
-		for _, e := range c.effects() {
-			now, before := all.counts[e], stored.counts[e]
-			change := fmt.Sprintf("%s: %s: %d sequences, and %d before", c, e, now, before)
-			switch {
-			case now > before, now > 0 && c == testFault:
-				worse = append(worse, change)
-			case now < before:
-				better = append(better, change)
-			}
-		}
-	}
-
-	for _, line := range where(all.harm, func(line string) bool { return !slices.Contains(stored.harm, line) }) {
-		worse = append(worse, "new: "+line)
-	}
-	for _, line := range where(stored.harm, func(line string) bool { return !slices.Contains(all.harm, line) }) {
-		better = append(better, "repaired: "+line)
-	}
-	return worse, better
-}
-
+// Each seed must have exactly its violations of the baseline. `make seeds` plays all seeds.
 func TestFixedSeedsGetNoWorse(t *testing.T) {
 	testkit.Slow(t)
-	results := explorer{}.playAll(t, plansFrom(firstFixedSeed, fixedSeeds))
+	plans := plansFrom(firstFixedSeed, fixedSeeds)
+	if !*update {
+		plans = testkit.Sample(t, plans, sampledSeeds)
+	}
+
+	baseline := readLines(t, baselineFile)
+	results := explorer{}.playAll(t, plans)
 	if *listFile != "" {
 		writeList(t, *listFile, results)
 	}
 
-	now := tallyOf(results)
-	stored := now // without a file, as after a new action has changed each plan
-	if _, err := os.Stat(fixedSeedsFile); !*update || !errors.Is(err, fs.ErrNotExist) {
-		if stored, err = parseTally(readLines(t, fixedSeedsFile)); err != nil {
-			t.Fatalf("%s: %v", fixedSeedsFile, err)
+	for _, r := range results {
+		added, gone := compareSeed(r, baseline)
+		if added != nil {
+			t.Errorf("new violations; `%s` explains them:\n%s", replayCommand(r.plan), strings.Join(added, "\n"))
+		}
+		if gone != nil && !*update {
+			t.Errorf("these violations are gone; store that with `make seeds UPDATE=1`:\n%s", strings.Join(gone, "\n"))
 		}
 	}
 
-	worse, better := now.compare(stored)
-	switch changes := strings.Join(slices.Concat(worse, better), "\n"); {
-	case worse != nil:
-		t.Errorf("a count has risen, or harm is new. `make chaos PART=alerts SEED=%d RUNS=%d` prints the violations.\n%s", firstFixedSeed, fixedSeeds, changes)
-	case *update:
-		if err := os.WriteFile(fixedSeedsFile, []byte(now.String()), 0o644); err != nil {
-			t.Error(err)
-		}
-	case better != nil:
-		t.Errorf("there are fewer violations. Store that with `%s`.\n%s", updateCommand, changes)
+	if *update && !t.Failed() {
+		writeList(t, baselineFile, results)
 	}
 }
 
@@ -142,7 +77,12 @@ func TestFixedSeedsThatWereRepairedHaveNoHarm(t *testing.T) {
 	for _, seed := range []uint64{930033, 7100031, 7100046, 7100078, 7100098, 7100127} {
 		plans = append(plans, plansFrom(seed, 1)...)
 	}
-	for _, line := range tallyOf(explorer{}.playAll(t, plans)).harm {
-		t.Error(line)
+	results := explorer{}.playAll(t, plans)
+	for _, r := range results {
+		for _, v := range r.violations {
+			if v.class() == harm {
+				t.Error(listLine(r.plan, v))
+			}
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -24,9 +25,7 @@ const (
 
 // TestSingleFaults plays each row of the table. With -v, it prints the messages.
 func TestSingleFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it plays a sequence for each fault")
-	}
+	testkit.Slow(t)
 
 	b := testBundle(t)
 	for _, row := range singleFaults() {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // timings is the number of timings of the rule groups with which each stored plan must pass.
@@ -19,7 +21,7 @@ const timings = 3
 // Each plan gets one of the timings, and `make soak` plays all.
 func TestStoredPlansHaveNoNewViolation(t *testing.T) {
 	plans := storedPlans(t)
-	if testing.Short() {
+	if testkit.Quick() {
 		plans = plans[len(plans)-2:]
 	}
 

@@ -341,7 +341,7 @@ func TestOnlyAFaultOfTheTestAndHarmWithFewFaultsFail(t *testing.T) {
 	}
 }
 
-func TestStoredCountsMayOnlyFall(t *testing.T) {
+func TestEachFixedSeedIsComparedAlone(t *testing.T) {
 	seed := func(seed uint64, effects ...effect) (r result) {
 		r.plan.seed = seed
 		for _, e := range effects {
@@ -349,25 +349,24 @@ func TestStoredCountsMayOnlyFall(t *testing.T) {
 		}
 		return r
 	}
-	text := tallyOf([]result{seed(1, silentOutage), seed(2, viewErrs, viewErrs)}).String()
-	stored, err := parseTally(linesOf(text))
-	if err != nil {
-		t.Fatal(err)
+	var baseline []string
+	for _, r := range []result{seed(1, silentOutage), seed(12, viewErrs), seed(3, unknownForm)} {
+		baseline = append(baseline, listLine(r.plan, r.violations[0]))
 	}
 
 	for _, tt := range []struct {
-		name          string
-		results       []result
-		worse, better int
+		name        string
+		result      result
+		added, gone int
 	}{
-		{"noise in another seed", []result{seed(1, silentOutage, viewErrs)}, 0, 0},
-		{"more noise", []result{seed(1, silentOutage, viewErrs), seed(2, viewErrs)}, 1, 0},
-		{"less noise", []result{seed(1, silentOutage)}, 0, 1},
-		{"harm in another seed", []result{seed(2, silentOutage, viewErrs)}, 1, 1},
-		{"a fault of the test", []result{seed(1, silentOutage, viewErrs, unknownForm)}, 1, 0},
+		{"unchanged", seed(1, silentOutage, silentOutage), 0, 0},
+		{"the noise of another seed", seed(1, silentOutage, viewErrs, viewErrs), 1, 0},
+		{"repaired", seed(12), 0, 1},
+		{"harm in place of noise", seed(12, silentOutage), 1, 1},
+		{"a stored fault of the test", seed(3, unknownForm), 1, 0},
 	} {
-		if worse, better := tallyOf(tt.results).compare(stored); len(worse) != tt.worse || len(better) != tt.better {
-			t.Errorf("%s: worse %q, better %q", tt.name, worse, better)
+		if added, gone := compareSeed(tt.result, baseline); len(added) != tt.added || len(gone) != tt.gone {
+			t.Errorf("%s: added %q, gone %q", tt.name, added, gone)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/sites"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // withTwoOSDs gives each node a second OSD.
@@ -20,9 +21,7 @@ func withTwoOSDs(site sites.Site) sites.Site {
 }
 
 func TestADeadDiskAndItsOSDAreOneMessage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the clusters take some seconds")
-	}
+	testkit.Slow(t)
 	const (
 		dies     = 90 * time.Minute
 		repaired = dies + 40*time.Minute

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/sites"
 	"github.com/quorate/quorate/internal/test/sites/siteaudit"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // playWeek plays a site until a time. plan adds the work or the faults.
@@ -121,9 +122,7 @@ func TestAnOrdinaryWeekSendsNoMessage(t *testing.T) {
 }
 
 func TestAnUpdateOfAnOrdinaryClusterSendsNoMessage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the clusters take some seconds")
-	}
+	testkit.Slow(t)
 	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
 		t.Run(site.Name, func(t *testing.T) {
 			k := playWeekWith(t, options{core: true}, site, monitoringOf(site), 170*time.Minute, func(k *week) error {
@@ -162,7 +161,7 @@ func TestASlowFaultOfAnOrdinaryClusterGetsItsMessage(t *testing.T) {
 		}, 26 * time.Hour, "TemperatureUnusual"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if testing.Short() || tt.within > day {
+			if testkit.Quick() || tt.within > day {
 				lab.Soak(t)
 			}
 			const begin = 90 * time.Minute
@@ -179,9 +178,7 @@ func TestASlowFaultOfAnOrdinaryClusterGetsItsMessage(t *testing.T) {
 }
 
 func TestAFailedBackupNamesItsGuestAndEndsWithTheNextOne(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the cluster takes some seconds")
-	}
+	testkit.Slow(t)
 	const again = time.Hour
 	k := playWeek(t, sites.MiniPCs(), onNodes, again+30*time.Minute, func(k *week) error {
 		run := func() { k.runJob(k.nodes[0], k.site.Jobs[0]) }

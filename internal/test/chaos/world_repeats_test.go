@@ -3,6 +3,8 @@ package chaos
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func repeatPlans() (all []plan) {
@@ -14,9 +16,7 @@ func repeatPlans() (all []plan) {
 }
 
 func TestAFaultThatComesAndGoesSendsOneStartAndOneEnd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it plays some hours")
-	}
+	testkit.Slow(t)
 	for _, p := range repeatPlans() {
 		if r := play(t, testBundle(t), p, options{skipViews: true}); len(r.messages) != 2 || len(r.violations) > 0 {
 			t.Errorf("%s: messages %v, violations %v", p.events[0].action, r.messages, r.violations)

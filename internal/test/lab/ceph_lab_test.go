@@ -11,19 +11,17 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // cephLab starts a lab with Ceph, or skips the test where that is impossible.
 func cephLab(t *testing.T, o Options) *Lab {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real Ceph cluster")
-	}
+	testkit.Slow(t)
 	soak(t)
 	o.Dir, o.Ceph = TestDir(), true
-	if err := requirements(o); err != nil {
-		t.Skip(err)
-	}
+	testkit.Need(t, requirements(o))
 	o.Log = slog.New(slog.NewTextHandler(testLog{t}, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	began := time.Now()
 	l, err := Up(t.Context(), o)

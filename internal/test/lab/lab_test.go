@@ -19,6 +19,7 @@ import (
 )
 
 func TestLabsLiveSideBySide(t *testing.T) {
+	inTurn(t)
 	t.Parallel()
 	first, second := startLab(t, Options{Nodes: 2}), startLab(t, Options{Nodes: 1})
 	ids := everything(t, first)
@@ -38,6 +39,7 @@ func TestLabsLiveSideBySide(t *testing.T) {
 }
 
 func TestLabDownLeavesNothingAfterKills(t *testing.T) {
+	inTurn(t)
 	t.Parallel()
 	for name, kill := range map[string]func(t *testing.T, l *Lab){
 		"a node's holder": func(t *testing.T, l *Lab) {
@@ -99,6 +101,7 @@ func killDaemon(t *testing.T, l *Lab, node int, name string) {
 }
 
 func TestLabUpCleansUpWhenItIsInterrupted(t *testing.T) {
+	inTurn(t)
 	t.Parallel()
 	o := labOptions(t, Options{})
 	ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
@@ -110,6 +113,7 @@ func TestLabUpCleansUpWhenItIsInterrupted(t *testing.T) {
 }
 
 func TestLabExporterRunsInItsNodeAndIsScrapedOutside(t *testing.T) {
+	inTurn(t)
 	t.Parallel()
 	l := startLab(t, Options{Nodes: 2})
 	ctx := t.Context()
@@ -170,10 +174,9 @@ func startDaemonListening(t *testing.T, l *Lab, node int) string {
 }
 
 func TestLabPrometheusEndsWithTheLab(t *testing.T) {
+	inTurn(t)
 	t.Parallel()
-	if _, err := os.Stat(prometheusPath); err != nil {
-		t.Skip("prometheus is not installed")
-	}
+	testkit.Program(t, prometheusPath, "prometheus")
 	l := startLab(t, Options{Nodes: 1})
 	config := filepath.Join(t.TempDir(), "prometheus.yml")
 	if err := os.WriteFile(config, []byte("global: {scrape_interval: 1s}\n"), 0o644); err != nil {
@@ -192,6 +195,7 @@ func TestLabPrometheusEndsWithTheLab(t *testing.T) {
 }
 
 func TestLabDaemonThatIsNoProgramIsAnError(t *testing.T) {
+	inTurn(t)
 	t.Parallel()
 	l := startLab(t, Options{Nodes: 1})
 	err := l.StartDaemon(t.Context(), Daemon{Node: 1, Name: "nothing", Argv: []string{"/no/such/program"}})

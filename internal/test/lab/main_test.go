@@ -8,17 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // labOptions skips the test where no lab can run. Labs of tests react faster than real clusters.
 func labOptions(t *testing.T, o Options) Options {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real corosync cluster")
-	}
-	if err := requirements(o); err != nil {
-		t.Skip(err)
-	}
+	testkit.Slow(t)
+	testkit.Need(t, requirements(o))
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +34,7 @@ func labOptions(t *testing.T, o Options) Options {
 func soak(t *testing.T) {
 	t.Helper()
 	if os.Getenv("QUORATE_SOAK") == "" {
-		t.Skip("the acceptance tests make these faults too: run make soak")
+		t.Skip("the acceptance tests make these faults too: set QUORATE_SOAK=1, or run `make soak`")
 	}
 }
 
@@ -127,4 +125,20 @@ func everything(t *testing.T, l *Lab) []identity {
 		t.Fatal(err)
 	}
 	return ids
+}
+
+// inTurn runs two of the tests of how a lab starts and ends. Each other lab uses that code too.
+func inTurn(t *testing.T) {
+	t.Helper()
+	testkit.InTurn(t, 2,
+		"TestLabsLiveSideBySide",
+		"TestLabDownLeavesNothingAfterKills",
+		"TestLabUpCleansUpWhenItIsInterrupted",
+		"TestLabExporterRunsInItsNodeAndIsScrapedOutside",
+		"TestLabPrometheusEndsWithTheLab",
+		"TestLabDaemonThatIsNoProgramIsAnError",
+		"TestLabEndsWithWhoeverStartedIt",
+		"TestLabEndsWithWhoeverWasStartingIt",
+		"TestLabIsRemovedByTheNextStartWhenItsKeeperWasKilledToo",
+	)
 }

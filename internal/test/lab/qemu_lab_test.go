@@ -15,15 +15,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const testVM = 120
 
 func TestLabVMs(t *testing.T) {
 	soak(t)
-	if err := VMRequirements(); err != nil {
-		t.Skip(err)
-	}
+	testkit.Need(t, VMRequirements())
 	t.Parallel()
 	l := startLab(t, Options{Nodes: 3, PVE: true})
 	if err := l.StartVM(t.Context(), 1, VMOptions{ID: testVM, WorkingSetPages: 6144, DirtyPagesPerMs: 1}); err != nil {
@@ -321,9 +321,7 @@ func vmNodeDown(t *testing.T, l *Lab) {
 }
 
 func TestLabVMDisksAreInCeph(t *testing.T) {
-	if err := VMRequirements(); err != nil {
-		t.Skip(err)
-	}
+	testkit.Need(t, VMRequirements())
 	if !qemuHasRBD() {
 		t.Skip("QEMU knows no RBD (apt install qemu-block-extra)")
 	}

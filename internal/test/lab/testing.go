@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // program is the environment variable by which Setup tells New which program plays a lab's roles.
@@ -36,26 +38,19 @@ func Setup() {
 	}
 }
 
-// Need skips the test if such a lab cannot run: with -short, without root, or without the daemons. With
+// Need skips the test in a quick run, and if such a lab cannot run: without root, or without the daemons. With
 // QUORATE_LAB=required in the environment, a missing program is a failure.
 func Need(t testing.TB, ceph bool) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real daemons: not with -short")
-	}
-	if err := requirements(Options{Ceph: ceph}); err != nil {
-		if os.Getenv("QUORATE_LAB") == "required" {
-			t.Fatalf("QUORATE_LAB=required: %v", err)
-		}
-		t.Skip(err)
-	}
+	testkit.Slow(t)
+	testkit.Need(t, requirements(Options{Ceph: ceph}))
 }
 
 // Soak skips a test that takes long and is covered by quicker tests, unless QUORATE_SOAK is set (make soak).
 func Soak(t testing.TB) {
 	t.Helper()
 	if os.Getenv("QUORATE_SOAK") == "" {
-		t.Skip("takes long: run make soak")
+		t.Skip("takes long: set QUORATE_SOAK=1, or run `make soak`")
 	}
 }
 

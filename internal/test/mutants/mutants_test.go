@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
-
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 var (
@@ -66,7 +64,10 @@ func TestEachFaultChangesOnePlace(t *testing.T) {
 }
 
 func TestEachFaultCompilesOrLoads(t *testing.T) {
-	testkit.Slow(t)
+	if !*plant && os.Getenv("QUORATE_SOAK") == "" {
+		t.Skip("compiles each fault: set QUORATE_SOAK=1, or run `make mutants`")
+	}
+
 	root := moduleRoot(t)
 	for _, f := range Faults() {
 		t.Run(f.Name, func(t *testing.T) {

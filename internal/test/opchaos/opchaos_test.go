@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 var (
@@ -188,7 +190,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 		1300034, 1300592,
 	}
 	all := func(violation) bool { return true }
-	if testing.Short() {
+	if testkit.Quick() {
 		explore(t, seedsFrom(1, 4), newPlan, all)
 		return
 	}

@@ -12,7 +12,27 @@ import (
 
 // Sample returns n of all, in order, and all of them if QUORATE_SOAK is set. The choice depends on the commit and on the name of the
 // test: a second run repeats it, and the tests of one run do not all choose the same. QUORATE_SEED replaces the commit.
-func Sample[T any](t testing.TB, all []T, n int) (some []T) {
+func Sample[T any](t testing.TB, all []T, n int) []T {
+	t.Helper()
+	return sample(t, t.Name(), all, n)
+}
+
+// InTurn skips a test unless it is among the n of its group that this commit runs. The group has the names of tests that overlap.
+// With QUORATE_SOAK, all run.
+func InTurn(t testing.TB, n int, group ...string) {
+	t.Helper()
+	if !slices.Contains(group, t.Name()) {
+		t.Fatalf("add %s to its group %v", t.Name(), group)
+	}
+
+	Slow(t)
+	if !slices.Contains(sample(t, group[0], group, n), t.Name()) {
+		t.Skip("not in the sample of this commit: set QUORATE_SOAK=1")
+	}
+}
+
+// sample makes the same choice for the same key.
+func sample[T any](t testing.TB, key string, all []T, n int) (some []T) {
 	t.Helper()
 	if os.Getenv("QUORATE_SOAK") != "" || n >= len(all) {
 		return all
@@ -22,7 +42,7 @@ func Sample[T any](t testing.TB, all []T, n int) (some []T) {
 		seed = commitSeed(t)
 	}
 	t.Logf("%d of %d with QUORATE_SEED=%d", n, len(all), seed)
-	picked := rand.New(rand.NewPCG(seed, hashOf([]byte(t.Name())))).Perm(len(all))[:n]
+	picked := rand.New(rand.NewPCG(seed, hashOf([]byte(key)))).Perm(len(all))[:n]
 	slices.Sort(picked)
 	for _, i := range picked {
 		some = append(some, all[i])

@@ -2,6 +2,7 @@ package testkit
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -24,5 +25,33 @@ func TestSampleDependsOnlyOnCommitSeedAndTest(t *testing.T) {
 	t.Setenv("QUORATE_SEED", "7")
 	if slices.Equal(first, Sample(t, all, 10)) {
 		t.Errorf("QUORATE_SEED has no effect on %v", first)
+	}
+}
+
+func TestEachSeedRunsOneTestOfAGroupAndEachTestHasItsTurn(t *testing.T) {
+	clearTestSettings(t)
+	t.Setenv("QUORATE_SLOW", "1")
+	Slow(t) // for -short
+
+	group := []string{"TestA", "TestB", "TestC"}
+	turns := map[string]int{}
+	for seed := range 20 {
+		t.Setenv("QUORATE_SEED", strconv.Itoa(seed))
+		var running []string
+		for _, name := range group {
+			test := &recordedTest{TB: t, name: name}
+			InTurn(test, 1, group...)
+			if test.result == "" {
+				running = append(running, name)
+				turns[name]++
+			}
+		}
+		if len(running) != 1 {
+			t.Errorf("seed %d runs %v", seed, running)
+		}
+	}
+
+	if len(turns) != len(group) {
+		t.Errorf("the turns are %v", turns)
 	}
 }

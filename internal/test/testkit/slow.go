@@ -1,11 +1,47 @@
 package testkit
 
-import "testing"
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+)
 
-// Slow skips a test that takes several seconds under -short, which `make test` and `make check` use. `make test-all` runs it.
+// Quick returns whether only the quick tests run, as with a plain `go test`. QUORATE_SLOW asks for the slow tests and the labs, and so
+// do QUORATE_SOAK and QUORATE_LAB=required. The flag -short overrides all three.
+func Quick() bool {
+	isAsked := os.Getenv("QUORATE_SLOW") != "" || os.Getenv("QUORATE_SOAK") != "" || areDaemonsRequired()
+	return testing.Short() || !isAsked
+}
+
+// Slow skips a test in a quick run. It is for a test that takes several seconds, or starts a daemon.
 func Slow(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("takes long: not with -short")
+	if Quick() {
+		t.Skip("slow, or starts a daemon: set QUORATE_SLOW=1, or run `make test-all`")
 	}
 }
+
+// Need skips a test if err says that the machine lacks a program or a right. With QUORATE_LAB=required, as in CI, the test fails.
+func Need(t testing.TB, err error) {
+	t.Helper()
+	switch {
+	case err == nil:
+	case areDaemonsRequired():
+		t.Fatalf("QUORATE_LAB=required: %v", err)
+	default:
+		t.Skip(err)
+	}
+}
+
+// Program returns the path of a program of a Debian package. Without the program, the test ends as with Need.
+func Program(t testing.TB, name, debianPackage string) string {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		Need(t, fmt.Errorf("needs %s: install the Debian package %s", name, debianPackage))
+	}
+	return path
+}
+
+func areDaemonsRequired() bool { return os.Getenv("QUORATE_LAB") == "required" }

@@ -21,10 +21,10 @@ type Wrong struct {
 func (w Wrong) String() string { return w.Path + " = " + w.Value }
 
 // WrongValues replaces each value of a JSON text in turn: with null, with another type, and a number with impossible ones.
-// With -short, it replaces a field only in the first element of a list that has it.
+// In a quick run, it replaces a field only in the first element of a list that has it.
 func WrongValues(t testing.TB, text []byte) iter.Seq[Wrong] {
 	t.Helper()
-	if testing.Short() {
+	if Quick() {
 		return NewWrongValues(t, text, map[string]bool{})
 	}
 	return NewWrongValues(t, text, nil)

@@ -20,9 +20,7 @@ func jobWithoutLabels(name string, targets ...string) bundle.Job {
 }
 
 func TestTheCoreInARealPrometheus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus and Alertmanager")
-	}
+	testkit.Slow(t)
 	core := must(fs.ReadFile(alerts.Core(), alerts.CoreFile))
 	var all sync.WaitGroup // the cases mostly wait, so the limit of t.Parallel is too low
 	defer all.Wait()

@@ -60,9 +60,7 @@ func withoutUntestedDelivery(t *testing.T, s *site, items []check.Item) []check.
 func needsLogin(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }
 
 func TestMistakesInARealPrometheus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus and Alertmanager")
-	}
+	testkit.Slow(t)
 	var all sync.WaitGroup // the cases mostly wait, so the limit of t.Parallel is too low
 	defer all.Wait()
 	run := func(name string, change func(*site), want ...string) {
@@ -293,9 +291,7 @@ func TestAHiddenURLIsNoMistake(t *testing.T) {
 }
 
 func TestDeliveryInARealAlertmanager(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Alertmanager")
-	}
+	testkit.Slow(t)
 	s := &site{T: t, dir: t.TempDir(), alertmanager: testkit.Address(t)}
 	messages := make(chan string, 1)
 	slack := s.serve(false, func(w http.ResponseWriter, r *http.Request) {
