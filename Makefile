@@ -2,7 +2,7 @@
 # Each target installs what it needs: Debian packages with .ci/deps (apt), and Go modules.
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down build deb release check test test-all soak bench docs clean
+.PHONY: help demo demo-down build deb release check test test-all release-check soak bench docs clean
 
 include .ci/settings.mk .ci/tests.mk .ci/tools.mk
 
@@ -45,11 +45,16 @@ else
 	@$(MAKE) --no-print-directory test-simulated
 endif
 
-test-all: needs-root test ## run this before you push: `make test`, lint, and the tests of all packages and labs
-	$(call STAGES,lint test-simulated static long other-labs)
+test-all: needs-root ## run this before you push: `make test`, lint, the slow tests, the labs and the race detector
+	@.ci/deps build lab
+	$(call STAGES,$(ALL_STAGES))
+
+release-check: needs-root ## run this before a release: all fixed seeds, an upgrade, and further labs, for at most 90 minutes
+	@.ci/deps build lab soak
+	$(call STAGES,seeds release-upgrade release-core release-grafana release-labs)
 
 soak: ## run the tests that take hours: fuzzing, a real kernel, every fault of the lab, a killed apply
-	$(call STAGES,soak-fuzz soak-vm soak-tests soak-kill soak-repeat)
+	$(call STAGES,soak-fuzz soak-vm soak-tests soak-simulations soak-kill soak-repeat)
 
 bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
 	@.ci/deps build lab

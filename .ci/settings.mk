@@ -15,14 +15,19 @@ BUILD    = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 # With these GOFLAGS, tests and generators use the packages that `make demo` and `make build` have compiled.
 TESTFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS 2>/dev/null)) $(COMPILE)
 
-# Long tests end with the make command that started them, also if it is killed.
-TIED := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
+# On Linux, long tests end with the make command that started them, also if it is killed.
+TIED := $(if $(filter 0-Linux,$(MAKELEVEL)-$(shell uname -s)),.ci/tied)
 
 # Use this in place of `go test` wherever -run selects tests: it fails if none ran.
 SELECT := .ci/tests-ran $(GO) test
 
-# Runs targets one after the other, so that no lab shares the cores with other tests.
-STAGES = @$(TIED) $(MAKE) --no-print-directory stages STAGE_NAMES='$(1)'
+# The `go test` of a stage. It records the tests for the report, so a stage has only one such command. RUNSOME is its form for -run.
+GOTESTSUM := gotest.tools/gotestsum@v1.13.0
+RUNNER    := bin/gotestsum --format standard-quiet --hide-summary skipped --raw-command -- $(GO) test -json -vet=off
+RUNSOME   := .ci/tests-ran $(RUNNER)
+
+# Runs targets one after the other, so that no lab shares the cores with other tests. It ends with their times.
+STAGES = @$(TIED) .ci/stages $(1)
 
 LIST_TARGETS = awk -F ':[^\#]*\#\# ' '/^[a-z-]+:.*\#\# / { printf "%-18s %s\n", $$1, $$2 }'
 

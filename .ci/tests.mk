@@ -1,21 +1,24 @@
-# The stages of `make test`, `make check`, `make test-all`, `make race` and `make soak`. Each can also run alone.
+# The stages of `make test`, `make check`, `make test-all`, `make release-check` and `make soak`. Each can also run alone.
 
-TEST_STAGES := stages core-tests core-rules main-labs lab-tour lab-main-job test-simulated lint vet staticcheck api short \
-               static long other-labs race soak-fuzz soak-vm test-vm soak-tests soak-kill soak-repeat
+RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long simulations other-labs race-packages \
+                 race-scenarios seeds release-upgrade release-core release-grafana release-labs soak-tests soak-simulations \
+                 soak-kill soak-repeat
+TEST_STAGES   := $(RUNNER_STAGES) test-simulated lint vet staticcheck api static race soak-fuzz soak-vm test-vm
 
 .PHONY: $(TEST_STAGES) needs-root python
-$(TEST_STAGES) bench: export GOFLAGS = $(TESTFLAGS)
+$(TEST_STAGES) bench bin/gotestsum: export GOFLAGS = $(TESTFLAGS)
+$(RUNNER_STAGES): bin/gotestsum
+
+bin/gotestsum: .ci/settings.mk
+	GOBIN='$(CURDIR)/bin' $(GO) install $(GOTESTSUM)
+	@touch $@
 
 # Tests on real daemons wait most of the time. internal/test/lab limits the number of labs that run at the same time.
 LAB      := QUORATE_LAB=required GOGC=400 $(TIED)
-LABFLAGS := -vet=off -p 4 -parallel 4 -timeout 60m
+LABFLAGS := -p 4 -parallel 4 -timeout 60m
 
-stages:
-	@for stage in $(STAGE_NAMES); do \
-	  echo "== make $$stage"; begun=$$SECONDS; \
-	  $(MAKE) --no-print-directory $$stage || exit 1; \
-	  echo "== make $$stage took $$((SECONDS - begun)) s"; \
-	done
+# A quick run has a fixed sample. In `make test-all`, the commit chooses it.
+QUICKSEED := $(if $(QUORATE_LAB),,QUORATE_SEED=$${QUORATE_SEED:-1})
 
 needs-root:
 	@[ "$$(id -u)" = 0 ] || \
@@ -31,9 +34,10 @@ COLLECTOR := ./collector
 VERDICT   := ./internal/cluster ./internal/cluster/forecast ./internal/cluster/verdict ./internal/cluster/faults
 PAGE      := $(addprefix ./internal/exporter/,server statuspage pvepage webpage)
 RELAY     := ./internal/pager/relay
+CORE      := $(SOURCES) $(COLLECTOR) $(VERDICT) $(PAGE) $(RELAY)
 
 core-tests:
-	QUORATE_SEED=$${QUORATE_SEED:-1} GOGC=400 $(GO) test -vet=off -p 4 -short $(SOURCES) $(COLLECTOR) $(VERDICT) $(PAGE) $(RELAY)
+	$(QUICKSEED) GOGC=400 $(RUNNER) -p 4 -skip '^TestLab' $(CORE)
 
 # The files of alerts/tests for quorum, PGs, HA and migrations; the inhibitions; and that alerts/rules is current.
 RULEFILES   := ^TestRulesPassTheirTests$$/^(quorum|ceph-pg|ha|migration)[-_]
@@ -41,7 +45,7 @@ INHIBITIONS := ^TestAlertmanagerTellsTheCause$$
 GENERATED   := ^TestRulesAreCurrent$$
 
 core-rules:
-	$(LAB) $(SELECT) -vet=off -run '$(RULEFILES)|$(INHIBITIONS)|$(GENERATED)' ./alerts ./internal/rulegen
+	$(LAB) $(RUNSOME) -run '$(RULEFILES)|$(INHIBITIONS)|$(GENERATED)' ./alerts ./internal/rulegen
 
 # These two labs prove the main job: build a cluster, install Quorate, lose a node, get the message.
 # Go cannot know that a test depends on a program that it builds, so -count=1 keeps the results of labs out of its cache.
@@ -50,16 +54,16 @@ MAINJOB := ^TestLabTheMainJob$$
 
 # While one lab runs, the other links its programs.
 main-labs:
-	@$(TIED) $(MAKE) --no-print-directory -j 2 lab-main-job lab-tour
+	$(LAB) $(RUNSOME) $(LABFLAGS) -count=1 -run '$(MAINJOB)|$(TOUR)' ./internal/test/acceptance ./internal/test/democheck
 
 lab-tour:
-	$(LAB) $(SELECT) $(LABFLAGS) -count=1 -run '$(TOUR)' ./internal/test/democheck
+	$(LAB) $(RUNSOME) $(LABFLAGS) -count=1 -run '$(TOUR)' ./internal/test/democheck
 
 lab-main-job:
-	$(LAB) $(SELECT) $(LABFLAGS) -count=1 -run '$(MAINJOB)' ./internal/test/acceptance
+	$(LAB) $(RUNSOME) $(LABFLAGS) -count=1 -run '$(MAINJOB)' ./internal/test/acceptance
 
 test-simulated: ## test the simulated demo as a normal user; needs only Go
-	GOGC=400 CGO_ENABLED=0 $(GO) test -vet=off -count=1 ./cmd/quorate-lab/quorate-sim
+	QUORATE_SLOW=1 GOGC=400 CGO_ENABLED=0 $(GO) test -vet=off -count=1 ./cmd/quorate-lab/quorate-sim
 
 # ---- make check
 
@@ -85,50 +89,98 @@ bin/.writer-checked: $(WRITER) .ci/tests.mk
 	/usr/bin/mypy --check-untyped-defs --no-strict-optional --ignore-missing-imports --cache-dir=/dev/null $(WRITER)
 	@mkdir -p bin && touch $@
 
-APITEST := GOGC=400 $(SELECT) -vet=off -count=1 ./internal/test/goapi -run '^TestTheReleasedAPIStillWorks$$'
+API     := ^TestTheReleasedAPIStillWorks$$
+APITEST := QUORATE_SLOW=1 GOGC=400 $(SELECT) -vet=off -count=1 ./internal/test/goapi -run '$(API)'
 
 api: ## check that no exported Go name of a release was removed or changed
 	@.ci/deps build
 	$(APITEST)
 
 short:
-	QUORATE_SEED=$${QUORATE_SEED:-1} GOGC=400 $(GO) test -vet=off -p 4 -short ./...
+	$(QUICKSEED) GOGC=400 $(RUNNER) -p 4 ./...
 
 # ---- make test-all
+
+# On GitHub, each of these is a job.
+ALL_STAGES := test lint static long simulations other-labs race
+
+# With this, core-tests also runs the slow tests of its packages, so that no other stage repeats them.
+test-all: export QUORATE_LAB = required
 
 static: ## test the program without the libraries of corosync and Ceph
 	GOGC=400 CGO_ENABLED=0 $(SELECT) -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' \
 	  ./cmd/quorate ./internal/source/corosync
 
-# `make test-all` has run the RULEFILES and the INHIBITIONS in core-rules.
+# Returns the packages with a file that matches a pattern: $(call PACKAGES_WITH,PATTERN,OPTIONS OF GREP)
+PACKAGES_WITH = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE $(2) --exclude-dir=testdata --exclude-dir='.?*' '$(1)' .))))
+
+SIMULATORS := ./internal/test/chaos ./internal/test/opchaos
+TESTED      = $(call PACKAGES_WITH,^package ,--include='*_test.go')
+
+# All tests that no other stage runs.
 long:
-	$(LAB) $(GO) test $(LABFLAGS) -skip '^TestLab|$(INHIBITIONS)|$(RULEFILES)' ./...
+	@$(LAB) $(RUNNER) $(LABFLAGS) -skip '^TestLab|$(API)|$(GENERATED)|$(INHIBITIONS)|$(RULEFILES)' \
+	  $(filter-out $(CORE) $(SIMULATORS),$(TESTED))
+
+simulations:
+	$(LAB) $(RUNNER) $(LABFLAGS) -skip '^TestLab' $(SIMULATORS)
 
 # The name of each test with a lab begins with TestLab.
-LABPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestLab' .)))
+LABPACKAGES = $(call PACKAGES_WITH,^func TestLab,--include='*_test.go')
 
 other-labs:
-	$(LAB) $(SELECT) $(LABFLAGS) -count=1 -run '^TestLab' -skip '$(TOUR)|$(MAINJOB)' $(LABPACKAGES)
+	$(LAB) $(RUNSOME) $(LABFLAGS) -count=1 -run '^TestLab' -skip '$(TOUR)|$(MAINJOB)' $(LABPACKAGES)
 
 # ---- make race
 
-# The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole
-# provisionings, rolling updates and drills. Left out are tests that only drive other programs (promtool, the built
-# quorate). `make soak` runs all of them with it.
-NORACE      := /(alerts|dashboards|cmd/quorate|internal/command/(rolling|drill)|internal/test/(acceptance|chaos|opchaos|goapi|provisionproof|testkit|vm))$$
-RACEWHOLE   := ^Test(ApplyBuildsTheHomelab|AnInstalledPager|PortIsFree)
-RACEUPDATES := ^TestRollingUpdate(|ChecksAllNodesFirst|RebootsOnceAfterAnInterrupt|ContinuesAfterTheRebootOfItsOwnNode)$$
-RACEDRILLS  := ^Test(GoldenPath|(OSD|Link|Storage)Drill$$|Interrupted|Load|LossDuringAMigration|DisconnectPasses)
-
-# These packages compute much and start no goroutine. `make soak` runs them with the detector.
-SEQUENTIAL := /(provision/spec|internal/(rulegen|cluster/(faults|forecast|verdict)|bundle(/(ammerge|kube|mimir|yamledit))?|pager/install/alertconfig))$$
-
-race: ## run the tests again with the race detector, for all packages that start goroutines
+race: ## run the race detector on the packages of the product that have goroutines or locks
 	@.ci/deps build lab
-	$(LAB) $(GO) test $(LABFLAGS) -race -short $$($(GO) list ./... | grep -vE '$(NORACE)|$(SEQUENTIAL)')
-	$(LAB) $(SELECT) $(LABFLAGS) -race -run '$(RACEWHOLE)' ./cmd/quorate ./internal/test/provisionproof ./internal/test/testkit
-	$(LAB) $(SELECT) $(LABFLAGS) -race -short -run '$(RACEUPDATES)|$(RACEDRILLS)' \
-	  ./internal/command/rolling ./internal/command/drill
+	$(call STAGES,race-packages race-scenarios)
+
+CONCURRENCY := ^\s*go [a-z]|\bsync\.[A-Z]|"sync/atomic"|errgroup\.|\bparallel\.[A-Z]|AfterFunc
+CONCURRENT   = $(filter $(TESTED),$(call PACKAGES_WITH,$(CONCURRENCY),--include='*.go' --exclude='*_test.go'))
+
+# The detector makes tests several times slower. These packages play whole operations, so only some of their tests run with it.
+# `make soak` runs all.
+SCENARIOS    := ./cmd/quorate ./internal/test/provisionproof $(addprefix ./internal/command/,rolling drill shutdown)
+RACEWHOLE    := ^Test(ApplyBuildsTheHomelab|AnInstalledPager)
+RACEUPDATES  := ^TestRollingUpdate(|ChecksAllNodesFirst|RebootsOnceAfterAnInterrupt|ContinuesAfterTheRebootOfItsOwnNode)$$
+RACEDRILLS   := ^Test(GoldenPath|(OSD|Link|Storage)Drill$$|Interrupted|Load|LossDuringAMigration|DisconnectPasses)
+RACESHUTDOWN := ^Test(ShutdownAndStart|PowerReturnsDuringShutdown|NodeContinuesAShutdownThatHasLostItsCommand)$$
+
+race-packages:
+	$(LAB) $(RUNNER) $(LABFLAGS) -race -short $(filter-out $(SCENARIOS) ./internal/test/% ./cmd/%,$(CONCURRENT))
+
+race-scenarios:
+	$(LAB) $(RUNSOME) $(LABFLAGS) -race -run '$(RACEWHOLE)|$(RACEUPDATES)|$(RACEDRILLS)|$(RACESHUTDOWN)' $(SCENARIOS)
+
+# ---- make release-check
+
+LAST_RELEASE := 55a90ee8
+SOAK         := QUORATE_SOAK=1 $(LAB)
+
+seeds: ## play all fixed seeds; run it after a change of rules, tracker, verdict or relay: make seeds [UPDATE=1]
+	$(SOAK) $(RUNSOME) -count=1 -timeout 30m -run '^TestFixedSeeds' ./internal/test/chaos $(if $(UPDATE),-update)
+
+release-upgrade:
+	$(SOAK) $(RUNSOME) -count=1 -timeout 20m -run '^TestLabSystemdUpgrade$$/^$(LAST_RELEASE)$$' ./internal/test/acceptance
+
+release-core:
+	$(SOAK) $(RUNSOME) -count=1 -timeout 20m -run '^TestLabTheCoreAlone$$' ./internal/test/acceptance
+
+release-grafana:
+	$(SOAK) $(RUNSOME) -count=1 -timeout 15m -run '^TestPanelsInTheLibrariesOfGrafana$$' ./internal/test/chaos
+
+# The stages above have run the first two. Each of the others would take most of the time.
+NOT_FURTHER := ^TestLab(SystemdUpgrade|TheCoreAlone|QuietHour|Chaos|Commands|Incidents|NetworkFaults|MigrationsPause)
+
+# The minutes count from the start of make.
+MINUTES ?= 89
+BEGUN   := $(or $(BEGUN),$(shell date +%s 2>/dev/null))
+release-check: export BEGUN := $(BEGUN)
+
+release-labs:
+	$(SOAK) .ci/further-labs $$(($(BEGUN) + 60 * $(MINUTES))) '$(NOT_FURTHER)' $(RUNSOME) -count=1 -timeout 30m
 
 # ---- make soak
 
@@ -144,20 +196,22 @@ VMPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestVM' 
 test-vm: needs-root ## test on a real kernel in a virtual machine, whose disks, pools and ports fail (docs/dev/vm.md)
 	@.ci/deps build vm
 	@$(TIED) internal/test/vm/image.sh programs zfs >/dev/null
-	QUORATE_VM=1 $(TIED) $(SELECT) -vet=off -count=1 -p 1 -v -timeout 2h -run '^TestVM' $(VMPACKAGES)
+	QUORATE_VM=1 QUORATE_SLOW=1 $(TIED) $(SELECT) -vet=off -count=1 -p 1 -v -timeout 2h -run '^TestVM' $(VMPACKAGES)
 
 # With the race detector, these would take hours.
 SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|SingleFaults|StoredPlans)
 
 soak-tests:
 	@.ci/deps build lab soak
-	QUORATE_LAB=required QUORATE_SOAK=1 $(TIED) $(GO) test -race -timeout 5h -skip '$(SIMULATIONS)' ./...
-	QUORATE_SOAK=1 $(TIED) $(SELECT) -timeout 2h -run '$(SIMULATIONS)' ./internal/test/chaos
+	$(SOAK) $(RUNNER) -race -timeout 5h -skip '$(SIMULATIONS)' ./...
+
+soak-simulations:
+	QUORATE_SOAK=1 $(TIED) $(RUNSOME) -timeout 2h -run '$(SIMULATIONS)' ./internal/test/chaos
 
 soak-kill:
 	@.ci/deps build
-	QUORATE_SOAK=1 QUORATE_PROOF=1 $(TIED) $(SELECT) -timeout 4h -run '^TestKilledAnywhere' ./internal/test/provisionproof
+	QUORATE_SOAK=1 QUORATE_PROOF=1 $(TIED) $(RUNSOME) -timeout 4h -run '^TestKilledAnywhere' ./internal/test/provisionproof
 
 soak-repeat:
 	@.ci/deps build lab
-	QUORATE_LAB=required $(TIED) $(GO) test -count=10 -timeout 4h ./internal/test/acceptance/...
+	QUORATE_LAB=required $(TIED) $(RUNNER) -count=10 -timeout 4h ./internal/test/acceptance/...

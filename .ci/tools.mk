@@ -5,6 +5,7 @@ GO_TOOLS := rules dashboards reference api-snapshot chaos-alerts chaos-operation
 
 .PHONY: $(GO_TOOLS) help-all demo-empty chaos test-on recordings
 $(GO_TOOLS): export GOFLAGS = $(TESTFLAGS)
+$(GO_TOOLS): export QUORATE_SLOW = 1
 
 help-all:
 	@$(LIST_TARGETS) $(MAKEFILE_LIST)
@@ -71,7 +72,7 @@ chaos-operations:
 
 # Without a package among its arguments, go test prints each line at once.
 mutants: ## plant faults one at a time, and list which of them the random-fault test finds: make mutants [ONLY=regexp] SEED=1 RUNS=100 JOBS=1
-	@$(TIED) $(SELECT) -C internal/test/mutants -vet=off -timeout 0 -run '^TestMutants$$' -args -plant -only '$(value ONLY)' \
+	@$(TIED) $(SELECT) -C internal/test/mutants -vet=off -timeout 0 -run '^Test(Mutants|EachFaultCompilesOrLoads)$$' -args -plant -only '$(value ONLY)' \
 	  -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' -jobs '$(or $(JOBS),1)'
 
 fuzz: ## run each fuzz target for FUZZTIME (default 5s)
@@ -82,14 +83,11 @@ goceph: ## test the build with go-ceph in place of the own binding of librados
 	$(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
 	QUORATE_SOAK=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
 
-TESTSUM := gotest.tools/gotestsum@v1.13.0
-
-test-on: ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
+test-on: bin/gotestsum ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
 	@[ -n "$(RELEASE)" ] || { echo "usage: make test-on RELEASE=bookworm|trixie|forky [PACKAGES=./internal/test/lab]"; exit 2; }
 	@.ci/deps build root
 	@$(GO) list -deps -test ./... >/dev/null # downloads the modules
-	@GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install $(TESTSUM)
-	@QUORATE_LAB=required $(TIED) .ci/root $(RELEASE) bin/gotestsum --format pkgname -- $(LABFLAGS) -count=1 $(or $(PACKAGES),./...)
+	@QUORATE_LAB=required $(TIED) .ci/root $(RELEASE) bin/gotestsum --format pkgname -- -vet=off $(LABFLAGS) -count=1 $(or $(PACKAGES),./...)
 
 MEASURE := QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(SELECT) -count=1 -v
 

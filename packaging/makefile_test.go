@@ -152,3 +152,45 @@ func TestEachStageOfSoakRunsSomethingEachWeek(t *testing.T) {
 		}
 	}
 }
+
+func TestGitHubRunsEachStageOfCI(t *testing.T) {
+	stages := strings.Fields(strings.Join(findInFiles(t, `ALL_STAGES := (.*)`, ".ci/tests.mk"), ""))
+	jobs := strings.Split(strings.Join(findInFiles(t, `stage: \[(.*)\]`, ".github/workflows/test.yml"), ""), ", ")
+	if !slices.Equal(stages, jobs) {
+		t.Errorf("make test-all has the stages %v, but .github/workflows/test.yml has %v", stages, jobs)
+	}
+}
+
+func TestCIRunsEachPackageOnce(t *testing.T) {
+	list := exec.CommandContext(t.Context(), "go", "list", "-find", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "../...")
+	packages, err := list.Output()
+	if err != nil || len(packages) == 0 {
+		t.Fatalf("go list found no package: %v", err)
+	}
+
+	runs := map[string]int{}
+	for word := range strings.FieldsSeq(commandsOf(t, "core-tests", "long", "simulations")) {
+		runs[word]++
+	}
+	for name := range strings.FieldsSeq(string(packages)) {
+		if n := runs[strings.Replace(name, "github.com/quorate/quorate", ".", 1)]; n != 1 {
+			t.Errorf("%d stages run %s", n, name)
+		}
+	}
+}
+
+func TestTheRaceDetectorRunsWhereGoroutinesAre(t *testing.T) {
+	packages := strings.Fields(commandsOf(t, "race-packages"))
+	for name, want := range map[string]bool{
+		"./collector":                true,
+		"./internal/exporter/server": true,
+		"./internal/pager/relay":     true,
+		"./internal/source/qemu":     true,
+		"./provision/engine":         true,
+		"./internal/cluster/verdict": false,
+	} {
+		if slices.Contains(packages, name) != want {
+			t.Errorf("%s: want the detector: %t", name, want)
+		}
+	}
+}

@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fuzz, vm, tests, kill, repeat]
+        part: [fuzz, vm, tests, simulations, kill, repeat]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     container:

@@ -11,8 +11,13 @@ concurrency:
   cancel-in-progress: true
 jobs:
   test:
+    # The stages of `make test-all`.
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [test, lint, static, long, simulations, other-labs, race]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     container:
       image: golang:1.26-bookworm
       options: --privileged --init # the tests start real daemons in network namespaces, and leave orphans
@@ -25,7 +30,7 @@ jobs:
           path: |
             /root/.cache/go-build
             /go/pkg/mod
-          key: go-${{ hashFiles('go.sum') }}-${{ github.sha }}
-          restore-keys: go-${{ hashFiles('go.sum') }}-
+          key: go-${{ matrix.stage }}-${{ hashFiles('go.sum') }}-${{ github.sha }}
+          restore-keys: go-${{ matrix.stage }}-${{ hashFiles('go.sum') }}-
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stage }}
