@@ -15,14 +15,11 @@
 # This container reads only corosync and Ceph: it has no metrics of HA, guests or migrations. Its librados 16 cannot use a key of the
 # type aes256k. For all metrics, install the Debian package.
 FROM golang:1.26-bookworm AS build
-RUN apt-get update && apt-get install -y --no-install-recommends \
-      librados-dev libcmap-dev libquorum-dev libvotequorum-dev libcorosync-common-dev \
-    && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
 # Without VERSION, the program has the version of its source.
 ARG VERSION
-RUN go build -trimpath -ldflags "-s -w -X github.com/prometheus/common/version.Version=${VERSION}" -o /quorate ./cmd/quorate
+RUN CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X github.com/prometheus/common/version.Version=${VERSION}" -o /quorate ./cmd/quorate
 
 FROM debian:bookworm-slim
 RUN apt-get update && apt-get install -y --no-install-recommends \

@@ -1,5 +1,5 @@
 # The targets for daily use; `make help` lists them. The included files have the stages of the tests and the rare targets.
-# Each target installs what it needs: Debian packages with .ci/deps (apt), and Go modules.
+# A build needs only Go. As root, the demo and the tests install their Debian packages with .ci/deps (apt).
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-down build deb release check test test-all release-check soak bench docs clean
@@ -18,46 +18,48 @@ demo-down: ## remove the demo
 	@[ ! -x bin/quorate-lab ] || bin/quorate-lab down
 
 build: ## build bin/quorate and bin/quorate-lab
-	@.ci/deps build
 	$(BUILD) ./cmd/*/
 	@! bin/quorate-sim status >/dev/null 2>&1 || \
 	  echo 'The simulated demo is still running. Its commands now begin with bin/quorate-sim, not bin/quorate-lab.'
 
-deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debian release of this machine
-	@.ci/licences >bin/LICENSES.txt
-	@bin/quorate-deb bin/quorate bin/LICENSES.txt '$(VERSION)' bin '$(REVISION)'
+# Only the command line sets this, because some shells export the ARCH of their own machine.
+ARCH := amd64
 
-release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9, programs for other machines, checksums
-	@.ci/release '$(VERSION)' '$(REVISION)'
+deb: ## build the package for the nodes, bin/quorate_VERSION_amd64.deb: make deb [ARCH=arm64]
+	@$(PACKAGING) .ci/deb '$(ARCH)' bin
+
+release: ## write a release into dist/: the packages for amd64 and arm64, static programs, checksums
+	@$(PACKAGING) .ci/release
 
 docs: rules reference ## write all generated files: rules, dashboards, man pages and docs/reference
 
-check: ## run lint, and the tests that need no daemons
-	@.ci/deps build
+check: ## run lint, and the quick tests
 	$(call STAGES,lint short)
 
-test: ## test the way from a fault to its message, also on real daemons; without root, only the simulated demo
-ifeq ($(shell id -u),0)
-	@.ci/deps build lab
-	$(call STAGES,core-tests core-rules main-labs)
+test: ## test the way from a fault to its message, on real daemons; without root, run all quick tests and install nothing
+ifeq ($(IS_LINUX),)
+	@echo 'Only the simulated demo is tested, because the other tests need Linux.'
+	$(call STAGES,test-simulated)
+else ifeq ($(IS_ROOT),)
+	$(call STAGES,short test-simulated)
 else
-	@echo 'Without root, only the simulated demo is tested. For the other tests, run "make test" as root on Debian 12.'
-	@$(MAKE) --no-print-directory test-simulated
+	@.ci/deps lab
+	$(call STAGES,core-tests core-rules main-labs)
 endif
 
 test-all: needs-root ## run this before you push: `make test`, lint, the slow tests, the labs and the race detector
-	@.ci/deps build lab
+	@.ci/deps headers lab
 	$(call STAGES,$(ALL_STAGES))
 
 release-check: needs-root ## run this before a release: all fixed seeds, an upgrade, and further labs, for at most 90 minutes
-	@.ci/deps build lab soak
+	@.ci/deps headers lab soak
 	$(call STAGES,seeds release-upgrade release-core release-grafana release-labs)
 
 soak: ## run the tests that take hours: fuzzing, a real kernel, every fault of the lab, a killed apply
 	$(call STAGES,soak-fuzz soak-vm soak-tests soak-simulations soak-kill soak-repeat)
 
 bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
-	@.ci/deps build lab
+	@.ci/deps headers lab
 	@QUORATE_LAB=required QUORATE_BENCH=1 QUORATE_QUICK='$(QUICK)' QUORATE_PVE_EXPORTER='$(PVE_EXPORTER)' \
 	  $(TIED) $(SELECT) -C internal/test/acceptance -vet=off -timeout 80m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
 

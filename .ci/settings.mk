@@ -7,16 +7,25 @@ REVISION := $(shell .ci/revision)
 LDFLAGS  := -s -w -X github.com/prometheus/common/version.Version=$(VERSION) \
             -X github.com/prometheus/common/version.Revision=$(REVISION)
 
+# The tests run what users get, whether or not this machine has a C compiler. Only the race detector and go-ceph need one.
+export CGO_ENABLED := 0
+
+IS_ROOT  := $(filter 0,$(shell id -u))
+IS_LINUX := $(filter Linux,$(shell uname -s))
+
 # The programs have no debug data, so the compiler need not make it. That and fewer garbage collections shorten the
 # first build.
 COMPILE := -trimpath -gcflags=all=-dwarf=false
 BUILD    = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 
+# The settings of .ci/deb and .ci/release. Their output must not depend on the state of the checkout, which -buildvcs would record.
+PACKAGING = GO='$(GO)' GOGC=400 GOFLAGS='$(TESTFLAGS) -buildvcs=false' VERSION='$(VERSION)' REVISION='$(REVISION)' LDFLAGS='$(LDFLAGS)'
+
 # With these GOFLAGS, tests and generators use the packages that `make demo` and `make build` have compiled.
 TESTFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS 2>/dev/null)) $(COMPILE)
 
 # On Linux, long tests end with the make command that started them, also if it is killed.
-TIED := $(if $(filter 0-Linux,$(MAKELEVEL)-$(shell uname -s)),.ci/tied)
+TIED := $(and $(IS_LINUX),$(filter 0,$(MAKELEVEL)),.ci/tied)
 
 # Use this in place of `go test` wherever -run selects tests: it fails if none ran.
 SELECT := .ci/tests-ran $(GO) test
@@ -28,6 +37,9 @@ RUNSOME   := .ci/tests-ran $(RUNNER)
 
 # Runs targets one after the other, so that no lab shares the cores with other tests. It ends with their times.
 STAGES = @$(TIED) .ci/stages $(1)
+
+# Prints why a check is skipped, and adds that to the report of the stages.
+NOTE_SKIPPED = tee -a $(if $(QUORATE_STAGE),bin/reports/skipped) | sed 's/^/Skipped: /'
 
 LIST_TARGETS = awk -F ':[^\#]*\#\# ' '/^[a-z-]+:.*\#\# / { printf "%-18s %s\n", $$1, $$2 }'
 

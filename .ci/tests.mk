@@ -2,8 +2,8 @@
 
 RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long simulations other-labs race-packages \
                  race-scenarios seeds release-upgrade release-core release-grafana release-labs soak-tests soak-simulations \
-                 soak-kill soak-repeat
-TEST_STAGES   := $(RUNNER_STAGES) test-simulated lint vet staticcheck api static race soak-fuzz soak-vm test-vm
+                 soak-kill soak-repeat test-simulated
+TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race soak-fuzz soak-vm test-vm
 
 .PHONY: $(TEST_STAGES) needs-root python
 $(TEST_STAGES) bench bin/gotestsum: export GOFLAGS = $(TESTFLAGS)
@@ -63,7 +63,7 @@ lab-main-job:
 	$(LAB) $(RUNSOME) $(LABFLAGS) -count=1 -run '$(MAINJOB)' ./internal/test/acceptance
 
 test-simulated: ## test the simulated demo as a normal user; needs only Go
-	QUORATE_SLOW=1 GOGC=400 CGO_ENABLED=0 $(GO) test -vet=off -count=1 ./cmd/quorate-lab/quorate-sim
+	QUORATE_SLOW=1 GOGC=400 $(RUNNER) -count=1 ./cmd/quorate-lab/quorate-sim
 
 # ---- make check
 
@@ -74,6 +74,7 @@ lint: vet staticcheck python ## run gofmt, go vet, staticcheck, pyflakes and myp
 vet: api
 	@out=$$(gofmt -l $$(git ls-files -co --exclude-standard '*.go')); [ -z "$$out" ] || { echo "gofmt -w needed: $$out"; exit 1; }
 	GOGC=400 $(GO) vet ./...
+	$(GO) vet -tags static ./internal/source/clib ./internal/source/ceph ./internal/source/corosync
 
 staticcheck:
 	GOGC=400 GOMEMLIMIT=4GiB $(GO) run $(STATICCHECK) ./...
@@ -81,10 +82,15 @@ staticcheck:
 # The writer of the drills is checked when it has changed. The modules of Ceph have no types.
 WRITER := internal/command/drill/rbdwriter/writer.py
 
+ifeq ($(IS_ROOT)$(and $(wildcard /usr/bin/pyflakes3),$(wildcard /usr/bin/mypy)),)
+python:
+	@echo 'the linters of Python: install the Debian packages pyflakes3 and mypy' | $(NOTE_SKIPPED)
+else
 python: bin/.writer-checked
+endif
 
 bin/.writer-checked: $(WRITER) .ci/tests.mk
-	@.ci/deps python
+	@$(if $(IS_ROOT),.ci/deps python)
 	pyflakes3 $(WRITER)
 	/usr/bin/mypy --check-untyped-defs --no-strict-optional --ignore-missing-imports --cache-dir=/dev/null $(WRITER)
 	@mkdir -p bin && touch $@
@@ -93,7 +99,6 @@ API     := ^TestTheReleasedAPIStillWorks$$
 APITEST := QUORATE_SLOW=1 GOGC=400 $(SELECT) -vet=off -count=1 ./internal/test/goapi -run '$(API)'
 
 api: ## check that no exported Go name of a release was removed or changed
-	@.ci/deps build
 	$(APITEST)
 
 short:
@@ -102,14 +107,10 @@ short:
 # ---- make test-all
 
 # On GitHub, each of these is a job.
-ALL_STAGES := test lint static long simulations other-labs race
+ALL_STAGES := test lint long simulations other-labs race
 
 # With this, core-tests also runs the slow tests of its packages, so that no other stage repeats them.
 test-all: export QUORATE_LAB = required
-
-static: ## test the program without the libraries of corosync and Ceph
-	GOGC=400 CGO_ENABLED=0 $(SELECT) -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' \
-	  ./cmd/quorate ./internal/source/corosync
 
 # Returns the packages with a file that matches a pattern: $(call PACKAGES_WITH,PATTERN,OPTIONS OF GREP)
 PACKAGES_WITH = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE $(2) --exclude-dir=testdata --exclude-dir='.?*' '$(1)' .))))
@@ -134,7 +135,7 @@ other-labs:
 # ---- make race
 
 race: ## run the race detector on the packages of the product that have goroutines or locks
-	@.ci/deps build lab
+	@.ci/deps headers lab
 	$(call STAGES,race-packages race-scenarios)
 
 CONCURRENCY := ^\s*go [a-z]|\bsync\.[A-Z]|"sync/atomic"|errgroup\.|\bparallel\.[A-Z]|AfterFunc
@@ -149,10 +150,10 @@ RACEDRILLS   := ^Test(GoldenPath|(OSD|Link|Storage)Drill$$|Interrupted|Load|Loss
 RACESHUTDOWN := ^Test(ShutdownAndStart|PowerReturnsDuringShutdown|NodeContinuesAShutdownThatHasLostItsCommand)$$
 
 race-packages:
-	$(LAB) $(RUNNER) $(LABFLAGS) -race -short $(filter-out $(SCENARIOS) ./internal/test/% ./cmd/%,$(CONCURRENT))
+	CGO_ENABLED=1 $(LAB) $(RUNNER) $(LABFLAGS) -race -short $(filter-out $(SCENARIOS) ./internal/test/% ./cmd/%,$(CONCURRENT))
 
 race-scenarios:
-	$(LAB) $(RUNSOME) $(LABFLAGS) -race -run '$(RACEWHOLE)|$(RACEUPDATES)|$(RACEDRILLS)|$(RACESHUTDOWN)' $(SCENARIOS)
+	CGO_ENABLED=1 $(LAB) $(RUNSOME) $(LABFLAGS) -race -run '$(RACEWHOLE)|$(RACEUPDATES)|$(RACEDRILLS)|$(RACESHUTDOWN)' $(SCENARIOS)
 
 # ---- make release-check
 
@@ -185,7 +186,6 @@ release-labs:
 # ---- make soak
 
 soak-fuzz:
-	@.ci/deps build
 	@$(TIED) bash .ci/fuzz $(or $(FUZZTIME),5m)
 
 soak-vm: test-vm
@@ -194,7 +194,7 @@ soak-vm: test-vm
 VMPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestVM' ./internal/test)))
 
 test-vm: needs-root ## test on a real kernel in a virtual machine, whose disks, pools and ports fail (docs/dev/vm.md)
-	@.ci/deps build vm
+	@.ci/deps vm
 	@$(TIED) internal/test/vm/image.sh programs zfs >/dev/null
 	QUORATE_VM=1 QUORATE_SLOW=1 $(TIED) $(SELECT) -vet=off -count=1 -p 1 -v -timeout 2h -run '^TestVM' $(VMPACKAGES)
 
@@ -202,16 +202,15 @@ test-vm: needs-root ## test on a real kernel in a virtual machine, whose disks, 
 SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|SingleFaults|StoredPlans)
 
 soak-tests:
-	@.ci/deps build lab soak
-	$(SOAK) $(RUNNER) -race -timeout 5h -skip '$(SIMULATIONS)' ./...
+	@.ci/deps headers lab soak
+	CGO_ENABLED=1 $(SOAK) $(RUNNER) -race -timeout 5h -skip '$(SIMULATIONS)' ./...
 
 soak-simulations:
 	QUORATE_SOAK=1 $(TIED) $(RUNSOME) -timeout 2h -run '$(SIMULATIONS)' ./internal/test/chaos
 
 soak-kill:
-	@.ci/deps build
 	QUORATE_SOAK=1 QUORATE_PROOF=1 $(TIED) $(RUNSOME) -timeout 4h -run '^TestKilledAnywhere' ./internal/test/provisionproof
 
 soak-repeat:
-	@.ci/deps build lab
+	@.ci/deps headers lab
 	QUORATE_LAB=required $(TIED) $(RUNNER) -count=10 -timeout 4h ./internal/test/acceptance/...

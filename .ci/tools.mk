@@ -19,7 +19,6 @@ demo-empty: ## start empty machines on this machine, to try quorate provision
 GENERATE := $(SELECT) -vet=off
 
 rules: ## generate all that follows from alerts/source: alerts/rules, the lists of alerts in the docs, the dashboards
-	@.ci/deps build
 	$(GENERATE) ./internal/rulegen -run '^Test(Rules|ObjectLabels)AreCurrent$$' -update
 	$(GENERATE) ./alerts -run '^Test(AlertsDoc|RunbookIndex)IsCurrent$$' -update
 	@$(MAKE) --no-print-directory dashboards
@@ -35,7 +34,6 @@ reference: rules
 	$(GENERATE) ./cmd/quorate -run '^TestReferenceAndManPagesAreCurrent$$' -update
 
 api-snapshot: ## add the current exported Go names to those that `make api` checks
-	@.ci/deps build
 	$(APITEST) -update
 
 recordings: ## pack recordings of real daemons for the tests: make recordings FROM=DIR
@@ -50,7 +48,6 @@ ALERT_CASES        = ^TestRulesPassTheirTests$$/^($(ALERT_FILES))$$|^TestAlertsE
 
 test-alert: ## test one alert, the conventions of all alerts, and the verdict: make test-alert ALERT=NodeServiceDown
 	@[ -n '$(ALERT_FILES)' ] || { echo 'Set ALERT to an alert that has a case in alerts/tests.'; exit 2; }
-	@.ci/deps build
 	QUORATE_LAB=required $(SELECT) -vet=off ./alerts -run '$(ALERT_CONVENTIONS)|$(ALERT_CASES)'
 	$(SELECT) -vet=off -short ./internal/cluster/verdict
 	$(SELECT) -vet=off -run '$(ALERT_READERS)' \
@@ -79,20 +76,20 @@ fuzz: ## run each fuzz target for FUZZTIME (default 5s)
 	@$(TIED) bash .ci/fuzz $(or $(FUZZTIME),5s)
 
 goceph: ## test the build with go-ceph in place of the own binding of librados
-	@.ci/deps build lab
-	$(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
-	QUORATE_SOAK=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
+	@.ci/deps headers lab
+	CGO_ENABLED=1 $(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
+	CGO_ENABLED=1 QUORATE_SOAK=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
 
 test-on: bin/gotestsum ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
 	@[ -n "$(RELEASE)" ] || { echo "usage: make test-on RELEASE=bookworm|trixie|forky [PACKAGES=./internal/test/lab]"; exit 2; }
-	@.ci/deps build root
+	@.ci/deps root
 	@$(GO) list -deps -test ./... >/dev/null # downloads the modules
 	@QUORATE_LAB=required $(TIED) .ci/root $(RELEASE) bin/gotestsum --format pkgname -- -vet=off $(LABFLAGS) -count=1 $(or $(PACKAGES),./...)
 
 MEASURE := QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(SELECT) -count=1 -v
 
 bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations, and make 10,000 connections to QEMU
-	@.ci/deps build lab
+	@.ci/deps headers lab
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	$(MEASURE) -run '^TestLab(Contention|AbortedQueries)' ./internal/source/qemu
 	$(MEASURE) -timeout 90m -run '^TestLabMigrations' ./internal/test/acceptance
@@ -100,14 +97,14 @@ bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations,
 # ---- Pictures
 
 pictures: ## draw the status page of the simulated demo in docs/pictures, and write its message into the README
-	@.ci/deps build pictures
+	@.ci/deps pictures
 	QUORATE_PICTURES=$(CURDIR)/docs/pictures $(SELECT) -count=1 -run '^TestPictures$$' ./cmd/quorate-lab/quorate-sim
 
 page-pictures: ## check the layout of the status page in Chromium, and draw it without a lab: make page-pictures TO=DIR
-	@.ci/deps build pictures
+	@.ci/deps pictures
 	QUORATE_SOAK=1 QUORATE_PICTURES="$(abspath $(or $(TO),bin/pictures))" \
 	  $(SELECT) -count=1 -run '^TestBrowserLayout' ./internal/exporter/statuspage
 
 dashboards-table: ## run the queries of each panel in a healthy and in a broken lab, and print the results
-	@.ci/deps build lab
+	@.ci/deps headers lab
 	QUORATE_LAB=required QUORATE_SOAK=1 $(SELECT) -count=1 -v -run '^TestLabDashboards$$' ./internal/test/acceptance

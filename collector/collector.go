@@ -33,7 +33,7 @@ type Spec struct {
 	Help     string
 	Scope    Scope
 	On       bool // whether the collector is on by default
-	Cgo      bool // needs a build with cgo
+	Cgo      bool // needs C libraries, which a static build cannot load
 	Families []*Family
 	Has      func(Sources) bool // reports whether this machine has the source; nil means always
 	Lacks    string             // error text if Has is false: what is missing, and what to do

@@ -121,7 +121,8 @@ func CorosyncSpec() Spec {
 			case err == nil:
 				addCorosync(m, q)
 			case isLate(err): // the quorum is unknown; addHungCorosync reports a delay that lasts
-			case !errors.Is(err, corosync.ErrNotBuilt):
+			case errors.Is(err, corosync.ErrNotBuilt), errors.Is(err, corosync.ErrNoLibrary): // corosync was not asked
+			default:
 				m.Add(clusterQuorum, 0) // if corosync does not run, report no quorum, so that the alerts still fire
 			}
 			return err

@@ -322,9 +322,11 @@ func TestOnlyALastingDelayOfCorosyncIsNoQuorum(t *testing.T) {
 }
 
 func TestBuildThatCannotAskCorosyncClaimsNothing(t *testing.T) {
-	s := corosyncScrape(t, corosync.Snapshot{}, corosync.ErrNotBuilt)
-	if families, _ := s.Gather(); len(families) != 0 {
-		t.Errorf("got %v", families)
+	for _, err := range []error{corosync.ErrNotBuilt, corosync.ErrNoLibrary} {
+		s := corosyncScrape(t, corosync.Snapshot{}, err)
+		if families, _ := s.Gather(); len(families) != 0 {
+			t.Errorf("%v: got %v", err, families)
+		}
 	}
 }
 

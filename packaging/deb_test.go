@@ -14,17 +14,14 @@ import (
 )
 
 // programs is built without flags, as the tests are, so that no package is compiled a second time.
-var programs = &testkit.Build{Programs: []string{"quorate"}, Env: []string{"CGO_ENABLED=1"}}
+var programs = &testkit.Build{Programs: []string{"quorate"}}
 
 func TestMain(m *testing.M) { programs.Main(m) }
 
-// need skips in short tests, and where the machine is not one that builds packages.
+// need skips in a quick run, and where the machine is not one that builds packages.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
 	testkit.Slow(t)
-	if os.Getenv("CGO_ENABLED") == "0" {
-		t.Skip("builds the program with cgo")
-	}
 	for _, p := range programs {
 		if _, err := exec.LookPath(p); err != nil {
 			t.Skipf("needs %s", p)
@@ -62,7 +59,7 @@ func packed(t *testing.T, program, version string) string {
 	return file
 }
 
-// linked are the packages whose libraries a program is linked with, and that of librados, which it loads later.
+// linked are the packages whose libraries a program is linked with, and those that it loads later.
 func linked(t *testing.T, program string) []string {
 	t.Helper()
 	paths := map[string]string{}
@@ -71,7 +68,7 @@ func linked(t *testing.T, program string) []string {
 			paths[f[0]] = f[2]
 		}
 	}
-	out := []string{"librados2"}
+	out := []string{"librados2", "libcmap4", "libquorum5", "libvotequorum8"}
 	for _, l := range strings.Split(command(t, "objdump", "-p", program), "\n") {
 		f := strings.Fields(l)
 		if len(f) != 2 || f[0] != "NEEDED" {
@@ -187,12 +184,12 @@ func found(t *testing.T, root, except string) []string {
 	return out
 }
 
-func TestAProgramWithoutCgoIsNotPackaged(t *testing.T) {
+func TestAStaticProgramIsNotPackaged(t *testing.T) {
 	without, err := os.ReadFile("/bin/true")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := (Deb{Program: without, Version: "1.0"}).Build(); err == nil || !strings.Contains(err.Error(), "built without cgo") {
+	if _, _, err := (Deb{Program: without, Version: "1.0"}).Build(); err == nil || !strings.Contains(err.Error(), "static build") {
 		t.Errorf("error %v", err)
 	}
 	if _, _, err := (Deb{Program: []byte("MZ"), Version: "1.0"}).Build(); err == nil || !strings.Contains(err.Error(), "not built for Linux") {

@@ -16,12 +16,12 @@ func TestTheLabIsRefusedOnAProxmoxNode(t *testing.T) {
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	for _, group := range []string{"demo", "lab", "soak"} {
-		out, err := exec.CommandContext(t.Context(), "../.ci/deps", "build", group).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "../.ci/deps", "headers", group).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), "this is a Proxmox VE node") {
 			t.Errorf("group %s: %v: %s", group, err, out)
 		}
 	}
-	if out, err := exec.CommandContext(t.Context(), "../.ci/deps", "build").CombinedOutput(); err != nil {
-		t.Errorf("a node must be able to build Quorate: %v: %s", err, out)
+	if out, err := exec.CommandContext(t.Context(), "../.ci/deps", "headers").CombinedOutput(); err != nil {
+		t.Errorf("a node may have the headers: %v: %s", err, out)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/artifact"
 	"github.com/quorate/quorate/internal/manual"
 )
 
@@ -69,7 +70,7 @@ var debFiles embed.FS
 
 // A Deb has the inputs of the Debian package. All its other files are embedded in this Go package.
 type Deb struct {
-	Program   []byte // built with cgo
+	Program   []byte // for Linux, and not static
 	Copyright []byte // licences of the program and of its modules
 	Version   string // as --version prints it
 	Revision  string // as --version prints it; optional
@@ -217,19 +218,14 @@ func DebVersion(version string) string {
 	return v
 }
 
-// debArch returns Debian's name for the architecture of a program. It returns an error if the program was built without cgo, because it
-// then cannot read corosync and Ceph.
+// debArch returns Debian's name for the architecture of a program. It returns an error if the program cannot read corosync and Ceph.
 func debArch(program []byte) (string, error) {
 	file, err := elf.NewFile(bytes.NewReader(program))
 	if err != nil {
 		return "", fmt.Errorf("the program was not built for Linux: %w", err)
 	}
-	libraries, err := file.ImportedLibraries()
-	if err != nil {
-		return "", fmt.Errorf("read the libraries of the program: %w", err)
-	}
-	if !slices.ContainsFunc(libraries, func(l string) bool { return strings.HasPrefix(l, "libcmap") }) {
-		return "", errors.New("the program was built without cgo, so it cannot read corosync and Ceph: build it with CGO_ENABLED=1")
+	if !artifact.LoadsLibraries(program) {
+		return "", errors.New("the program is a static build, so it cannot read corosync and Ceph: build it without the tag static")
 	}
 	arch := map[elf.Machine]string{elf.EM_X86_64: "amd64", elf.EM_AARCH64: "arm64"}[file.Machine]
 	if arch == "" {

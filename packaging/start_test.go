@@ -5,13 +5,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // Both processes of the exporter keep what the start of the program loads and allocates.
 func TestTheStartOfTheProgramTakesLittleMemory(t *testing.T) {
-	testkit.Slow(t)
 	need(t, "ldd")
 	program := programs.Path(t, "quorate")
 	if strings.Contains(command(t, "ldd", program), "librados") {

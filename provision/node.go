@@ -65,10 +65,23 @@ func offlineMembers(m pve.Members, except string) []string {
 	return names
 }
 
-// prepareMonitoring sets the monitoring section of s.Spec for a job that adds or removes a node. declared is that section of the user's
+// prepareMonitoring calls chooseMonitoring, and checks that the exporter fits the nodes.
+func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
+	if err := s.chooseMonitoring(ctx, declared, c); err != nil || !s.Spec.Spec.Monitoring.Exporter.Install {
+		return err
+	}
+
+	why, err := s.exporterMisfit(ctx)
+	if why != "" {
+		return errors.New(why)
+	}
+	return err
+}
+
+// chooseMonitoring sets the monitoring section of s.Spec for a job that adds or removes a node. declared is that section of the user's
 // cluster file, and is used if it installs exporters. If it does not, but a node has an exporter, the settings of `quorate setup` are used.
 // If no node has an exporter either, the section stays empty.
-func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
+func (s *Session) chooseMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
 	s.Spec.Spec.Monitoring = spec.Monitoring{}
 	if declared.Exporter.Install {
 		return s.useDeclaredMonitoring(ctx, declared, c.Package)
@@ -82,17 +95,8 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 		return err
 	}
 
-	program, err := s.Program()
-	if err != nil {
-		return err
-	}
-	if !program.Cgo && c.Package == "" {
-		return errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: " +
-			"run the command on a node, or download the Debian package of quorate and add --package=FILE")
-	}
-
-	err = s.PrepareSetup(ctx, c.Package)
-	s.Options.Target = nil // PrepareSetup has limited the run to the steps of setup, but the job has other steps too
+	err = s.useSetupMonitoring(ctx, c.Package)
+	s.Options.Target = nil // the job has more steps than those of setup
 	return err
 }
 

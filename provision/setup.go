@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -61,7 +62,21 @@ func (s *Session) TokenFile() string {
 
 // PrepareSetup makes Apply do what `quorate setup` does: it installs the exporters. If the cluster has a pager, it also upgrades the
 // pagers, and adds more until there are three. deb is the Debian package to install, or "" for the running program. All nodes must answer.
+// If the program or the package does not fit the nodes, the error is an *engine.UsageError.
 func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
+	if err := s.useSetupMonitoring(ctx, deb); err != nil {
+		return err
+	}
+
+	why, err := s.exporterMisfit(ctx)
+	if why != "" {
+		return &engine.UsageError{Text: why}
+	}
+	return err
+}
+
+// useSetupMonitoring puts the monitoring of `quorate setup` into s.Spec, and limits the run to its steps.
+func (s *Session) useSetupMonitoring(ctx context.Context, deb string) error {
 	ceph, err := s.FindCeph(ctx)
 	if err != nil {
 		return err

@@ -2,7 +2,7 @@
 //
 //	quorate-deb PROGRAM COPYRIGHT VERSION DIRECTORY [REVISION]
 //
-// PROGRAM is a quorate that was built with cgo, and VERSION and REVISION are what its --version prints. COPYRIGHT is the file with the
+// PROGRAM is a quorate for Linux, and VERSION and REVISION are what its --version prints. COPYRIGHT is the file with the
 // licences. The package is written into DIRECTORY.
 package main
 

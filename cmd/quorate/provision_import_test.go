@@ -14,7 +14,7 @@ import (
 
 func TestPreflightFromTheCommandLine(t *testing.T) {
 	file, _ := labFile(t)
-	// What is copied to the nodes is this test, which may have been built without cgo.
+	// What is copied to the nodes is this test, which may not fit them.
 	code, out, errs := quorateProvision("preflight", "-f", file, "--ignore-preflight=ExporterProgram")
 	// The fake's clock does not run, and its pings are no real ones; what counts is that no check fails.
 	if code != 0 || !strings.Contains(out, " 0 errors") {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/ui/cli"
 )
 
@@ -19,7 +20,7 @@ func described() cli.Program {
 }
 
 func TestReferenceAndManPagesAreCurrent(t *testing.T) {
-	if !withCgo || runtime.GOOS != "linux" {
+	if !clib.Supported || runtime.GOOS != "linux" {
 		t.Skip("the pages describe the program of the package, whose exporter has other defaults")
 	}
 	const man = "../../packaging/man/"

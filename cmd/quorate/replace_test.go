@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
@@ -28,8 +29,8 @@ func TestWrongArgumentsOfReplacements(t *testing.T) {
 // TestADiskAndANodeAreReplacedFromTheCommandLine uses a file without monitoring, so the commands find that of `quorate setup`.
 func TestADiskAndANodeAreReplacedFromTheCommandLine(t *testing.T) {
 	lab.Soak(t)
-	if !withCgo {
-		t.Skip("setup refuses a program without cgo")
+	if !clib.Supported {
+		t.Skip("setup refuses a static build")
 	}
 	file, w := labFile(t)
 	w.Spec.Spec.Monitoring = spec.Monitoring{}

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/source/qemu"
@@ -28,7 +29,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}
 	for _, spec := range collector.Specs() {
 		help := fmt.Sprintf("Enable the collector %s (scope: %s). %s", spec.Name, spec.Scope, withoutLinks(spec.Help))
-		isInBuild := withCgo || !spec.Cgo
+		isInBuild := clib.Supported || !spec.Cgo
 		onByDefault := spec.On && isInBuild
 		setting := &exporter.Switch{}
 		p.Collectors[spec.Name] = setting
@@ -60,8 +61,8 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 
 		log.Writer = stderr
 		logger := promslog.New(log)
-		if !withCgo {
-			logger.Warn(noCgo)
+		if !clib.Supported {
+			logger.Warn(staticBuild)
 		}
 
 		err := p.Run(logger)

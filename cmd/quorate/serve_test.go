@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -126,8 +127,8 @@ func TestItStartsAnswersAndEndsWhileEveryFileHangs(t *testing.T) {
 }
 
 func TestItKeepsRunningWithoutACephKey(t *testing.T) {
-	if !withCgo {
-		t.Skip("the collector of Ceph needs cgo")
+	if !clib.Supported {
+		t.Skip("a static build has no collector of Ceph")
 	}
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/ceph.conf", []byte("[global]\nkeyfile = "+dir+"/none\n"), 0o600); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -31,9 +32,6 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 	deb := c.Flag("package", "Install this Debian package of quorate on the nodes. The default is the program that runs.").PlaceHolder("FILE").String()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		if !withCgo && *deb == "" && !*undo {
-			return exitSyntax, errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: download the Debian package of quorate, and add --package=FILE")
-		}
 		installsAllNodes := *f.nodes == "" && !*undo
 		if secureGiven && !installsAllNodes {
 			return exitSyntax, errors.New("--secure and --no-secure change all nodes: use them without --nodes and --undo")
@@ -64,6 +62,9 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			}
 
 			if err := s.PrepareSetup(ctx, *deb); err != nil {
+				if _, doesNotFit := errors.AsType[*engine.UsageError](err); doesNotFit {
+					return exitSyntax, err
+				}
 				return exitUnreachable, err
 			}
 			s.Prometheus = *prometheus

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
@@ -20,8 +21,8 @@ type pagedCluster struct {
 
 func newPagedCluster(t *testing.T) pagedCluster {
 	t.Helper()
-	if !withCgo {
-		t.Skip("setup refuses a program without cgo")
+	if !clib.Supported {
+		t.Skip("setup refuses a static build")
 	}
 	file, w := labFile(t)
 	w.Spec.Spec.Monitoring = spec.Monitoring{}

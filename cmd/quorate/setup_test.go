@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -16,8 +17,8 @@ import (
 
 func TestALivingClusterGetsItsExportersAndItsPager(t *testing.T) {
 	testkit.Slow(t)
-	if !withCgo {
-		t.Skip("setup refuses a program without cgo")
+	if !clib.Supported {
+		t.Skip("setup refuses a static build")
 	}
 	file, w := labFile(t)
 	w.Spec.Spec.Monitoring = spec.Monitoring{}
@@ -90,8 +91,8 @@ func TestALivingClusterGetsItsExportersAndItsPager(t *testing.T) {
 
 // TestSetupOfASingleNode: a program that the user has put on the node stays there.
 func TestSetupOfASingleNode(t *testing.T) {
-	if !withCgo {
-		t.Skip("setup refuses a program without cgo")
+	if !clib.Supported {
+		t.Skip("setup refuses a static build")
 	}
 	c, err := spec.Parse("single.yaml", []byte(singleNode))
 	if err != nil {

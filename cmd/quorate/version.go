@@ -7,6 +7,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/version"
+
+	"github.com/quorate/quorate/internal/source/clib"
 )
 
 // releaseVersion is the version of Quorate. The Makefile, the Debian package and the files of a release get it through .ci/version, which
@@ -37,11 +39,11 @@ func setDefaultVersion() {
 // versionText returns the output of --version.
 func versionText() string {
 	text := version.Print("quorate")
-	if !withCgo {
-		text += "\n" + noCgo
+	if !clib.Supported {
+		text += "\n" + staticBuild
 	}
 	return text
 }
 
-// noCgo describes a program without C libraries, such as those for macOS.
-const noCgo = "built without cgo: this program operates and provisions clusters, but its exporter cannot read corosync and Ceph"
+// staticBuild describes a program that cannot load C libraries, such as those for macOS.
+const staticBuild = "static build: this program cannot load the libraries of corosync and Ceph"

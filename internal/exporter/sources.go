@@ -156,7 +156,7 @@ func (f *Config) isClusterMachine(m machine) bool { return m.Node || Exists(f.Co
 // cephFlagErrors returns the kinds of Ceph errors that are caused by a wrong command-line flag. These end the exporter at its start. Other
 // errors, such as a refused key, can appear at any boot. They must not end the exporter, because it also monitors quorum and HA.
 func (f *Config) cephFlagErrors() []ceph.Kind {
-	kinds := []ceph.Kind{ceph.ErrNotBuilt} // in a build without cgo, the collector is only on if a flag says so
+	kinds := []ceph.Kind{ceph.ErrNotBuilt} // in a static build, the collector is only on if a flag says so
 	if f.Ceph.ConfGiven {
 		kinds = append(kinds, ceph.ErrConf)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -270,25 +271,17 @@ func exporterProgram(r *run) {
 		return
 	}
 
-	const at, fix = "spec.monitoring.exporter", "use a quorate that was built with `make build` on Debian 12, or write package: with a .deb from `make deb`"
 	p, err := r.Program()
-	built := p.OS + "/" + p.Arch
-	switch {
-	case err != nil:
+	if err != nil {
 		r.addUnknown("", "the quorate program that apply copies to the nodes", err)
 		return
-	case p.Machine() == "":
-		r.add(Error, at, fix, "apply copies this quorate to the nodes, but it was built for %s and does not run there", built)
-		return
-	case !p.Cgo:
-		r.add(Error, at, fix, "apply copies this quorate to the nodes, but it was built without cgo and can read neither corosync nor Ceph")
 	}
 
-	for _, n := range r.reachableNodes() {
-		if m, ok := fact(r, n.Name, "its CPU architecture", n.facts.Host.Machine); ok && m != p.Machine() {
-			r.addNode(n.Name, Error, fix, "has the CPU architecture %s, but this quorate was built for %s", m, built)
-		}
+	if why := op.ProgramMisfit(p, ""); why != "" {
+		r.add(Error, "spec.monitoring.exporter", op.PackageAdvice, "%s", why)
+		return
 	}
+	r.checkArchitectures(func(machine string) string { return op.ProgramMisfit(p, machine) })
 }
 
 func exporterPackage(r *run) {
@@ -296,11 +289,29 @@ func exporterPackage(r *run) {
 	if !e.Install || e.Package == "" {
 		return
 	}
-	const at, fix = "spec.monitoring.exporter.package", "create it with `make deb`, or remove package: to copy this quorate instead"
-	if b, err := r.Files.Read(e.Package); err != nil {
-		r.add(Error, at, fix, "the package of the exporter cannot be read: %v", err)
-	} else if !steps.IsDeb(b) {
-		r.add(Error, at, fix, "%s is not a Debian package", e.Package)
+
+	const at = "spec.monitoring.exporter.package"
+	deb, err := r.Files.Read(e.Package)
+	switch {
+	case err != nil:
+		r.add(Error, at, op.PackageAdvice, "the package of the exporter cannot be read: %v", err)
+	case !steps.IsDeb(deb):
+		r.add(Error, at, op.PackageAdvice, "%s is not a Debian package", e.Package)
+	default:
+		r.checkArchitectures(func(machine string) string { return op.PackageMisfit(deb, machine) })
+	}
+}
+
+// checkArchitectures adds an error for each node for whose CPU architecture misfit returns a reason.
+func (r *run) checkArchitectures(misfit func(machine string) string) {
+	for _, n := range r.reachableNodes() {
+		machine, isKnown := fact(r, n.Name, "its CPU architecture", n.facts.Host.Machine)
+		if !isKnown {
+			continue
+		}
+		if why := misfit(machine); why != "" {
+			r.addNode(n.Name, Error, op.PackageAdvice, "%s", why)
+		}
 	}
 }
 

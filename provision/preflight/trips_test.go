@@ -220,7 +220,7 @@ func factTrips() []trip {
 			c.Spec.Guests[0].CPU.Type = "host"
 			with(&f.Nodes[1].Hardware, func(h *nodes.Hardware) { h.CPUModel = "older EPYC" })
 		}},
-		{"ExporterProgram", "no cgo", Error, "neither corosync nor Ceph", func(_ *spec.Cluster, f *machines) {
+		{"ExporterProgram", "static", Error, "neither corosync nor Ceph", func(_ *spec.Cluster, f *machines) {
 			f.Program = program("linux", false, nil)
 		}},
 		{"ExporterProgram", "a laptop's", Error, "built for darwin/amd64", func(_ *spec.Cluster, f *machines) {

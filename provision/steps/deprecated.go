@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/quorate/quorate/internal/artifact"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -29,15 +30,13 @@ func ReadProgram(path string) (Program, error) {
 		return Program{}, fmt.Errorf("read the build information of %s: %w", path, err)
 	}
 
-	p := Program{Path: path, Data: data}
+	p := Program{Path: path, Data: data, Cgo: artifact.LoadsLibraries(data)}
 	for _, s := range info.Settings {
 		switch s.Key {
 		case "GOOS":
 			p.OS = s.Value
 		case "GOARCH":
 			p.Arch = s.Value
-		case "CGO_ENABLED":
-			p.Cgo = s.Value == "1"
 		}
 	}
 	return p, nil

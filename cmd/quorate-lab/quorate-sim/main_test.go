@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// fakeGo stands in for the build, for which another user would need an own cache. `make test-simulated` has compiled the test program without cgo.
+// fakeGo stands in for the build, for which another user would need an own cache.
 const fakeGo = `#!/bin/sh
 [ "$1" = build ] || exit 0
 case "$CGO_ENABLED $*" in "0 "*" -o bin/ ./cmd/quorate-lab/quorate-sim") ;; *) echo "unexpected build: $*"; exit 1 ;; esac

@@ -200,17 +200,18 @@ func (s Scrape) links() (items []Item) {
 // must be harmless to run.
 var repairs = map[string]map[string]string{
 	"corosync": {
-		"not_built": "install the Debian package of quorate (`make deb` builds it)",
-		"stopped":   "systemctl start corosync",
-		"access":    "systemctl restart quorate   # it must run as root",
-		"":          "journalctl -u corosync -n 50",
+		"not_built":  "install the Debian package of quorate (`make deb` builds it)",
+		"no_library": "apt install --reinstall libcmap4 libquorum5 libvotequorum8",
+		"stopped":    "systemctl start corosync",
+		"access":     "systemctl restart quorate   # it must run as root",
+		"":           "journalctl -u corosync -n 50",
 	},
 	"links": {
 		"silent": "allow UDP port 9921 or ICMP between the ring addresses of the nodes; corosync-cfgtool -n shows the links",
 	},
 	"ceph": {
 		"not_built":  "install the Debian package of quorate (`make deb` builds it)",
-		"no_library": "apt install --reinstall librados2 && systemctl restart quorate",
+		"no_library": "apt install --reinstall librados2",
 		"keyring":    "quorate setup",
 		"refused":    "quorate setup   # if the key is not the cause: ceph auth caps client.quorate mon 'allow r' mgr 'allow r'",
 		"no_mgr":     "systemctl start ceph-mgr.target   # on a node with a manager",

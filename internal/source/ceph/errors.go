@@ -14,7 +14,7 @@ type Kind string
 // The kinds of errors.
 const (
 	ErrNotConfigured Kind = "not_configured" // there is no ceph.conf, so this machine does not use Ceph
-	ErrNotBuilt      Kind = "not_built"      // the program was built without cgo
+	ErrNotBuilt      Kind = "not_built"      // this build of the program cannot load librados
 	ErrNoLibrary     Kind = "no_library"     // librados is missing or damaged
 	ErrConf          Kind = "conf"           // ceph.conf is unreadable or malformed
 	ErrKeyring       Kind = "keyring"        // no readable keyring has a key of the user

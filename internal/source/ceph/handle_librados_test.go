@@ -1,4 +1,4 @@
-//go:build cgo && !goceph
+//go:build linux && (amd64 || arm64) && !static && !goceph
 
 package ceph
 
@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/test/cheaders"
 )
 
 // An error of Run ends the exporter. The loader reads its path at the start of a process, so the test starts itself again.
@@ -47,4 +48,10 @@ func TestADamagedLibradosFailsOnlyTheSourcesOfCeph(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Errorf("Run returned %v", err)
 	}
+}
+
+func TestDeclarationsEqualTheHeaders(t *testing.T) {
+	h := cheaders.New("rados/librados.h")
+	h.Library(new(librados).library())
+	h.Check(t)
 }

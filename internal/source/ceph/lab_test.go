@@ -1,4 +1,4 @@
-//go:build cgo
+//go:build linux && (amd64 || arm64) && !static
 
 package ceph
 

@@ -5,5 +5,5 @@
 // protocol, and a link is one knet connection to another node.
 //
 // The C libraries of corosync have no time limits, and a call cannot be cancelled. So all calls run in a source.Flight, which owns the
-// only goroutines: if corosync hangs, one call hangs, and no further call is started. A build without cgo can only read corosync.conf.
+// only goroutines: if corosync hangs, one call hangs, and no further call is started.
 package corosync

@@ -19,13 +19,11 @@ var (
 	ErrNoSharedMemory = &Error{"shared_memory", "no access to the buffers in /dev/shm: the exporter needs the /dev/shm of the host"}
 	ErrAccess         = &Error{"access", "access denied: run the exporter as root, or set Group=root in its unit"}
 	ErrNotBuilt       = &Error{"not_built", "this program was built without corosync support: use the Debian package"}
+	ErrNoLibrary      = &Error{"no_library", "cannot load a library"}
 
 	errStarting = &Error{"busy", "the daemon is starting"}
 	errLibrary  = &Error{"library", "error in a corosync library"}
 )
-
-// csOK is the value of cs_error_t for success (corotypes.h).
-const csOK = 1
 
 // csErrors translates the error values of cs_error_t. All others become errLibrary. If corosync does not run, each call of the libraries
 // returns CS_ERR_LIBRARY.
@@ -33,11 +31,11 @@ var csErrors = map[int]struct {
 	name string
 	err  *Error
 }{
-	2:  {"CS_ERR_LIBRARY", ErrStopped},
-	6:  {"CS_ERR_TRY_AGAIN", errStarting},
-	9:  {"CS_ERR_BAD_HANDLE", ErrStopped},
-	11: {"CS_ERR_ACCESS", ErrAccess},
-	12: {"CS_ERR_NOT_EXIST", ErrNoSharedMemory}, // if it only means a missing key or node, the caller handles it first
+	csErrLibrary:   {"CS_ERR_LIBRARY", ErrStopped},
+	csErrTryAgain:  {"CS_ERR_TRY_AGAIN", errStarting},
+	csErrBadHandle: {"CS_ERR_BAD_HANDLE", ErrStopped},
+	csErrAccess:    {"CS_ERR_ACCESS", ErrAccess},
+	csErrNotExist:  {"CS_ERR_NOT_EXIST", ErrNoSharedMemory}, // if it only means a missing key or node, the caller handles it first
 }
 
 // csCheck converts the result of a call of a corosync library into an error, or nil for success.

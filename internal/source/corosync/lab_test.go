@@ -187,7 +187,7 @@ func (r *reader) until(what string, ok func(answer) bool) answer {
 func startLab(t *testing.T, o lab.Options) *lab.Lab {
 	t.Helper()
 	if d, err := openDaemon(); errors.Is(err, ErrNotBuilt) {
-		t.Skip("built without cgo")
+		t.Skip(err)
 	} else if err == nil {
 		d.close() // this machine runs corosync
 	}

@@ -1,11 +1,15 @@
 package acceptance
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/packaging"
 )
@@ -42,5 +46,29 @@ func TestLabSystemdRunsThePackage(t *testing.T) {
 	left := b.sh(t, `find / -xdev \( -path /proc -o -path /var/log -o -path /var/lib/dpkg -o -path /tmp -o -path /var/tmp \) -prune -o -iname '*quorate*' -print | sort | comm -13 /tmp/before -`)
 	if strings.TrimSpace(left) != "" {
 		t.Errorf("apt purge left:\n%s", left)
+	}
+}
+
+// The sandbox of the unit forbids, among other things, memory that is both writable and executable. The libraries must load in it.
+func TestLabSystemdSandboxReadsCorosyncAndCeph(t *testing.T) {
+	lab.Soak(t)
+	deb := runIn(t, "../../..", `cp "$(make --silent --no-print-directory deb ARCH=`+runtime.GOARCH+`)" "$0"`)
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
+	onNode := func(name string, args ...string) *exec.Cmd {
+		return l.Command(t.Context(), 1, append([]string{name}, args...)...)
+	}
+	b := bootMachine(t, "pve1", onNode, "--resolv-conf=off", "--timezone=off", "--bind=/etc/corosync", "--bind=/dev/shm",
+		"--bind-ro="+l.CephConf()+":/etc/ceph/ceph.conf", "--bind-ro="+l.CephKeyring()+":/etc/ceph/ceph.client.quorate.keyring")
+
+	b.do(t, nodes.WriteFile("/root/quorate.deb", "0644", deb))
+	t.Log(b.sh(t, `rm -f /usr/sbin/policy-rc.d; dpkg -i /root/quorate.deb; cat /etc/debian_version`))
+	for _, line := range []string{"corosync_total_votes 3", "corosync_ring_sequence [1-9].*", `ceph_osd_up{ceph_daemon="osd.0"} 1`} {
+		b.until(t, line, `curl -sf http://127.0.0.1:9921/metrics | grep -x '`+line+`'`)
+	}
+
+	threads := b.sh(t, `cd /proc/$(systemctl show --value -p MainPID quorate); grep -hE '^(Uid|CapEff|Seccomp):' task/*/status | sort -u | xargs`)
+	want := fmt.Sprintf("CapEff: 0000000000000000 Seccomp: 2 Uid: %[1]d %[1]d %[1]d %[1]d", secure.ExporterID)
+	if strings.TrimSpace(threads) != want {
+		t.Errorf("the threads of the web process have %q, want %q", threads, want)
 	}
 }

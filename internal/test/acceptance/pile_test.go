@@ -69,14 +69,20 @@ func TestLabNothingPilesUp(t *testing.T) {
 		}
 	}
 	after := x.footprint(t)
-	t.Logf("before %s", before)
-	t.Logf("after  %s: %d scrapes, %d outages, slowest scrape %.2f s", after, done, outages, slowest.Seconds())
+	t.Logf("%d scrapes, %d outages, slowest scrape %.2f s", done, outages, slowest.Seconds())
 	if done < scrapes {
 		t.Errorf("only %d scrapes", done)
 	}
 	if slowest > scrapeLimit {
 		t.Errorf("a scrape took %s", slowest)
 	}
+	checkNoGrowth(t, before, after)
+}
+
+func checkNoGrowth(t *testing.T, before, after footprint) {
+	t.Helper()
+	t.Logf("before %s", before)
+	t.Logf("after  %s", after)
 	for _, held := range []struct {
 		what          string
 		before, after float64
@@ -90,5 +96,57 @@ func TestLabNothingPilesUp(t *testing.T) {
 		if held.after > held.before+held.more {
 			t.Errorf("%s grew from %.1f to %.1f", held.what, held.before, held.after)
 		}
+	}
+}
+
+// TestLabTenThousandScrapes looks for crashes and leaks in the calls of C libraries. The garbage collector runs all the time, so that
+// it would soon free memory that a library still uses.
+func TestLabTenThousandScrapes(t *testing.T) {
+	lab.Soak(t)
+	const (
+		rounds          = 5
+		scrapesPerRound = 2000
+		sharedFor       = 100 * time.Millisecond // scrapes that are closer together share one result
+	)
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, Token: time.Second})
+	t.Setenv("GOGC", "10")
+	all := startExporters(t, l, l.ExporterArgs()...)
+
+	var healthy []string
+	for _, x := range all {
+		healthy = append(healthy, x.name()+`: quorate_source_up{source="ceph"} == 1`, x.name()+": corosync_total_votes == 3")
+	}
+	round := func(scrapes int) {
+		for _, fault := range [][]string{{"mons-down"}, {"corosync-kill", "1"}, {"corosync-kill", "2"}, {"corosync-stop", "3"}} {
+			if err := l.Inject(t.Context(), fault[0], fault[1:]...); err != nil {
+				t.Fatal(err)
+			}
+			scrapeAll(t, all)
+		}
+		if err := l.Heal(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		settle(t, all, claims(t, healthy), func(map[string]answer) {})
+
+		for done := 0; done < scrapes; done += len(all) {
+			if answers := scrapeAll(t, all); len(answers) != len(all) {
+				t.Fatalf("only %d exporters answer", len(answers))
+			}
+			time.Sleep(sharedFor)
+		}
+	}
+
+	round(scrapesPerRound / 4) // librados and the Go runtime fill their pools
+	var footprints []footprint
+	for _, x := range all {
+		footprints = append(footprints, x.footprint(t))
+	}
+	for range rounds {
+		round(scrapesPerRound)
+	}
+
+	for i, x := range all {
+		t.Logf("%s: %.0f garbage collections", x.name(), scrapeAll(t, all)[x.name()].series["go_gc_duration_seconds_count{}"])
+		checkNoGrowth(t, footprints[i], x.footprint(t))
 	}
 }

@@ -98,16 +98,17 @@ func runIn(t *testing.T, source, script string) []byte {
 // installProgram installs the first release as its README says.
 func installProgram(t *testing.T, source string, first booted) {
 	t.Helper()
-	first.do(t, nodes.WriteFile("/usr/local/bin/quorate", "0755", runIn(t, source, `go build -trimpath -ldflags '-s -w' -o "$0" ./cmd/quorate`)))
+	first.do(t, nodes.WriteFile("/usr/local/bin/quorate", "0755", runIn(t, source, `CGO_ENABLED=1 go build -trimpath -ldflags '-s -w' -o "$0" ./cmd/quorate`)))
 }
 
 // installPackage builds the package of a source tree, and installs it with apt. Without a version, it has that of the checkout.
 func installPackage(t *testing.T, source, version string, first booted) {
 	t.Helper()
+	settings := "export CGO_ENABLED=1 version=" + version // the releases up to 0.10.0 need cgo
 	if version == "" {
-		version = "$(.ci/version)"
+		settings = "export CGO_ENABLED=0 version=$(.ci/version)"
 	}
-	deb := runIn(t, source, `version=`+version+`
+	deb := runIn(t, source, settings+`
 go build -trimpath -ldflags "-s -w -X github.com/prometheus/common/version.Version=$version" -o "$0.bin/" ./cmd/quorate ./cmd/quorate-deb
 "$0.bin/quorate-deb" "$0.bin/quorate" LICENSE "$version" "$0.bin"
 mv "$0".bin/*.deb "$0"`)

@@ -65,7 +65,7 @@ func Start(t, owner *testing.T, bin string, flags ...string) (d *Demo, stop func
 	t.Helper()
 	d, dir := newDemo(owner, bin), lab.TestDir()
 	cmd := exec.Command(filepath.Join(bin, "quorate-lab"), append([]string{"--dir", dir, "demo", "--foreground", "--queue", "--port=0"}, flags...)...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	cmd.SysProcAttr = lab.SignalAtExit(syscall.SIGTERM)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	stdout, err := cmd.StdoutPipe()

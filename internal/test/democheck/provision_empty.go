@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/packaging"
 )
 
 // emptyEntries run in the demo with empty machines. The first one that runs builds the cluster.
@@ -17,6 +19,7 @@ func emptyEntries() []Entry {
 	return []Entry{
 		{Command: "provision apply", Variant: "on empty machines", Run: emptyTour, Flags: empty, Indirect: true},
 		{Command: "provision apply", Variant: "with a changed file", Run: applyChangedFiles, Flags: empty, Indirect: true},
+		{Command: "provision apply", Variant: "with monitoring", Run: addMonitoring, Flags: empty, Indirect: true},
 		{Command: "node add", Variant: "the spare machine", Run: addSpareMachine, Flags: empty, Indirect: true, Last: true},
 	}
 }
@@ -97,6 +100,39 @@ func applyChangedFiles(t *testing.T, d *Demo) {
 	const guest = "  guests: [{vmid: 100, name: web, node: pve1, memory: 1024, disks: [{bus: scsi0, storage: vm-pool, size: 8G}], ha: {state: started}}]\n"
 	applyWith("\nspec:\n", guest).Want(t, 0, "create vm:100", "ok ha-services")
 	d.typed(t, "rbd info vm-pool/vm-100-disk-0").Want(t, 0, "size 8 GiB")
+}
+
+// addMonitoring follows "Add monitoring" of chapter 9: first with the program itself, and then with a real package.
+func addMonitoring(t *testing.T, d *Demo) {
+	chapter := manual.Files()["docs/09-provision.md"]
+	lines := regexp.MustCompile("(?s)## Add monitoring.*?```yaml\n(.*?)```").FindSubmatch(chapter)
+	if lines == nil {
+		t.Fatal("chapter 9 has no example of monitoring")
+	}
+
+	file := builtClusterFile(t, d) + string(lines[1])
+	program, err := os.ReadFile(filepath.Join(d.Dir, "bin", "quorate"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, deb, err := packaging.Deb{Program: program, Version: "1.0.0"}.Build()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for name, data := range map[string]string{
+		"program.yaml": file,
+		"package.yaml": strings.Replace(file, "# package:", "package:", 1),
+		"quorate.deb":  string(deb),
+	} {
+		if err := os.WriteFile(filepath.Join(d.Lab.RootHome(), name), []byte(data), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	d.typed(t, "quorate provision apply --yes -f program.yaml").Want(t, 0, "copy this quorate")
+	d.typed(t, "quorate provision apply --yes -f package.yaml").Want(t, 0, "install quorate.deb")
+	d.typed(t, "quorate provision apply --yes -f package.yaml").Want(t, 0, "0 changes made")
 }
 
 func addSpareMachine(t *testing.T, d *Demo) {

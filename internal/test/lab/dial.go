@@ -6,11 +6,8 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"runtime"
 	"slices"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // Dial connects from a node. Names of nodes such as "pve2:9221" mean the address on link 0. Node 0 is the machine
@@ -86,31 +83,4 @@ func inNode[T any](l *Lab, node int, open func() (T, error)) (value T, err error
 		return value, fmt.Errorf("%s: %w", NodeName(node), err)
 	}
 	return value, nil
-}
-
-// inNamespace calls open in a network namespace.
-func inNamespace[T any](namespace *os.File, open func() (T, error)) (value T, err error) {
-	done := make(chan struct{})
-	go onOwnThread(func() {
-		defer close(done)
-		if err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err == nil {
-			value, err = open()
-		}
-	})
-	<-done
-	return value, err
-}
-
-// onOwnThread calls do on a thread that ends with this goroutine, because it is never unlocked.
-func onOwnThread(do func()) {
-	runtime.LockOSThread()
-	if unix.Gettid() != unix.Getpid() {
-		do()
-		return
-	}
-	// The main thread does not end, and its namespaces count as those of the process.
-	defer runtime.UnlockOSThread()
-	done := make(chan struct{})
-	go func() { defer close(done); onOwnThread(do) }()
-	<-done
 }

@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -30,7 +28,7 @@ func Setup() {
 			os.Exit(0)
 		}
 	case err == nil:
-		err = errors.Join(os.Setenv(program, exe), unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0))
+		err = errors.Join(os.Setenv(program, exe), endWithParent())
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/artifact"
 )
 
 // eachFile shows all files, and fails at the end if one is missing.
@@ -495,8 +497,12 @@ const debFormat = "!<arch>\ndebian-binary\nPackage: %s\nVersion: %s\n"
 // Deb stands for a Debian package. It has only a name and a version, which the nodes can read.
 func Deb(name, version string) []byte { return []byte(fmt.Sprintf(debFormat, name, version)) }
 
-// readDeb returns the name and the version of a file that Deb made. It refuses any other file with an exit status.
+// readDeb returns the name and the version of a real package, or of a file that Deb made. It refuses any other file with an exit status.
 func (n *node) readDeb(file string, status int) (name, version string) {
+	if control, err := artifact.ReadControl([]byte(n.needFile(file))); err == nil {
+		return control.Package, control.Version
+	}
+
 	_, err := fmt.Sscanf(n.needFile(file), debFormat, &name, &version)
 	refuseIf(err != nil, status, "E: Unsupported file %s: not a Debian package", file)
 	return name, version

@@ -101,20 +101,21 @@ func TestProductImportsNothingFromTest(t *testing.T) {
 	}
 }
 
-func TestCgoStandsInTwoPackagesBehindItsTag(t *testing.T) {
-	cgo := regexp.MustCompile(`"C"|github\.com/ceph/go-ceph/.*`)
-	allowed := regexp.MustCompile(`^internal/source/(corosync|ceph)$`)
+// A file with cgo would make the build depend on a compiler and on headers.
+func TestOnlyTheSourcesOfCorosyncAndCephCallC(t *testing.T) {
+	importers := map[string]*regexp.Regexp{
+		"C":                             regexp.MustCompile(`^$`),
+		"github.com/ceph/go-ceph/rados": regexp.MustCompile(`^internal/source/ceph/handle_goceph\.go$`),
+		"github.com/ebitengine/purego":  regexp.MustCompile(`^internal/source/clib/load\.go$`),
+	}
 	for _, f := range files(t) {
 		for _, i := range f.imports {
-			if !cgo.MatchString(strconv.Quote(i)) && !cgo.MatchString(i) {
-				continue
+			if allowed := importers[i]; allowed != nil && !allowed.MatchString(f.name) {
+				t.Errorf("%s imports %s", f.name, i)
 			}
-			if !allowed.MatchString(f.dir) {
-				t.Errorf("%s uses cgo", f.name)
-			}
-			if !bytes.Contains(f.text, []byte("//go:build cgo")) {
-				t.Errorf("%s imports %s without //go:build cgo", f.name, i)
-			}
+		}
+		if bytes.Contains(f.text, []byte("clib.Func(")) && !isIn(f.dir, "internal/source/ceph", "internal/source/corosync") {
+			t.Errorf("%s calls a C library", f.name)
 		}
 	}
 }

@@ -19,7 +19,7 @@ var layers = [][]string{
 	{"internal/cluster", "internal/ui", "dashboards"},
 	{"internal/pve", "internal/source", "internal/rulegen"},
 	{"alerts", "examples", "packaging", "internal/secure"},
-	{"internal/text", "internal/wait", "internal/parallel", "internal/manual", "docs"},
+	{"internal/text", "internal/wait", "internal/parallel", "internal/manual", "internal/artifact", "docs"},
 }
 
 // isIn reports whether dir is one of the folders, or below one.

@@ -105,7 +105,7 @@ func runOnHost(t testing.TB, dir, program string, args ...string) string {
 	cmd.WaitDelay = 10 * time.Second // its children can keep the output open
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("build the machine (needs root and `.ci/deps build vm`): %v\n%s", err, &stderr)
+		t.Fatalf("build the machine (needs root and `.ci/deps vm`): %v\n%s", err, &stderr)
 	}
 	return string(out)
 }

@@ -6,13 +6,12 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
-	"runtime/debug"
-	"slices"
 	"strings"
 	"sync"
 
 	"github.com/prometheus/common/version"
 
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -21,7 +20,7 @@ type Program struct {
 	Path     string
 	Host     string // name of the machine on which it runs
 	OS, Arch string // as in GOOS and GOARCH: linux, amd64
-	Cgo      bool   // built with cgo, so that it can use the libraries of corosync and Ceph
+	Cgo      bool   // it can load the libraries of corosync and Ceph
 	Data     []byte
 }
 
@@ -52,10 +51,8 @@ func RunningProgram() ProgramSource {
 		if err != nil {
 			return Program{}, fmt.Errorf("read the quorate that is copied to the nodes: %w", err)
 		}
-		info, ok := debug.ReadBuildInfo()
-		cgo := ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "CGO_ENABLED", Value: "1"})
 		host, _ := os.Hostname() // after an error, host is "", and this machine counts as none of the nodes
-		return Program{Path: path, Host: host, OS: runtime.GOOS, Arch: runtime.GOARCH, Cgo: cgo, Data: data}, nil
+		return Program{Path: path, Host: host, OS: runtime.GOOS, Arch: runtime.GOARCH, Cgo: clib.Supported, Data: data}, nil
 	})
 }
 

@@ -1,5 +1,5 @@
 // Package crush describes where the CRUSH rules of a Ceph cluster can put the copies of its data. It has only plain data and needs no
-// cgo. Package ceph fills it from the cluster, and package cluster uses it for forecasts.
+// librados. Package ceph fills it from the cluster, and package cluster uses it for forecasts.
 package crush
 
 import "strings"

@@ -1,5 +1,3 @@
-//go:build cgo
-
 package ceph
 
 import (
@@ -10,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/clib"
 )
 
 // radosConn is a connection of librados.
@@ -21,8 +20,11 @@ type radosConn struct {
 // dialRados connects to the monitors.
 func dialRados(a Access) (conn, error) {
 	h, err := newHandle(a.Cluster, "client."+a.User)
+	if errors.Is(err, clib.ErrNotBuilt) {
+		return nil, newError(ErrNotBuilt, nil, "this program was built without Ceph support: use the Debian package")
+	}
 	if errors.Is(err, errNoLibrary) {
-		return nil, newError(ErrNoLibrary, nil, "%v; install the package librados2, and restart the exporter", err)
+		return nil, newError(ErrNoLibrary, nil, "%v", err)
 	}
 	if err != nil {
 		return nil, newError(ErrNotConnected, err, "librados: create client.%s", a.User)
