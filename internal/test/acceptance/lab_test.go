@@ -36,8 +36,8 @@ func newLab(t testing.TB, o lab.Options) *lab.Lab {
 	return lab.New(t, o)
 }
 
-// inTurn runs one of the labs that overlap with the main job and the tour, which always run.
-func inTurn(t *testing.T) {
+// onItsTurn runs one of the labs that overlap with the main job and the tour, which always run.
+func onItsTurn(t *testing.T) {
 	t.Helper()
 	testkit.InTurn(t, 1,
 		"TestLabTheGoldenPath",

@@ -24,7 +24,7 @@ import (
 // TestLabTheGoldenPath runs `quorate drill golden-path` with real corosync, Ceph, QEMU, Prometheus and Alertmanager,
 // all patience ten times as short: a guest keeps its data though its node is lost, and somebody is told.
 func TestLabTheGoldenPath(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Token: time.Second, HAPace: 10})
 	p := startPagingOf(t, l, 10, rulesForARealCeph(t), l.Nodes())

@@ -76,7 +76,7 @@ func (p *people) hook(by string) http.Handler {
 // its pagers, with the program as people start it, and tells them. The soak test then loses a node, the quorum,
 // and all nodes but one, at the pace of an installation.
 func TestLabPagerTellsPeople(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	soak := soaking()
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: soak, PVE: true})

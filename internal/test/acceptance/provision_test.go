@@ -27,7 +27,7 @@ import (
 // Proxmox, whose cluster, monitors, managers, OSDs, pools, images, settings and clients of Ceph are those
 // of a real lab, and breaks an OSD at the end.
 func TestLabProvisionEndsWithARealQuorumAndARealHealthyCeph(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	for _, v := range testkit.Sample(t, []pvesim.Version{pvesim.V92, pvesim.V84}, 1) {
 		t.Run(string(v), func(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 )
 
 func TestLabsLiveSideBySide(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	first, second := startLab(t, Options{Nodes: 2}), startLab(t, Options{Nodes: 1})
 	ids := everything(t, first)
@@ -39,7 +39,7 @@ func TestLabsLiveSideBySide(t *testing.T) {
 }
 
 func TestLabDownLeavesNothingAfterKills(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	for name, kill := range map[string]func(t *testing.T, l *Lab){
 		"a node's holder": func(t *testing.T, l *Lab) {
@@ -101,7 +101,7 @@ func killDaemon(t *testing.T, l *Lab, node int, name string) {
 }
 
 func TestLabUpCleansUpWhenItIsInterrupted(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	o := labOptions(t, Options{})
 	ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
@@ -113,7 +113,7 @@ func TestLabUpCleansUpWhenItIsInterrupted(t *testing.T) {
 }
 
 func TestLabExporterRunsInItsNodeAndIsScrapedOutside(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	l := startLab(t, Options{Nodes: 2})
 	ctx := t.Context()
@@ -174,7 +174,7 @@ func startDaemonListening(t *testing.T, l *Lab, node int) string {
 }
 
 func TestLabPrometheusEndsWithTheLab(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	testkit.Program(t, prometheusPath, "prometheus")
 	l := startLab(t, Options{Nodes: 1})
@@ -195,7 +195,7 @@ func TestLabPrometheusEndsWithTheLab(t *testing.T) {
 }
 
 func TestLabDaemonThatIsNoProgramIsAnError(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	l := startLab(t, Options{Nodes: 1})
 	err := l.StartDaemon(t.Context(), Daemon{Node: 1, Name: "nothing", Argv: []string{"/no/such/program"}})

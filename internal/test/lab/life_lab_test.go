@@ -66,7 +66,7 @@ func (c child) gone(t *testing.T) {
 }
 
 func TestLabEndsWithWhoeverStartedIt(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	c := startChild(t)
 	if said := <-c.says; said != "up" {
@@ -83,7 +83,7 @@ func TestLabEndsWithWhoeverStartedIt(t *testing.T) {
 
 // The program that starts a lab may be killed at any moment of it.
 func TestLabEndsWithWhoeverWasStartingIt(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	for name, begun := range map[string]string{
 		"at the first file":   "lab.json",
@@ -107,7 +107,7 @@ func TestLabEndsWithWhoeverWasStartingIt(t *testing.T) {
 }
 
 func TestLabIsRemovedByTheNextStartWhenItsKeeperWasKilledToo(t *testing.T) {
-	inTurn(t)
+	onItsTurn(t)
 	t.Parallel()
 	c := startChild(t)
 	if said := <-c.says; said != "up" {

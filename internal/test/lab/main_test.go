@@ -127,8 +127,8 @@ func everything(t *testing.T, l *Lab) []identity {
 	return ids
 }
 
-// inTurn runs two of the tests of how a lab starts and ends. Each other lab uses that code too.
-func inTurn(t *testing.T) {
+// onItsTurn runs two of the tests of how a lab starts and ends. Each other lab uses that code too.
+func onItsTurn(t *testing.T) {
 	t.Helper()
 	testkit.InTurn(t, 2,
 		"TestLabsLiveSideBySide",
