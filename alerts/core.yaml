@@ -44,7 +44,7 @@ groups:
         expr: |
           group by (cluster, node) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1)
             unless max by (cluster, node) (quorate_node_failed) == 0
-          or group by (cluster, node) (quorate_node_info and on (cluster, instance) quorate_source_up{source="corosync"} == 0)
+          or group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
         for: 1m
         labels: {severity: critical, subject: quorum}
         annotations:

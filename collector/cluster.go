@@ -51,7 +51,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		r.Reader = c.Label("node")
 	}
-	if r.isDown("corosync") {
+	if r.isDown("corosync") && !f.cannotAsk("corosync") {
 		r.Down = append(r.Down, "corosync")
 	}
 	if r.isDown("pmxcfs") {
@@ -66,6 +66,11 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	r.readActiveStorages()
 	r.readCeph()
 	return r
+}
+
+// cannotAsk reports whether a source is down for a reason in the exporter, such as a missing library. Its daemon may work.
+func (f Facts) cannotAsk(source string) bool {
+	return f.By(sourceLoginFailed.Name, "source")[source] == 1
 }
 
 // A stateReader fills in a cluster.State from Facts.
@@ -87,6 +92,11 @@ func (r *stateReader) isDown(source string) bool {
 
 // readQuorum reads the quorum from the metrics of corosync. If corosync does not answer, it uses those of the API.
 func (r *stateReader) readQuorum() {
+	if r.cannotAsk("corosync") {
+		r.Unread[cluster.PartQuorum] = errors.New("the exporter cannot load a library of corosync; run `quorate check` on this node")
+		return
+	}
+
 	quorum, known := r.One(metricname.PVEClusterQuorum)
 	if !known || r.isDown("corosync") {
 		quorum, known = r.up["cluster/"+r.Name]
@@ -385,7 +395,7 @@ func (r *stateReader) readCeph() {
 	switch {
 	case known:
 		r.Ceph = &cluster.Ceph{Health: []string{"HEALTH_OK", "HEALTH_WARN", "HEALTH_ERR"}[min(int(health), 2)]}
-	case r.By(sourceLoginFailed.Name, "source")["ceph"] == 1:
+	case r.cannotAsk("ceph"):
 		r.Unread[cluster.PartCeph] = errors.New("the exporter cannot log in; run `quorate check` on this node")
 		return
 	case has && r.isDown("ceph"):

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -405,7 +406,7 @@ var (
 	sourceErrors = newCounter("quorate_source_request_errors_total",
 		"Failed requests to the source, by reason. Reason stuck: the request was not made, because an earlier one has not returned.", "source", "reason")
 	sourceLoginFailed = NewGauge("quorate_source_login_failed",
-		"1 if the source is down because the exporter has no working key, ceph.conf or librados, else 0. Only for the source ceph.", "source")
+		"1 if the source is down because the exporter has no working key, ceph.conf or librados, else 0. For the source ceph, and for corosync only while one of its libraries cannot be loaded.", "source")
 	nodeLossTolerated = NewGauge("quorate_node_loss_tolerated",
 		"1 if the cluster continues to work if the node fails now: it keeps quorum, data in Ceph stays available, and each HA guest starts on another node, unless its risk is accepted. Else 0. Only for online nodes. Absent if unknown.", "node")
 )
@@ -429,5 +430,8 @@ func (m *Metrics) addStatus(s source.Status) {
 	}
 	if s.Name == "ceph" {
 		m.Add(sourceLoginFailed, boolean(!s.Up && ceph.Kind(s.LastReason).IsLogin()), s.Name)
+	}
+	if s.Name == "corosync" && !s.Up && s.LastReason == corosync.ErrNoLibrary.Reason() {
+		m.Add(sourceLoginFailed, 1, s.Name)
 	}
 }

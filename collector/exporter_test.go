@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -277,6 +279,21 @@ func TestOnlyTheLastRequestShowsWhetherTheLoginFails(t *testing.T) {
 		stats.Record(step.err)
 		if got, there := e.scrape(t, Filter{})["quorate_source_login_failed{ceph}"]; !there || got != step.want {
 			t.Errorf("step %d, %v: got %v (%t)", i, step.err, got, there)
+		}
+	}
+}
+
+func TestAMissingLibraryIsNoOutageOfCorosync(t *testing.T) {
+	for err, isOutage := range map[error]bool{corosync.ErrNoLibrary: false, corosync.ErrStopped: true} {
+		stats := source.NewStats("corosync", nil)
+		stats.Record(err)
+		o := Options{Statuses: map[string][]func() source.Status{"corosync": {stats.Status}}}
+		e := newTestExporter(t, o, Sources{}, spec("corosync", Node, sends()))
+
+		s, _ := e.Scrape(t.Context(), Filter{}).State(time.Now())
+		namesLibrary := strings.Contains(fmt.Sprint(s.Unread), "cannot load a library")
+		if slices.Contains(s.Down, "corosync") != isOutage || namesLibrary == isOutage {
+			t.Errorf("%v: %v are down, and unread is %v", err, s.Down, s.Unread)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func (f Facts) corosyncStates() (all []faults.PartState) {
 	add := func(name string, up bool) {
 		all = append(all, faults.PartState{Part: faults.Part{Kind: faults.Service, Name: name}, Up: up})
 	}
-	if up, known := f.By(sourceUp.Name, "source")["corosync"]; known {
+	if up, known := f.By(sourceUp.Name, "source")["corosync"]; known && !f.cannotAsk("corosync") {
 		add("corosync", up == 1)
 	}
 	// Report the QDevice only while this node has quorum. Without quorum, a missing vote is no failure: the device may have given it to the

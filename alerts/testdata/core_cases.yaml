@@ -91,10 +91,20 @@ cases:
       - 12 corosync_member_up{node="pve3"} = 0
       - 12 quorate_node_failed{node="pve3"} = 0
       - 3 quorate_source_up{source="corosync"} = _x20 0+0x100
+      - 3 pve_cluster_quorum = _x20 0+0x100
+      - 3 corosync_quorate = _x100
     fires:
       NodeDown{node="pve3"}: 6m
       QuorateSourceDown{source="corosync"}: 10m
       NodeNotBack{node="pve3"}: 15m
+
+  - name: an exporter cannot load a library of corosync
+    series:
+      - 3 quorate_source_up{source="corosync"} = 0
+      - 3 pve_cluster_quorum = _x100
+      - 3 corosync_quorate = _x100
+    fires:
+      QuorateSourceDown{source="corosync"}: 5m
 
   - name: a node has corosync but no pve-cluster
     series:

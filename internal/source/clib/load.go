@@ -5,6 +5,7 @@ package clib
 import (
 	"fmt"
 	"runtime"
+	"syscall"
 
 	"github.com/ebitengine/purego"
 )
@@ -12,9 +13,18 @@ import (
 // Supported reports whether this build can load libraries.
 const Supported = true
 
+// minStackSize is the lowest limit of the stack with which a library is loaded. Each thread gets that size, and the initializers of
+// librados would overflow half of it.
+const minStackSize = 1 << 20
+
 // Load loads the library, unless the process has it already, and fills the variables of its functions. A library with all its functions
 // is never unloaded. A failure is not remembered, so the next call finds a library that was installed meanwhile.
 func (l Library) Load() error {
+	var stack syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_STACK, &stack); err == nil && stack.Cur < minStackSize {
+		return fmt.Errorf("the limit of the stack is too low for %s: raise it with `ulimit -s 8192`, or LimitSTACK=8M in the unit", l.File)
+	}
+
 	result := make(chan error)
 	go func() {
 		// The loader keeps its error text for each thread. The thread is not unlocked, so it ends with this goroutine. That frees the

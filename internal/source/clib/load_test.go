@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -44,5 +45,20 @@ func TestALibraryWorksAsSoonAsItIsInstalled(t *testing.T) {
 	}
 	if got := twice(-21); got != -42 {
 		t.Errorf("twice(-21) is %d", got)
+	}
+}
+
+func TestASmallStackIsAnErrorAndNoCrash(t *testing.T) {
+	var before syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_STACK, &before); err != nil {
+		t.Fatal(err)
+	}
+	if err := syscall.Setrlimit(syscall.RLIMIT_STACK, &syscall.Rlimit{Cur: 512 << 10, Max: before.Max}); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Setrlimit(syscall.RLIMIT_STACK, &before) }() // it had this limit before
+
+	if err := (Library{File: "libc.so.6"}).Load(); !strings.Contains(fmt.Sprint(err), "ulimit -s") {
+		t.Errorf("got %v", err)
 	}
 }
