@@ -53,7 +53,7 @@ test-all: needs-root ## run this before you push: `make test`, lint, the slow te
 
 release-check: needs-root ## run this before a release: all fixed seeds, an upgrade, and further labs, for at most 90 minutes
 	@.ci/deps headers lab soak
-	$(call STAGES,seeds release-upgrade release-core release-grafana release-labs)
+	$(call STAGES,seeds release-static release-upgrade release-core release-grafana release-labs)
 
 soak: ## run the tests that take hours: fuzzing, a real kernel, every fault of the lab, a killed apply
 	$(call STAGES,soak-fuzz soak-vm soak-tests soak-simulations soak-kill soak-repeat)

@@ -2,7 +2,7 @@
 
 RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long simulations other-labs race-packages \
                  race-scenarios seeds release-upgrade release-core release-grafana release-labs soak-tests soak-simulations \
-                 soak-kill soak-repeat test-simulated
+                 soak-kill soak-repeat test-simulated release-static
 TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race soak-fuzz soak-vm test-vm
 
 .PHONY: $(TEST_STAGES) needs-root python
@@ -162,6 +162,9 @@ SOAK         := QUORATE_SOAK=1 $(LAB)
 
 seeds: ## play all fixed seeds; run it after a change of rules, tracker, verdict or relay: make seeds [UPDATE=1]
 	$(SOAK) $(RUNSOME) -count=1 -timeout 30m -run '^TestFixedSeeds' ./internal/test/chaos $(if $(UPDATE),-update)
+
+release-static:
+	$(RUNSOME) -tags static -run '^Test(Help|Wrong|Check|It|AStaticBuild)' ./cmd/quorate ./internal/source/corosync
 
 release-upgrade:
 	$(SOAK) $(RUNSOME) -count=1 -timeout 20m -run '^TestLabSystemdUpgrade$$/^$(LAST_RELEASE)$$' ./internal/test/acceptance

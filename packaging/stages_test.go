@@ -65,12 +65,18 @@ func TestAStageFailsIfItSkipsAllItsTests(t *testing.T) {
 }
 
 func TestFurtherLabsRunUntilTheDeadline(t *testing.T) {
-	testkit.Program(t, "timeout", "coreutils")
+	testkit.Program(t, "setsid", "util-linux")
 	files := map[string]string{
 		"p/a_test.go": "func TestLabOfCI(t *T) {\n}\nfunc TestLabRare(t *T) {\n\tlab.Soak(t)\n}\nfunc TestLabLong(t *T) {\n\tlab.Soak(t)\n}\n",
 	}
 
-	inProbe(t, files, ".ci/further-labs 9999999999 Long echo", 0, `^-- TestLabRare\n-run \^TestLabRare\$ ./p\n$`)
+	inProbe(t, files, ".ci/further-labs 9999999999 Long echo", 0,
+		`^(-- TestLabRare\n-run \^TestLabRare\$ ./p\n|This stage leaves out TestLabLong.\n){2}$`)
 	inProbe(t, files, ".ci/further-labs 9999999999 Long false", 1)
-	inProbe(t, files, ".ci/further-labs 1 Long false", 0, `^No time was left for TestLabRare in ./p.\n$`)
+	inProbe(t, files, ".ci/further-labs 1 Long false", 0, `No time was left for TestLabRare in ./p.`)
+
+	// This lab ends with the exit code of timeout.
+	files["cut"] = "#!/bin/sh\necho \"{\\\"Action\\\":\\\"$1\\\"}\" >$GOTESTSUM_JSONFILE\nexit 124\n"
+	inProbe(t, files, ".ci/further-labs 9999999999 Long ./cut pass", 0, "cut off TestLabRare")
+	inProbe(t, files, ".ci/further-labs 9999999999 Long ./cut fail", 1, "cut off TestLabRare")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -34,9 +35,7 @@ func writeFile(t *testing.T, dir, name, text string) string {
 
 func promtool(t *testing.T, args ...string) {
 	t.Helper()
-	if _, err := exec.LookPath("promtool"); err != nil {
-		t.Skip("needs promtool: install the package prometheus")
-	}
+	testkit.Program(t, "promtool", "prometheus")
 	if out, err := exec.CommandContext(t.Context(), "promtool", args...).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

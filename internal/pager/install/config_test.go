@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func config(t *testing.T, notify string) Config {
@@ -29,6 +30,8 @@ func config(t *testing.T, notify string) Config {
 
 // Debian's own tools accept what is written.
 func TestDebiansToolsAcceptTheFiles(t *testing.T) {
+	testkit.Program(t, "promtool", "prometheus")
+	testkit.Program(t, "amtool", "prometheus-alertmanager")
 	for name, notify := range map[string]string{
 		"nobody":  "",
 		"one":     "ntfy://ntfy.sh/home",

@@ -323,7 +323,7 @@ func vmNodeDown(t *testing.T, l *Lab) {
 func TestLabVMDisksAreInCeph(t *testing.T) {
 	testkit.Need(t, VMRequirements())
 	if !qemuHasRBD() {
-		t.Skip("QEMU knows no RBD (apt install qemu-block-extra)")
+		testkit.Need(t, errors.New("QEMU knows no RBD (apt install qemu-block-extra)"))
 	}
 	t.Parallel()
 	l := startLab(t, Options{Nodes: 2, Ceph: true})

@@ -18,7 +18,7 @@ func Sample[T any](t testing.TB, all []T, n int) []T {
 }
 
 // InTurn skips a test unless it is among the n of its group that this commit runs. The group has the names of tests that overlap.
-// With QUORATE_SOAK, all run.
+// Only CI, which sets QUORATE_LAB=required, takes this sample.
 func InTurn(t testing.TB, n int, group ...string) {
 	t.Helper()
 	if !slices.Contains(group, t.Name()) {
@@ -26,8 +26,8 @@ func InTurn(t testing.TB, n int, group ...string) {
 	}
 
 	Slow(t)
-	if !slices.Contains(sample(t, group[0], group, n), t.Name()) {
-		t.Skip("not in the sample of this commit: set QUORATE_SOAK=1")
+	if areDaemonsRequired() && !slices.Contains(sample(t, group[0], group, n), t.Name()) {
+		t.Skip("not in the sample of this commit: run it with QUORATE_SLOW=1, or run `make soak`")
 	}
 }
 

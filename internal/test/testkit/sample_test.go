@@ -30,7 +30,7 @@ func TestSampleDependsOnlyOnCommitSeedAndTest(t *testing.T) {
 
 func TestEachSeedRunsOneTestOfAGroupAndEachTestHasItsTurn(t *testing.T) {
 	clearTestSettings(t)
-	t.Setenv("QUORATE_SLOW", "1")
+	t.Setenv("QUORATE_LAB", "required")
 	Slow(t) // for -short
 
 	group := []string{"TestA", "TestB", "TestC"}
