@@ -167,10 +167,15 @@ func TestFileFromClusterFindsTheAddressOfANodeThatIsOff(t *testing.T) {
 	conf := func(ring string) string {
 		return "nodelist {\n  node {\n    nodeid: 1\n    name: pve1\n    ring0_addr: 10.77.0.11\n  }\n  node {\n    nodeid: 3\n    name: pve3\n    " + ring + "\n  }\n}\n"
 	}
+	localhost, err := net.DefaultResolver.LookupHost(t.Context(), "localhost") // 127.0.0.1 or ::1 can be first
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	for _, tt := range []struct{ name, conf, want string }{
 		{"address on link 0", conf("ring0_addr: 10.77.0.13"), "10.77.0.13"},
 		{"IPv6 address on another link", conf("ring1_addr: 2001:db8::13"), "2001:db8::13"},
-		{"host name that can be resolved", conf("ring0_addr: localhost"), "127.0.0.1"},
+		{"host name that can be resolved", conf("ring0_addr: localhost"), localhost[0]},
 		{"host name that cannot be resolved", conf("ring0_addr: pve3.invalid"), "pve3"},
 		{"corosync.conf without the node", conf("name: pve4"), "pve3"},
 		{"no corosync.conf", "", "pve3"},
