@@ -11,7 +11,7 @@ var (
 	taskMigrations = newCounter(metricname.PVEVMMigrateTotal,
 		"Finished migrations of guests from this node to others since the exporter started, including failed ones.", "node")
 	taskMigrationsFailed = newCounter("pve_vm_migrate_failed_total",
-		"Failed migrations of guests from this node to others since the exporter started.", "node")
+		"Failed or cancelled migrations of guests from this node to others since the exporter started.", "node")
 	taskMigrationDuration = newHistogram("pve_vm_migrate_duration_seconds",
 		"Duration of the tasks of successful migrations.")
 	taskMigrationDowntime = newHistogram("pve_vm_migrate_downtime_seconds",
@@ -39,7 +39,7 @@ var (
 	guestBackupInterval = NewGauge("quorate_guest_backup_interval_seconds",
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
 	guestNotMoved = NewGauge("quorate_guest_migration_failed_timestamp_seconds",
-		"End of the last failed migration of the guest from this node. Present for 10 minutes.", "node", "id")
+		"End of the last failed migration of the guest from this node. A cancelled one does not count. Present for 10 minutes.", "node", "id")
 	guestNotMovedTo = NewGauge("quorate_guest_migration_failed_target_info",
 		"1, with the target node of the last failed migration of the guest, if its task log names one. Present for 10 minutes.", "node", "id", "target")
 	migrationFailedAt = NewGauge("quorate_migration_failed_timestamp_seconds",

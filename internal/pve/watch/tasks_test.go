@@ -358,3 +358,40 @@ func TestEachChangeOfALongTaskListComesThrough(t *testing.T) {
 		}
 	}
 }
+
+func TestACancelledMigrationHasNotFailed(t *testing.T) {
+	for recording, want := range map[string]int{"09-destination-refuses": 1, "15-local-disk-refused": 1, "12-qmpcancel-active": 0, "14-stoptask-active": 0} {
+		log, err := os.ReadFile(filepath.Join(testkit.Recordings(t, "proxmox/migrations"), recording, "task.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		id := upid(1, 10, "qmigrate", "100")
+		files := fstest.MapFS{"var/log/pve/tasks/index": {Data: []byte(indexLine(id, 40, "migration problems"))}}
+		start := strings.Split(id, ":")[4]
+		files["var/log/pve/tasks/"+start[len(start)-1:]+"/"+id] = &fstest.MapFile{Data: log}
+		w := newTaskWatch(files, 0)
+		w.now = func() time.Time { return taskEpoch.Add(time.Minute) }
+
+		c, err := w.Tasks(t.Context())
+		if err != nil || len(c.NotMoved) != want || len(c.FailedMigrations) != want {
+			t.Errorf("%s: %v and %v have failed, want %d (%v)", recording, c.NotMoved, c.FailedMigrations, want, err)
+		}
+	}
+}
+
+func TestOnlyAStopBeforeAnyErrorCancelsAMigration(t *testing.T) {
+	const stop = "ERROR: online migrate failure - interrupted by signal\n"
+	for log, want := range map[string]bool{
+		"ERROR: received interrupt - delayed\n" + stop:                                              true,
+		"query migrate failed: VM 100 qmp command 'query-migrate' failed - interrupted by signal\n": true,
+		"ERROR: online migrate failure - aborting\n" + stop:                                         false,
+		stop + "ERROR: resuming VM failed: got timeout\n":                                           false,
+		"ERROR: writing to tunnel failed: interrupted by signal\n":                                  false,
+		"": false,
+	} {
+		if got := wasCancelled(log); got != want {
+			t.Errorf("%q: got %t", log, got)
+		}
+	}
+}

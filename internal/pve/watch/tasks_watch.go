@@ -223,9 +223,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		c.Migrations++
 		if !t.OK() {
 			c.MigrationsFail++
-			c.NotMoved[guestOfTask(t).Label()] = t.End
-			c.NotMovedTo[guestOfTask(t).Label()] = w.migrationTarget(t)
-			c.FailedMigrations[fmt.Sprintf("%s@%d", guestOfTask(t).Label(), t.Start.Unix())] = t.End
+			w.addFailedMigration(c, t)
 			return
 		}
 
@@ -246,14 +244,20 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 	}
 }
 
-// migrationTarget returns the target node in the log of a migration, or "". A migration that was refused has none.
-func (w *TaskWatch) migrationTarget(t NodeTask) string {
+// addFailedMigration notes a migration that has ended with an error, unless a user has stopped it.
+func (w *TaskWatch) addFailedMigration(c *TaskCounts, t NodeTask) {
 	log, err := w.files.Log(t)
 	if err != nil {
 		w.log.Warn("cannot read the target of a migration", "task", t.UPID, "err", err)
 	}
-	target, _ := ParseTaskTarget(log)
-	return target
+	if wasCancelled(log) {
+		return
+	}
+
+	guest := guestOfTask(t).Label()
+	c.NotMoved[guest] = t.End
+	c.NotMovedTo[guest], _ = ParseTaskTarget(log) // a migration that was refused has none
+	c.FailedMigrations[fmt.Sprintf("%s@%d", guest, t.Start.Unix())] = t.End
 }
 
 func (c *TaskCounts) add(kind string, ok bool) {
