@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
@@ -47,6 +49,21 @@ func (r *ring) candidates() (names []string) {
 		}
 	}
 	return names
+}
+
+// standsIn reports whether this node exports the cluster-wide metrics for a partition without quorum that has none of the first n nodes,
+// which may all be off. It is the first node of that partition. An isolated node does not, for the reason in candidates.
+func (r *ring) standsIn(n int) bool {
+	var partition []string
+	for i, member := range r.nodes {
+		if member.Up && i < n {
+			return false
+		}
+		if member.Up {
+			partition = append(partition, member.Name)
+		}
+	}
+	return !r.quorate && len(partition) > 1 && partition[0] == r.self
 }
 
 // monitorHosts returns the nodes with a Ceph monitor in quorum, ordered by rank. They are preferred for Ceph's metrics, because other nodes
@@ -97,10 +114,10 @@ func (s *Scrape) readRing(ctx context.Context) *ring {
 	return newRing(snapshot)
 }
 
-// mayOmitCopies reports whether any node may omit the cluster-wide metrics. That needs a known membership with more than n nodes. It also
+// mayOmitCopies reports whether this node may omit the cluster-wide metrics. That needs a known membership with more than n nodes. It also
 // needs ScopeAll, because the other scopes already decide which nodes export these metrics.
 func (s *Scrape) mayOmitCopies(r *ring, n int) bool {
-	return r != nil && r.self != "" && len(r.nodes) > n && s.exporter.opts.Clusters == ScopeAll
+	return r != nil && r.self != "" && len(r.nodes) > n && s.exporter.opts.Clusters == ScopeAll && !r.standsIn(n)
 }
 
 // omitsPVE reports whether omitCopies will remove the metrics of the collector pve. It is called before the metrics are gathered, so that
@@ -157,6 +174,10 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 				facts.omit(f, func(s Series) bool {
 					isOwnQuorum := strings.HasPrefix(s.Label("id"), "cluster/")
 					return !isOwnQuorum && !ownGuests[s.Label("id")]
+				})
+			case pveGuestInfo: // without the tag, GuestDown would fire
+				facts.omit(f, func(s Series) bool {
+					return !ownGuests[s.Label("id")] || !cluster.HasNoAlertTag(pve.Guest{Tags: s.Label("tags")})
 				})
 			default:
 				facts.omitAll(f)

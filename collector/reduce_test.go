@@ -25,6 +25,8 @@ type sixNodes struct {
 	noCorosync bool
 	monitors   []int
 	haState    string
+	partition  []int    // the nodes that reach each other without quorum
+	tags       pve.Text // of each guest
 }
 
 func (c *sixNodes) ClusterStatus(context.Context) (pve.Members, error) {
@@ -33,7 +35,7 @@ func (c *sixNodes) ClusterStatus(context.Context) (pve.Members, error) {
 
 func (c *sixNodes) Resources(context.Context) (all []pve.Resource, _ error) {
 	for n := 1; n <= 6; n++ {
-		all = append(all, pve.Resource{ID: fmt.Sprint("qemu/10", n), Type: "qemu", Node: fmt.Sprint("pve", n), Status: "running", Mem: pve.Int{V: 1, Known: true}})
+		all = append(all, pve.Resource{ID: fmt.Sprint("qemu/10", n), Type: "qemu", Node: fmt.Sprint("pve", n), Status: "running", Tags: c.tags, Mem: pve.Int{V: 1, Known: true}})
 	}
 	return append(all, pve.Resource{ID: "node/pve1", Type: "node", Node: "pve1", Status: "online", Mem: pve.Int{V: 1, Known: true}}), nil
 }
@@ -44,7 +46,9 @@ func (c *sixNodes) corosync(context.Context) (corosync.Snapshot, error) {
 	}
 	s := corosync.Snapshot{Quorate: !c.noQuorum, SelfID: uint32(c.self)}
 	for n := 6; n >= 1; n-- {
-		s.Members = append(s.Members, corosync.Member{ID: uint32(n), Name: fmt.Sprint("pve", n), Up: n == c.self || !c.noQuorum && !slices.Contains(c.lost, n)})
+		isInQuorum := !c.noQuorum && !slices.Contains(c.lost, n)
+		isUp := n == c.self || isInQuorum || slices.Contains(c.partition, n)
+		s.Members = append(s.Members, corosync.Member{ID: uint32(n), Name: fmt.Sprint("pve", n), Up: isUp})
 	}
 	return s, nil
 }
@@ -95,6 +99,7 @@ func TestThreeNodesExportTheCopies(t *testing.T) {
 		"others replace those that fail":   {sixNodes{monitors: []int{1, 2, 3}, lost: []int{1, 4}}, []int{2, 3, 5}, []int{2, 3, 5}},
 		"the first nodes can lack Ceph":    {sixNodes{monitors: []int{6, 5, 4, 3, 2}}, []int{1, 2, 3}, []int{4, 5, 6}},
 		"monitors outside of the cluster":  {sixNodes{monitors: []int{7, 8, 9}}, []int{1, 2, 3}, []int{1, 2, 3}},
+		"the first three fail":             {sixNodes{lost: []int{1, 2, 3}, partition: []int{4, 5, 6}, noQuorum: true}, []int{4}, []int{4}},
 		"each node is alone on its switch": {sixNodes{monitors: []int{1, 2, 3}, noQuorum: true}, []int{1, 2, 3}, []int{1, 2, 3}},
 	} {
 		var guests, withCeph []int
@@ -140,6 +145,13 @@ func TestANodeWithoutCorosyncOmitsCopiesOnlyIfItKnowsTheOthers(t *testing.T) {
 	c.noCorosync = true
 	if f := scrape(Filter{}, Reduction{Copies: 3}); f["pve_guest_info"] != nil || f.By("pve_up", "id")["qemu/105"] != 1 {
 		t.Errorf("after corosync has stopped: %v", f.By("pve_up", "id"))
+	}
+}
+
+func TestAnIsolatedNodeKeepsTheTagNoAlertOfItsGuests(t *testing.T) {
+	c := &sixNodes{self: 5, noQuorum: true, tags: "lab;no-alert"}
+	if got := c.exporter(t)(Filter{}, Reduction{Copies: 3}).By("pve_guest_info", "id"); len(got) != 1 || got["qemu/105"] != 1 {
+		t.Errorf("got %v", got)
 	}
 }
 
