@@ -13,6 +13,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -23,6 +25,7 @@ const (
 // coreCases is the content of testdata/core_cases.yaml, which describes its format.
 type coreCases struct {
 	Healthy []string
+	Foreign []string
 	Cases   []coreCase
 }
 
@@ -32,6 +35,7 @@ type coreCase struct {
 	Gone   []int
 	Fires  map[string]model.Duration
 	Lasts  model.Duration
+	Alone  bool
 }
 
 // A coreTest is a test for promtool that compares the list of all firing alerts.
@@ -69,50 +73,118 @@ func readCoreCases(t *testing.T) (all coreCases) {
 	return all
 }
 
-// Each case runs twice: without the label cluster, and beside a healthy cluster with the same job and the same names.
-func TestCorePassesItsCases(t *testing.T) {
-	promtool := need(t, "promtool", "prometheus")
-	groups, err := Load(Core())
-	if err != nil {
+// A coreJob is how Prometheus scrapes one cluster.
+type coreJob struct {
+	Name        string `yaml:"job_name"`
+	HonorLabels bool   `yaml:"honor_labels"`
+
+	cluster    string
+	hostLabels []string // target labels with the name of the node
+}
+
+func jobOfTheREADME(t *testing.T) coreJob {
+	t.Helper()
+	var config struct {
+		Jobs []coreJob `yaml:"scrape_configs"`
+	}
+	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../README.md")), &config); err != nil {
 		t.Fatal(err)
 	}
+	return config.Jobs[0]
+}
 
+// stored returns the labels under which Prometheus stores a series of a node.
+func (j coreJob) stored(own labels.Labels, node string) labels.Labels {
+	all := labels.NewBuilder(own).Set("job", j.Name).Set("instance", node+":9921").Set("cluster", j.cluster)
+	for _, name := range j.hostLabels {
+		if !j.HonorLabels || !own.Has(name) {
+			all.Set("exported_"+name, own.Get(name)).Set(name, node)
+		}
+	}
+	return all.Labels()
+}
+
+// Each case runs twice. The first run has the job of the README with usual target labels, and no label cluster. The second has a plain
+// job of another name, beside a healthy cluster with the same names.
+func TestCorePassesItsCases(t *testing.T) {
 	all := readCoreCases(t)
 	for _, c := range all.Cases {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			alone := c.test(t, all.Healthy, "")
+			usual := jobOfTheREADME(t)
+			usual.hostLabels = []string{"node", "hostname"}
+			tests := []coreTest{c.test(t, all, usual)}
 
-			c.Fires = maps.Clone(c.Fires)
-			delete(c.Fires, "QuorateNoTargets") // the other cluster has targets
-			beside := c.test(t, all.Healthy, "a")
-			beside.Input = append(beside.Input, coreCase{}.input(t, all.Healthy, "b")...)
+			if !c.Alone {
+				c.Fires = maps.Clone(c.Fires)
+				delete(c.Fires, "QuorateNoTargets") // the other cluster has targets
+				beside := c.test(t, all, coreJob{Name: "any", cluster: "a"})
+				beside.Input = append(beside.Input, coreCase{}.input(t, all, coreJob{Name: "any", cluster: "b"})...)
+				tests = append(tests, beside)
+			}
 
-			for _, test := range []coreTest{alone, beside} {
-				var node yaml.Node
-				if err := node.Encode(test); err != nil {
-					t.Fatal(err)
-				}
-				runPromtool(t, promtool, writeTest(t, groups, model.Duration(coreStep), node))
+			for _, test := range tests {
+				test.run(t)
 			}
 		})
 	}
 }
 
+func (c coreTest) run(t *testing.T) {
+	t.Helper()
+	groups, err := Load(Core())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var node yaml.Node
+	if err := node.Encode(c); err != nil {
+		t.Fatal(err)
+	}
+	runPromtool(t, need(t, "promtool", "prometheus"), writeTest(t, groups, model.Duration(coreStep), node))
+}
+
+func TestCoreIsSilentIfTheLabelsOfItsTargetsChange(t *testing.T) {
+	test := coreCase{}.test(t, readCoreCases(t), coreJob{Name: "quorate", cluster: "a"})
+	for _, metric := range []string{"up", "pve_cluster_quorum"} {
+		for _, before := range []string{`{job="pve", instance="192.0.2.1:9921"}`, `{job="pve", instance="pve1:9921", cluster="old"}`} {
+			test.Input = append(test.Input, inputSeries{metric + before, "1 stale"})
+		}
+	}
+	test.run(t)
+}
+
+func TestCoreReportsAClusterThatVanishesBesideAnotherOne(t *testing.T) {
+	c := coreCase{Fires: map[string]model.Duration{"ClusterUnreachable": model.Duration(135 * time.Second)}}
+	test := c.test(t, coreCases{}, coreJob{cluster: "dark"})
+	test.Input = append(coreCase{}.input(t, readCoreCases(t), coreJob{Name: "quorate", cluster: "good"}),
+		inputSeries{`pve_cluster_quorum{job="quorate", instance="dark1", cluster="dark"}`, "1 stale"},
+		inputSeries{`up{job="ping", instance="dark1"}`, "1x100"})
+	test.run(t)
+}
+
+func TestCoreNamesNoWrongHostIfATargetLabelReplacesIt(t *testing.T) {
+	c := coreCase{
+		Series: []string{`123 ceph_osd_up{ceph_daemon="osd.2"} = 0`, `123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1`},
+		Fires:  map[string]model.Duration{`CephOSDDown{ceph_daemon="osd.2"}`: model.Duration(15 * time.Minute)},
+	}
+	c.test(t, readCoreCases(t), coreJob{Name: "pve", hostLabels: []string{"hostname"}}).run(t)
+}
+
 // test checks which alerts have ever fired: at the time of each alert, just before it, and at the end.
-func (c coreCase) test(t *testing.T, healthy []string, cluster string) coreTest {
+func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
 	times := []model.Duration{model.Duration(coreSamples * coreStep)}
 	for _, at := range c.Fires {
 		times = append(times, at, max(at-model.Duration(coreStep), 0))
 	}
 
-	test := coreTest{Name: "cluster=" + cluster, Interval: coreStep.String(), Input: c.input(t, healthy, cluster)}
+	test := coreTest{Name: "job " + job.Name, Interval: coreStep.String(), Input: c.input(t, common, job)}
 	for _, now := range times {
 		check := coreCheck{Expr: `group without (alertstate, severity, subject) (last_over_time(ALERTS{alertstate="firing"}[1h]))`, At: now}
 		for alert, at := range c.Fires {
 			if at <= now {
 				name, own := parseCoreSeries(t, alert)
-				check.Want = append(check.Want, coreSample{own.Set("alertname", name).Set("cluster", cluster).Labels().String(), 1})
+				check.Want = append(check.Want, coreSample{own.Set("alertname", name).Set("cluster", job.cluster).Labels().String(), 1})
 			}
 		}
 		test.Checks = append(test.Checks, check)
@@ -125,11 +197,11 @@ func (c coreCase) test(t *testing.T, healthy []string, cluster string) coreTest 
 	return test
 }
 
-// input returns the series of one cluster, and a target of another job that is down.
-func (c coreCase) input(t *testing.T, healthy []string, cluster string) (all []inputSeries) {
+// input returns the series of one cluster, those of another exporter, and a target of another job that is down.
+func (c coreCase) input(t *testing.T, common coreCases, job coreJob) (all []inputSeries) {
 	known := metricLabels(t)
 	values := map[string]string{}
-	for _, line := range slices.Concat(healthy, c.Series) {
+	for _, line := range slices.Concat(common.Healthy, c.Series) {
 		nodes, rest, _ := strings.Cut(line, " ")
 		series, value, _ := strings.Cut(rest, " = ")
 		name, own := parseCoreSeries(t, series)
@@ -141,15 +213,21 @@ func (c coreCase) input(t *testing.T, healthy []string, cluster string) (all []i
 
 		for _, digit := range nodes {
 			node := int(digit - '0')
-			own.Set("job", "any").Set("instance", fmt.Sprintf("pve%d:9921", node)).Set("cluster", cluster)
-			values[name+own.Labels().String()] = coreValues(name, value, slices.Contains(c.Gone, node))
+			values[name+job.stored(own.Labels(), fmt.Sprint("pve", node)).String()] = coreValues(name, value, slices.Contains(c.Gone, node))
 		}
+	}
+
+	for _, line := range common.Foreign {
+		series, value, _ := strings.Cut(line, " = ")
+		name, own := parseCoreSeries(t, series)
+		stored := coreJob{Name: "foreign", cluster: job.cluster}.stored(own.Labels(), "other")
+		values[name+stored.String()] = coreValues(name, value, false)
 	}
 
 	for series, v := range values {
 		all = append(all, inputSeries{series, v})
 	}
-	printer := labels.FromStrings("job", "other", "instance", "printer", "cluster", cluster).WithoutEmpty()
+	printer := labels.FromStrings("job", "other", "instance", "printer", "cluster", job.cluster).WithoutEmpty()
 	return append(all, inputSeries{"up" + printer.String(), coreValues("up", "0", false)})
 }
 

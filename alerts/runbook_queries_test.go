@@ -61,7 +61,7 @@ func TestRunbookQueriesHaveAResultWhenTheirAlertFires(t *testing.T) {
 			continue
 		}
 
-		test := coreTest{Name: c.Name, Interval: coreStep.String(), Input: c.input(t, all.Healthy, "a")}
+		test := coreTest{Name: c.Name, Interval: coreStep.String(), Input: c.input(t, all, coreJob{Name: "any", cluster: "a"})}
 		for alert, at := range c.Fires {
 			name, _ := parseCoreSeries(t, alert)
 			test.Checks = append(test.Checks, coreCheck{Expr: "group(" + runbookQuery(t, name) + ")", At: at, Want: []coreSample{{"{}", 1}}})

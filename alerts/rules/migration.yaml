@@ -158,11 +158,18 @@ groups:
           summary: vm:{{ $labels.vmid }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") (print "qemu/" $labels.vmid) | query }} ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # An average, because such a migration looks good for some seconds now and then.
+      # While QEMU slows a VM down, single passes over its memory shrink by chance. So the share of the time counts.
+      # The metric begins after the first pass, and the offset gives QEMU time from then on.
       - alert: MigrationNotConverging
         expr: |-
-          max by (cluster, vmid) (avg_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[90s])) < 0.5
-            and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}) == 1
-        for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
+          max by (cluster, vmid) (
+            avg_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[4m]) < 0.6
+            and min_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[1m]) == 0
+            and last_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[1m] offset 150s)
+            and qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}
+          )
+          and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}) == 1
+        for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         labels:
           severity: warning
           subject: migration

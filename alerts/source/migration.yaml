@@ -175,10 +175,17 @@ groups:
 
       # An average, because such a migration looks good for some seconds now and then.
       - alert: MigrationNotConverging
+        # While QEMU slows a VM down, single passes over its memory shrink by chance. So the share of the time counts.
+        # The metric begins after the first pass, and the offset gives QEMU time from then on.
         expr: |
-          max by (cluster, vmid) (avg_over_time(qemu_migration_converging[90s])) < 0.5
-            and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
-        for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
+          max by (cluster, vmid) (
+            avg_over_time(qemu_migration_converging[4m]) < 0.6
+            and min_over_time(qemu_migration_converging[1m]) == 0
+            and last_over_time(qemu_migration_converging[1m] offset 150s)
+            and qemu_migration_converging
+          )
+          and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
+        for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         severity: warning
         ends_by_itself: a migration without a source is over
         short: The migration makes no progress

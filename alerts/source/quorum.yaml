@@ -641,12 +641,16 @@ groups:
         # If no target answers, ClusterUnreachable fires.
         expr: |
           max by (cluster, node) (
-            (up{job="proxmox"} == 0 and on (cluster, instance) quorate:standalone)
+            (
+              up{job="proxmox"} == 0 and on (cluster, instance) quorate:standalone
+              $unless_for_is_changed(and max_over_time(up{job="proxmox"}[8m]) == 0 and last_over_time(up{job="proxmox"}[1h] offset 8m) == 0)
+            )
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
           unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1)))
         # No other node can tell whether it was shut down. A big server needs up to 10 minutes for a reboot.
-        for: 10m
+        # The expression has 8 of them, because a restart of Prometheus can begin this wait again.
+        for: 2m
         severity: critical
         no_problem: 'without the node there is no state: the page does not load, and status fails'
         ends_by_itself: up is there as long as the target is

@@ -5,6 +5,7 @@
 # gone:   the nodes whose exporters answer only the first scrape.
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
 # lasts:  a time at which each alert that has begun must still fire.
+# alone:  the case does not run beside a second cluster with the same addresses.
 healthy:
   - 123 up = 1
   - 123 pve_cluster_quorum = 1
@@ -13,11 +14,13 @@ healthy:
   - 123 corosync_total_votes = 3
   - 123 corosync_configured_votes = 3
   - 123 corosync_member_up{node="pve1"} = 1
+  - 123 corosync_member_up{node="pve2"} = 1
   - 123 corosync_member_up{node="pve3"} = 1
   - 12 corosync_link_connected{peer="pve3", link="0"} = 1
   - 12 corosync_link_connected{peer="pve3", link="1"} = 1
   - 3 quorate_node_info{node="pve3"} = 1
-  - 3 quorate_source_up{source="corosync"} = 1
+  - 123 quorate_source_up{source="corosync"} = 1
+  - 123 pve_cluster_info{id="cluster/lab"} = 1
   - 3 quorate_node_pmxcfs_down{node="pve3"} = 0
   - 123 quorate_source_up{source="ceph"} = 1
   - 123 ceph_mon_quorum_status{ceph_daemon="mon.pve3"} = 1
@@ -28,6 +31,22 @@ healthy:
   - 123 ceph_pg_degraded{pool_id="1"} = 0
   - 123 ceph_pg_undersized{pool_id="1"} = 0
   - 123 quorate_ha_condition_seconds{condition="manager"} = 0
+
+# In each case, another job has these series of another cluster.
+foreign:
+  - ceph_mon_quorum_status{ceph_daemon="mon.a"} = 0
+  - ceph_osd_up{ceph_daemon="osd.2"} = 0
+  - ceph_osd_metadata{ceph_daemon="osd.2", hostname="worker1"} = 1
+  - ceph_pg_stale{pool_id="1"} = 4
+  - ceph_pg_undersized{pool_id="1"} = 4
+  - ceph_health_detail{name="OSD_FULL", severity="HEALTH_ERR"} = 1
+  - ceph_health_detail{name="SLOW_OPS", severity="HEALTH_WARN"} = 1
+  - pve_cluster_info{id="cluster/other"} = 1
+  - pve_guest_info{id="qemu/100", tags="no-alert"} = 1
+  - pve_storage_info{id="storage/pve1/other", node="pve1", storage="other", content="images"} = 1
+  - pve_storage_info{id="storage/pve1/thick", node="pve1", storage="thick", content="images"} = 1
+  - pve_disk_usage_bytes{id="storage/pve1/other"} = 100
+  - pve_disk_size_bytes{id="storage/pve1/other"} = 100
 
 cases:
   - name: no node has quorum
@@ -199,7 +218,7 @@ cases:
       VMStoppedByError{vmid="100", status="io-error"}: 30s
       VMStoppedByError{vmid="101"}: 10m30s
       VMPausedAfterMigration{vmid="102"}: 45s
-      MigrationNotConverging{vmid="103"}: 5m
+      MigrationNotConverging{vmid="103"}: 3m
 
   - name: no exporter answers
     gone: [1, 2, 3]
@@ -235,11 +254,11 @@ cases:
       - 1 qemu_migration_source_paused_timestamp_seconds{vmid="103"} = 1+0x40 stale
       - 2 qemu_paused_after_migration_seconds{vmid="103"} = 0+15x100
       - 2 qemu_vm_halted{vmid="103", status="paused"} = 1
-      # One migration is long, and one ends after almost 5 minutes without progress.
+      # One migration is long, and one makes progress only after 100 s.
       - 1 qemu_migration_active{vmid="104"} = 1
       - 1 qemu_migration_converging{vmid="104"} = 1
-      - 1 qemu_migration_active{vmid="105"} = 1+0x18 stale
-      - 1 qemu_migration_converging{vmid="105"} = 0+0x18 stale
+      - 1 qemu_migration_active{vmid="105"} = 1
+      - 1 qemu_migration_converging{vmid="105"} = 0x6 1x12 0 1 1 1 0 1 1 1 0 0 1x70
 
   - name: the reset of all nodes does not end a loss of quorum before the next alert fires
     series:
@@ -269,3 +288,106 @@ cases:
       GuestStorageLost: 3m
       CephPGsDegraded: 20m
     lasts: 22m45s
+
+  - name: an OSD of a known host is down, and a module of the manager has failed
+    series:
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 0
+      - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+      - 123 ceph_health_detail{name="MGR_MODULE_ERROR", severity="HEALTH_ERR"} = 1
+    fires:
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3"}: 15m
+      CephHealthWarning{name="MGR_MODULE_ERROR"}: 15m
+
+  - name: the reset of the last node does not end the alert about the monitors
+    series:
+      - 123 quorate_source_up{source="ceph"} = 0x7 stale _x2 0x7 1x90
+    fires:
+      CephMonitorsUnreachable: 1m
+    lasts: 2m30s
+
+  - name: one node was reset, one has rebooted, and one has no journal
+    series:
+      - 1 quorate_boot_timestamp_seconds{node="pve1", reason="ha_watchdog", journal="read"} = -3600x3 50x100
+      - 2 quorate_boot_timestamp_seconds{node="pve2", reason="orderly", journal="read"} = 0
+      - 3 quorate_boot_timestamp_seconds{node="pve3", reason="unknown", journal="missing"} = 0
+    fires:
+      NodeRebootedUnexpectedly{node="pve1", reason="ha_watchdog"}: 1m
+
+  - name: a migration that was recorded with QEMU 10, and whose end Proxmox VE forced at 5m20s
+    series:
+      - 3 qemu_migration_active{vmid="202"} = 1x21 stale
+      - 3 qemu_migration_converging{vmid="202"} = _x3 0 0 0 0 1 0 0 1 1 1 0 0 1 0 0 0 1 1 0 stale
+      - 3 qemu_migration_longest_pause_seconds{vmid="202"} = _x23 21.2x40 stale
+    fires:
+      MigrationNotConverging{vmid="202"}: 3m45s
+      MigrationLongPause{vmid="202"}: 6m15s
+
+  - name: migrations and a backup fail, one pause is normal, and one VM was paused before
+    series:
+      - 1 quorate_guest_migration_failed_timestamp_seconds{node="pve1", id="qemu/100"} = 1
+      - 1 quorate_guest_migration_failed_target_info{node="pve1", id="qemu/100", target="pve2"} = 1
+      - 1 quorate_guest_migration_failed_timestamp_seconds{node="pve1", id="lxc/101"} = 1
+      - 1 qemu_migration_longest_pause_seconds{vmid="102"} = 1.2
+      - 2 qemu_migration_longest_pause_seconds{vmid="103"} = 20
+      - 1 qemu_migration_source_paused_timestamp_seconds{vmid="103"} = 1
+      - 1 quorate_node_backup_failed{node="pve1"} = 0
+      - 2 quorate_node_backup_failed{node="pve2"} = 1
+    fires:
+      HAMigrationFailed{node="pve1", id="qemu/100", target="pve2"}: 0s
+      HAMigrationFailed{node="pve1", id="lxc/101"}: 0s
+      BackupFailed{node="pve2"}: 0s
+
+  - name: a local and a shared storage fill up, and thick LVM is fully assigned
+    series:
+      - 12 pve_storage_info{id="storage/pve3/thin", node="pve3", storage="thin", plugintype="lvmthin", content="images,rootdir"} = 1
+      - 12 pve_storage_shared{id="storage/pve3/thin"} = 0
+      - 12 pve_disk_usage_bytes{id="storage/pve3/thin"} = 90x3 91x55 98x3 99x50
+      - 12 pve_disk_size_bytes{id="storage/pve3/thin"} = 100
+      - 12 pve_storage_info{id="storage/pve1/nas", node="pve1", storage="nas", plugintype="nfs", content="backup"} = 1
+      - 12 pve_storage_shared{id="storage/pve1/nas"} = 1
+      - 12 pve_disk_usage_bytes{id="storage/pve1/nas"} = 99
+      - 12 pve_disk_size_bytes{id="storage/pve1/nas"} = 100
+      - 12 pve_storage_info{id="storage/pve2/nas", node="pve2", storage="nas", plugintype="nfs", content="backup"} = 1
+      - 12 pve_storage_shared{id="storage/pve2/nas"} = 1
+      - 12 pve_disk_usage_bytes{id="storage/pve2/nas"} = 99
+      - 12 pve_disk_size_bytes{id="storage/pve2/nas"} = 100
+      - 12 pve_storage_info{id="storage/pve1/thick", node="pve1", storage="thick", plugintype="lvm", content="images"} = 1
+      - 12 pve_storage_shared{id="storage/pve1/thick"} = 0
+      - 12 pve_disk_usage_bytes{id="storage/pve1/thick"} = 100
+      - 12 pve_disk_size_bytes{id="storage/pve1/thick"} = 100
+    fires:
+      StorageNearFull{storage="nas"}: 15m
+      StorageNearFull{node="pve3", storage="thin"}: 16m
+      StorageFull{node="pve3", storage="thin"}: 21m
+
+  - name: a standalone node is among the targets, while a node of the cluster is not
+    series:
+      - 3 pve_cluster_quorum = _x100
+      - 4 pve_cluster_quorum = 1
+      - 4 up = 1
+    fires:
+      QuorateClustersMixed: 5m
+
+  - name: a target belongs to a cluster of another name
+    series:
+      - 3 pve_cluster_info{id="cluster/second"} = 1
+    fires:
+      QuorateClustersMixed: 5m
+
+  - name: a second cluster has the same name
+    series:
+      - 45 up = 1
+      - 45 pve_cluster_quorum = 0
+      - 45 quorate_source_up{source="corosync"} = 1
+      - 45 pve_cluster_info{id="cluster/lab"} = 1
+    fires:
+      QuorateClustersMixed: 5m
+
+  - name: agents on the nodes have pushed the metrics, and all fail
+    alone: true
+    series:
+      - 123 up = 1x21 stale # their last values count for 5 minutes
+      - 123 pve_cluster_quorum = 1x21 stale
+    fires:
+      ClusterUnreachable: 7m30s
+      QuorateNoTargets: 15m30s

@@ -166,7 +166,7 @@ tests:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 15m, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
 
-  - name: a migration that does not converge for five minutes, whatever a pass of it looks like
+  - name: a migration that does not converge for three minutes, whatever a pass of it looks like
     interval: 15s
     input_series:
       - {series: 'qemu_migration_converging{cluster="east",job="proxmox",instance="pve1:9221",vmid="100"}', values: '1x3 0x7 1 0x7 1 0x7 1 0x9 stale'}
@@ -174,7 +174,7 @@ tests:
       - {series: 'qemu_migration_converging{cluster="east",job="proxmox",instance="pve1:9221",vmid="101"}', values: '0x10 stale'}
       - {series: 'qemu_migration_active{cluster="east",job="proxmox",instance="pve1:9221",vmid="101"}', values: '1x10 stale'}
     alert_rule_test:
-      - {eval_time: 6m, alertname: MigrationNotConverging, exp_alerts: []}
+      - {eval_time: 2m45s, alertname: MigrationNotConverging, exp_alerts: []}
       # Only in the text: no nodes are named.
       - eval_time: 6m45s
         alertname: MigrationNotConverging
@@ -186,15 +186,22 @@ tests:
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
       - {eval_time: 10m15s, alertname: MigrationNotConverging, exp_alerts: []}
 
-  - name: a migration that is slow to converge, but does
+  - name: a large migration that makes progress after 100 s, with some passes that do not shrink
     interval: 15s
     input_series:
-      - {series: 'qemu_migration_converging{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0x12 1x60'}
+      - {series: 'qemu_migration_converging{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0x6 1x12 0 1 1 1 0 1 1 1 0 0 1x50'}
       - {series: 'qemu_migration_active{job="proxmox",instance="pve1:9221",vmid="100"}', values: '1x80'}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: MigrationNotConverging, exp_alerts: []}
-      - {eval_time: 5m15s, alertname: MigrationNotConverging, exp_alerts: []}
-      - {eval_time: 10m, alertname: MigrationNotConverging, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="MigrationNotConverging",alertstate="firing"}[10m])', eval_time: 10m, exp_samples: []}
+
+  - name: a migration that was recorded with QEMU 10, and whose end Proxmox VE forced at 5m20s
+    interval: 15s
+    input_series:
+      - {series: 'qemu_migration_converging{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x3 0 0 0 0 1 0 0 1 1 1 0 0 1 0 0 0 1 1 0 stale'}
+      - {series: 'qemu_migration_active{job="proxmox",instance="pve1:9221",vmid="100"}', values: '1x21 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="MigrationNotConverging",alertstate="firing"})', eval_time: 3m45s, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="MigrationNotConverging",alertstate="firing"})', eval_time: 5m15s, exp_samples: [{labels: '{}', value: 1}]}
 
   - name: a guest that stood still for too long
     interval: 15s

@@ -12,8 +12,11 @@ import (
 //go:embed default.tmpl
 var defaultTemplate string
 
+// FirstStep is the text in a description by which the default templates recognise an alert of Quorate.
+const FirstStep = "First step: "
+
 // isOurs is the template condition for an alert of Quorate.
-const isOurs = `and .Labels.subject (match "First step: " .Annotations.description)`
+const isOurs = `and .Labels.subject (match "` + FirstStep + `" .Annotations.description)`
 
 // defaultTitleSize is the room in bytes for Alertmanager's own title, which most services show above the text.
 const defaultTitleSize = 100

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -33,6 +34,7 @@ receivers:
     discord_configs: [{webhook_url: MOCK/discord}]
     telegram_configs: [{bot_token: k, chat_id: 1, api_url: MOCK/telegram}]
     slack_configs: [{api_url: MOCK/slack}]
+    webex_configs: [{room_id: r, http_config: {authorization: {credentials: k}}, api_url: MOCK/webex}]
 `
 	a := newAlertmanager(t)
 	a.start(t, string(must(ammerge.Merge([]byte(own), ammerge.Choice{}, ".")).Text))
@@ -132,9 +134,9 @@ func (o *outage) fire(t *testing.T, r alerts.Rule, subject map[string]string) al
 }
 
 // bundleRules returns the alerts of `quorate bundle write`, by name. NodeDown is the rule for a node with guests.
-func bundleRules() map[string]alerts.Rule {
+func bundleRules(set bundle.RuleSet) map[string]alerts.Rule {
 	files := fstest.MapFS{}
-	for name, text := range must(bundle.Render(bundle.Settings{Clusters: []bundle.Cluster{{Name: "lab", Nodes: []string{"pve1"}}}})).Rules {
+	for name, text := range must(bundle.Render(bundle.Settings{Rules: set, Clusters: []bundle.Cluster{{Name: "lab", Nodes: []string{"pve1"}}}})).Rules {
 		files[name] = &fstest.MapFile{Data: text}
 	}
 
@@ -142,7 +144,7 @@ func bundleRules() map[string]alerts.Rule {
 	for _, g := range must(alerts.Load(files)) {
 		for _, r := range g.Rules {
 			isWithGuests := r.Labels["guests"] == "off" && r.Labels["quorum"] == ""
-			if r.Alert != "NodeDown" || isWithGuests {
+			if r.Alert != "NodeDown" || isWithGuests || set == bundle.CoreRules {
 				rules[r.Alert] = r
 			}
 		}
@@ -178,7 +180,7 @@ func incidents(nodes, guests int) []incident {
 
 func TestAMessageFitsItsServiceAtEachSizeOfTheCluster(t *testing.T) {
 	testkit.Slow(t)
-	rules := bundleRules()
+	rules := bundleRules(bundle.FullRules)
 
 	for nodes, guests := range map[int]int{3: 30, 20: 500} {
 		o := newOutage(nodes, guests)
@@ -197,6 +199,33 @@ func TestAMessageFitsItsServiceAtEachSizeOfTheCluster(t *testing.T) {
 					a.wantShort(t, parts, "slack.attachments.title", "slack.attachments.text")
 				}
 			})
+		}
+	}
+}
+
+func TestFiveCrashedGuestsOfTheCoreAreOneShortMessage(t *testing.T) {
+	rule := bundleRules(bundle.CoreRules)["GuestDown"]
+	parts := []string{"CRITICAL Guest vm:10", "(and 4 more)", "First step: Start it", "/runbooks/GuestDown"}
+	var group []alert
+	for vmid := 100; vmid < 105; vmid++ {
+		group = append(group, new(outage).fire(t, rule, map[string]string{"id": fmt.Sprint("qemu/", vmid), "name": "app"}))
+		parts = append(parts, fmt.Sprintf("vm:%d (app) does not run", vmid))
+	}
+
+	for _, a := range []*alertmanager{startWithDefaults(t), startAlertmanager(t)} {
+		a.post(t, group...)
+		a.wantShort(t, parts, "telegram.text")
+		a.wantShort(t, parts, "discord.embeds.title", "discord.embeds.description")
+		a.wantShort(t, parts, "slack.attachments.title", "slack.attachments.text")
+		a.wantShort(t, parts, "webex.markdown")
+	}
+}
+
+func TestTheTemplatesRecogniseEachAlertOfTheCore(t *testing.T) {
+	for name, rule := range bundleRules(bundle.CoreRules) {
+		a := new(outage).fire(t, rule, nil)
+		if a.Labels["subject"] == "" || !strings.Contains(a.Annotations["description"], amtemplate.FirstStep) {
+			t.Errorf("%s needs the label subject, and %q in its description", name, amtemplate.FirstStep)
 		}
 	}
 }
