@@ -25,6 +25,7 @@ type deliveryCheck struct {
 	lacksExternalLabels bool             // the external labels of Prometheus could not be read
 	isCore              bool             // Prometheus has only the core alerts
 	testAlert           bool
+	testDescription     string
 	show                func(line string)
 }
 
@@ -47,6 +48,7 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 	}
 	d.lacksExternalLabels = err != nil
 	if s.hasRulesAndTargets() {
+		d.testDescription = s.testDescription()
 		d.samples = s.sampleAlerts(d.alerts, external)
 		d.loaded = s.loadedAlerts(external)
 	}
@@ -120,7 +122,7 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 	}
 	items := slices.Concat([]check.Item{answers, config.checkRoutes(d.samples)}, config.checkDelays(d.loaded), []check.Item{inhibitions}, receivers)
 	if d.testAlert {
-		items = append(items, config.sendTestAlerts(ctx, p, d.samples, d.show)...)
+		items = append(items, config.sendTestAlerts(ctx, p, d)...)
 	} else {
 		items = append(items, config.checkTemplates(d.samples)...)
 	}

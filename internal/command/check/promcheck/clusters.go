@@ -96,7 +96,7 @@ func (s snapshot) checkClusters() []check.Item {
 	return items
 }
 
-// checkLabels checks that each real cluster has exactly one value of the label "cluster", and that no target has a label "node".
+// checkLabels checks that each real cluster has exactly one value of the label "cluster", and that other labels of the targets do no harm.
 func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) {
 	const (
 		name   = "labels"
@@ -131,14 +131,38 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 		items = append(items, failed(name, "the label cluster differs from that in the job "+s.names.NodeJob+" on "+list(differing), repair))
 	}
 
-	if with := s.targetNames(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
-		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with),
-			"remove the label node from the targets and from relabel_configs"))
-	}
+	items = append(items, s.checkTargetLabels(name)...)
 	if needsNoLabel {
 		return orGood(items, name, "one cluster, which needs no label")
 	}
 	return orGood(items, name, "cluster: "+list(labels))
+}
+
+// checkTargetLabels reports labels of targets that replace those of the exporter. honor_labels prevents that. But the full set takes
+// no label node even then, because that label would also be on series that are about no node.
+func (s snapshot) checkTargetLabels(name string) (items []check.Item) {
+	const honor = "set `honor_labels: true` as in the job at the head of core.yaml, or "
+	repair := "remove this label from the targets and from relabel_configs"
+	if s.hasCopiedCore() {
+		repair = honor + repair
+	}
+
+	hasWrongNode := func(t target) bool {
+		if s.core == nil {
+			return t.Labels["node"] != ""
+		}
+		return slices.Contains(t.replaced, "node")
+	}
+	if with := s.targetNames(hasWrongNode); with != nil {
+		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with), repair))
+	}
+
+	for _, label := range []string{"hostname", "name", "id"} {
+		if with := s.targetNames(func(t target) bool { return slices.Contains(t.replaced, label) }); with != nil {
+			items = append(items, warning(name, "a target label "+label+" replaces the exporter's, so alerts and dashboards are wrong: "+list(with), repair))
+		}
+	}
+	return items
 }
 
 // checkNodes checks that each member of the cluster has exactly one target. name is the name of the items.

@@ -161,16 +161,3 @@ func (s snapshot) checkLoneTargets() []check.Item {
 	}
 	return []check.Item{failed("job name", "QuorateDown cannot fire for a node that is alone in its job: "+list(lone), "put all nodes of a cluster into one job")}
 }
-
-// sharedNamesWithCopy returns the warning about metrics that another exporter has too, for a copy of the core. found names them.
-func (s snapshot) sharedNamesWithCopy(found string, metrics []string) check.Item {
-	for _, r := range s.rules {
-		for _, token := range promQLToken.FindAllString(r.Query, -1) {
-			if slices.Contains(metrics, token) {
-				return warning(doubledItem, found+", and core alerts such as "+r.Name+" can read both",
-					"select Quorate's job in these rules, or install the core with `quorate bundle write DIR --rules core`")
-			}
-		}
-	}
-	return warning(doubledItem, found+"; no core alert reads them", "select a job in your own queries")
-}

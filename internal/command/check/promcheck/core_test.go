@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -56,6 +57,27 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 		"failed job name: no metrics of Quorate from .* in job one",
 		"unknown nodes: no data from pve3")
 
+	run("the job of the README with the label node, beside an exporter whose rule it breaks", func(s *site) {
+		_, job, _ := strings.Cut(testkit.CoreConfig(s, "../../../../README.md"), "scrape_configs:")
+		job, _, _ = strings.Cut(strings.ReplaceAll(job, "\n  ", "\n"), "- targets:")
+		s.moreJobs = job + "- {labels: {node: x}, targets: ['" + strings.Join(s.jobs[0].Static[0].Targets, "', '") + "']}\n"
+
+		other := s.serve(false, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `pve_cluster_info{id="cluster/home"} 1`) })
+		s.jobs = []bundle.Job{jobWithoutLabels("pve", other)}
+		s.rules["mine.yaml"] = []byte(`groups: [{name: mine, interval: 1000d, rules: [
+  {alert: Joins, expr: 'pve_cluster_info * on (id) pve_cluster_info'},
+  {alert: Unrelated, expr: 'scrape_duration_seconds * on () scrape_duration_seconds'}]}]`)
+	},
+		"warning doubled series: .*pve_cluster_info.*--rules core",
+		"failed your rules: Joins in .*mine.yaml fails: .*duplicate series.* => .*--rules core",
+		"warning your rules: Unrelated in .* fails")
+
+	run("a plain job whose labels replace those of the exporter", func(s *site) {
+		s.jobs[0].Static[0].Labels = map[string]string{"node": "x", "id": "y"}
+	},
+		"failed labels: a target label node .* => set `honor_labels: true`",
+		"warning labels: a target label id replaces")
+
 	run("a bundle with other names, one changed alert, and old inhibitions", func(s *site) {
 		s.render(bundle.Settings{Rules: bundle.CoreRules, Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}, MetricPrefix: "my_"})
 		s.rules["core.yaml"] = bytes.ReplaceAll(s.rules["core.yaml"], []byte("no-alert"), []byte("test"))
@@ -81,13 +103,12 @@ func TestBothSetsOfRulesAreAFault(t *testing.T) {
 	expect(t, s.checkRules(t.Context(), client.Pager{}, nil), `failed rules: both the core \(pve.yaml\) and the full set \(ha.yaml\)`)
 }
 
-func TestSharedNamesConcernACopyOnlyIfItReadsThem(t *testing.T) {
-	s := snapshot{core: &coreSetup{isCopy: true}, rules: rulesOf(must(alerts.Load(alerts.Core())))}
-	for metric, want := range map[string]string{
-		"node_network_carrier": "no core alert reads them",
-		"ceph_osd_up":          "such as CephOSDDown can read both",
-	} {
-		stored := families{ours: []family{{metric: metric, job: "pve"}}, others: []family{{metric: metric, job: "other"}}}
-		expect(t, s.checkSharedNames(stored), "warning doubled series: .*"+want)
+func TestTheTestAlertGetsTheTemplateOfARealAlert(t *testing.T) {
+	for description, want := range map[string]bool{"No quorum.": false, "No quorum. First step: Start the nodes.": true} {
+		loaded := client.LoadedRule{Name: testModel, Annotations: map[string]string{"description": description}}
+		got := snapshot{rules: []rule{{LoadedRule: loaded}}}.testDescription()
+		if strings.Contains(got, "First step: ") != want {
+			t.Errorf("the real alert has %q, and the test alert %q", description, got)
+		}
 	}
 }

@@ -14,7 +14,6 @@ import (
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/rulegen"
@@ -69,8 +68,8 @@ type snapshot struct {
 	targetsErr error
 
 	rules        []rule
-	core         *coreSetup // nil unless all rules are core alerts
-	userRules    []userrules.Rule
+	core         *coreSetup      // nil unless all rules are core alerts
+	otherRules   []rule          // those that this program does not ship
 	names        rulegen.Names   // the job names and the metric prefix that the loaded rules use
 	namesKnown   bool            // the loaded rules show their names; otherwise names has only defaults
 	readsAllJobs bool            // the rules read metrics of any job: a copy of the core, or those of an older version
@@ -91,7 +90,7 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 
 	groups, err := p.RuleGroups(ctx)
 	s.rulesErr = err
-	s.rules, s.userRules = splitRules(groups, shipped)
+	s.rules, s.otherRules = splitRules(groups, shipped)
 	if core, full := s.filesOfSets(); core != nil && full == nil {
 		err = s.readCoreSetup(ctx, p, groups)
 		return s, err

@@ -17,7 +17,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
@@ -59,8 +58,8 @@ func byName(rules []rule) map[string][]rule {
 }
 
 // splitRules returns the rules of Quorate that Prometheus has loaded, from any group and file. An alert of the user can have the same name
-// as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL. users are the user's rules.
-func splitRules(groups []client.RuleGroup, shipped []rule) (ours []rule, users []userrules.Rule) {
+// as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL. others are all remaining rules.
+func splitRules(groups []client.RuleGroup, shipped []rule) (ours, others []rule) {
 	known := byName(shipped)
 	for _, g := range groups {
 		for _, loaded := range g.Rules {
@@ -69,12 +68,12 @@ func splitRules(groups []client.RuleGroup, shipped []rule) (ours []rule, users [
 			switch {
 			case known[r.Name] != nil && (r.isRecord() || isOurAlert):
 				ours = append(ours, r)
-			case !userrules.IsFromQuorate(g.Name, r.Name, r.Labels, r.Annotations):
-				users = append(users, userrules.Rule{File: g.File, Name: r.Name, Expr: r.Query})
+			default:
+				others = append(others, r)
 			}
 		}
 	}
-	return ours, users
+	return ours, others
 }
 
 func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
@@ -263,18 +262,23 @@ func withHealth(ctx context.Context, p client.Pager, r rule) (rule, error) {
 	return r, err
 }
 
-func checkEvaluation(ctx context.Context, p client.Pager, rules []rule) (items []check.Item) {
-	const name = "evaluation"
+// failingRules returns the rules whose evaluation fails. If that is unknown for some, it also returns an item with this name.
+func failingRules(ctx context.Context, p client.Pager, rules []rule, name string) (failing []rule, items []check.Item) {
 	const parallelQueries = 4
 	rules, err := parallel.MapLimit(rules, parallelQueries, func(r rule) (rule, error) { return withHealth(ctx, p, r) })
 	if err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		items = append(items, unknown(name, "some rules are not evaluated yet, and their query fails: "+first, runAgain))
 	}
-	failing := slices.DeleteFunc(rules, func(r rule) bool { return r.Health != v1.RuleHealthBad })
+	return slices.DeleteFunc(rules, func(r rule) bool { return r.Health != v1.RuleHealthBad }), items
+}
+
+func checkEvaluation(ctx context.Context, p client.Pager, rules []rule) []check.Item {
+	const name = "evaluation"
+	failing, items := failingRules(ctx, p, rules, name)
 	if len(failing) > 0 {
 		items = append(items, failed(name, fmt.Sprintf("%s failing, such as %s: %s", human.Count(len(failing), "rule"), failing[0].Name, failing[0].LastError),
 			"remove targets and rules that exist twice, or raise the limit that the error names; "+client.WithoutLogin(p.Prometheus)+"/rules shows all errors"))
 	}
-	return orGood(items, name, "no rule fails")
+	return orGood(items, name, "no rule of Quorate fails")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -40,18 +41,31 @@ type families struct {
 	ours, others []family
 }
 
+// shared returns the families of other exporters whose metric Quorate has too.
+func (f families) shared() (both []family) {
+	for _, other := range f.others {
+		if other.metric != "up" && slices.ContainsFunc(f.ours, func(our family) bool { return our.metric == other.metric }) {
+			both = append(both, other)
+		}
+	}
+	return both
+}
+
 // checkOverlap checks how Quorate's series fit with the user's other jobs and rules.
 func (s snapshot) checkOverlap(ctx context.Context, p client.Pager) []check.Item {
+	failing, unsure := failingRules(ctx, p, s.otherRules, userRulesItem)
 	if !s.hasRulesAndTargets() {
-		return notChecked(doubledItem, userRulesItem)
+		return append(notChecked(doubledItem, userRulesItem), s.reportFailing(failing, families{})...)
 	}
 	stored, err := s.readFamilies(ctx, p)
 	if err != nil {
-		return []check.Item{unreadable(doubledItem, err), unreadable(userRulesItem, err)}
+		return append([]check.Item{unreadable(doubledItem, err), unreadable(userRulesItem, err)}, s.reportFailing(failing, families{})...)
 	}
 
 	doubled := slices.Concat(s.checkDoubleScrapes(), s.checkSharedNames(stored))
-	return slices.Concat(s.checkRenames(stored), orGood(doubled, doubledItem, "none"), s.checkUserRules(stored))
+	ofUser := slices.Concat(unsure, s.reportFailing(failing, stored), s.checkUserRules(stored))
+	found := human.Count(len(s.userRules()), "rule") + ", and none fails"
+	return slices.Concat(s.checkRenames(stored), orGood(doubled, doubledItem, "none"), orGood(ofUser, userRulesItem, found))
 }
 
 func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored families, err error) {
@@ -129,22 +143,17 @@ func (s snapshot) checkRenames(stored families) []check.Item {
 func (s snapshot) checkSharedNames(stored families) []check.Item {
 	var jobs, metrics []string
 	var isReadByRules bool
-	for _, other := range stored.others {
-		if other.metric != "up" && slices.ContainsFunc(stored.ours, func(f family) bool { return f.metric == other.metric }) {
-			jobs = append(jobs, fmt.Sprintf("%q", other.job))
-			metrics = append(metrics, other.metric)
-			isReadByRules = isReadByRules || slices.Contains(s.names.Jobs(), other.job)
-		}
+	for _, other := range stored.shared() {
+		jobs = append(jobs, fmt.Sprintf("%q", other.job))
+		metrics = append(metrics, other.metric)
+		isReadByRules = isReadByRules || slices.Contains(s.names.Jobs(), other.job)
 	}
 	if metrics == nil {
 		return nil
 	}
 
 	found := fmt.Sprintf("both Quorate and your job %s have %s", list(jobs), list(metrics))
-	if s.hasCopiedCore() {
-		return []check.Item{s.sharedNamesWithCopy(found, metrics)}
-	}
-	if isReadByRules {
+	if isReadByRules && !s.hasCopiedCore() {
 		return []check.Item{warning(doubledItem, found+", and the alerts of Quorate read both, so they can be false or come twice",
 			"run `quorate bundle prometheus --choose-names --prometheus URL --write FILE`, and reload Prometheus")}
 	}
@@ -153,6 +162,11 @@ func (s snapshot) checkSharedNames(stored families) []check.Item {
 
 // renameRepair says how to rename these metrics, and keep the names of those that are renamed already.
 func (s snapshot) renameRepair(metrics []string) string {
+	if s.hasCopiedCore() {
+		return "remove Quorate's job and core.yaml, and install a bundle, which renames these metrics: run " +
+			"`quorate bundle write DIR --rules core --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus"
+	}
+
 	const selectJob = "select a job in your queries"
 	beside := slices.Clone(s.names.Beside)
 	for _, metric := range metrics {

@@ -28,6 +28,7 @@ type site struct {
 	*testing.T
 	dir          string
 	jobs         []bundle.Job
+	moreJobs     string // entries of scrape_configs as YAML
 	rules        map[string][]byte
 	alertmanager string // its address; "": Prometheus has none
 	routing      string // "": Alertmanager does not run
@@ -136,7 +137,7 @@ func (s *site) start() client.Pager {
 	for name, text := range s.rules {
 		s.write(name, faster.Replace(string(text)))
 	}
-	config := "rule_files: ['*.yaml']\nscrape_configs:\n" + faster.Replace(string(must(yaml.Marshal(s.jobs))))
+	config := "rule_files: ['*.yaml']\nscrape_configs:\n" + faster.Replace(string(must(yaml.Marshal(s.jobs)))+s.moreJobs)
 	if s.alertmanager != "" {
 		// No alert may leave, because the webhooks of the example and of the pager are not servers of this test.
 		const dropAll = "alert_relabel_configs: [{action: drop, source_labels: [alertname]}]"

@@ -43,6 +43,7 @@ type target struct {
 	members      []string // the nodes of the cluster, as the exporter reports them
 	clusterName  string   // the name of the cluster in Proxmox VE
 	storageTypes []string
+	replaced     []string // labels of the exporter that a label of the target has replaced
 }
 
 func (t target) String() string { return t.instance + " in job " + cmp.Or(t.ScrapePool, t.job) }
@@ -72,7 +73,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	// Read all series that identify an exporter, its node or its cluster in one query. The user's prefix for metric names is optional
 	// in the pattern, because a job that the rules do not read may lack it.
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
-		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status)"}`, time.Time{})
+		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status|ceph_mon_metadata)"}`, time.Time{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -92,7 +93,8 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 				continue
 			}
 			t.add(sample.Metric, s.names)
-			if t.isRead && string(sample.Metric[model.MetricNameLabel]) == s.names.Metric(metricname.CephHealthStatus) {
+			isForeignToCore := s.core != nil && !t.inNodeJob && !t.isForCeph()
+			if t.isRead && !isForeignToCore && string(sample.Metric[model.MetricNameLabel]) == s.names.Metric(metricname.CephHealthStatus) {
 				cephIn[t.cluster] = true
 			}
 		}
@@ -129,6 +131,12 @@ func (t target) ownsSeries(m model.Metric) bool {
 
 // add notes in the target what one of its series says about it.
 func (t *target) add(m model.Metric, names rulegen.Names) {
+	for _, label := range []model.LabelName{"node", "hostname", "name", "id"} {
+		if m["exported_"+label] != "" && t.Labels[label] != "" {
+			t.replaced = distinct(append(t.replaced, string(label)))
+		}
+	}
+
 	node := string(cmp.Or(m["exported_node"], m["node"])) // if the target has a label "node", the exporter's is exported_node
 	switch string(m[model.MetricNameLabel]) {
 	case "quorate_build_info", metricname.SourceUp:

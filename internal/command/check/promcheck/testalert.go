@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager"
@@ -26,17 +27,28 @@ const (
 	sendTime = time.Minute
 )
 
+// testDescription returns the description of the test alert. It has a first step only if the loaded testModel has one, so that
+// Alertmanager chooses the same template for both.
+func (s snapshot) testDescription() string {
+	const what, step = "This is a test message of `quorate check`. ", "You do not need to do anything."
+	loaded := byName(s.rules)[testModel]
+	if loaded != nil && !strings.Contains(loaded[0].Annotations["description"], amtemplate.FirstStep) {
+		return what + step
+	}
+	return what + amtemplate.FirstStep + step
+}
+
 // sendTestAlerts sends a test alert for each cluster. It sends one at a time, because delivery shows only in Alertmanager's counters, and
 // those do not say which alert was sent.
-func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, samples []amroute.Labels, show func(string)) (items []check.Item) {
-	for _, sample := range samples {
+func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
+	for _, sample := range d.samples {
 		if sample["alertname"] != testModel {
 			continue
 		}
 		labels := maps.Clone(sample)
 		labels["alertname"] = pager.TestAlert
 		labels["test"] = strconv.FormatInt(time.Now().Unix(), 10) // unique, so that Alertmanager does not take it for a repetition
-		items = append(items, c.sendTestAlert(ctx, p, labels, show))
+		items = append(items, c.sendTestAlert(ctx, p, labels, d))
 	}
 	return items
 }
@@ -46,7 +58,7 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, samples []a
 //
 // The test has two weaknesses. The alert goes directly to Alertmanager, so the alert_relabel_configs of Prometheus are not applied.
 // And the counters name no alert, so another message at the same time can count for the test alert.
-func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, show func(string)) check.Item {
+func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, d deliveryCheck) check.Item {
 	receivers := list(c.route.Receivers(labels))
 	kinds, due := c.integrationsOf(labels)
 	if kinds == nil {
@@ -57,7 +69,7 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 	if err == nil {
 		err = p.SendAlert(ctx, client.NewAlert{Labels: labels, Annotations: map[string]string{
 			"summary":     strings.TrimSpace("Test alert of Quorate " + labels["cluster"]),
-			"description": "This is a test message of `quorate check`. First step: You do not need to do anything.",
+			"description": d.testDescription,
 		}})
 	}
 	if err != nil {
@@ -67,7 +79,7 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 	notBefore := time.Now().Add(due.first)
 	var failing []string
 	suppressor := ""
-	poll := wait.Poll{What: "Alertmanager", Limit: due.last + sendTime, Show: show}
+	poll := wait.Poll{What: "Alertmanager", Limit: due.last + sendTime, Show: d.show}
 	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		now, err := readProgress(ctx, p)
 		if err != nil {
