@@ -23,7 +23,8 @@ const (
 	unverifiedReminderInterval = time.Hour
 	// endPropagationTime is how long an alert that has ended on one pager can still fire on the others.
 	endPropagationTime = time.Minute
-	// maxEndDelay is the longest time for which the relay holds back an end because the alert still fires on another pager.
+	// maxEndDelay is the longest time for which the relay holds back an end, because the alert still fires on another pager or
+	// Prometheus does not answer.
 	maxEndDelay = 10 * time.Minute
 )
 
@@ -166,7 +167,9 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 		a.end = endUnknown
 		return a, alertUndecided
 	}
-	if e.firesOnOtherPager(ctx, a) {
+	// While Prometheus restarts, the end of a lost node could not name the guests that are still off.
+	awaitsPrometheus := !stateIsKnown && a.end == endNodeUnknown && e.now.Sub(a.EndsAt) <= maxEndDelay
+	if awaitsPrometheus || e.firesOnOtherPager(ctx, a) {
 		return a, alertDeferred
 	}
 	return a, alertNew
