@@ -9,24 +9,43 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// guestStartupPeriod is the time after a boot in which all guests of a node have started.
-const guestStartupPeriod = 15 * time.Minute
+const (
+	// guestStartupPeriod is the time after a boot in which all guests of a node have started.
+	guestStartupPeriod = 15 * time.Minute
+	// startAllDelay is the time after a boot in which the task "Start all" has begun. The alert GuestDown waits as long.
+	startAllDelay = 3 * time.Minute
+)
 
 // IsOff reports whether a guest without HA is off without an explanation. These are explanations: the guest is a template, is hibernated,
-// is locked by a running task or has the tag no-alert; or its node is offline, does not answer or has just booted.
+// is locked by a running task or has the tag no-alert; or its node is offline, does not answer or still starts its guests.
 func (s State) IsOff(g pve.Guest) bool {
-	if !g.IsOff() || g.Template || s.HasReasonForLock(g) {
-		return false
-	}
+	return g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g) && !s.mayStartGuests(g.Node)
+}
 
+// IsOffElsewhere reports whether a guest of another node than Reader is off, and only that node can say why. A lock of a task is no
+// explanation, because it can be left over. Nor is a recent boot, because "Start all" may have ended.
+func (s State) IsOffElsewhere(g pve.Guest) bool {
+	return g.Node != s.Reader && g.IsOff() && s.isWatched(g) && !g.Lock.IsOfHibernation()
+}
+
+// isWatched reports whether it can be a problem of its own that a guest without HA is off.
+func (s State) isWatched(g pve.Guest) bool {
 	n, _ := s.Node(g.Node)
-	nodeIsReady := n.Online && !s.Unreachable(g.Node) && n.UpFor() > guestStartupPeriod
-	if !nodeIsReady {
+	if g.Template || !n.Online || s.Unreachable(g.Node) {
 		return false
 	}
 
 	isWithoutHA := s.HA != nil && !s.UnderHA(g)
 	return isWithoutHA && !HasNoAlertTag(g)
+}
+
+// mayStartGuests reports whether a node has just booted, and its guests may wait for their turn in "Start all".
+func (s State) mayStartGuests(node string) bool {
+	n, _ := s.Node(node)
+	if tasks, known := s.Locking[node]; known && tasks == (pve.LockingTasks{}) {
+		return n.UpFor() <= startAllDelay
+	}
+	return n.UpFor() <= guestStartupPeriod
 }
 
 // HasNoAlertTag reports whether the user has tagged a guest as one that may be off.

@@ -58,6 +58,8 @@ const (
 	statusSettleTime = 45 * time.Second
 	// guestStartTimeout is how long HA or a boot may take to start a guest, including the time until Proxmox VE shows it as running.
 	guestStartTimeout = 75 * time.Second
+	// lockDelay is how long after its stop by a task a guest can first be seen with the lock of that task, with a scrape each minute.
+	lockDelay = 75 * time.Second
 	// agentTimeout is the age of its last status at which Proxmox VE calls an HA agent dead.
 	agentTimeout = 30 * time.Second
 	// endedOutageRetention is how long an outage stays in the Facts after its end, so that each Prometheus scrapes that end.
@@ -331,7 +333,7 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 	o := g.Off
 	o.Due = time.Time{}
 	due := cmp.Or(g.Off.Due, now)
-	isOver := s == running || cause == ""
+	isOver := s == running || cause == "" || t.wasStoppedForLock(id, before, s, now)
 	isOverdue := hasEnded || now.Sub(due) >= guestStartTimeout
 
 	switch {
@@ -356,6 +358,17 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 		o = outage{}
 	}
 	return o
+}
+
+// wasStoppedForLock reports whether a guest has got a lock just after it was seen off. The migration of a container and a rollback stop
+// the guest before they lock it. A backup locks first, so its lock explains no earlier stop.
+func (t *Tracker) wasStoppedForLock(id pve.GuestID, before guest, s status, now time.Time) bool {
+	switch before.Off.Cause {
+	case UnderHA, StartsAtBoot, Ended:
+		isInBackup := t.backupAt[id].Equal(now)
+		return s == locked && !isInBackup && now.Sub(before.Off.Since) < lockDelay
+	}
+	return false
 }
 
 // isLostWithNode reports whether a guest went down with its node, and has not run since. After the node is back, the result stays true

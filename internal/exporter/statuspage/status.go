@@ -169,19 +169,12 @@ func newStatus(s cluster.State, accept []string) nodestatus.Answer {
 	}
 	for _, g := range s.Guests {
 		guest := nodestatus.Guest{ID: g.ID(), Name: g.Name, Lock: g.Lock}
-		if isOffElsewhere(s, g) {
+		if s.IsOffElsewhere(g) {
 			guest.OffOn = g.Node
 		}
 		answer.Guests = append(answer.Guests, guest)
 	}
 	return answer
-}
-
-// isOffElsewhere reports whether a guest of another node is off, and only that node can say whether it has crashed. A lock is no excuse,
-// because it can be left over.
-func isOffElsewhere(s cluster.State, g pve.Guest) bool {
-	g.Lock = ""
-	return g.Node != s.Reader && s.IsOff(g)
 }
 
 // statusGaps returns the reasons why the verdict may currently miss a problem. started is the start time of the exporter.
@@ -193,7 +186,7 @@ func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []s
 		gaps = append(gaps, l.Name+": "+l.Text)
 	}
 	for _, seen := range s.LastSeen {
-		if g, _ := s.Guest(seen.VMID); s.At.Sub(seen.Stopped) < guestEndDelay && isOffElsewhere(s, g) {
+		if g, _ := s.Guest(seen.VMID); s.At.Sub(seen.Stopped) < guestEndDelay && s.IsOffElsewhere(g) {
 			gaps = append(gaps, "why "+g.String()+" has just stopped on "+g.Node)
 		}
 	}

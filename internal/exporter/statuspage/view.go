@@ -25,12 +25,24 @@ type view struct {
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
 	Affected      []verdict.Line    // guests that do not work, by their state
+	Unjudged      *unjudgedGuests
 	Tiles         []verdict.Tile
 	Cards         []card
 	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
 	Diagram       diagram
 	Charts        []history.Chart
 	Lists         []table
+}
+
+// Verdict returns the words of the headline.
+func (v view) Verdict() string {
+	switch {
+	case len(v.Problems) > 0:
+		return "NOT HEALTHY"
+	case v.Unjudged != nil:
+		return "healthy, but " + v.Unjudged.Summary()
+	}
+	return "healthy"
 }
 
 // Worst returns the highest severity among the problems.
@@ -65,6 +77,7 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
 	v.Affected = affectedGuests(v.Problems, guests)
+	v.Unjudged = newUnjudgedGuests(s, v.Problems)
 	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
 	v.Cards = []card{saved.card(), spaceCard(s, latest, nearlyFullContainers(guests, load)), updatesCard(f, s, latest)}

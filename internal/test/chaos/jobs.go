@@ -23,6 +23,9 @@ type scrapeJob struct {
 	Params  url.Values        `yaml:"params"`
 	Targets []*relabel.Config `yaml:"relabel_configs"`
 	Metrics []*relabel.Config `yaml:"metric_relabel_configs"`
+
+	HonorLabels bool `yaml:"honor_labels"`
+	labelsNode  bool // each target has the label node
 }
 
 // readJobs returns the jobs proxmox and ceph of a prometheus.yml.

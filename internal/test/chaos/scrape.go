@@ -154,7 +154,12 @@ func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*
 				all = append(all, p.GetName(), p.GetValue())
 			}
 		}
-		if l := labels.FromStrings(all...); name == "up" || job.keeps(l) {
+		l := labels.FromStrings(all...)
+		keepsOwnNode := job.HonorLabels && l.Has("node")
+		if job.labelsNode && !keepsOwnNode {
+			l = labels.NewBuilder(l).Set("exported_node", l.Get("node")).Set("node", t.self.name).Labels()
+		}
+		if name == "up" || job.keeps(l) {
 			one = s.get(l, t.interval.Milliseconds())
 		}
 		t.series[string(t.key)] = one

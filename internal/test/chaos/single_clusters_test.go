@@ -17,6 +17,8 @@ type rowCluster struct {
 	qdevice    bool // with two nodes
 	containers bool // in place of VMs
 	replicates bool // srv-ab has a replication job
+	quickBoot  bool // 45 s, as on a mini PC
+	large      bool // with seven nodes
 }
 
 const (
@@ -32,6 +34,12 @@ func (c rowCluster) shape(s setup) shape {
 	made := shape{nodes: 3, links: 1, ha: true, qdevice: c.qdevice, bootTime: 2 * time.Minute, setup: s}
 	if c.qdevice {
 		made.nodes = 2
+	}
+	if c.large {
+		made.nodes = 7
+	}
+	if c.quickBoot {
+		made.bootTime = 45 * time.Second
 	}
 	if c.ceph {
 		made.osdsPerNode = 2

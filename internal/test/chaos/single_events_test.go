@@ -1,6 +1,9 @@
 package chaos
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // rebootTime is the time from the command to reboot until the services start: the shutdown, and the boot of a rowCluster.
 const rebootTime = 8*tick + 2*time.Minute
@@ -33,6 +36,22 @@ func (c rowCluster) breaksAfterPowerLoss(u unit) singleFault {
 		w.faultyNode().failsNextBoot = u
 		w.cutPower(w.faultyNode(), tick)
 	}}
+}
+
+func (c rowCluster) resets() singleFault {
+	fault := fmt.Sprintf("resets, and boots in %.0f s", c.shape(outsidePlain).bootTime.Seconds())
+	return singleFault{part: "node", fault: fault, cluster: c, begin: func(w *world) { w.cutPower(w.faultyNode(), tick) }}
+}
+
+// withFailedStart makes "Start all" fail for the guest without HA.
+func (f singleFault) withFailedStart() singleFault {
+	first := f.begin
+	f.fault += ", and a VM does not start"
+	f.begin = func(w *world) {
+		w.plainGuest().broken = true
+		first(w)
+	}
+	return f
 }
 
 // harmless returns the three rows of a unit that no guest needs, and whose faults all send the same alerts.

@@ -54,7 +54,17 @@ func (f singleFault) gives(ha, plain fate, alerts ...wantedAlert) singleFault {
 
 // singleFaults returns the table.
 func singleFaults() []singleFault {
-	return slices.Concat(corosyncRows(), pmxcfsRows(), pvestatdRows(), serviceRows(), haRows(), cephRows(), guestRows(false), guestRows(true))
+	return slices.Concat(bootRows(), corosyncRows(), pmxcfsRows(), pvestatdRows(), serviceRows(), haRows(), cephRows(), guestRows(false), guestRows(true))
+}
+
+// A small machine can be back before HA has moved its guests.
+func bootRows() []singleFault {
+	c := rowCluster{quickBoot: true}
+	reset := pages("NodeDown", 2, "pve2")
+	return []singleFault{
+		c.resets().gives(startsAgain, startsAgain, reset),
+		c.resets().withFailedStart().gives(startsAgain, remainsOff, reset, pages("GuestDown", 7, plainGuestName)),
+	}
 }
 
 // An active LRM cannot renew its lock without corosync, so the watchdog resets its node. After a boot, pve-guests waits for quorum.

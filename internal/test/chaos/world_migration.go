@@ -49,22 +49,43 @@ func (w *world) stamp(n *node, s stamp) {
 func (w *world) migrate(g *guest, to *node, done func(ok bool)) {
 	from := g.node
 	g.busy = true
-	g.lock = "migrate"
+	restarts := g.kind == "lxc" && g.running
+	if restarts {
+		from.tasks = append(from.tasks, task{kind: g.migrateTask(), vmid: g.vmid, start: w.now})
+		w.stopAndLock(g, "migrate")
+	} else {
+		g.lock = "migrate"
+	}
+
 	copied := w.now + g.copyTime
 	var finish func()
 	finish = func() {
 		copies := w.now < copied || w.hasFor(g, migrationStalls)
-		if g.running && copies && w.canMigrate(from, to) {
+		if (g.running || restarts) && copies && w.canMigrate(from, to) {
 			w.afterOn(from, tick, finish)
 			return
 		}
 		g.busy = false
 		g.lock = ""
-		if g.node == from {
-			done(w.handOver(g, to))
+		if g.node != from {
+			return
 		}
+
+		hasMoved := w.handOver(g, to)
+		if restarts { // after a failure, on its old node
+			w.start(g)
+		}
+		done(hasMoved)
 	}
 	w.afterOn(from, migrationTime, finish)
+}
+
+// stopAndLock begins the migration of a container, or a rollback. Proxmox VE stops the guest without a task for that, and locks it only
+// afterwards.
+func (w *world) stopAndLock(g *guest, lock string) {
+	g.running = false
+	g.excused = true
+	w.afterOn(g.node, tick, func() { g.lock = lock })
 }
 
 func (w *world) canMigrate(from, to *node) bool {
@@ -80,25 +101,18 @@ func (w *world) handOver(g *guest, to *node) bool {
 		w.after(time.Hour+tick, func() { w.changes++ }) // the exporter stops reporting it
 		return false
 	}
-	restarts := g.kind == "lxc" && g.running
-	if restarts {
-		w.shutDown(g)
-		g.excused = true
-	}
 	w.endMigration(g, "OK")
 	g.node = to
 	g.halted = "" // Proxmox VE resumes it
 	g.failedHere = 0
-	if restarts {
-		w.start(g)
-	} else if g.running {
+	if g.running {
 		w.endTask(to, "qmstart", g, "OK")
 		w.stampPause(g, from)
 	}
 	return true
 }
 
-// runningMigration returns the task that moves a guest now, or nil. Only the demo lists such a task before its end.
+// runningMigration returns the task that moves a guest now, or nil. For a VM, only the demo lists such a task before its end.
 func (g *guest) runningMigration() *task {
 	for i, t := range g.node.tasks {
 		if t.kind == g.migrateTask() && t.vmid == g.vmid && t.status == "" {
