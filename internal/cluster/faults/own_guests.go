@@ -175,6 +175,9 @@ func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
 	if !t.ownReadAt.IsZero() {
 		arrived = t.ownReadAt.Add(-time.Minute)
 	}
+	// A node can fail before a container that has just migrated there is seen running.
+	wasToRun := before.Ran || before.HA == pve.HARequestStarted
+
 	switch {
 	case t.memory.Boot.IsZero():
 		return intent{Wish: wishRun}
@@ -182,7 +185,7 @@ func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
 		return intent{Wish: wishStop, Since: arrived, SeenOff: true}
 	case before.Node == self:
 		return before.Own
-	case before.Ran && t.onlineSince[before.Node].IsZero(): // the guest was taken over from a dead node
+	case wasToRun && t.onlineSince[before.Node].IsZero(): // the guest was taken over from a dead node
 		return intent{Wish: wishRun, Since: arrived, EndedBy: NodeLost, EndedAt: arrived}
 	case before.Ran:
 		return intent{Wish: wishRun, Since: arrived}
