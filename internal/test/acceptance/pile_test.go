@@ -112,6 +112,8 @@ func TestLabTenThousandScrapes(t *testing.T) {
 	t.Setenv("GOGC", "10")
 	all := startExporters(t, l, l.ExporterArgs()...)
 
+	settle(t, all, claims(t, []string{"pve1: go_gc_gogc_percent == 10"}), func(map[string]answer) {})
+
 	var healthy []string
 	for _, x := range all {
 		healthy = append(healthy, x.name()+`: quorate_source_up{source="ceph"} == 1`, x.name()+": corosync_total_votes == 3")
@@ -143,10 +145,12 @@ func TestLabTenThousandScrapes(t *testing.T) {
 	}
 	for range rounds {
 		round(scrapesPerRound)
+		for _, x := range all {
+			t.Logf("%s has %.1f MiB of private memory", x.name(), x.footprint(t).privateMiB)
+		}
 	}
 
 	for i, x := range all {
-		t.Logf("%s: %.0f garbage collections", x.name(), scrapeAll(t, all)[x.name()].series["go_gc_duration_seconds_count{}"])
 		checkNoGrowth(t, footprints[i], x.footprint(t))
 	}
 }

@@ -75,6 +75,7 @@ func TestDemoMigratesAndRecoversFromALostNode(t *testing.T) {
 }
 
 func TestEachPageOfTheDemoShowsThatAMigrationConverges(t *testing.T) {
+	testkit.Slow(t)
 	d := playDemo(t)
 	_, err := d.Migrate("mail", "2")
 	d.must(err)
@@ -92,6 +93,7 @@ func TestEachPageOfTheDemoShowsThatAMigrationConverges(t *testing.T) {
 }
 
 func TestThePageHasTheBackupsOfALostNodeAfterTheFailover(t *testing.T) {
+	testkit.Slow(t)
 	d := playDemo(t)
 	d.must(d.Inject("node-down", "3"))
 	d.after(20 * time.Minute)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A greenSpot is a tile, a cell or the end of a bar that is green.
@@ -64,6 +65,7 @@ func (s greenSpot) isAboutCluster() bool {
 }
 
 func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
+	testkit.Slow(t)
 	// The nodes with quorum know these facts of the whole cluster. Each other summary needs the dead node.
 	knownWithQuorum := []string{"Quorum", "Split brain", "Manager", "Fullest pool", "OSD flags", "Guests in error", "HA armed", "PGs inactive", "Failed failovers"}
 	b := testBundle(t)

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/test/paneltext"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // checkTexts compares what the panels show at the last point of graphs with this step.
@@ -92,6 +93,7 @@ func TestPanelsIgnoreTheOldValuesOfANodeWithoutQuorum(t *testing.T) {
 }
 
 func TestTimelinesShowAFaultThatEndedWithinOneStep(t *testing.T) {
+	testkit.Slow(t)
 	b := testBundle(t)
 	for _, c := range []struct {
 		action string

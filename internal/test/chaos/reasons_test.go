@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The numbers are those of docs/dev/outages.md.
 func TestMessagesNameTheReason(t *testing.T) {
+	testkit.Slow(t)
 	const minute = time.Minute
 	const fence, reboot, nearMiss = "was reset by the HA watchdog", "Node pve1 rebooted", "nearly reset node pve1"
 	cluster := shape{nodes: 3, guestsPerNode: 1, links: 1, ha: true, bootTime: 30 * time.Second}

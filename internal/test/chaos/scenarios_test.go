@@ -5,10 +5,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // Random plans have these sequences seldom or never.
 func TestSequencesThatMustSendAMessage(t *testing.T) {
+	testkit.Slow(t)
 	const minute = time.Minute
 	plain := shape{nodes: 3, guestsPerNode: 3, links: 2, bootTime: 2 * minute, setup: onNodes}
 	watchedFromOutside := plain

@@ -22,6 +22,7 @@ import (
 // QUORATE_PROOF for all.
 func proveCrashes(t *testing.T, c *spec.Cluster, v pvesim.Version, some, every int) {
 	t.Helper()
+	testkit.Slow(t)
 	w, err := NewWorld(c, v)
 	if err != nil {
 		t.Fatal(err)

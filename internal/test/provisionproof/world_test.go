@@ -15,7 +15,15 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
+// newWorld returns empty machines for the home lab. Together, the tests that build it take minutes, so they count as slow.
 func newWorld(t *testing.T, v pvesim.Version, more ...func(*pvesim.Options)) *World {
+	t.Helper()
+	testkit.Slow(t)
+	return newQuickWorld(t, v, more...)
+}
+
+// newQuickWorld is newWorld for the few tests of a quick run.
+func newQuickWorld(t *testing.T, v pvesim.Version, more ...func(*pvesim.Options)) *World {
 	t.Helper()
 	c, err := Homelab("../../..", v)
 	if err != nil {
@@ -64,7 +72,7 @@ func TestAnImportedImageGetsTheSizeInTheFile(t *testing.T) {
 func TestApplyBuildsTheHomelabAndASecondOneWritesNothing(t *testing.T) {
 	for _, v := range versions {
 		t.Run(string(v), func(t *testing.T) {
-			w := newWorld(t, v)
+			w := newQuickWorld(t, v)
 			w.Parallel = 4
 			first, second := apply(t, w), apply(t, w)
 			t.Logf("first: %d requests, %d writes in %s; second: %d requests, %d writes", first.Requests, first.Writes, first.Result.Took, second.Requests, second.Writes)
@@ -88,7 +96,7 @@ func TestApplyBuildsTheHomelabAndASecondOneWritesNothing(t *testing.T) {
 func TestAPlanForEmptyMachinesIsCompleteAndOnlyReads(t *testing.T) {
 	for _, v := range testkit.Sample(t, versions, 1) {
 		t.Run(string(v), func(t *testing.T) {
-			w := newWorld(t, v)
+			w := newQuickWorld(t, v)
 			p, err := w.Plan(t.Context())
 			if err != nil {
 				t.Fatal(err)
@@ -115,7 +123,7 @@ func TestAPlanForEmptyMachinesIsCompleteAndOnlyReads(t *testing.T) {
 func TestVerifyAcceptsWhatApplyMade(t *testing.T) {
 	for _, v := range testkit.Sample(t, versions, 1) {
 		t.Run(string(v), func(t *testing.T) {
-			w := newWorld(t, v)
+			w := newQuickWorld(t, v)
 			apply(t, w)
 			r := report(t, w)
 			var b bytes.Buffer
