@@ -1,6 +1,6 @@
 # The stages of `make test`, `make check`, `make test-all`, `make release-check` and `make soak`. Each can also run alone.
 
-RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long simulations other-labs race-packages \
+RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long other-labs race-packages \
                  race-scenarios seeds release-upgrade release-core release-grafana release-labs soak-tests soak-simulations \
                  soak-kill soak-repeat test-simulated release-static
 TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race soak-fuzz soak-vm test-vm
@@ -107,7 +107,7 @@ short:
 # ---- make test-all
 
 # On GitHub, each of these is a job.
-ALL_STAGES := test lint long simulations other-labs race
+ALL_STAGES := test lint long other-labs race
 
 # With this, core-tests also runs the slow tests of its packages, so that no other stage repeats them.
 test-all: export QUORATE_LAB = required
@@ -115,16 +115,15 @@ test-all: export QUORATE_LAB = required
 # Returns the packages with a file that matches a pattern: $(call PACKAGES_WITH,PATTERN,OPTIONS OF GREP)
 PACKAGES_WITH = $(patsubst %/,%,$(sort $(dir $(shell grep -rlE $(2) --exclude-dir=testdata --exclude-dir='.?*' '$(1)' .))))
 
-SIMULATORS := ./internal/test/chaos ./internal/test/opchaos
-TESTED      = $(call PACKAGES_WITH,^package ,--include='*_test.go')
+TESTED = $(call PACKAGES_WITH,^package ,--include='*_test.go')
+
+# These begin first, so that none of them runs alone on one core at the end.
+LONGEST := ./internal/test/chaos ./internal/test/provisionproof
 
 # All tests that no other stage runs.
 long:
 	@$(LAB) $(RUNNER) $(LABFLAGS) -skip '^TestLab|$(API)|$(GENERATED)|$(INHIBITIONS)|$(RULEFILES)' \
-	  $(filter-out $(CORE) $(SIMULATORS),$(TESTED))
-
-simulations:
-	$(LAB) $(RUNNER) $(LABFLAGS) -skip '^TestLab' $(SIMULATORS)
+	  $(LONGEST) $(filter-out $(CORE) $(LONGEST),$(TESTED))
 
 # The name of each test with a lab begins with TestLab.
 LABPACKAGES = $(call PACKAGES_WITH,^func TestLab,--include='*_test.go')

@@ -169,7 +169,7 @@ func TestCIRunsEachPackageOnce(t *testing.T) {
 	}
 
 	runs := map[string]int{}
-	for word := range strings.FieldsSeq(commandsOf(t, "core-tests", "long", "simulations")) {
+	for word := range strings.FieldsSeq(commandsOf(t, "core-tests", "long")) {
 		runs[word]++
 	}
 	for name := range strings.FieldsSeq(string(packages)) {

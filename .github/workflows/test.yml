@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, lint, long, simulations, other-labs, race]
+        stage: [test, lint, long, other-labs, race]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:

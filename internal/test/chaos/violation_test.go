@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // playDeaf plays a cluster with running guests whose reader gets no message of the product. Then it calls then, which can be nil.
@@ -55,6 +56,7 @@ func threeNodes(osds int) shape {
 }
 
 func TestSilenceIsHarmOnlyAboutAnOutage(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name   string
 		events []event
@@ -141,6 +143,7 @@ func (d draft) fromPager(i int) draft {
 }
 
 func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
+	testkit.Slow(t)
 	nodeDown := draft{alert: "NodeDown", node: "pve3", severity: "critical", summary: "Node pve3 is down"}
 	nodeDownWithGuest := nodeDown.with("The state of 1 guest is unknown: vm:102 (srv-ac).")
 	noQuorum := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}

@@ -5,9 +5,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestANetworkFaultSendsOneMessageAndItsEnd(t *testing.T) {
+	testkit.Slow(t)
 	b := testBundle(t)
 	const noCarrier = "CRITICAL Guests hang: The Ceph network of pve1 is down: eno1 has no carrier, eno2 has no carrier"
 	for action, want := range map[string][]string{
