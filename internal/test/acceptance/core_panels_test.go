@@ -18,7 +18,7 @@ import (
 func checkPanelsWithoutRules(t *testing.T, w *workstation, state string) {
 	t.Helper()
 	// With rates over an hour, the last point of a graph has all events of the test.
-	variables := strings.NewReplacer("$__rate_interval", "1h", "$__interval", "15s", "$__range", "1h", "$job", "pve", "$main_job", "pve",
+	variables := strings.NewReplacer("$__rate_interval", "1h", "$__interval", "15s", "$__range", "1h", "$job", "quorate", "$main_job", "quorate",
 		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
 	query := func(expr string) (model.Vector, error) {
 		return w.samples(variables.Replace(rulegen.WithJobVariables(dashboards.Resolve(expr))))
