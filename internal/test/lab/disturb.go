@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"sync"
 	"time"
@@ -17,9 +15,8 @@ import (
 const (
 	disturberName = "disturber"
 
-	frameSize = 10 + 65536                            // a virtio_net_hdr and the largest frame that segmentation offload makes
-	queueSize = 10000                                 // delayed frames; more are dropped
-	allFrames = unix.ETH_P_ALL<<8 | unix.ETH_P_ALL>>8 // in network byte order
+	frameSize = 10 + 65536 // a virtio_net_hdr and the largest frame that segmentation offload makes
+	queueSize = 10000      // delayed frames; more are dropped
 )
 
 // disturbance is what happens to frames between two interfaces, in both directions.
@@ -99,31 +96,4 @@ func send(ctx context.Context, to *os.File, queue <-chan frame) {
 			return
 		}
 	}
-}
-
-// openInterface opens a packet socket that receives the frames that arrive at an interface.
-func openInterface(name string) (*os.File, error) {
-	ifi, err := net.InterfaceByName(name)
-	if err != nil {
-		return nil, err
-	}
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, allFrames)
-	if err != nil {
-		return nil, fmt.Errorf("%s: packet socket: %w", name, err)
-	}
-	file := os.NewFile(uintptr(fd), name)
-	err = errors.Join(
-		// Frames of a veth have partial checksums. Only with this header they are completed later; without it, all UDP
-		// packets would be dropped.
-		unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1),
-		unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1),
-		unix.SetsockoptPacketMreq(fd, unix.SOL_PACKET, unix.PACKET_ADD_MEMBERSHIP,
-			&unix.PacketMreq{Ifindex: int32(ifi.Index), Type: unix.PACKET_MR_PROMISC}),
-		unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: allFrames, Ifindex: ifi.Index}),
-	)
-	if err != nil {
-		file.Close()
-		return nil, fmt.Errorf("%s: packet socket: %w", name, err)
-	}
-	return file, nil
 }

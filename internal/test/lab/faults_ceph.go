@@ -124,12 +124,12 @@ func mgrsReplaced(ctx context.Context, l *Lab, f ActiveFault) error {
 
 // allowSilentMgr makes the monitors call a manager available that does not answer. By default they do so for 30 s.
 func allowSilentMgr(ctx context.Context, l *Lab, _ ActiveFault) error {
-	var now syscall.Sysinfo_t
-	if err := syscall.Sysinfo(&now); err != nil {
+	_, uptime, err := readSystem()
+	if err != nil {
 		return err
 	}
 	// With a grace that is longer than the machine is up, they would take all managers for dead.
-	return l.cephDo(ctx, fmt.Sprint("config set mon mon_mgr_beacon_grace ", min(24*60*60, now.Uptime/2)))
+	return l.cephDo(ctx, fmt.Sprint("config set mon mon_mgr_beacon_grace ", min(24*60*60, int(uptime.Seconds())/2)))
 }
 
 // refuseSilentMgr waits for statistics first: without them, the monitors would replace the manager at that moment.

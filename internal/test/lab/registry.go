@@ -85,11 +85,11 @@ func (l *Lab) waitTurn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var info unix.Sysinfo_t
-	if err := unix.Sysinfo(&info); err != nil {
+	memoryMiB, _, err := readSystem()
+	if err != nil {
 		return err
 	}
-	cores, mib := float64(runtime.NumCPU()), int(uint64(info.Totalram)*uint64(info.Unit)>>20*3/4)
+	cores, mib := float64(runtime.NumCPU()), memoryMiB*3/4
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
 	return wait(ctx, func() error {
