@@ -319,6 +319,7 @@ receivers:
 	p.Timeout = time.Minute
 	run := func(env string, testAlert bool) []check.Item {
 		d := deliveryCheck{example: must(shippedRouting()), alerts: alertLabels(must(shippedRules())), testAlert: testAlert}
+		d.testDescription = snapshot{}.testDescription()
 		d.samples = snapshot{}.sampleAlerts(d.alerts, map[string]string{"env": env})
 		return d.checkAlertmanager(t.Context(), p, true)
 	}
