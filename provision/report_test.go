@@ -167,7 +167,7 @@ func TestFileFromClusterFindsTheAddressOfANodeThatIsOff(t *testing.T) {
 	conf := func(ring string) string {
 		return "nodelist {\n  node {\n    nodeid: 1\n    name: pve1\n    ring0_addr: 10.77.0.11\n  }\n  node {\n    nodeid: 3\n    name: pve3\n    " + ring + "\n  }\n}\n"
 	}
-	localhost, err := net.DefaultResolver.LookupHost(t.Context(), "localhost") // 127.0.0.1 or ::1 can be first
+	localhost, err := net.DefaultResolver.LookupNetIP(t.Context(), "ip", "localhost") // 127.0.0.1 or ::1 can be first
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func TestFileFromClusterFindsTheAddressOfANodeThatIsOff(t *testing.T) {
 	for _, tt := range []struct{ name, conf, want string }{
 		{"address on link 0", conf("ring0_addr: 10.77.0.13"), "10.77.0.13"},
 		{"IPv6 address on another link", conf("ring1_addr: 2001:db8::13"), "2001:db8::13"},
-		{"host name that can be resolved", conf("ring0_addr: localhost"), localhost[0]},
+		{"host name that can be resolved", conf("ring0_addr: localhost"), localhost[0].Unmap().String()},
 		{"host name that cannot be resolved", conf("ring0_addr: pve3.invalid"), "pve3"},
 		{"corosync.conf without the node", conf("name: pve4"), "pve3"},
 		{"no corosync.conf", "", "pve3"},
