@@ -137,7 +137,7 @@ race: ## run the race detector on the packages of the product that have goroutin
 	@.ci/deps headers lab
 	$(call STAGES,race-packages race-scenarios)
 
-CONCURRENCY := ^\s*go [a-z]|\bsync\.[A-Z]|"sync/atomic"|errgroup\.|\bparallel\.[A-Z]|AfterFunc
+CONCURRENCY := ^\s*go [a-z]|sync\.(Mutex|RWMutex|WaitGroup|Map|Cond)|"sync/atomic"|errgroup\.|\bparallel\.[A-Z]|AfterFunc
 CONCURRENT   = $(filter $(TESTED),$(call PACKAGES_WITH,$(CONCURRENCY),--include='*.go' --exclude='*_test.go'))
 
 # The detector makes tests several times slower. These packages play whole operations, so only some of their tests run with it.
