@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/shellquote"
 )
 
 // Commands of failover drills.
@@ -145,7 +147,7 @@ func ImageExtents(image string) Command { return Query("rbd", "diff", "--format"
 // SumImage returns a command that shows the SHA-256 sum of an RBD image. The command fails if the image cannot be read to its end. image is
 // POOL/NAME or POOL/NAMESPACE/NAME.
 func SumImage(image string) Command {
-	return Query("bash", "-c", "set -o pipefail; rbd export --no-progress "+quote(image)+" - | sha256sum")
+	return Query("bash", "-c", "set -o pipefail; rbd export --no-progress "+shellquote.Word(image)+" - | sha256sum")
 }
 
 // FillImage returns a command that writes data to an RBD image, at the offset 1 MiB. The image must not be in use. image is POOL/NAME or

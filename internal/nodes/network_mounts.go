@@ -1,6 +1,10 @@
 package nodes
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/quorate/quorate/internal/text/shellquote"
+)
 
 // Commands for the mounts of CephFS, NFS and CIFS when a cluster shuts down. They leave each mount in place until its node powers off,
 // because a shutdown can still be undone, and quorate could not restore a mount that the user has made by hand.
@@ -46,6 +50,6 @@ until ` + undone.String() + `; do sleep 1 & wait; done`
 after=(); for m; do after+=("--property=After=$(systemd-escape --path --suffix=mount "$m")"); done
 systemd-run --collect --quiet --no-block --unit=quorate-unmount --description="Quorate: unmount network file systems at power-off" \
 	--property=KillMode=mixed --property=TimeoutStopSec=8 --property=After=remote-fs.target "${after[@]}" \
-	-- bash -c ` + quote(strings.ReplaceAll(unit, "$", "$$"))
+	-- bash -c ` + shellquote.Word(strings.ReplaceAll(unit, "$", "$$"))
 	return Change("bash", "-c", script, "unmount")
 }

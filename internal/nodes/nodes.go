@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/shellquote"
 )
 
 // A Shell runs commands as root on one node.
@@ -42,26 +43,9 @@ func (c Command) Reads() bool { return c.reads }
 func (c Command) String() string {
 	words := make([]string, len(c.Argv))
 	for i, w := range c.Argv {
-		words[i] = quote(w)
+		words[i] = shellquote.Word(w)
 	}
 	return strings.Join(words, " ")
-}
-
-// quote returns s as one word for a POSIX shell.
-func quote(s string) string {
-	if s != "" && !strings.ContainsFunc(s, needsQuoting) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
-
-// needsQuoting reports whether a character can have a special meaning for a shell.
-func needsQuoting(r rune) bool {
-	switch {
-	case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9':
-		return false
-	}
-	return !strings.ContainsRune("_-./:=,@%+", r)
 }
 
 // Output is what a command has printed.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/text/shellquote"
 )
 
 // A tmpfs plays pmxcfs. Like pmxcfs, it is unmounted lazily.
@@ -39,7 +41,7 @@ func (s mountShell) Run(ctx context.Context, c Command) (Output, error) {
 // during returns a script after which a program runs between two other scripts.
 func during(program, first, last string) string {
 	wrapper := "#!/bin/sh\n" + first + "\n/bin/" + program + ` "$@"` + "\ncode=$?\n" + last + "\nexit $code"
-	return "mkdir /etc/bin; echo " + quote(wrapper) + " >/etc/bin/" + program + "; chmod +x /etc/bin/*; PATH=/etc/bin:$PATH"
+	return "mkdir /etc/bin; echo " + shellquote.Word(wrapper) + " >/etc/bin/" + program + "; chmod +x /etc/bin/*; PATH=/etc/bin:$PATH"
 }
 
 func needMountNamespace(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/quorate/quorate/internal/text/shellquote"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -152,7 +153,7 @@ const outputMark = "quorate: output"
 // commandLine returns the line that the login shell of the node runs for c. Its syntax must also work in zsh, fish and csh. It sets the
 // locale, because some programs translate their output.
 func commandLine(c Command) string {
-	return "echo " + quote(outputMark) + "; exec env LANGUAGE= LC_ALL=C.UTF-8 " + c.Line()
+	return "echo " + shellquote.Word(outputMark) + "; exec env LANGUAGE= LC_ALL=C.UTF-8 " + c.Line()
 }
 
 // commandResult converts what a commandLine has printed, and its exit code, to the result of Shell.Run. If outputMark is missing, the login
