@@ -69,6 +69,9 @@ func (c *Client) Close() error {
 	return nil
 }
 
+// Address returns host and port of the first endpoint.
+func (c *Client) Address() string { return c.transport.endpoints[0].Host }
+
 // failureExpiry is how long Status reports the API as down after a request got no answer. An answer to a later request for the same path
 // ends that earlier.
 const failureExpiry = 5 * time.Minute

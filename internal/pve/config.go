@@ -57,6 +57,8 @@ type Auth struct {
 type TLSConfig struct {
 	// ReadTrusted is called for each new connection, so that certificates can appear or change later.
 	ReadTrusted func(context.Context) (Trusted, error)
+	// Fingerprints are the SHA-256 sums of further certificates that are trusted, whatever names and dates they have.
+	Fingerprints [][32]byte
 	// Verify replaces all other checks of a certificate.
 	Verify func(tls.ConnectionState) error
 	// Insecure accepts any certificate, and endpoints with http://. Then anybody between the machines can read the token.

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
@@ -102,17 +103,33 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 
 	return func(s tls.ConnectionState) error {
 		leaf := s.PeerCertificates[0]
-		if hasCertificate(trusted.Servers, leaf) {
+		fingerprint := sha256.Sum256(leaf.Raw)
+		if hasCertificate(trusted.Servers, leaf) || slices.Contains(c.Fingerprints, fingerprint) {
 			return nil
 		}
+
 		o := x509.VerifyOptions{Roots: cas, Intermediates: x509.NewCertPool(), DNSName: host}
 		for _, c := range s.PeerCertificates[1:] {
 			o.Intermediates.AddCert(c)
 		}
-		_, err := leaf.Verify(o)
-		return err
+		if _, err := leaf.Verify(o); err != nil {
+			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Err: err}
+		}
+		return nil
 	}, nil
 }
+
+// An UntrustedError means that the certificate of a server is neither pinned nor valid.
+type UntrustedError struct {
+	Fingerprint string // of the certificate that the server has shown
+	Err         error
+}
+
+func (e *UntrustedError) Error() string {
+	return e.Err.Error() + "; its fingerprint is " + e.Fingerprint
+}
+
+func (e *UntrustedError) Unwrap() error { return e.Err }
 
 // hasCertificate reports whether a PEM text contains cert. It runs in each handshake, so it compares bytes and parses no certificate.
 func hasCertificate(text []byte, cert *x509.Certificate) bool {

@@ -52,14 +52,20 @@ func (c *Client) MissingRights(ctx context.Context) (missing []Right, err error)
 	return slices.DeleteFunc(Rights(), func(r Right) bool { return hasPrivilege(held, r.Path, r.Privilege) }), nil
 }
 
+// TokenID returns USER@REALM!NAME of the client's API token, or "" if it uses none.
+func (c *Client) TokenID(ctx context.Context) (string, error) {
+	login, err := c.transport.auth.credential(ctx)
+	id, _, _ := strings.Cut(login.token, "=")
+	return id, err
+}
+
 // TokenExpiry returns when the API token of the client expires. The time is zero if the token never expires, or if the client uses no
 // token.
 func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
-	login, err := c.transport.auth.credential(ctx)
+	id, err := c.TokenID(ctx)
 	if err != nil {
 		return time.Time{}, err
 	}
-	id, _, _ := strings.Cut(login.token, "=")
 	user, name, isToken := strings.Cut(id, "!")
 	if !isToken {
 		return time.Time{}, nil

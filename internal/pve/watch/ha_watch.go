@@ -14,18 +14,18 @@ import (
 
 const (
 	haInterval             = 5 * time.Second  // half a round of the HA manager, so that no state is missed
-	haTimeout              = 4 * time.Second  // how long Run waits for a read
 	haAbandonedReadTimeout = 30 * time.Second // limits the read itself, which continues after its callers have stopped waiting
 )
 
 // An HAWatch reads the HA state, and counts fencing and failovers. It is safe for concurrent use.
 type HAWatch struct {
-	read    pve.HAReadFunc
-	log     *slog.Logger
-	flight  *source.Flight[HAView]
-	tracker *HATracker // needs no lock, because flight runs one read at a time
-	last    atomic.Pointer[HACounts]
-	readAt  atomic.Pointer[time.Time] // the start of the last successful read
+	read     pve.HAReadFunc
+	interval time.Duration
+	log      *slog.Logger
+	flight   *source.Flight[HAView]
+	tracker  *HATracker // needs no lock, because flight runs one read at a time
+	last     atomic.Pointer[HACounts]
+	readAt   atomic.Pointer[time.Time] // the start of the last successful read
 }
 
 // An HAView is the HA state, and the counts up to now.
@@ -36,7 +36,12 @@ type HAView struct {
 
 // NewHAWatch returns an HAWatch. It reads nothing yet.
 func NewHAWatch(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *HAWatch {
-	w := &HAWatch{read: read, log: log, flight: source.NewFlight[HAView](stats, 0), tracker: NewHATracker()}
+	return NewSlowHAWatch(read, haInterval, source.StuckAfter, stats, log)
+}
+
+// NewSlowHAWatch returns an HAWatch for reads that are costly or slow. A read counts as stuck after stuckAfter.
+func NewSlowHAWatch(read pve.HAReadFunc, interval, stuckAfter time.Duration, stats *source.Stats, log *slog.Logger) *HAWatch {
+	w := &HAWatch{read: read, interval: interval, log: log, flight: source.NewFlight[HAView](stats, stuckAfter), tracker: NewHATracker()}
 	w.last.Store(&HACounts{})
 	return w
 }
@@ -44,15 +49,12 @@ func NewHAWatch(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *HAW
 // Run reads the HA state regularly until ctx ends. It logs once when the reads begin to fail, and once when they work again.
 func (w *HAWatch) Run(ctx context.Context) {
 	failing := false
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, haInterval) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, w.interval) {
 		if !failing && w.awaitDue(ctx) != nil {
 			return
 		}
 
-		limited, cancel := context.WithTimeout(ctx, haTimeout)
-		_, err := w.HA(limited)
-		cancel()
-
+		_, err := w.HA(ctx) // returns when the read is stuck
 		switch {
 		case ctx.Err() != nil: // the exporter stops, which is no failure
 		case err != nil && !failing:
@@ -64,15 +66,15 @@ func (w *HAWatch) Run(ctx context.Context) {
 	}
 }
 
-// awaitDue waits until haInterval has passed since the last successful read. A scrape can read the state during the wait and so postpone
+// awaitDue waits until the interval has passed since the last successful read. A scrape can read the state during the wait and so postpone
 // the next read, which is why awaitDue checks again after each sleep.
 func (w *HAWatch) awaitDue(ctx context.Context) error {
 	for {
 		at := w.readAt.Load()
-		if at == nil || time.Since(*at) >= haInterval {
+		if at == nil || time.Since(*at) >= w.interval {
 			return nil
 		}
-		if err := wait.Sleep(ctx, haInterval-time.Since(*at)); err != nil {
+		if err := wait.Sleep(ctx, w.interval-time.Since(*at)); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,116 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// A Cluster has a client for each URL. It is safe for concurrent use.
+type Cluster struct {
+	endpoints []*endpoint
+	choosing  singleflight.Group
+	rights    rightsCache
+
+	mu           sync.Mutex
+	name         string // of the first cluster that has answered
+	first        int    // the index of the endpoint that is asked first
+	last         Choice
+	lastErr      error
+	lastAt       time.Time
+	resourcesErr error // of the last read of the resources
+}
+
+// New returns a Cluster for the endpoints of c. It sends nothing.
+func New(c pve.Config) (*Cluster, error) {
+	if len(c.Endpoints) == 0 {
+		return nil, errors.New("no URL of the Proxmox VE API given: set --pve.url for each node")
+	}
+
+	cluster := &Cluster{}
+	for _, url := range c.Endpoints {
+		one := c
+		one.Endpoints = []string{url}
+		client, err := pve.New(one)
+		if err != nil {
+			return nil, err
+		}
+		cluster.endpoints = append(cluster.endpoints, &endpoint{client: client})
+	}
+	return cluster, nil
+}
+
+// Close ends all requests.
+func (c *Cluster) Close() {
+	for _, e := range c.endpoints {
+		_ = e.client.Close() // never fails
+	}
+}
+
+// Views asks each URL, and returns the results in the order of the URLs.
+func (c *Cluster) Views() []View {
+	indexes := make([]int, len(c.endpoints))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	views, _ := parallel.Map(indexes, func(i int) (View, error) { return c.readView(i), nil })
+	return views
+}
+
+// urlCheckInterval is how often Run tries all URLs.
+const urlCheckInterval = 10 * time.Minute
+
+// Run logs the URLs that do not work, until ctx ends. Without that, a wrong second URL would show only when the first node fails.
+func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
+	defer c.Close()
+	defer context.AfterFunc(ctx, c.Close)()
+
+	var changes []*source.ChangeLog
+	for _, e := range c.endpoints {
+		changes = append(changes, source.NewChangeLog(log.With("url", e.client.Address()), "cannot use this URL", "this URL works again"))
+	}
+	rights := source.NewChangeLog(log, "cannot read the whole cluster", "the API token has all permissions")
+
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, urlCheckInterval) {
+		var working *pve.Client
+		for i, v := range c.Views() {
+			if ctx.Err() != nil {
+				return nil
+			}
+			changes[i].Report(v.Err)
+			if v.Err == nil {
+				working = v.Client
+			}
+		}
+		if working != nil {
+			rights.Report(c.rights.check(ctx, working))
+		}
+	}
+	return nil
+}
+
+// Status returns the state of the API as a source of the exporter. It is up if a node has answered with all its guests and storages.
+func (c *Cluster) Status() source.Status {
+	sum := source.Status{Name: "pve", Configured: true, Errors: map[string]uint64{}}
+	for _, e := range c.endpoints {
+		s := e.client.Status()
+		sum.Requests += s.Requests
+		for reason, n := range s.Errors {
+			sum.Errors[reason] += n
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sum.Up = !c.lastAt.IsZero() && c.lastErr == nil && c.resourcesErr == nil
+	return sum
+}

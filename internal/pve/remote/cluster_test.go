@@ -1,0 +1,138 @@
+package remote
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+func simulate(t *testing.T, nodes int) (*pvesim.Cluster, *Cluster) {
+	t.Helper()
+	t.Parallel()
+	sim, err := pvesim.New(pvesim.Options{Nodes: nodes})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(sim.Close)
+
+	sim.AddUser("monitor@pve", "")
+	token, err := sim.AddToken("monitor@pve", "quorate", false)
+	if err := errors.Join(err, sim.Grant("/", "monitor@pve", "PVEAuditor")); err != nil {
+		t.Fatal(err)
+	}
+
+	id, secret, _ := strings.Cut(token, "=")
+	config := pve.Config{
+		Auth: pve.Auth{TokenID: id, TokenSecret: pve.NewSecret(secret)},
+		TLS:  pve.TLSConfig{ReadTrusted: pve.Trusted{CAs: sim.CAPEM()}.Read},
+	}
+	for i := range nodes {
+		config.Endpoints = append(config.Endpoints, sim.Node(i+1).Addr())
+	}
+	c, err := New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return sim, c
+}
+
+// chooseAnew makes a choice without regard to the last one's age.
+func chooseAnew(t *testing.T, c *Cluster) (Choice, error) {
+	c.mu.Lock()
+	c.lastAt = time.Time{}
+	c.mu.Unlock()
+	return c.Choose(t.Context())
+}
+
+// awaitFinal returns the first choice that is not provisional.
+func awaitFinal(t *testing.T, c *Cluster) (choice Choice) {
+	t.Helper()
+	testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}.Eventually(t, func() (err error) {
+		if choice, err = chooseAnew(t, c); choice.Provisional {
+			return errors.New("the choice is provisional")
+		}
+		return err
+	})
+	return choice
+}
+
+func TestANodeWithQuorumCountsBehindManyWithout(t *testing.T) {
+	sim, c := simulate(t, 9)
+	sim.Partition([]int{1, 2, 3, 4}, []int{5, 6, 7, 8, 9})
+	sim.Advance(30 * time.Second)
+	sim.Inject(pvesim.Rule{Node: 1, Hang: true})
+
+	if got := awaitFinal(t, c); !got.Quorate || got.Members.Node < "pve5" {
+		t.Errorf("got %+v, want a node with quorum", got)
+	}
+}
+
+func TestASlowNodeWithQuorumIsNoLossOfQuorum(t *testing.T) {
+	sim, c := simulate(t, 3)
+	sim.Partition([]int{1}, []int{2, 3})
+	sim.Advance(30 * time.Second)
+	sim.Inject(pvesim.Rule{Node: 2, Slow: 1200 * time.Millisecond})
+	sim.Inject(pvesim.Rule{Node: 3, Hang: true})
+
+	for range 2 {
+		if got, err := chooseAnew(t, c); err != nil || !got.Quorate {
+			t.Errorf("got %+v, %v; want the view of pve2", got, err)
+		}
+	}
+}
+
+func TestNodesThatHangDoNotHideTheLossOfQuorum(t *testing.T) {
+	sim, c := simulate(t, 3)
+	sim.Partition([]int{1}, []int{2}, []int{3})
+	sim.Advance(30 * time.Second)
+	sim.Inject(pvesim.Rule{Node: 1, Hang: true})
+	sim.Inject(pvesim.Rule{Node: 2, Hang: true})
+
+	if got := awaitFinal(t, c); got.Quorate || got.Members.Node != "pve3" {
+		t.Errorf("got %+v, want pve3 without quorum", got)
+	}
+}
+
+// lonelyStatus is the answer of a node whose pmxcfs has no list of members.
+const lonelyStatus = `{"data":[{"type":"node","id":"node/pve1","name":"pve1","local":1,"nodeid":0,"online":1}]}`
+
+func TestAMemberThatHasBootedWithoutCorosyncIsNotStandalone(t *testing.T) {
+	sim, c := simulate(t, 3)
+	sim.Inject(pvesim.Rule{Path: "/cluster/status", Status: 200, Body: lonelyStatus})
+
+	if got := awaitFinal(t, c); got.Quorate {
+		t.Errorf("got %+v, want no quorum", got)
+	}
+}
+
+func TestARemovedNodeDoesNotHideTheOutageOfItsCluster(t *testing.T) {
+	sim, c := simulate(t, 3)
+	c.Views()
+	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/status", Status: 200, Body: lonelyStatus})
+	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/config/nodes", Status: 200, Body: `{"data":[]}`})
+	if err := errors.Join(sim.SetNodeDown(2, true), sim.SetNodeDown(3, true)); err != nil {
+		t.Fatal(err)
+	}
+
+	_, err := chooseAnew(t, c)
+	if err == nil || !strings.Contains(err.Error(), "pve1 is not a member of the cluster lab1") || c.Status().Up {
+		t.Errorf("got %v, and %+v", err, c.Status())
+	}
+}
+
+func TestANodeThatFailsOnlyTheResourcesIsLeft(t *testing.T) {
+	sim, c := simulate(t, 3)
+	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/resources", Status: 595, Reason: "Connection refused"})
+	_, _ = c.Resources(t.Context()) // fails if it is sent to pve1
+
+	testkit.Poll{Every: choiceLifetime, Limit: 10 * time.Second}.Eventually(t, func() error {
+		_, err := c.Resources(t.Context())
+		return err
+	})
+}

@@ -1,0 +1,107 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// fromChosen calls read with the client of the chosen node.
+func fromChosen[T any](ctx context.Context, c *Cluster, read func(*pve.Client, context.Context) (T, error)) (T, error) {
+	choice, err := c.Choose(ctx)
+	if f, ok := errors.AsType[*Failure](err); ok && pve.IsKind(f, pve.Forbidden) {
+		return read(f.client, ctx) // a token without Sys.Audit can still have the right to see guests
+	}
+	if err != nil {
+		var none T
+		return none, err
+	}
+
+	value, err := read(choice.Client, ctx)
+	if err != nil {
+		c.avoid(choice.View)
+	}
+	return value, err
+}
+
+// Quorum returns whether a node that answers has quorum. That is not known while the choice is provisional.
+func (c *Cluster) Quorum(ctx context.Context) (pve.Members, pve.Bool, error) {
+	choice, err := c.Choose(ctx)
+	return choice.Members, pve.Bool{V: choice.Quorate, Known: err == nil && !choice.Provisional}, err
+}
+
+// ClusterStatus returns the members, as the chosen node reports them.
+func (c *Cluster) ClusterStatus(ctx context.Context) (pve.Members, error) {
+	choice, err := c.Choose(ctx)
+	return choice.Members, err
+}
+
+// Resources reads nodes, guests and storages. If the token lacks a privilege, it returns the rows that it can see, and an error.
+func (c *Cluster) Resources(ctx context.Context) ([]pve.Resource, error) {
+	var rightsErr error
+	all, err := fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) ([]pve.Resource, error) {
+		all, err := client.Resources(ctx)
+		if err == nil {
+			rightsErr = c.rights.check(ctx, client)
+		}
+		return all, err
+	})
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.resourcesErr = cmp.Or(err, rightsErr)
+	return all, c.resourcesErr
+}
+
+// HA reads the state of the HA manager.
+func (c *Cluster) HA(ctx context.Context) (pve.HA, error) {
+	return fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) (pve.HA, error) {
+		return pve.ReadHA(ctx, client, time.Now)
+	})
+}
+
+// Version reads the version of the chosen node.
+func (c *Cluster) Version(ctx context.Context) (pve.Version, error) {
+	return fromChosen(ctx, c, (*pve.Client).Version)
+}
+
+// NotBackedUp returns the guests that no enabled backup job includes.
+func (c *Cluster) NotBackedUp(ctx context.Context) ([]pve.UncoveredGuest, error) {
+	return fromChosen(ctx, c, (*pve.Client).NotBackedUp)
+}
+
+// QDevice reads the state of the quorum device.
+func (c *Cluster) QDevice(ctx context.Context) (map[string]pve.Text, error) {
+	return fromChosen(ctx, c, (*pve.Client).QDevice)
+}
+
+// TokenExpiry returns when the API token expires, or the zero time.
+func (c *Cluster) TokenExpiry(ctx context.Context) (time.Time, error) {
+	return fromChosen(ctx, c, (*pve.Client).TokenExpiry)
+}
+
+// Subscription reads the subscription of a node.
+func (c *Cluster) Subscription(ctx context.Context, node string) (pve.Subscription, error) {
+	return fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) (pve.Subscription, error) {
+		return client.Subscription(ctx, node)
+	})
+}
+
+// Replication reads the replication jobs of a node.
+func (c *Cluster) Replication(ctx context.Context, node string) ([]pve.ReplicationJob, error) {
+	return fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) ([]pve.ReplicationJob, error) {
+		return client.Replication(ctx, node)
+	})
+}
+
+// Do implements pve.API with the chosen node.
+func (c *Cluster) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
+	choice, err := c.Choose(ctx)
+	if err != nil {
+		return err
+	}
+	return choice.Client.Do(ctx, method, path, params, out)
+}

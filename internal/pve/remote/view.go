@@ -1,0 +1,101 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// viewTimeout limits the read of one node's view. It is above the 3 s by which Proxmox VE delays the rejection of a token.
+const viewTimeout = 5 * time.Second
+
+// An endpoint is the API at one URL.
+type endpoint struct {
+	client  *pve.Client
+	reading singleflight.Group
+	// lacksQuorum is set if the last read has failed or has shown no cluster with quorum.
+	lacksQuorum atomic.Bool
+}
+
+// A View is the cluster as the node at one URL reports it.
+type View struct {
+	Client  *pve.Client
+	Members pve.Members
+	Quorate bool  // also true for a standalone node
+	Err     error // a *Failure; only Client is valid then
+
+	index int // of the endpoint
+}
+
+func (v View) isStandalone() bool { return v.Quorate && v.Members.Name == "" }
+
+func (v View) isQuorateMember() bool { return v.Quorate && v.Members.Name != "" }
+
+// readView reads the view at an endpoint. Concurrent callers share one request, so a node that hangs gets no second one.
+func (c *Cluster) readView(index int) View {
+	e := c.endpoints[index]
+	shared, _, _ := e.reading.Do("", func() (any, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), viewTimeout)
+		defer cancel()
+
+		v := View{Client: e.client, index: index}
+		err := v.read(ctx)
+		if err == nil {
+			err = c.note(v)
+		}
+		if err != nil {
+			v = View{Client: e.client, index: index, Err: explain(ctx, e.client, err)}
+		}
+		e.lacksQuorum.Store(!v.isQuorateMember())
+		return v, nil
+	})
+	return shared.(View)
+}
+
+func (v *View) read(ctx context.Context) (err error) {
+	if v.Members, err = v.Client.ClusterStatus(ctx); err != nil {
+		return err
+	}
+	if len(v.Members.Nodes) == 0 {
+		return errors.New("/cluster/status lists no node")
+	}
+	if v.Members.Name != "" {
+		v.Quorate = v.Members.Quorate
+		return nil
+	}
+
+	// A member whose pmxcfs has not reached corosync since its start answers like a standalone node. Only corosync.conf tells them apart.
+	configured, err := pve.ReadRing(ctx, v.Client)
+	v.Quorate = len(configured) == 0
+	return err
+}
+
+// note remembers the name of the cluster, and returns an error for a node outside of it. A node that was removed from the cluster still
+// accepts the token, and its own quorum would hide a loss of the cluster's.
+func (c *Cluster) note(v View) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.name = cmp.Or(c.name, v.Members.Name)
+	isNameKnown := v.Members.Name != "" || v.isStandalone()
+	if isNameKnown && v.Members.Name != c.name {
+		return &Failure{
+			Address: v.Client.Address(),
+			Cause:   fmt.Sprintf("%s is not a member of the cluster %s", v.Members.Node, c.name),
+			Repair:  "give only URLs of one cluster, and restart the exporter",
+		}
+	}
+
+	// A slow node with quorum can answer after a choice has ended. Ask it first next time.
+	if v.isQuorateMember() && c.endpoints[c.first].lacksQuorum.Load() {
+		c.first = v.index
+	}
+	return nil
+}
