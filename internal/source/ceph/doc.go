@@ -2,7 +2,7 @@
 //
 // A Client keeps one connection of librados. It sends commands such as `status` and `osd dump`, and turns the JSON answers into a
 // Snapshot. A Snapshot has two parts: the MonPart from the monitors, and the MgrPart from the manager. What could not be read is nil.
-// Read and ReadLayout work without a Client, with any Commander.
+// Read and ReadLayout work without a Client, with any Commander. An APIClient fills a smaller Snapshot from the API of Proxmox VE.
 //
 // Ceph repeats old values in two cases, so the Client leaves them out:
 //   - A monitor without quorum answers `status` with the last health that it had. Its list of monitors in quorum is then empty.

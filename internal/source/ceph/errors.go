@@ -65,6 +65,10 @@ func newError(k Kind, cause error, format string, args ...any) *Error {
 	return &Error{Kind: k, Msg: fmt.Sprintf(format, args...), Err: cause}
 }
 
+func noQuorumError() error {
+	return newError(ErrNoQuorum, nil, "the monitors have no quorum: start monitors until more than half of them run")
+}
+
 // isAny returns whether err has one of the kinds.
 func isAny(err error, kinds []Kind) bool {
 	return slices.ContainsFunc(kinds, func(k Kind) bool { return errors.Is(err, k) })

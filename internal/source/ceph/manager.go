@@ -61,10 +61,13 @@ func (p pgReport) hasTotals(totals PGSummary) bool {
 type Usage struct {
 	Total   Space            `json:"stats"`
 	ByClass map[string]Space `json:"stats_by_class"`
-	Pools   []struct {
-		ID    int64
-		Stats map[string]measured.Number // a map, because the fields differ between Ceph releases
-	}
+	Pools   []PoolUsage
+}
+
+// A PoolUsage is the entry of one pool in the answer to `df detail`.
+type PoolUsage = struct {
+	ID    int64
+	Stats map[string]measured.Number // a map, because the fields differ between Ceph releases
 }
 
 // Space is raw space in bytes.

@@ -202,7 +202,7 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 		return MonPart{}, r.errs
 	}
 	if len(status.Quorum) == 0 {
-		return MonPart{}, newError(ErrNoQuorum, nil, "the monitors have no quorum: start monitors until more than half of them run")
+		return MonPart{}, noQuorumError()
 	}
 
 	p := MonPart{Status: *status}

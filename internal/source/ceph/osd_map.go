@@ -27,6 +27,9 @@ type OSDMap struct {
 	Tree     Tree                 `json:"-"` // nil if it could not be read
 	Domains  map[int]string       `json:"-"` // failure domain of each CRUSH rule, nil if it could not be read
 	Rules    map[int][]crush.Step `json:"-"` // nil if they could not be read
+
+	// Partial is set if the map is from the API of Proxmox VE. That has no addresses, blocklist, flags of groups or options of pools.
+	Partial bool `json:"-"`
 }
 
 // An OSD is an entry of the OSDMap. Ceph gives the ID of a removed OSD to the next new one, so only the UUID identifies it.
