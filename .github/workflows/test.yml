@@ -34,3 +34,16 @@ jobs:
           restore-keys: go-${{ matrix.stage }}-${{ hashFiles('go.sum') }}-
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run ${{ matrix.stage }}
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+      - run: docker build -t quorate .
+      - run: docker run --rm quorate --version
+      - run: docker save --output image.tar quorate
+      - uses: actions/upload-artifact@v4
+        if: github.ref_type == 'tag'
+        with:
+          name: image
+          path: image.tar
