@@ -14,6 +14,7 @@
 #         - targets: ['pve1:9921', 'pve2:9921', 'pve3:9921']
 #
 # A job of any name works, if it has no other targets. Scrape from outside: an agent on a node cannot report the loss of that node.
+# An exporter with only an API token is the one target of its cluster. Do not mix it with exporters on the nodes.
 # If you have several clusters, give their targets the label "cluster". A standalone node counts as a cluster.
 # After `quorate setup --secure`, the job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
 #
@@ -59,11 +60,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
 
       # The nodes with quorum have lost a node, and it was not shut down (for that, quorate_node_failed is 0).
-      # Or the exporter of a node answers, but its corosync does not.
+      # Or the exporter of a node answers, but its corosync does not. Or an exporter with only a token sees the node offline (value 0).
       - alert: NodeDown
         expr: |
           group by (cluster, node) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1)
-            unless max by (cluster, node) (quorate_node_failed) == 0
+            unless max by (cluster, node) (quorate_node_failed) == 0 or min by (cluster, node) (quorate_remote_node_online) == 0
           or group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
         for: 1m
         labels: {severity: critical, subject: quorum}
@@ -71,6 +72,7 @@ groups:
           summary: Node {{ $labels.node }} is offline in the cluster
           description: >-
             It has failed or is cut off, or its corosync does not work. Its guests may be off.
+            {{- if not $value }} It may also have been shut down or rebooted: the API does not show which.{{ end }}
             First step: Find out if the node still runs: try ping, SSH and its console. If it runs, do not reset it: check corosync.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -417,9 +419,10 @@ groups:
       # No exporter of a cluster answers. A job counts as Quorate's if it has delivered pve_cluster_quorum in the last day.
       # A target that has vanished counts as down for a day, so silence this alert if you remove a cluster. That does not
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
+      # An exporter with only a token counts as down if none of its URLs works.
       - alert: ClusterUnreachable
         expr: |
-          max by (cluster) (up and on (job) last_over_time(pve_cluster_quorum[1d])
+          max by (cluster) (quorate_remote_up or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
             or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) == 0
         for: 2m
@@ -428,6 +431,7 @@ groups:
           summary: No node of the cluster answers
           description: >-
             The nodes are off, or Prometheus cannot reach their exporters. The state of the guests is unknown.
+            With only an API token, the token or a certificate can also be the cause: see the log of the exporter.
             First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
 
@@ -473,7 +477,7 @@ groups:
       - alert: QuorateClustersMixed
         expr: |
           count by (cluster) (group by (cluster, id) (pve_cluster_info and on (job) quorate_source_up)
-            or group by (cluster, instance) (pve_cluster_quorum unless on (cluster, instance) quorate_source_up{source="corosync"})) > 1
+            or (pve_cluster_quorum == 1 unless on (cluster, instance) (quorate_source_up{source="corosync"} or pve_cluster_info))) > 1
           or count by (cluster) (pve_cluster_quorum) > max by (cluster) (count by (cluster, instance) (corosync_member_up))
         for: 5m
         labels: {severity: warning, subject: exporter}
@@ -486,7 +490,7 @@ groups:
 
       # Prometheus has no data from any exporter: the scrape job is missing or wrong, or none of its targets answers.
       - alert: QuorateNoTargets
-        expr: absent(pve_cluster_quorum)
+        expr: absent(pve_cluster_quorum or quorate_remote_up)
         for: 10m
         labels: {severity: warning, subject: exporter}
         annotations:

@@ -25,6 +25,7 @@ const (
 // coreCases is the content of testdata/core_cases.yaml, which describes its format.
 type coreCases struct {
 	Healthy []string
+	Remote  []string
 	Foreign []string
 	Cases   []coreCase
 }
@@ -36,6 +37,7 @@ type coreCase struct {
 	Fires  map[string]model.Duration
 	Lasts  model.Duration
 	Alone  bool
+	Remote bool
 }
 
 // A coreTest is a test for promtool that compares the list of all firing alerts.
@@ -201,6 +203,9 @@ func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
 func (c coreCase) input(t *testing.T, common coreCases, job coreJob) (all []inputSeries) {
 	known := metricLabels(t)
 	values := map[string]string{}
+	if c.Remote {
+		common.Healthy = common.Remote
+	}
 	for _, line := range slices.Concat(common.Healthy, c.Series) {
 		nodes, rest, _ := strings.Cut(line, " ")
 		series, value, _ := strings.Cut(rest, " = ")

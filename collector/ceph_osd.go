@@ -82,7 +82,9 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	m.Add(cephPaused, boolean(slices.Contains(cephhealth.Shown(osds.Flags), cephhealth.Pause)))
 	m.addMeasured(cephFullRatio, osds.FullRatio)
 	m.addMeasured(cephNearfullRatio, osds.NearfullRatio)
-	m.Add(cephBlocklist, float64(len(osds.Blocklist)))
+	if !osds.Partial {
+		m.Add(cephBlocklist, float64(len(osds.Blocklist)))
+	}
 
 	type hostDisk struct{ device, host string }
 	onDisk := map[hostDisk][]string{} // names of the OSDs
@@ -97,8 +99,9 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 		d, known := osds.Metadata[o.ID]
 		public, private := withoutPort(o.PublicAddr), withoutPort(o.ClusterAddr)
 		hasAddresses := strings.Trim(public, "-") != "" && strings.Trim(private, "-") != "" // Ceph shows no address as "-"
-		if !known || !hasAddresses {
-			continue // the OSD has never started
+		mayHaveStarted := hasAddresses || osds.Partial
+		if !known || !mayHaveStarted {
+			continue
 		}
 
 		class := ""

@@ -57,9 +57,14 @@ func addCephPGs(m *Metrics, mgr ceph.MgrPart) {
 				count[bit] += n
 			}
 		}
-		m.Add(cephPGTotal, float64(total), id(pool))
+
+		label := id(pool)
+		if pool == ceph.AllPools {
+			label = ""
+		}
+		m.Add(cephPGTotal, float64(total), label)
 		for bit, f := range cephPGStates {
-			m.Add(f, float64(count[bit]), id(pool))
+			m.Add(f, float64(count[bit]), label)
 		}
 	}
 
@@ -164,7 +169,12 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 
 		m.Add(quoratePoolCopies, float64(p.Size), id(p.ID))
 		m.Add(quoratePoolMinCopies, float64(p.MinSize), id(p.ID))
-		labels := []string{id(p.ID), p.Name, kind, description, cmp.Or(p.Options.Compression, "none")}
+
+		compression := cmp.Or(p.Options.Compression, "none")
+		if mon.OSDMap.Partial {
+			compression = ""
+		}
+		labels := []string{id(p.ID), p.Name, kind, description, compression}
 		if lacksApplicationLabel {
 			m.Add(cephPoolMetadataOld, 1, labels...)
 		} else {

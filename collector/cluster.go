@@ -43,6 +43,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	r.memory = f.By(metricname.PVEMemorySizeBytes, "id")
 	r.memoryUsed = f.By(metricname.PVEMemoryUsageBytes, "id")
 	r.haStates = f.States(metricname.PVEHAState)
+	_, r.Remote = f.One(metricname.RemoteUp)
 
 	for c := range f.Each(metricname.PVEClusterInfo) {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
@@ -98,6 +99,10 @@ func (r *stateReader) readQuorum() {
 	}
 
 	quorum, known := r.One(metricname.PVEClusterQuorum)
+	if !known && r.Remote {
+		r.Unread[cluster.PartQuorum] = errors.New("a node that may have quorum has not answered yet")
+		return
+	}
 	if !known || r.isDown("corosync") {
 		quorum, known = r.up["cluster/"+r.Name]
 	}
@@ -509,11 +514,11 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 		c.Monitors++
 		daemon := m.Label("ceph_daemon")
 		name := strings.TrimPrefix(daemon, "mon.")
+		// If the host is unknown, use the monitor's name: Proxmox VE names a monitor after its node.
 		if in == 1 {
 			c.Quorum = append(c.Quorum, name)
-			c.MonNodes = append(c.MonNodes, hosts[daemon])
+			c.MonNodes = append(c.MonNodes, cmp.Or(hosts[daemon], name))
 		} else {
-			// If the host is unknown, use the monitor's name: Proxmox VE names a monitor after its node.
 			c.MonsDown = append(c.MonsDown, cluster.Monitor{Name: name, Node: cmp.Or(hosts[daemon], name)})
 		}
 	}

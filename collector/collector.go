@@ -52,6 +52,8 @@ func (s Spec) New(src Sources) (Collector, error) {
 // have the source. If a function returns an error, its value may be incomplete. Counters in it are always valid.
 type Sources struct {
 	Node string // the name of this node in Proxmox VE; "" on another machine
+	// OffNode is set on a machine without Proxmox VE. If it has no corosync either, it has no quorum of its own.
+	OffNode bool
 
 	Corosync   func(context.Context) (corosync.Snapshot, error)
 	Links      *LinkMeter

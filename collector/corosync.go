@@ -15,7 +15,8 @@ import (
 var (
 	clusterQuorum = NewGauge(metricname.PVEClusterQuorum,
 		"1 if this node's partition has quorum, or if the node is not in a cluster. 0 if there is no quorum, or if corosync is stopped, "+
-			"refuses access or has not answered for 10 s. Absent during a shorter delay.")
+			"refuses access or has not answered for 10 s. Absent during a shorter delay. From an exporter that is not on a node: 1 if a node "+
+			"that answers has quorum, and absent if none answers.")
 	corosyncMemberUp = NewGauge(metricname.CorosyncMemberUp,
 		"1 if the configured node is a member of this node's partition.", "node_id", "node")
 	corosyncMemberVotes = NewGauge("corosync_member_votes",
@@ -118,6 +119,7 @@ func CorosyncSpec() Spec {
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			q, err := s.Corosync(ctx)
 			switch {
+			case err == nil && q.Standalone && s.OffNode:
 			case err == nil:
 				addCorosync(m, q)
 			case isLate(err): // the quorum is unknown; addHungCorosync reports a delay that lasts

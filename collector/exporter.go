@@ -251,6 +251,9 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	state.Agents = s.haLRMs()
 	s.applyProcesses(&state)
 	s.faults.AddTo(&state)
+	if state.Remote {
+		s.addRemoteErrors(&state, facts)
+	}
 	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
 	if meter := s.exporter.sources.Links; meter != nil {
 		state.Probes = meter.recent.summary(at)

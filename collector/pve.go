@@ -29,8 +29,15 @@ type PVEAPI interface {
 // PVESource is the source of the collector pve.
 type PVESource struct {
 	API           PVEAPI
-	Facts         *PVEFacts // may be nil
-	FullStateSets bool      // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
+	Facts         *PVEFacts    // may be nil
+	FullStateSets bool         // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
+	Remote        RemoteQuorum // nil on a node, where corosync reports the quorum
+}
+
+// RemoteQuorum is the source of the quorum for an exporter that is not on a node.
+type RemoteQuorum interface {
+	// Quorum returns the members, and whether a node that answers has quorum.
+	Quorum(context.Context) (pve.Members, pve.Bool, error)
 }
 
 // PVESpec returns the collector of the cluster's nodes, guests and storages.
@@ -48,7 +55,7 @@ func PVESpec() Spec {
 func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 	d := pveData{allLocks: s.FullStateSets}
 	err := readAll(map[string]func() error{
-		"cluster status":    func() (err error) { d.status, err = s.API.ClusterStatus(ctx); return err },
+		"cluster status":    func() (err error) { d.status, err = s.readStatus(ctx, m); return err },
 		"cluster resources": func() (err error) { d.resources, err = s.API.Resources(ctx); return err },
 	})
 
@@ -70,6 +77,16 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 
 	m.addPVE(d)
 	return err
+}
+
+// readStatus reads the members. In an exporter that is not on a node, it also adds the quorum to m.
+func (s *PVESource) readStatus(ctx context.Context, m *Metrics) (pve.Members, error) {
+	if s.Remote == nil {
+		return s.API.ClusterStatus(ctx)
+	}
+	members, quorum, err := s.Remote.Quorum(ctx)
+	m.addRemote(members, quorum)
+	return members, err
 }
 
 // PVENodeSource is the source of the collector pve-node.

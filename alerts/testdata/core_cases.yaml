@@ -6,6 +6,7 @@
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
 # lasts:  a time at which each alert that has begun must still fire.
 # alone:  the case does not run beside a second cluster with the same addresses.
+# remote: the cluster has one exporter with only a token, whose healthy series are those below "remote".
 healthy:
   - 123 up = 1
   - 123 pve_cluster_quorum = 1
@@ -31,6 +32,14 @@ healthy:
   - 123 ceph_pg_degraded{pool_id="1"} = 0
   - 123 ceph_pg_undersized{pool_id="1"} = 0
   - 123 quorate_ha_condition_seconds{condition="manager"} = 0
+
+remote:
+  - 1 up = 1
+  - 1 quorate_remote_up = 1
+  - 1 quorate_source_up{source="pve"} = 1
+  - 1 pve_cluster_quorum = 1
+  - 1 pve_cluster_info{id="cluster/lab"} = 1
+  - 1 quorate_remote_node_online{node="pve3"} = 1
 
 # In each case, another job has these series of another cluster.
 foreign:
@@ -391,3 +400,46 @@ cases:
     fires:
       ClusterUnreachable: 7m30s
       QuorateNoTargets: 15m30s
+
+  - name: with only a token, a node is lost
+    remote: true
+    series:
+      - 1 quorate_remote_node_online{node="pve3"} = 1+0x3 0+0x100
+      - 1 ceph_pg_undersized = 0+0x3 32+0x100
+    fires:
+      NodeDown{node="pve3"}: 2m
+      CephPGsDegraded: 21m
+
+  - name: with only a token, the quorum is lost, and then the last node resets
+    remote: true
+    series:
+      - 1 pve_cluster_quorum = 1+0x3 0+0x3 stale
+      - 1 quorate_remote_up = 1+0x7 0+0x100
+    fires:
+      ClusterQuorumLost: 1m
+      ClusterUnreachable: 4m
+    lasts: 4m
+
+  - name: with only a token, no URL has ever worked
+    remote: true
+    series:
+      - 1 pve_cluster_quorum = _x100
+      - 1 quorate_remote_up = 0
+    fires:
+      ClusterUnreachable: 2m
+
+  - name: the exporter with only a token stops
+    remote: true
+    gone: [1]
+    fires:
+      ClusterUnreachable: 2m15s
+      QuorateNoTargets: 10m15s
+
+  - name: an exporter with only a token is among those of the nodes
+    series:
+      - 4 up = 1
+      - 4 quorate_remote_up = 1
+      - 4 pve_cluster_quorum = 1
+      - 4 pve_cluster_info{id="cluster/lab"} = 1
+    fires:
+      QuorateClustersMixed: 5m

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
+	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
@@ -25,9 +26,13 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
 	testAlert := c.Flag("test-alert", "With --prometheus: send a critical test alert for each cluster through your routes, and wait until Alertmanager has sent it.").Bool()
+	var api exporter.PVEConfig
+	addAPIFlags(c, &api)
 	flags := c.Arg("serve-flags", "Check with these flags of `quorate serve` (default: the flags of the service). Write them after --.").Strings()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		apiFlags := givenAPIFlags(&api)
+		*flags = append(apiFlags, *flags...)
 		overSSH := *all || *f.host != "" || *f.file != defaultFile
 		hasExporterFlags := overSSH || len(*flags) > 0
 		switch {
@@ -39,6 +44,8 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 			return exitSyntax, errors.New("--alertmanager needs --prometheus")
 		case *testAlert:
 			return exitSyntax, errors.New("--test-alert needs --prometheus")
+		case overSSH && apiFlags != nil:
+			return exitSyntax, errors.New("--pve.* checks the API from this machine: leave out --all, --host and --file")
 		case overSSH:
 			return f.withConnection(stderr, func(ctx context.Context, conn connection) (int, error) {
 				reports := check.Nodes(ctx, conn.spec.NodeNames(), observeForNotice(conn.fleet, stderr))
@@ -67,6 +74,23 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		}
 		return f.writeChecks(stdout, r.Text(), r)
 	}}
+}
+
+// givenAPIFlags returns the flags of addAPIFlags that the user has set, as arguments for `quorate serve`.
+func givenAPIFlags(p *exporter.PVEConfig) (flags []string) {
+	for _, url := range p.URLs {
+		flags = append(flags, "--pve.url="+url)
+	}
+	for _, fingerprint := range p.Fingerprints {
+		flags = append(flags, "--pve.fingerprint="+fingerprint)
+	}
+	if p.TokenGiven {
+		flags = append(flags, "--pve.token-file="+p.TokenFile)
+	}
+	if p.CAGiven {
+		flags = append(flags, "--pve.ca-file="+p.CAFile)
+	}
+	return flags
 }
 
 // checkPrometheus is `quorate check --prometheus`. It prints each progress line once, and then the report.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/source/corosync"
@@ -25,7 +27,7 @@ import (
 // newServeCommand adds `quorate serve`. It also returns the exporter.Program that receives the values of the flags, because `quorate check`
 // parses the same flags.
 func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand, *exporter.Program) {
-	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes.")
+	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes. On any other machine, it needs only --pve.url and an API token.")
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}
 	for _, spec := range collector.Specs() {
 		help := fmt.Sprintf("Enable the collector %s (scope: %s). %s", spec.Name, spec.Scope, withoutLinks(spec.Help))
@@ -36,7 +38,8 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(onByDefault)).IsSetByUser(&setting.Asked).BoolVar(&setting.On)
 	}
 
-	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape.").Default("3s"), &p.Timeout)
+	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape. On a machine that is not a node, --pve.url makes the default 7s.").
+		Default("3s").IsSetByUser(&p.TimeoutGiven), &p.Timeout)
 	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
 		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
 
@@ -61,7 +64,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 
 		log.Writer = stderr
 		logger := promslog.New(log)
-		if !clib.Supported {
+		if !clib.Supported && !p.Sources.IsRemote() {
 			logger.Warn(staticBuild)
 		}
 
@@ -105,15 +108,23 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 		Envar("STATE_DIRECTORY").PlaceHolder("DIR").StringVar(&f.StateDir)
 
 	p := &f.PVE
-	c.Flag("pve.url", "Use the Proxmox VE API at this URL. Repeat the flag to add other nodes of the same cluster (default: this node).").PlaceHolder("URL").StringsVar(&p.URLs)
-	c.Flag("pve.token-file", "Read the API token USER@REALM!NAME=SECRET from this file. It needs the role PVEAuditor on /. If the default file does not exist, the exporter does not use the API.").
-		Default("/etc/quorate/pve-token").IsSetByUser(&p.TokenGiven).StringVar(&p.TokenFile)
-	c.Flag("pve.ca-file", "Verify the certificate of the API with the CAs in this file. If it does not exist, the CAs of the system are used.").
-		Default("/etc/pve/pve-root-ca.pem").StringVar(&p.CAFile)
+	addAPIFlags(c, p)
 	c.Flag("pve.etc", "Read the cluster file system of Proxmox VE in this directory. If it does not exist, this machine is not a Proxmox VE node.").
 		Default("/etc/pve").StringVar(&p.Etc)
 	c.Flag("pve.node", "Set the name of this node (default: the host name).").PlaceHolder("NAME").StringVar(&p.Node)
 	c.Flag("collector.pve.full-state-sets", "Export all series of pve_lock_state for each guest, as prometheus-pve-exporter does.").BoolVar(&p.FullSets)
 	c.Flag("pve.dropin.config", "Serve /pve with this pve.yml of prometheus-pve-exporter. Its environment variables PVE_USER, PVE_PASSWORD and so on work too.").PlaceHolder("FILE").StringVar(&p.DropinConfig)
 	c.Flag("pve.dropin.target", "Allow HOST or HOST:PORT as target of /pve with the module default, or MODULE=HOST with another module. Repeat the flag to allow more targets (default: this machine).").PlaceHolder("HOST").StringsVar(&p.DropinTargets)
+}
+
+// addAPIFlags adds the flags that say how to reach the API. `quorate check` has them too.
+func addAPIFlags(c *kingpin.CmdClause, p *exporter.PVEConfig) {
+	p.Token = pve.NewSecret(os.Getenv(exporter.TokenVariable))
+	c.Flag("pve.url", "Use the Proxmox VE API at this URL. Repeat the flag to add other nodes of the same cluster (default: this node).").PlaceHolder("URL").StringsVar(&p.URLs)
+	c.Flag("pve.token-file", "Read the API token USER@REALM!NAME=SECRET from this file. It needs the role PVEAuditor on /. Without this flag, the variable "+exporter.TokenVariable+" can have the token. If there is no token, the exporter does not use the API.").
+		Default("/etc/quorate/pve-token").IsSetByUser(&p.TokenGiven).StringVar(&p.TokenFile)
+	c.Flag("pve.ca-file", "Verify the certificate of the API with the CAs in this file. If it does not exist, the CAs of the system are used.").
+		Default("/etc/pve/pve-root-ca.pem").IsSetByUser(&p.CAGiven).StringVar(&p.CAFile)
+	c.Flag("pve.fingerprint", "Also trust the certificate with this SHA-256 fingerprint. Repeat the flag for each node.").
+		PlaceHolder("SHA256").StringsVar(&p.Fingerprints)
 }

@@ -16,6 +16,7 @@
 // # Words
 //
 //   - A source is a daemon, a file or a device from which the exporter reads.
+//   - A remote exporter is not on a node. It reads the cluster through the API, with a token.
 //   - The pager is the Prometheus, Alertmanager and relay that Quorate installs on some nodes. The relay sends the notifications.
 //   - The forecast says whether the cluster can tolerate the loss of a node, and where its HA guests would restart.
 //   - A tracker remembers past events across restarts of the exporter. There is one for faults, such as the loss of a node, and one

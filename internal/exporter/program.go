@@ -33,11 +33,12 @@ type Switch struct{ On, Asked bool }
 
 // A Program is the exporter. If root starts it, it runs as two processes.
 type Program struct {
-	Sources    Config
-	Collectors map[string]*Switch
-	Clusters   collector.ClusterScope // which nodes export the metrics of the whole cluster
-	Timeout    time.Duration          // time limit of each collector, unless the scrape has a shorter one
-	Web        *web.FlagConfig        // addresses, TLS and login
+	Sources      Config
+	Collectors   map[string]*Switch
+	Clusters     collector.ClusterScope // which nodes export the metrics of the whole cluster
+	Timeout      time.Duration          // time limit of each collector, unless the scrape has a shorter one
+	TimeoutGiven bool
+	Web          *web.FlagConfig // addresses, TLS and login
 	// Offset is subtracted from the timeout of a scrape. DefaultTimeout is the timeout of requests without one.
 	Offset, DefaultTimeout time.Duration
 	Requests               int    // limit of different responses that are rendered at the same time
@@ -53,6 +54,8 @@ func (p *Program) Run(log *slog.Logger) error {
 	limitMemory(0)
 	limitGrowth(webGrowth)
 	runtime.MemProfileRate = 0 // no endpoint serves the memory profile, and its tables take more than 1 MiB
+
+	p.ApplyRemoteDefaults()
 
 	// Keep the original path for the root part. runWeb later replaces the flag's value by the path of a copy in memory.
 	webConfig := *p.Web.WebConfigFile
@@ -144,6 +147,7 @@ func (p *Program) serve(ctx context.Context, root *privsep.Client, log *slog.Log
 
 // open opens the sources and creates the HTTP server. It does not wait for sources that hang.
 func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logger) (*Sources, *server.Server, error) {
+	p.Sources.logIfNotRemote(log)
 	src, err := p.Sources.Open(ctx, root, p.On, log)
 	if err != nil {
 		return nil, nil, err
@@ -171,7 +175,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 	}
 	log.Info("starting", "version", version.Info(), "collectors", strings.Join(exporter.Names(), " "))
 
-	api, err := p.Sources.PVE.pageAPI(ctx, root, log)
+	api, err := p.Sources.PVE.pageAPI(ctx, src, root, log)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -24,13 +24,16 @@ import (
 
 // PVEConfig has the settings for the API and the files of Proxmox VE.
 type PVEConfig struct {
-	URLs       []string // API URLs of nodes of one cluster; see Endpoints
-	TokenFile  string
-	TokenGiven bool // the user set TokenFile, so a missing file is an error
-	CAFile     string
-	Etc        string // mount point of pmxcfs; if it does not exist, this machine is not a node
-	Node       string // name of this node; default: the short host name
-	FullSets   bool   // export each possible state of pve_lock_state, as prometheus-pve-exporter does
+	URLs         []string // API URLs of nodes of one cluster; see Endpoints
+	TokenFile    string
+	TokenGiven   bool       // the user set TokenFile, so a missing file is an error
+	Token        pve.Secret // from the environment; it counts unless TokenGiven is set
+	CAFile       string
+	CAGiven      bool
+	Fingerprints []string // of certificates that are trusted without a CA
+	Etc          string   // mount point of pmxcfs; if it does not exist, this machine is not a node
+	Node         string   // name of this node; default: the short host name
+	FullSets     bool     // export each possible state of pve_lock_state, as prometheus-pve-exporter does
 
 	DropinConfig  string // pve.yml of prometheus-pve-exporter
 	DropinTargets []string
@@ -144,6 +147,15 @@ func processReader() func(context.Context) (map[pve.GuestID]bool, error) {
 
 // Client returns the API client, or nil without a token.
 func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.Logger) (*pve.Client, error) {
+	config, err := f.clientConfig(ctx, root, log)
+	if config == nil {
+		return nil, err
+	}
+	return pve.New(*config)
+}
+
+// clientConfig returns the settings of an API client, or nil without a token.
+func (f *PVEConfig) clientConfig(ctx context.Context, root *privsep.Client, log *slog.Logger) (*pve.Config, error) {
 	token, err := call[string](ctx, root, readToken)
 	switch reason := source.Reason(err); {
 	case err == nil && token == "":
@@ -152,18 +164,32 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 		// A read that only hangs is not an error here. The client is created anyway, because it reads the token again for each request.
 		return nil, err
 	}
+
+	var pins [][32]byte
+	for _, text := range f.Fingerprints {
+		pin, err := pve.ParseFingerprint(text)
+		if err != nil {
+			return nil, fmt.Errorf("--pve.fingerprint: %w", err)
+		}
+		pins = append(pins, pin)
+	}
+
 	trusted := privsep.NewRemote[pve.Trusted](root, "the CA of Proxmox VE", readCA) // concurrent connections share one read
-	return pve.New(pve.Config{
+	return &pve.Config{
 		Endpoints: f.Endpoints(),
 		Auth:      pve.Auth{ReadToken: func(ctx context.Context) (string, error) { return call[string](ctx, root, readToken) }},
-		TLS:       pve.TLSConfig{ReadTrusted: trusted.Read},
+		TLS:       pve.TLSConfig{ReadTrusted: trusted.Read, Fingerprints: pins},
 		Log:       log,
-	})
+	}, nil
 }
 
 // pageAPI returns a separate API client for the status page, or nil without a token. The page reads task logs of other nodes, which fails
 // if such a node is down. With the collectors' client, that error would mark the API of this node as failing.
-func (f *PVEConfig) pageAPI(ctx context.Context, root *privsep.Client, log *slog.Logger) (pve.API, error) {
+func (f *PVEConfig) pageAPI(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) (pve.API, error) {
+	if s.remote != nil { // its status does not depend on the requests of the page
+		return s.remote, nil
+	}
+
 	client, err := f.Client(ctx, root, log)
 	if client == nil {
 		return nil, err

@@ -250,6 +250,14 @@ func (f *Config) cephAccess() (ceph.Access, error) {
 
 // token reads the API token. It returns "" if the default token file does not exist. A missing file that the user named is an error.
 func (f *PVEConfig) token() (string, error) {
+	if text := f.Token.Reveal(); text != "" && !f.TokenGiven {
+		id, secret, err := pve.ParseToken(text)
+		if err != nil {
+			return "", malformedError{TokenVariable + ": " + err.Error()}
+		}
+		return id + "=" + secret, nil
+	}
+
 	text, err := f.tokenFile.Read(f.TokenFile)
 	if errors.Is(err, fs.ErrNotExist) && !f.TokenGiven {
 		return "", nil

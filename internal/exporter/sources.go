@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -43,6 +44,7 @@ type Config struct {
 type Sources struct {
 	collector.Sources
 	Statuses map[string][]func() source.Status // by collector
+	remote   pve.API                           // nil unless the exporter is remote
 	loops    []func(context.Context) error
 }
 
@@ -83,6 +85,8 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if m.Node {
 		s.Node = m.Name
 	}
+	s.OffNode = !m.Node
+	isRemote := f.IsRemote()
 
 	if on("corosync") {
 		s.Corosync = remote[corosync.Snapshot](s, root, "corosync", "corosync", readCorosync)
@@ -91,7 +95,8 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		f.openLinks(s, root, log.With("component", "links"))
 	}
 
-	if on("ceph") {
+	readsCephThroughAPI := isRemote && !f.wantsLibrados(ctx, root)
+	if on("ceph") && !readsCephThroughAPI {
 		access := privsep.NewRemote[ceph.Access](root, "ceph.conf", readCeph)
 		c := ceph.New(access.Read, log.With("component", "ceph"))
 		s.Ceph = c.Ceph
@@ -134,7 +139,12 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		}
 	}
 
-	if err := f.PVE.open(ctx, s, root, m, on, log.With("component", "pve")); err != nil {
+	if isRemote {
+		err = f.openRemote(ctx, s, root, on, log.With("component", "pve"))
+	} else {
+		err = f.PVE.open(ctx, s, root, m, on, log.With("component", "pve"))
+	}
+	if err != nil {
 		return s, err
 	}
 	if s.Tasks != nil {

@@ -23,9 +23,9 @@ type Loss struct {
 	onlyGuestsUnknown bool // Unknown is only about what guests need
 }
 
-// Losses returns the Loss of each online node. It returns nil without quorum, and in a cluster of one node.
+// Losses returns the Loss of each online node. It returns nil without quorum, in a cluster of one node, and for a remote state.
 func Losses(s cluster.State) (all []Loss) {
-	if !s.HasQuorum() || len(s.Nodes) == 1 {
+	if !s.HasQuorum() || len(s.Nodes) == 1 || s.Remote {
 		return nil
 	}
 	f := newForecaster(s)

@@ -126,9 +126,9 @@ func qdeviceProblems(s cluster.State) []cluster.Problem {
 // still have quorum.
 func withoutQuorum(s cluster.State) string {
 	switch {
-	case s.Answers == nil:
+	case s.Answers == nil && !s.Remote:
 		return readerName(s) + " has no quorum: no guest can start"
-	case slices.ContainsFunc(s.Answers, func(a cluster.Answer) bool { return a.Quorate == nil }):
+	case s.Remote, slices.ContainsFunc(s.Answers, func(a cluster.Answer) bool { return a.Quorate == nil }):
 		return "no node that answers has quorum: no guest can start there"
 	}
 	return "no node has quorum: no guest can start"

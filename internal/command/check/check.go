@@ -68,6 +68,7 @@ type Machine struct {
 
 	Root    bool             // this process runs as root
 	Node    bool             // the machine is a Proxmox VE node
+	Remote  bool             // the machine is not a node, and reads a cluster through its API
 	CephKey cephconf.KeyType // the type of the exporter's Ceph key; "" if it was not read
 }
 
@@ -132,6 +133,8 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 		return []Item{{name, Failed, "no API token", repair(c.Name, "token")}}
 	case c.Name == "links" && !s.Off[c.Name]:
 		return s.links()
+	case m.Remote:
+		absent = "not found in the cluster"
 	case c.Name == "backup" && !s.Off[c.Name]:
 		absent = "no backup yet (see quorate backup --help)"
 	case c.Name == "pager" && !s.Off[c.Name]:
@@ -158,6 +161,9 @@ func (m Machine) failed(name, collector string, err error) Item {
 	denied := reason == "access" || reason == "denied" || strings.Contains(err.Error(), "ermission denied")
 	if !m.Root && denied {
 		return Item{name, Unknown, first, "sudo quorate check"}
+	}
+	if m.Remote {
+		return Item{name, Failed, first, "pvecm status; ceph -s   # on a node"}
 	}
 	return Item{name, Failed, first, repairOf(collector, err)}
 }

@@ -56,6 +56,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	if r.Machine, err = p.Sources.PVE.NodeName(); err != nil {
 		return r, err
 	}
+	p.ApplyRemoteDefaults()
 	node := exporter.Exists(p.Sources.PVE.Etc)
 	address, port, err := ownAddress((*p.Web.WebListenAddresses)[0])
 	if err != nil {
@@ -102,6 +103,10 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the Ceph collector reports an unreadable key
 	}
 
+	if p.Sources.IsRemote() { // the items so far have advice for a node
+		r.Items = checkRemote(ctx, p, client, m, log)
+		return r, nil
+	}
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
 }
@@ -299,7 +304,8 @@ func scrapeInProcess(ctx context.Context, p exporter.Program, client *privsep.Cl
 		// The collectors of links and migrations have neither values nor errors at first. So even a scrape without errors counts
 		// only after half of the time limit.
 		took := time.Since(began)
-		hasSucceeded := len(s.Errors) == 0 && took > sourceLimit/2
+		hasSettled := took > sourceLimit/2 || p.Sources.IsRemote()
+		hasSucceeded := len(s.Errors) == 0 && hasSettled
 		if err != nil || ctx.Err() != nil || took > sourceLimit || hasSucceeded {
 			return s, err
 		}

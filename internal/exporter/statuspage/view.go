@@ -18,6 +18,7 @@ import (
 // A view is the cluster as the page at / shows it.
 type view struct {
 	Node, Cluster string
+	Remote        bool // the exporter is not on a node
 	At            time.Time
 	Version       string
 	Operations    operations
@@ -63,7 +64,7 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	latest := day.Latest
 	s.RootUse = withOwnValue(latest.RootUse, f, s, metricname.RootUsedRatio)
 	found := verdict.Of(s)
-	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: found.Problems}
+	v := view{Node: s.Reader, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems}
 	for _, p := range found.Risks {
 		if p.Severity != cluster.Info {
 			v.Risks = append(v.Risks, p)

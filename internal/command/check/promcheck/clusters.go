@@ -90,7 +90,11 @@ func (s snapshot) checkClusters() []check.Item {
 		if len(clusters) > 1 && label != "" {
 			of = " of " + label
 		}
-		items = append(items, whole.checkNodes("nodes"+of)...)
+		if whole.hasRemote() {
+			items = append(items, s.checkRemote("nodes"+of, whole)...)
+		} else {
+			items = append(items, whole.checkNodes("nodes"+of)...)
+		}
 		items = append(items, s.checkCephJob("Ceph job"+of, clusters[label]))
 	}
 	return items

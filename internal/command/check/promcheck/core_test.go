@@ -41,6 +41,13 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 		s.rules["pve.yaml"] = bytes.ReplaceAll(core, []byte("no-alert"), []byte("test"))
 	})
 
+	run("an exporter with only a token", func(s *site) { s.jobs[0].Static[0].Targets = []string{s.remoteExporter()} })
+
+	run("an exporter with only a token beside those on the nodes", func(s *site) {
+		s.jobs[0].Static[0].Targets = append(s.jobs[0].Static[0].Targets, s.remoteExporter())
+	},
+		"failed nodes: .* has only an API token, and is mixed with those on the nodes")
+
 	run("two copies, and two clusters without labels", func(s *site) {
 		// Before the first scrape, QuorateNoTargets is pending. Two copies of it would write the same series, and one could fail.
 		s.rules["core.yaml"], _, _ = bytes.Cut(core, []byte("- alert: QuorateNoTargets"))
@@ -111,4 +118,9 @@ func TestTheTestAlertGetsTheTemplateOfARealAlert(t *testing.T) {
 			t.Errorf("the real alert has %q, and the test alert %q", description, got)
 		}
 	}
+}
+
+func TestTheFullSetRefusesAnExporterWithOnlyAToken(t *testing.T) {
+	remote := cluster{{instance: "monitor:9921", isRemote: true, isExporter: true, members: []string{"pve1"}}}
+	expect(t, snapshot{}.checkRemote("nodes", remote), "failed nodes: .*the full set of rules needs an exporter on each node => load core.yaml")
 }

@@ -77,6 +77,12 @@ func (s *site) cluster(name string) bundle.Cluster {
 	return c
 }
 
+func (s *site) remoteExporter() string {
+	return s.serve(false, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, "quorate_build_info 1\nquorate_remote_up 1\n"+`pve_node_info{name="pve1"} 1`)
+	})
+}
+
 func (s *site) cephModule() string {
 	return s.serve(false, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ceph_health_status 0") })
 }

@@ -38,6 +38,7 @@ type target struct {
 	isRead       bool     // the alert rules read the metrics of the target's job
 	inNodeJob    bool     // the target is in the job from which the rules take the state of nodes
 	isExporter   bool     // the target delivers metrics of Quorate
+	isRemote     bool     // the exporter is not on a node
 	node         string   // the node on which the exporter runs; "" if it does not report that
 	recordedNode string   // the node that the recording rule quorate:instance_node assigns to the target
 	members      []string // the nodes of the cluster, as the exporter reports them
@@ -73,7 +74,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	// Read all series that identify an exporter, its node or its cluster in one query. The user's prefix for metric names is optional
 	// in the pattern, because a job that the rules do not read may lack it.
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
-		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status|ceph_mon_metadata)"}`, time.Time{})
+		metricname.RemoteUp+`|(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status|ceph_mon_metadata)"}`, time.Time{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -141,6 +142,8 @@ func (t *target) add(m model.Metric, names rulegen.Names) {
 	switch string(m[model.MetricNameLabel]) {
 	case "quorate_build_info", metricname.SourceUp:
 		t.isExporter = true
+	case metricname.RemoteUp:
+		t.isRemote = true
 	case metricname.NodeInfo:
 		t.node = node
 	case "quorate:instance_node":

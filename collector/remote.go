@@ -1,0 +1,66 @@
+package collector
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+var (
+	remoteInfo = NewGauge(metricname.RemoteInfo,
+		"1 if the exporter is not on a node, and reads the cluster through its API. Else absent.")
+	remoteUp = NewGauge(metricname.RemoteUp,
+		"1 if a URL of the API answers and accepts the token, else 0. Only from an exporter that is not on a node.")
+	remoteNodeOnline = NewGauge("quorate_remote_node_online",
+		"1 if a node with quorum reports this node as online, else 0. Only from an exporter that is not on a node. Absent without quorum.", "node")
+)
+
+// addRemote adds what an exporter on a node would get from corosync.
+func (m *Metrics) addRemote(members pve.Members, quorum pve.Bool) {
+	m.Add(remoteInfo, 1)
+	m.Add(remoteUp, boolean(len(members.Nodes) > 0))
+	if !quorum.Known {
+		return
+	}
+
+	m.Add(clusterQuorum, boolean(quorum.V))
+	if quorum.V {
+		for _, n := range members.Nodes {
+			m.Add(remoteNodeOnline, boolean(n.Online.V), n.Name)
+		}
+	}
+}
+
+// addRemoteErrors marks in the state of a remote exporter what the API has not delivered. Its metrics alone look like those of a cluster
+// without Ceph, or without the guests that the token may not see.
+func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
+	apiErr := firstLine(s.Errors["pve"])
+	answers := f.Is(remoteUp.Name, 1)
+	if !answers && apiErr != nil {
+		state.Unread[cluster.PartQuorum] = fmt.Errorf("no node answers: %w", apiErr)
+	}
+	if f.By(metricname.SourceUp, "source")["pve"] != 1 && apiErr != nil {
+		state.Guests = nil
+		state.Unread[cluster.PartNodes] = apiErr
+	}
+
+	if err := s.Errors["ceph"]; err != nil && state.Ceph != nil && state.Ceph.Absent {
+		state.Ceph = nil
+		if answers {
+			state.Unread[cluster.PartCeph] = firstLine(err)
+		}
+	}
+}
+
+// firstLine returns the first of several joined errors, or nil.
+func firstLine(err error) error {
+	if err == nil {
+		return nil
+	}
+	line, _, _ := strings.Cut(err.Error(), "\n")
+	return errors.New(line)
+}

@@ -1,0 +1,41 @@
+package promcheck
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/command/check"
+)
+
+// hasRemote reports whether a target is an exporter that reads the cluster through its API.
+func (c cluster) hasRemote() bool {
+	return slices.ContainsFunc(c, func(t target) bool { return t.isRemote })
+}
+
+// checkRemote checks a cluster with an exporter that is not on a node. That exporter must be the only kind, and needs the core alerts.
+func (s snapshot) checkRemote(name string, c cluster) (items []check.Item) {
+	var remote, blind, onNodes []string
+	for _, t := range c {
+		switch {
+		case t.isRemote:
+			remote = append(remote, t.instance)
+		case t.isExporter:
+			onNodes = append(onNodes, t.instance)
+		}
+		if t.isRemote && t.members == nil {
+			blind = append(blind, t.instance)
+		}
+	}
+
+	found := "the exporter at " + list(remote) + " has only an API token"
+	if onNodes != nil {
+		items = append(items, failed(name, found+", and is mixed with those on the nodes: "+list(onNodes),
+			"remove the target "+list(remote)+"; if it reads another cluster, give it another label cluster"))
+	} else if s.core == nil {
+		items = append(items, failed(name, found+", but the full set of rules needs an exporter on each node",
+			"load core.yaml instead, or install the package on the nodes and scrape those"))
+	}
+	if blind != nil {
+		items = append(items, failed(name, "no node answers the exporter at "+list(blind), "run `quorate check` there, with the flags of `quorate serve`"))
+	}
+	return orGood(items, name, list(c.members())+", read through the API")
+}

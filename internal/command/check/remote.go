@@ -1,0 +1,99 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/pve/remote"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// checkRemote checks what an exporter with the flags of p reads from a cluster of which this machine is not a node.
+func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, m Machine, log *slog.Logger) []Item {
+	cluster, err := p.Sources.PVE.RemoteCluster(ctx, root, log)
+	if err != nil {
+		return []Item{{"flags", Failed, err.Error(), ""}}
+	}
+	defer cluster.Close()
+	defer context.AfterFunc(ctx, cluster.Close)()
+
+	var items []Item
+	if f := &p.Sources.PVE; f.CAGiven && !exporter.Exists(f.CAFile) {
+		items = append(items, Item{"CA file", Warning, f.CAFile + " does not exist", "copy /etc/pve/pve-root-ca.pem from a node"})
+	}
+
+	views := cluster.Views()
+	for _, v := range views {
+		items = append(items, urlItem(v))
+	}
+	choice := slices.IndexFunc(views, func(v remote.View) bool { return v.Err == nil })
+	if choice < 0 {
+		return items
+	}
+	items = append(items, checkCoverage(views)...)
+
+	api := views[choice].Client
+	if err := remote.CheckRights(ctx, api); err != nil {
+		return append(items, remoteFailure("rights of the token", err))
+	}
+	items = append(items, Item{"rights of the token", OK, "complete", ""})
+	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {
+		items = append(items, expiry("API token", until, "pveum user token modify USER NAME --expire 0   # on a node"))
+	}
+	return append(items, remoteCollectors(ctx, m)...)
+}
+
+func urlItem(v remote.View) Item {
+	name := v.Client.Address()
+	switch {
+	case v.Err != nil:
+		return remoteFailure(name, v.Err)
+	case !v.Quorate:
+		return Item{name, OK, "node " + v.Members.Node + ", no quorum", ""}
+	case v.Members.Name == "":
+		return Item{name, OK, "standalone node " + v.Members.Node, ""}
+	}
+	return Item{name, OK, "node " + v.Members.Node + " of " + v.Members.Name + ", quorum", ""}
+}
+
+func remoteFailure(name string, err error) Item {
+	if f, ok := errors.AsType[*remote.Failure](err); ok {
+		return Item{name, Failed, f.Cause, f.Repair}
+	}
+	return Item{name, Failed, err.Error(), ""}
+}
+
+// checkCoverage warns if the nodes without a URL could have quorum by themselves. It is silent while the node of a URL is unknown.
+func checkCoverage(views []remote.View) []Item {
+	if slices.ContainsFunc(views, func(v remote.View) bool { return v.Err != nil }) {
+		return nil
+	}
+
+	all := views[0].Members.Nodes
+	var without []string
+	for _, n := range all {
+		if !slices.ContainsFunc(views, func(v remote.View) bool { return v.Members.Node == n.Name }) {
+			without = append(without, n.Name)
+		}
+	}
+	if 2*len(without) < len(all) {
+		return nil
+	}
+
+	slices.Sort(without)
+	found := "none for " + human.ShortList(without) + ", so the loss of the others looks like the loss of the cluster"
+	return []Item{{"URLs", Warning, found, "repeat --pve.url for each node"}}
+}
+
+// remoteCollectors runs the collectors of the cluster in this process. An exporter on this machine may read another cluster.
+func remoteCollectors(ctx context.Context, m Machine) []Item {
+	m.Running = nil
+	m.Remote = true
+	m.Specs = slices.DeleteFunc(m.Specs, func(c collector.Spec) bool { return !slices.Contains([]string{"pve", "ha", "ceph"}, c.Name) })
+	return m.Collectors(ctx)
+}

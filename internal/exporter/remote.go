@@ -1,0 +1,129 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/pve"
+	remoteapi "github.com/quorate/quorate/internal/pve/remote"
+	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/clib"
+	"github.com/quorate/quorate/internal/source/corosync"
+)
+
+// TokenVariable is the environment variable that can have the API token.
+const TokenVariable = "QUORATE_PVE_TOKEN"
+
+const (
+	// remoteTimeout is the default time limit of a collector in a remote exporter. Proxmox VE takes 3 s to reject a token, and 5 s to
+	// report that Ceph does not answer.
+	remoteTimeout = 7 * time.Second
+	// remoteHAInterval is just above the usual scrape interval, so that the HA state usually costs no requests between two scrapes. It
+	// is below the 30 s from which the duration of a failover is unknown.
+	remoteHAInterval = 20 * time.Second
+)
+
+// IsRemote reports whether the exporter reads a cluster of which this machine is not a node.
+func (f *Config) IsRemote() bool {
+	if len(f.PVE.URLs) == 0 || Exists(f.PVE.Etc) {
+		return false
+	}
+
+	// A container on a node can have only its corosync.conf. But the example of Debian's package, with one node, is no sign of a cluster.
+	conf, err := corosync.ReadConfig(f.CorosyncConf)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return len(conf.Nodes) <= 1
+}
+
+// ApplyRemoteDefaults adapts the settings, if the exporter is remote.
+func (p *Program) ApplyRemoteDefaults() {
+	if !p.Sources.IsRemote() {
+		return
+	}
+
+	p.Sources.CorosyncConf = ""
+	if !p.TimeoutGiven {
+		p.Timeout = remoteTimeout
+	}
+	if c := p.Collectors["ceph"]; !c.Asked {
+		c.On = true // also in a static build, because the API needs no librados
+	}
+}
+
+// RemoteCluster returns the client of a remote exporter.
+func (f *PVEConfig) RemoteCluster(ctx context.Context, root *privsep.Client, log *slog.Logger) (*remoteapi.Cluster, error) {
+	config, err := f.clientConfig(ctx, root, log)
+	if err != nil {
+		return nil, err
+	}
+	if config == nil {
+		return nil, errors.New("--pve.url needs an API token: write USER@REALM!NAME=SECRET into a file and set --pve.token-file, or set " +
+			TokenVariable)
+	}
+	return remoteapi.New(*config)
+}
+
+// openRemote opens the sources of a remote exporter, for the collectors that are on.
+func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Client, on func(collector string) bool, log *slog.Logger) error {
+	cluster, err := f.PVE.RemoteCluster(ctx, root, log)
+	if err != nil {
+		return err
+	}
+	s.remote = cluster
+	s.Loop(func(ctx context.Context) error { return cluster.Run(ctx, log) })
+	if f.PVE.CAGiven && !Exists(f.PVE.CAFile) {
+		log.Warn("the file of --pve.ca-file does not exist; the CAs of the system are used", "file", f.PVE.CAFile)
+	}
+
+	if on("pve") {
+		facts := collector.NewPVEFacts(cluster, nil)
+		s.Loop(facts.Run)
+		s.PVE = &collector.PVESource{API: sizedAPI{cluster, limitMemory}, Facts: facts, FullStateSets: f.PVE.FullSets, Remote: cluster}
+		s.Statuses["pve"] = []func() source.Status{cluster.Status}
+	}
+
+	if on("ha") {
+		stats := source.NewStats("ha", nil)
+		ha := watch.NewSlowHAWatch(cluster.HA, remoteHAInterval, remoteTimeout-time.Second, stats, log)
+		s.HA = ha.HA
+		s.Statuses["ha"] = []func() source.Status{stats.Status}
+		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })
+	}
+
+	if on("ceph") && s.Ceph == nil {
+		client := ceph.NewAPIClient(func(ctx context.Context) (pve.API, pve.Members, error) {
+			choice, err := cluster.Choose(ctx)
+			return choice.Client, choice.Members, err
+		})
+		s.Ceph = client.Ceph
+		for _, stats := range client.Stats() {
+			s.Statuses["ceph"] = append(s.Statuses["ceph"], stats.Status)
+		}
+	}
+	return nil
+}
+
+// wantsLibrados reports whether a remote exporter reads Ceph directly: the user has named a file of Ceph, or a key is at its usual place.
+func (f *Config) wantsLibrados(ctx context.Context, root *privsep.Client) bool {
+	if f.Ceph.ConfGiven || f.Ceph.Keyring != "" {
+		return true
+	}
+	_, err := call[ceph.Access](ctx, root, readCeph)
+	return err == nil && clib.Supported
+}
+
+// logIfNotRemote tells a user who gives URLs on a node that quorum and HA still come from this machine.
+func (f *Config) logIfNotRemote(log *slog.Logger) {
+	if len(f.PVE.URLs) > 0 && !f.IsRemote() {
+		log.Info("this machine is a node, so quorum is read here, which needs root; to read only the API, add --pve.etc= --corosync.config=")
+	}
+}
