@@ -100,7 +100,7 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 	}
 
 	if on("ceph") && s.Ceph == nil {
-		client := ceph.NewAPIClient(func(ctx context.Context) (pve.API, pve.Members, error) {
+		client := ceph.NewAPIClient(func(ctx context.Context) (ceph.API, pve.Members, error) {
 			choice, err := cluster.Choose(ctx)
 			return choice.Client, choice.Members, err
 		})

@@ -175,9 +175,27 @@ func readSharedList[T any](ctx context.Context, c *Client, path string, complete
 	return all, err
 }
 
-// readList sends the request for a list. It bypasses go-proxmox, which copies each reply five times: that is too slow, because every scrape
-// reads lists with thousands of rows.
+// readList sends the request for a list.
 func readList[T any](ctx context.Context, t *transport, path string, complete func(*T) bool) ([]T, error) {
+	reply, err := readReply(ctx, t, path)
+	if err != nil {
+		return nil, err
+	}
+	return decodeRows(reply, complete)
+}
+
+// Reply reads path, and returns the whole body: {"data": …}. It is for large replies that each scrape reads.
+func (c *Client) Reply(ctx context.Context, path string) (reply []byte, err error) {
+	err = c.sendAndCount(ctx, http.MethodGet, path, func(ctx context.Context) (err error) {
+		reply, err = readReply(ctx, c.transport, path)
+		return err
+	})
+	return reply, err
+}
+
+// readReply bypasses go-proxmox, which copies each reply five times: that is too slow, because every scrape reads lists with thousands
+// of rows.
+func readReply(ctx context.Context, t *transport, path string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.endpoints[0].String()+apiPrefix+path, nil)
 	if err != nil {
 		return nil, err
@@ -187,5 +205,5 @@ func readList[T any](ctx context.Context, t *transport, path string, complete fu
 		return nil, err
 	}
 	defer res.Body.Close()
-	return decodeRows(res.Body.(replyBody).Bytes(), complete)
+	return res.Body.(replyBody).Bytes(), nil
 }

@@ -3,6 +3,7 @@ package ceph
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,12 +23,33 @@ const (
 	absenceLifetime = 2 * time.Minute
 )
 
+// An API is the API of a Proxmox VE node, as pve.Client implements it.
+type API interface {
+	// Reply returns the body of the reply to a GET.
+	Reply(ctx context.Context, path string) ([]byte, error)
+}
+
+// readFromAPI reads /nodes/NODE/ceph/WHAT.
+func readFromAPI[T any](ctx context.Context, api API, node, what string) (T, error) {
+	var reply struct{ Data T }
+	path := pve.NodePath(node, "ceph/"+what)
+	text, err := api.Reply(ctx, path)
+	if err != nil {
+		return reply.Data, err
+	}
+
+	if err := json.Unmarshal(text, &reply); err != nil {
+		return reply.Data, newError(ErrAnswer, err, "unexpected answer to %s", path)
+	}
+	return reply.Data, nil
+}
+
 // An APIClient reads Ceph through the API of Proxmox VE, for a machine that has no key of Ceph. It is safe for concurrent use.
 //
 // Each request occupies one of the three workers of a node's pvedaemon, for 5 s if Ceph hangs. So a scrape asks only one node. If that
 // node gets no answer from Ceph, the next scrape asks another one.
 type APIClient struct {
-	choose func(context.Context) (pve.API, pve.Members, error)
+	choose func(context.Context) (API, pve.Members, error)
 
 	mon, mgr *source.Stats
 	calls    *source.Flight[apiStatus]
@@ -42,7 +64,7 @@ type APIClient struct {
 }
 
 // NewAPIClient returns an APIClient. choose returns the API of a node, and the members as that node reports them.
-func NewAPIClient(choose func(context.Context) (pve.API, pve.Members, error)) *APIClient {
+func NewAPIClient(choose func(context.Context) (API, pve.Members, error)) *APIClient {
 	c := &APIClient{
 		choose:   choose,
 		mon:      source.NewStats("ceph", nil),
@@ -90,7 +112,7 @@ func (c *APIClient) Ceph(ctx context.Context) (Snapshot, error) {
 }
 
 // complete returns the snapshot of a status, with the OSDs and pools. The API needs the manager for both.
-func (c *APIClient) complete(ctx context.Context, api pve.API, status apiStatus) (Snapshot, error) {
+func (c *APIClient) complete(ctx context.Context, api API, status apiStatus) (Snapshot, error) {
 	s := Snapshot{HasMon: true, Mon: status.monPart()}
 	if !status.MgrMap.Available {
 		return s, newError(ErrNoManager, nil, "no active manager, so the metrics of OSDs, PGs and pools are missing: start a ceph-mgr")
@@ -111,7 +133,7 @@ func (c *APIClient) complete(ctx context.Context, api pve.API, status apiStatus)
 }
 
 // readStatus asks the nodes in turn, until one has Ceph. A cluster can have nodes without the packages of Ceph.
-func (c *APIClient) readStatus(api pve.API, members pve.Members) (apiStatus, error) {
+func (c *APIClient) readStatus(api API, members pve.Members) (apiStatus, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), apiTimeout)
 	defer cancel()
 

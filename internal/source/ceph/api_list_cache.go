@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 )
 
@@ -24,7 +23,7 @@ type apiListResult struct {
 }
 
 // get returns lists that fit the status.
-func (c *apiListCache) get(ctx context.Context, api pve.API, status apiStatus) (*apiLists, error) {
+func (c *apiListCache) get(ctx context.Context, api API, status apiStatus) (*apiLists, error) {
 	last := c.last.Load()
 	if last.fits(status, maxIdleAge) && last.status.OSDMap.Epoch == status.OSDMap.Epoch {
 		return last.lists, nil

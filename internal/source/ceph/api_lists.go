@@ -48,24 +48,24 @@ type apiPool struct {
 	UsedShare    *measured.Number `json:"percent_used"`
 }
 
-func readAPILists(ctx context.Context, api pve.API, node string) (*apiLists, error) {
-	tree, err := pve.Read[struct {
-		Flags string
+func readAPILists(ctx context.Context, api API, node string) (*apiLists, error) {
+	tree, err := readFromAPI[struct {
+		Flags *string // never empty: Ceph always has sortbitwise
 		Root  *apiBucket
-	}](ctx, api, pve.NodePath(node, "ceph/osd"))
+	}](ctx, api, node, "osd")
 	if err != nil {
 		return nil, err
 	}
-	if tree.Root == nil {
-		return nil, newError(ErrAnswer, nil, "the tree of OSDs has no root")
+	if tree.Root == nil || tree.Flags == nil {
+		return nil, newError(ErrAnswer, nil, "the tree of OSDs has no root or no flags")
 	}
 
-	l := &apiLists{flags: strings.Split(tree.Flags, ","), osds: map[int]apiBucket{}}
+	l := &apiLists{flags: strings.Split(*tree.Flags, ","), osds: map[int]apiBucket{}}
 	if err := l.collectOSDs(*tree.Root); err != nil {
 		return nil, err
 	}
 
-	if l.pools, err = pve.Read[[]apiPool](ctx, api, pve.NodePath(node, "ceph/pool")); err != nil {
+	if l.pools, err = readFromAPI[[]apiPool](ctx, api, node, "pool"); err != nil {
 		return nil, err
 	}
 	for _, p := range l.pools {

@@ -2,11 +2,9 @@ package ceph
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"math"
 
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
@@ -47,22 +45,22 @@ func (s *apiStatus) validate() error {
 		return errors.New("it has no health or no list of monitors in quorum")
 	}
 	for _, pgs := range s.PGMap.Counts {
-		if pgs.Count < 0 {
-			return errors.New("a number of PGs is negative")
+		if pgs.State == "" || pgs.Count <= 0 {
+			return errors.New("a state of PGs has no valid name or count")
 		}
 	}
 	return s.MonMap.validate()
 }
 
-func readAPIStatus(ctx context.Context, api pve.API, node string) (apiStatus, error) {
-	text, err := pve.Read[json.RawMessage](ctx, api, pve.NodePath(node, "ceph/status"))
+func readAPIStatus(ctx context.Context, api API, node string) (apiStatus, error) {
+	status, err := readFromAPI[apiStatus](ctx, api, node, "status")
 	if err != nil {
 		return apiStatus{}, err
 	}
+	status.node = node
 
-	status := apiStatus{node: node}
-	if err := decode("status", text, &status); err != nil {
-		return apiStatus{}, err
+	if err := status.validate(); err != nil {
+		return apiStatus{}, newError(ErrAnswer, err, "unexpected status of Ceph from %s", node)
 	}
 	if len(status.Quorum) == 0 {
 		return apiStatus{}, noQuorumError()
