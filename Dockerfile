@@ -1,4 +1,4 @@
-# The exporter, with the libraries of Ceph and corosync.
+# The exporter, with the libraries of Ceph and corosync. Build it, or take the file of a release for `docker load`.
 #   docker build -t quorate .
 #
 # On any machine, without root. QUORATE_PVE_TOKEN has the API token of docs/02-install.md, and ca.pem is a copy of

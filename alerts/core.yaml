@@ -64,7 +64,7 @@ groups:
       - alert: NodeDown
         expr: |
           group by (cluster, node) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1)
-            unless max by (cluster, node) (quorate_node_failed) == 0 or min by (cluster, node) (quorate_remote_node_online) == 0
+            unless max by (cluster, node) (quorate_node_failed) == 0 or min by (cluster, node) (last_over_time(quorate_remote_node_up[1m])) == 0
           or group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
         for: 1m
         labels: {severity: critical, subject: quorum}
@@ -183,7 +183,7 @@ groups:
           summary: Placement groups in Ceph are degraded
           description: >-
             Number of PGs that lack a copy: {{ $value }}. Do not stop another OSD or node.
-            First step: Run `quorate status`. It shows the OSDs that are down, and whether Ceph restores the copies.
+            First step: Run `quorate status`, or open the status page. It shows the OSDs that are down, and whether Ceph restores the copies.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
 
       # An OSD is above one of Ceph's limits for used space. By default, the lowest one is 85 %.
@@ -257,7 +257,7 @@ groups:
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
           description: >-
             HA has not started the guest on another node.
-            First step: Run `quorate status`. It shows why the guest does not run.
+            First step: Run `quorate status`, or open the status page. It shows why the guest does not run.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
       # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
@@ -445,7 +445,7 @@ groups:
           summary: Ceph monitors do not answer or have no quorum
           description: >-
             Guests with disks in Ceph can hang.
-            First step: Run `ceph -s`. If it hangs, start the monitors. If it works, run `quorate check` on a node.
+            First step: Run `ceph -s`. If it hangs, start the monitors. If it works, run `quorate check` where the exporter runs.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
 
       # An exporter does not answer, while another one of the same cluster does.
@@ -469,7 +469,7 @@ groups:
           summary: An exporter gets no data from {{ $labels.source }}
           description: >-
             Alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the nodes.
-            First step: Run `quorate check` on the node. It shows the reason, and the command that repairs it.
+            First step: Run `quorate check` where the exporter runs. It shows the reason, and the command that repairs it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one

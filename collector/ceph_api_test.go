@@ -144,6 +144,37 @@ func TestCephFromTheAPIIsFoundOnAnyNode(t *testing.T) {
 	}
 }
 
+func TestCephFromTheAPIOutlastsErrorsThatAreNotAboutIt(t *testing.T) {
+	const unrelated = `{"message":"hostname lookup 'pve3' failed"}`
+	for _, tt := range []struct {
+		state, node, what, body string // the node gives this body from the second read on
+		exists                  bool
+	}{
+		{"no-ceph-binaries", "pve3", "status", unrelated, false},
+		{"healthy", "pve1", "status", `{"message":"pveceph configuration not initialized"}`, true},
+		{"healthy", "pve1", "pool", unrelated, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			c := cephAPI(func(node, what string) []byte {
+				if time.Since(began) > 0 && node == tt.node && what == tt.what {
+					return []byte(tt.body)
+				}
+				return recordedAnswer(t, cephAPIData+tt.state+"/"+what)
+			}).client()
+
+			for range 2 {
+				s, err := c.Ceph(t.Context())
+				hasOSDs := s.Mon.OSDMap != nil
+				if hasOSDs != tt.exists || c.Stats()[0].Status().Configured != tt.exists {
+					t.Errorf("%+v: got OSDs: %t, %+v, %v", tt, hasOSDs, c.Stats()[0].Status(), err)
+				}
+				<-time.After(time.Hour)
+			}
+		})
+	}
+}
+
 func TestCephFromTheAPIHasNoGapsAndNoOldStatesIfItsListsAreSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()

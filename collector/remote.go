@@ -15,7 +15,7 @@ var (
 		"1 if the exporter is not on a node, and reads the cluster through its API. Else absent.")
 	remoteUp = NewGauge(metricname.RemoteUp,
 		"1 if a URL of the API answers and accepts the token, else 0. Only from an exporter that is not on a node.")
-	remoteNodeOnline = NewGauge("quorate_remote_node_online",
+	remoteNodeUp = NewGauge("quorate_remote_node_up",
 		"1 if a node with quorum reports this node as online, else 0. Only from an exporter that is not on a node. Absent without quorum.", "node")
 )
 
@@ -30,7 +30,7 @@ func (m *Metrics) addRemote(members pve.Members, quorum pve.Bool) {
 	m.Add(clusterQuorum, boolean(quorum.V))
 	if quorum.V {
 		for _, n := range members.Nodes {
-			m.Add(remoteNodeOnline, boolean(n.Online.V), n.Name)
+			m.Add(remoteNodeUp, boolean(n.Online.V), n.Name)
 		}
 	}
 }
@@ -48,6 +48,9 @@ func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
 		state.Unread[cluster.PartNodes] = apiErr
 	}
 
+	if err := s.Errors["ha"]; err != nil {
+		state.Unread[cluster.PartHA] = firstLine(err)
+	}
 	if err := s.Errors["ceph"]; err != nil && state.Ceph != nil && state.Ceph.Absent {
 		state.Ceph = nil
 		if answers {
@@ -63,4 +66,12 @@ func firstLine(err error) error {
 	}
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	return errors.New(line)
+}
+
+// ClusterFilter selects the collectors that describe the cluster. The hardware of a remote exporter's machine is no part of it.
+func (e *Exporter) ClusterFilter() Filter {
+	if api := e.sources.PVE; api != nil && api.Remote != nil {
+		return Filter{Collect: []string{"pve", "ha", "ceph", "faults"}}
+	}
+	return Filter{}
 }

@@ -39,7 +39,7 @@ remote:
   - 1 quorate_source_up{source="pve"} = 1
   - 1 pve_cluster_quorum = 1
   - 1 pve_cluster_info{id="cluster/lab"} = 1
-  - 1 quorate_remote_node_online{node="pve3"} = 1
+  - 1 quorate_remote_node_up{node="pve3"} = 1
 
 # In each case, another job has these series of another cluster.
 foreign:
@@ -404,8 +404,9 @@ cases:
   - name: with only a token, a node is lost
     remote: true
     series:
-      - 1 quorate_remote_node_online{node="pve3"} = 1+0x3 0+0x100
+      - 1 quorate_remote_node_up{node="pve3"} = 1+0x3 0+0x9 stale _ 0+0x100 # two scrapes get no answer
       - 1 ceph_pg_undersized = 0+0x3 32+0x100
+    lasts: 3m45s
     fires:
       NodeDown{node="pve3"}: 2m
       CephPGsDegraded: 21m

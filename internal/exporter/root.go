@@ -262,6 +262,9 @@ func (f *PVEConfig) token() (string, error) {
 	if errors.Is(err, fs.ErrNotExist) && !f.TokenGiven {
 		return "", nil
 	}
+	if _, _, notToken := pve.ParseToken(f.TokenFile); err != nil && notToken == nil { // the error would show the secret
+		return "", malformedError{"--pve.token-file takes the name of a file: write the token into one, or set " + TokenVariable}
+	}
 	if err != nil {
 		return "", fmt.Errorf("read the API token: %w", err)
 	}

@@ -128,6 +128,7 @@ type haEntry struct {
 	ID          Text `json:"id" allow:"null"`
 	Type        Text `json:"type"`
 	Quorate     Bool `json:"quorate" allow:"null"`
+	Status      Text `json:"status" allow:"wrong"`
 	ArmedState  Text `json:"armed-state"` // since pve-ha-manager 5.1.3
 	SID         Text `json:"sid" allow:"null"`
 	Requested   Text `json:"request_state"`
@@ -177,10 +178,13 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 	config := map[string]HAResource{}
 	quorate := status.Quorum.Quorate.V
 	arming := ""
+	isMasterActive := false // by the clock of the node, from which ours can differ
 	for _, e := range entries {
 		switch e.Type {
 		case "fencing":
 			arming = string(e.ArmedState)
+		case "master":
+			isMasterActive = strings.Contains(string(e.Status), "(active,")
 		case "quorum":
 			quorate = quorate || e.Quorate.V
 		case "service":
@@ -193,6 +197,8 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 	h.Quorate = quorate
 	if arming != "" {
 		h.Arming = arming
+	} else if isMasterActive && h.Arming == HAStandby {
+		h.Arming = HAArmed
 	}
 	return h, nil
 }

@@ -20,7 +20,7 @@ func disksOn(s cluster.State, g pve.Guest) (storages []string, known bool) {
 }
 
 // guestsWithDisks returns the guests that run on these nodes and have disks on a storage. A guest whose disks are unknown is assumed to use
-// each RBD storage, as in the alert GuestStorageLost.
+// each RBD storage, as in the alert GuestStorageLost. A remote state has the disks of no guest, so it names none.
 func guestsWithDisks(s cluster.State, v cluster.Storage, nodes []string) (all []cluster.Guest) {
 	if len(nodes) == 0 {
 		return nil
@@ -30,7 +30,7 @@ func guestsWithDisks(s cluster.State, v cluster.Storage, nodes []string) (all []
 			continue
 		}
 		storages, known := disksOn(s, g)
-		isAssumed := !known && v.Type == "rbd"
+		isAssumed := !known && v.Type == "rbd" && !s.Remote
 		if slices.Contains(storages, v.Name) || isAssumed {
 			all = append(all, cluster.GuestOf(g))
 		}

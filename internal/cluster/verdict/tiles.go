@@ -152,6 +152,9 @@ func cephTile(s cluster.State, problems []cluster.Problem) Tile {
 
 	t.Value = ceph.Health
 	t.Note = fmt.Sprintf("%d of %d OSDs up", ceph.Up, ceph.Num)
+	if s.Remote && ceph.Num == 0 {
+		t.Note = "OSDs unknown"
+	}
 	for _, p := range problems { // guests can be affected while Ceph reports HEALTH_OK
 		if p.Subject == "Ceph" || p.Network != "" {
 			t.Severity = cluster.Worst(t.Severity, p.Severity)

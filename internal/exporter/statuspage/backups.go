@@ -134,6 +134,8 @@ func (b backups) table() table {
 	switch {
 	case b.loading:
 		t.Note = "The backup tasks and replication jobs of other nodes are loading."
+	case b.state.Remote:
+		t.Note = needsPrometheus(b.state, "Backup tasks and replication jobs")
 	case !b.allTasks && !b.allReplicas:
 		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
 	case !b.allTasks:

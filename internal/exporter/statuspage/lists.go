@@ -122,7 +122,12 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 
 // mayHavePage reports whether a link to the status page of a node can work. If this node has no quorum, a node that looks offline from here
 // may still be running.
-func mayHavePage(s cluster.State, n cluster.Node) bool { return n.Online || !s.HasQuorum() }
+func mayHavePage(s cluster.State, n cluster.Node) bool {
+	if s.Remote {
+		return false
+	}
+	return n.Online || !s.HasQuorum()
+}
 
 // guestTable lists the guests, grouped by node. ha has the HA state of each guest, by guest ID.
 func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]string, load loads) table {

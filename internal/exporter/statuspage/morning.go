@@ -53,9 +53,15 @@ func (c *card) setLoading() {
 // prometheusAdvice names the two ways in which the page gets a Prometheus.
 const prometheusAdvice = "your own (`quorate setup --prometheus URL`), or a pager on this node."
 
+// needThePackage ends the note about values that a remote exporter lacks.
+const needThePackage = " need the package on the nodes."
+
 // needsPrometheus returns the note for values that could not be read from a Prometheus. The argument what names these values in the
 // plural, such as "Forecasts".
 func needsPrometheus(s cluster.State, what string) string {
+	if s.Remote {
+		return what + needThePackage
+	}
 	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {
 		return what + " need a working pager on this node. Open the page of " + s.Pager.Node + "."
 	}

@@ -52,7 +52,7 @@ func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) 
 	if c.Alerts != nil {
 		wg.Go(func() { pager, pagerErr = c.Alerts.Read(ctx) })
 	}
-	state, facts := c.Scraper.Scrape(ctx, collector.Filter{}).State(time.Now())
+	state, facts := c.Scraper.Scrape(ctx, c.Scraper.ClusterFilter()).State(time.Now())
 	wg.Wait()
 
 	if pager == nil { // no alert reports the guests that the OOM killer or a failure of this node has ended

@@ -2,6 +2,7 @@ package statuspage
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -155,6 +156,9 @@ func (v *view) addHistory(day history.Day, err error) {
 	events := historyTable(day.Events, err, v.At)
 	if err == nil && day.Note != "" {
 		events.Note += " " + day.Note
+	}
+	if v.Remote && errors.Is(err, history.ErrNoPrometheus) {
+		events.Note = "Events and charts" + needThePackage
 	}
 	v.Lists = append(v.Lists, events)
 }

@@ -136,3 +136,14 @@ func TestANodeThatFailsOnlyTheResourcesIsLeft(t *testing.T) {
 		return err
 	})
 }
+
+func TestURLsOfTwoClustersAreAnError(t *testing.T) {
+	sim, c := simulate(t, 3)
+	other := strings.Replace(lonelyStatus, "[", `[{"type":"cluster","name":"other","quorate":1},`, 1)
+	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/status", Status: 200, Body: other})
+	c.Views()
+
+	if _, err := c.Resources(t.Context()); err == nil || !strings.Contains(err.Error(), "only URLs of one cluster") || c.Status().Up {
+		t.Errorf("got %v, and %+v", err, c.Status())
+	}
+}

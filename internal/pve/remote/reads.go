@@ -40,6 +40,7 @@ func (c *Cluster) ClusterStatus(ctx context.Context) (pve.Members, error) {
 }
 
 // Resources reads nodes, guests and storages. If the token lacks a privilege, it returns the rows that it can see, and an error.
+// It does the same if the URLs belong to different clusters, because the rows may then be of the wrong one.
 func (c *Cluster) Resources(ctx context.Context) ([]pve.Resource, error) {
 	var rightsErr error
 	all, err := fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) ([]pve.Resource, error) {
@@ -53,6 +54,9 @@ func (c *Cluster) Resources(ctx context.Context) ([]pve.Resource, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.resourcesErr = cmp.Or(err, rightsErr)
+	for _, e := range c.endpoints {
+		c.resourcesErr = cmp.Or(c.resourcesErr, e.foreign)
+	}
 	return all, c.resourcesErr
 }
 

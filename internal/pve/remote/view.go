@@ -22,6 +22,8 @@ type endpoint struct {
 	reading singleflight.Group
 	// lacksQuorum is set if the last read has failed or has shown no cluster with quorum.
 	lacksQuorum atomic.Bool
+	// foreign is set if the last answer was from a node outside of the cluster. Cluster.mu guards it.
+	foreign error
 }
 
 // A View is the cluster as the node at one URL reports it.
@@ -85,12 +87,15 @@ func (c *Cluster) note(v View) error {
 
 	c.name = cmp.Or(c.name, v.Members.Name)
 	isNameKnown := v.Members.Name != "" || v.isStandalone()
+	e := c.endpoints[v.index]
+	e.foreign = nil
 	if isNameKnown && v.Members.Name != c.name {
-		return &Failure{
+		e.foreign = &Failure{
 			Address: v.Client.Address(),
-			Cause:   fmt.Sprintf("%s is not a member of the cluster %s", v.Members.Node, c.name),
+			Cause:   fmt.Sprintf("%s is not a member of the cluster %s, which another URL has", v.Members.Node, c.name),
 			Repair:  "give only URLs of one cluster, and restart the exporter",
 		}
+		return e.foreign
 	}
 
 	// A slow node with quorum can answer after a choice has ended. Ask it first next time.

@@ -97,7 +97,15 @@ func (c *APIClient) Ceph(ctx context.Context) (Snapshot, error) {
 	}
 
 	status, err := c.calls.Do(ctx, func() (apiStatus, error) { return c.readStatus(api, members) })
-	c.setConfigured(c.exists.Load())
+	exists := c.exists.Load()
+	if !exists && c.absentAt.Load() != nil {
+		c.setConfigured(false)
+		return Snapshot{}, ErrNotConfigured
+	}
+
+	// If it is unknown whether the cluster has Ceph, only the manager counts as down. That gives a warning, and no critical alert.
+	c.mon.SetConfigured(exists)
+	c.mgr.SetConfigured(true)
 	if err != nil {
 		if ctx.Err() != nil {
 			c.mon.Fail(err)
@@ -126,10 +134,10 @@ func (c *APIClient) complete(ctx context.Context, api API, status apiStatus) (Sn
 	s.HasMgr = true
 	s.Mgr = status.mgrPart()
 	if err != nil {
-		return s, fmt.Errorf("read OSDs and pools: %w", err)
+		return s, fmt.Errorf("read OSDs: %w", err)
 	}
 	lists.addTo(&s)
-	return s, nil
+	return s, lists.poolsErr
 }
 
 // readStatus asks the nodes in turn, until one has Ceph. A cluster can have nodes without the packages of Ceph.
@@ -149,11 +157,11 @@ func (c *APIClient) readStatus(api API, members pve.Members) (apiStatus, error) 
 		c.failedAt[node] = time.Now()
 
 		switch {
-		case pve.Says(err, "configuration not initialized"): // all nodes share ceph.conf
+		case pve.Says(err, "configuration not initialized") && !c.exists.Load(): // all nodes share ceph.conf
 			return apiStatus{}, c.noteAbsence()
 		case pve.CephAbsent(err):
 			lacking++
-		case isAnswerAboutCeph(err), node == members.Node && pve.IsKind(err, pve.Timeout):
+		case pve.CephSilent(err), errors.Is(err, ErrNoQuorum):
 			c.exists.Store(true)
 			return apiStatus{}, err
 		default:
@@ -169,11 +177,6 @@ func (c *APIClient) readStatus(api API, members pve.Members) (apiStatus, error) 
 		return apiStatus{}, failure
 	}
 	return apiStatus{}, c.noteAbsence()
-}
-
-// isAnswerAboutCeph reports whether a node has tried to reach Ceph. After any other error, the request has not reached its pvedaemon.
-func isAnswerAboutCeph(err error) bool {
-	return pve.IsKind(err, pve.Server) || errors.Is(err, ErrNoQuorum) || errors.Is(err, ErrAnswer)
 }
 
 func (c *APIClient) noteAbsence() error {

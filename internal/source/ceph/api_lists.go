@@ -12,9 +12,10 @@ import (
 
 // apiLists are the answers to /nodes/NODE/ceph/osd and /nodes/NODE/ceph/pool.
 type apiLists struct {
-	flags []string
-	osds  map[int]apiBucket // an OSD can be in several places of the tree
-	pools []apiPool
+	flags    []string
+	osds     map[int]apiBucket // an OSD can be in several places of the tree
+	pools    []apiPool
+	poolsErr error // why there are no pools
 }
 
 // An apiBucket is a bucket or an OSD of the CRUSH tree.
@@ -65,15 +66,22 @@ func readAPILists(ctx context.Context, api API, node string) (*apiLists, error) 
 		return nil, err
 	}
 
-	if l.pools, err = readFromAPI[[]apiPool](ctx, api, node, "pool"); err != nil {
+	l.pools, l.poolsErr = readAPIPools(ctx, api, node)
+	return l, nil
+}
+
+func readAPIPools(ctx context.Context, api API, node string) ([]apiPool, error) {
+	pools, err := readFromAPI[[]apiPool](ctx, api, node, "pool")
+	if err != nil {
 		return nil, err
 	}
-	for _, p := range l.pools {
+
+	for _, p := range pools {
 		if !p.ID.Known || p.ID.V < 0 || p.Size.V <= 0 || p.MinSize.V <= 0 {
 			return nil, newError(ErrAnswer, nil, "pool %q has no valid ID or size", p.Name)
 		}
 	}
-	return l, nil
+	return pools, nil
 }
 
 func (l *apiLists) collectOSDs(b apiBucket) error {

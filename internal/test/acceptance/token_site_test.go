@@ -160,6 +160,10 @@ func (s *tokenSite) wantOnPage(t *testing.T, texts ...string) {
 		t.Fatal(err)
 	}
 
+	if found := regexp.MustCompile(`.{0,80}(quorate setup|data-page="|0 of 0)`).Find(page); found != nil {
+		t.Errorf("the page has a text or link for an exporter on a node: %s", found)
+	}
+
 	header := regexp.MustCompile(`(?s)<header.*</header>`).Find(page)
 	plain := html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(header), ""))
 	for _, text := range texts {

@@ -159,6 +159,9 @@ func TestWithOnlyATokenTheAdviceOfCheckLeadsToSuccess(t *testing.T) {
 
 	restore()
 	check(token, "none for pve2.*HEALTH_OK.*3 nodes, 6 guests", 0)
+
+	flags = append(flags, "--pve.token-file", token)
+	check("", "takes the name of a file", 6)
 }
 
 func TestAMachineThatIsNoNodeHasNoQuorumOfItsOwn(t *testing.T) {
