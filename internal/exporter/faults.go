@@ -65,7 +65,7 @@ func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Clien
 			return nil
 		})
 	}
-	if s.Corosync != nil {
+	if s.Corosync != nil && s.remote == nil {
 		s.Loop(func(ctx context.Context) error { watchRing(ctx, tracker, root); return nil })
 	}
 }

@@ -227,13 +227,18 @@ func (p *Program) On(name string) bool { return p.Collectors[name].On }
 // specs returns the collectors that are on and whose source this machine has. It keeps a collector without a source if the user asked for
 // it, so that NewExporter reports the error.
 func (p *Program) specs(src *Sources, log *slog.Logger) []collector.Spec {
+	level := slog.LevelInfo
+	if src.remote != nil {
+		level = slog.LevelDebug // most collectors need a node, and their lines would hide a warning about the token
+	}
+
 	var specs []collector.Spec
 	for _, spec := range collector.Specs() {
 		if !p.On(spec.Name) {
 			continue
 		}
 		if _, noSource := spec.New(src.Sources); noSource != nil && !p.Collectors[spec.Name].Asked {
-			log.Info("collector is off", "collector", spec.Name, "reason", noSource)
+			log.Log(context.Background(), level, "collector is off", "collector", spec.Name, "reason", noSource)
 			continue
 		}
 		specs = append(specs, spec)

@@ -91,7 +91,9 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if on("corosync") {
 		s.Corosync = remote[corosync.Snapshot](s, root, "corosync", "corosync", readCorosync)
 	}
-	if on("links") {
+	if on("links") && isRemote {
+		s.Links = collector.NewLinkMeter() // there is no peer to probe
+	} else if on("links") {
 		f.openLinks(s, root, log.With("component", "links"))
 	}
 
