@@ -4,6 +4,16 @@
 // backup.go and add it to Specs and Sources. Collectors do no I/O: they get the state from a function in Sources, which
 // returns in time even if the daemon hangs.
 //
+// # The four main subjects
+//
+// The package internal/exporter connects the sources to the collectors. alerts/core.yaml has rules for all four subjects.
+//
+//	subject     source, below internal/        collector      full set, in alerts/source
+//	quorum      source/corosync, pve/remote    CorosyncSpec   quorum*.yaml, links.yaml
+//	Ceph        source/ceph                    CephSpec       ceph-*.yaml
+//	HA          pve/watch                      HASpec         ha*.yaml
+//	migrations  source/qemu                    MigrationSpec  migration.yaml
+//
 // # A scrape
 //
 // Exporter.Scrape runs the selected collectors at the same time and merges their metrics. When the Scrape is gathered, it converts
