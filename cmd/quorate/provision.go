@@ -162,7 +162,8 @@ func afterApply(c *spec.Cluster, clusterFlags string, isPartial bool) string {
 
 // afterSetup returns the next step for the user of a cluster that has exporters, but no pager.
 func afterSetup(c *spec.Cluster, clusterFlags string) string {
-	return "open the status page " + statusPageURL(c) + ", then run `quorate pager install" + clusterFlags + " --notify ADDRESS` to receive alerts"
+	return "open the status page " + statusPageURL(c) + ". For alerts, add /usr/share/doc/quorate/examples/core.yaml to your Prometheus, " +
+		"or run `quorate pager install" + clusterFlags + " --notify ADDRESS`"
 }
 
 // statusPageURL returns the address of the first node's status page without TLS.
