@@ -11,7 +11,9 @@ import (
 // jobs themselves, and may give the one for Ceph any name. For other Names, Query replaces it by their jobs.
 const anyJob = ".+"
 
+// These patterns are only for the shipped rules, in the form that Query gives them.
 const (
+	matcherList    = `\{(?:[^{}"']|"[^"]*"|'[^']*')*\}`
 	cephSelector   = `\bceph_\w+` + matcherList
 	optionalOffset = `(?: offset \w+)?`
 )

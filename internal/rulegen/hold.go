@@ -17,10 +17,7 @@ import (
 // target in the alert's cluster. So the alerts of a cluster end if the user removes its targets.
 const whileMonitored = `on (cluster) up{job="proxmox"}`
 
-var (
-	recordName = lazyregexp.New(`^\w+(?::\w+)+$`)
-	selector   = lazyregexp.New(`^[\w:]+(?:` + matcherList + `)?$`)
-)
+var recordName = lazyregexp.New(`^\w+(?::\w+)+$`)
 
 // A hold has the rules that keep an alert firing while its data is missing. Their expressions still have calls of macros.
 type hold struct {
@@ -92,7 +89,7 @@ func checkHold(rule sourceRule, fault string) error {
 		return errors.New("a fault needs hold: the time for which the alert goes on without data")
 	case rule.Steady && rule.Healthy != "":
 		return errors.New("a steady fault has no healthy: give it the value 0 for health")
-	case rule.Steady && selector.MatchString(fault), recordName.MatchString(fault):
+	case rule.Steady && isSelector(fault), recordName.MatchString(fault):
 		return nil
 	}
 	return errors.New("the fault is an expression, so it needs recorded_as: a name with a colon")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // Names say how Prometheus stores the series of the exporters.
@@ -65,19 +66,10 @@ func (n Names) jobPattern() string {
 	return strings.ReplaceAll(strings.Join(n.Jobs(), "|"), ".", "[.]")
 }
 
-const (
-	quoted = `"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`"
-	// matcherList matches the {…} of a selector. Further braces, as in the Grafana variable ${node}, may occur only within quotes.
-	matcherList = `\{(?:[^{}"'` + "`" + `]|` + quoted + `)*\}`
-)
-
 var (
-	// queryToken matches a string, a comment, a name with its matchers, or matchers alone. A name can begin with the $ of a variable.
-	queryToken = lazyregexp.New(quoted + `|#.*|[$%]?[\w:]+(?:` + matcherList + `)?|` + matcherList)
 	// exportedMetric matches the metric names that a scrape of the exporter gives. Names of recording rules differ by a colon.
 	exportedMetric   = lazyregexp.New(`^(?:up|(?:corosync|qemu|quorate|scrape|process|go)_\w+|` + CompatibleMetrics + `)$`)
 	compatibleMetric = lazyregexp.New(`^` + CompatibleMetrics + `$`)
-	jobMatcher       = lazyregexp.New(`\bjob(=~|!~|!=|=)["']([^"']*)["']`)
 	templateAction   = lazyregexp.New(`\{\{(?:[^"` + "`" + `]|"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `)*?\}\}`)
 	singleWord       = lazyregexp.New(`^.\w+.$`)
 	templateString   = lazyregexp.New(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
@@ -98,11 +90,11 @@ func WithJobVariables(query string) string {
 // WithoutOtherExporters restricts the CompatibleMetrics in a query to the jobs of the DefaultNames, so that the query reads no series of
 // other exporters. Unlike Query, it leaves all other metrics unrestricted, because a pager also scrapes some of them under another job.
 func WithoutOtherExporters(query string) string {
-	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
-		if name, _, _ := strings.Cut(token, "{"); !compatibleMetric.MatchString(name) {
-			return token
+	return promql.ReplaceSelectors(query, func(s promql.Selector) string {
+		if !compatibleMetric.MatchString(s.Name) {
+			return s.Text
 		}
-		return DefaultNames().Query(token)
+		return DefaultNames().Query(s.Text)
 	})
 }
 
@@ -126,13 +118,11 @@ func (n Names) query(query, quote string) string {
 		query = otherCephFilter.ReplaceAllString(query, "") // not needed, because withJob replaces anyJob
 	}
 
-	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
-		name, matchers, _ := strings.Cut(strings.TrimSuffix(token, "}"), "{")
-		if !isExported(name) {
-			return token
+	return promql.ReplaceSelectors(query, func(s promql.Selector) string {
+		if !isExported(s.Name) {
+			return s.Text
 		}
-
-		return n.Metric(name) + "{" + n.withJob(matchers, quote) + "}"
+		return n.Metric(s.Name) + "{" + n.withJob(s.Matchers, quote) + "}"
 	})
 }
 
@@ -143,8 +133,8 @@ func isExported(name string) bool {
 
 // withJob returns the matchers of a selector with a matcher for the jobs of n. It adds one, or replaces the default jobs.
 func (n Names) withJob(matchers, quote string) string {
-	found := jobMatcher.FindStringSubmatch(matchers)
-	if found == nil {
+	found, hasJob := jobMatcher(matchers)
+	if !hasJob {
 		job := "job=~" + quote + n.jobPattern() + quote
 		if strings.TrimSpace(matchers) == "" {
 			return job
@@ -152,7 +142,8 @@ func (n Names) withJob(matchers, quote string) string {
 		return matchers + ", " + job
 	}
 
-	whole, operator, value := found[0], found[1], found[2]
+	quote = found.Literal[:1]
+	value := strings.TrimSuffix(found.Literal[1:], quote) // with its escapes
 	switch value {
 	case DefaultNames().NodeJob:
 		value = n.NodeJob
@@ -163,6 +154,15 @@ func (n Names) withJob(matchers, quote string) string {
 			value = n.jobPattern()
 		}
 	}
-	quote = whole[len(whole)-1:]
-	return strings.Replace(matchers, whole, "job"+operator+quote+value+quote, 1)
+	return matchers[:found.Start] + "job" + found.Operator + quote + value + quote + matchers[found.End:]
+}
+
+// jobMatcher returns the first of a selector's matchers that is for the label job.
+func jobMatcher(matchers string) (m promql.Matcher, found bool) {
+	for _, m := range promql.Matchers(matchers) {
+		if m.Label == "job" {
+			return m, true
+		}
+	}
+	return m, false
 }

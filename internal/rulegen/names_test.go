@@ -207,3 +207,16 @@ func TestNamesThatNeedEscapesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestCommentsAndStringsInARuleOfTheUserAreNoMatchers(t *testing.T) {
+	for query, want := range map[string]string{
+		"pve_up{id='a', # it's {b}\n}": `pve_up{id='a', job=~"pve"}`,
+		`pve_up{id="job='x'"}`:         `pve_up{id="job='x'", job=~"pve"}`,
+		"pve_up{job=`other`}":          "pve_up{job=`other`}",
+		`sum by (pve_up) (other)`:      `sum by (pve_up) (other)`,
+	} {
+		if got := (Names{NodeJob: "pve"}).OwnQuery(query, func(metric string) bool { return metric == "pve_up" }); got != want {
+			t.Errorf("%q: got %q, want %q", query, got, want)
+		}
+	}
+}

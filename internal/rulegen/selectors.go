@@ -1,9 +1,8 @@
 package rulegen
 
 import (
-	"strings"
-
 	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // A Selector is a place in a query that reads a metric of the exporter or a recording rule.
@@ -28,21 +27,17 @@ func (s Selector) String() string {
 
 // ReplaceSelectors replaces each selector in a query by the result of replace. A range or an offset stays behind that result.
 func ReplaceSelectors(query string, replace func(Selector) string) string {
-	var out strings.Builder
-	for {
-		at := queryToken.FindStringIndex(query)
-		if at == nil {
-			return out.String() + query
+	return promql.ReplaceSelectors(query, func(found promql.Selector) string {
+		s := Selector{Name: found.Name, Matchers: found.Matchers, ReadsPast: found.ReadsPast}
+		if !s.IsRecord() && !isExported(s.Name) {
+			return found.Text
 		}
-		out.WriteString(query[:at[0]])
-		token := query[at[0]:at[1]]
-		query = query[at[1]:]
+		return replace(s)
+	})
+}
 
-		name, matchers, _ := strings.Cut(strings.TrimSuffix(token, "}"), "{")
-		s := Selector{Name: name, Matchers: matchers, ReadsPast: strings.HasPrefix(query, "[") || strings.HasPrefix(query, " offset ")}
-		if s.IsRecord() || isExported(name) {
-			token = replace(s)
-		}
-		out.WriteString(token)
-	}
+// isSelector reports whether a query is one selector and nothing else.
+func isSelector(query string) bool {
+	all := promql.Selectors(query)
+	return len(all) == 1 && all[0].Text == query
 }

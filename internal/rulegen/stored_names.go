@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // NamesRecord is a recorded series whose labels have the Names, so that other programs can read them from Prometheus. It does not exist
@@ -43,32 +43,22 @@ func NamesOfRecord(series model.Metric) (Names, error) {
 	return n, nil
 }
 
-// looseToken is queryToken for a query that can have spaces between a name and its matchers.
-var looseToken = lazyregexp.New(quoted + `|#.*|[\w:]+(?:\s*` + matcherList + `)?|` + matcherList)
-
 // OwnQuery is like Query, but for a rule of the user. Such a rule can also read other exporters, so OwnQuery changes only the metrics for
 // which isOurs is true, and "up" of the default NodeJob. A selector that names another job stays as it is.
 func (n Names) OwnQuery(query string, isOurs func(metric string) bool) string {
-	return looseToken.ReplaceAllStringFunc(query, func(token string) string {
-		name, matchers, hasMatchers := strings.Cut(token, "{")
-		name = strings.TrimSpace(name)
-		if name != "up" && !isOurs(name) {
-			return token
-		}
-		if hasMatchers {
-			matchers = strings.TrimRight(strings.TrimSuffix(matchers, "}"), ", \t\n")
-			matchers = spacedJob.ReplaceAllString(matchers, "job$1")
+	return promql.ReplaceSelectors(query, func(s promql.Selector) string {
+		job, hasJob := jobMatcher(s.Matchers)
+		switch {
+		case s.Name != "up" && !isOurs(s.Name):
+			return s.Text
+		case !hasJob && s.Name == "up":
+			return s.Text
+		case hasJob && job.Value != DefaultNames().NodeJob && job.Value != n.NodeJob:
+			return s.Text
 		}
 
-		job := jobMatcher.FindStringSubmatch(matchers)
-		switch {
-		case job == nil && name == "up":
-			return token
-		case job != nil && job[2] != DefaultNames().NodeJob && job[2] != n.NodeJob:
-			return token
-		}
-		return n.Query(name + "{" + matchers + "}")
+		// Query appends a matcher, which must not follow a comment or a comma.
+		matchers := strings.TrimRight(promql.WithoutComments(s.Matchers), ", \t\r\n")
+		return n.Query(s.Name + "{" + matchers + "}")
 	})
 }
-
-var spacedJob = lazyregexp.New(`\bjob\s*(=~|!~|!=|=)\s*`)

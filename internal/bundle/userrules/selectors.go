@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // A Selector is a metric with its label matchers, as a rule reads it.
@@ -19,58 +19,22 @@ type matcher struct {
 	label, operator, value string
 }
 
-const (
-	quoted      = `"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`"
-	comment     = `#.*`
-	labelList   = `(?i:by|without|on|ignoring|group_left|group_right)\s*\([^)]*\)`
-	matcherList = `\{(?:` + comment + `|` + quoted + `|[^{}"'` + "`" + `])*\}`
-)
-
-var (
-	// exprToken captures a word with its matchers, or matchers alone. It also matches the parts whose words are no metrics. The PromQL
-	// parser is not used, because linking it would add much to the memory of the exporter, which is the same program.
-	exprToken = lazyregexp.New(quoted + `|` + comment + `|` + labelList + `|([\w:]+)\s*(` + matcherList + `)?|(` + matcherList + `)`)
-	// matcherToken captures label, operator and value. A quoted word without an operator is the name of the metric.
-	matcherToken = lazyregexp.New(comment + `|(\w+|` + quoted + `)(?:\s*(=~|!~|!=|=)\s*(` + quoted + `))?`)
-)
-
 // selectorsIn returns the selectors of an expression whose metric is in the set.
 func selectorsIn(expr string, metrics map[string]bool) (all []Selector) {
-	for _, token := range exprToken.FindAllStringSubmatch(expr, -1) {
-		if s := parseSelector(token[1], token[2]+token[3]); metrics[s.Metric] {
-			all = append(all, s)
+	for _, found := range promql.Selectors(expr) {
+		s := Selector{Metric: found.Metric()}
+		if !metrics[s.Metric] {
+			continue
 		}
+
+		for _, m := range promql.Matchers(found.Matchers) {
+			if !m.IsName() {
+				s.matchers = append(s.matchers, matcher{label: m.Label, operator: m.Operator, value: m.Value})
+			}
+		}
+		all = append(all, s)
 	}
 	return all
-}
-
-func parseSelector(metric, matchers string) Selector {
-	s := Selector{Metric: metric}
-	for _, token := range matcherToken.FindAllStringSubmatch(matchers, -1) {
-		m := matcher{label: unquote(token[1]), operator: token[2], value: unquote(token[3])}
-		switch {
-		case m.label == "": // a comment
-		case m.operator == "":
-			s.Metric = m.label
-		case m.label == "__name__" && m.operator == "=":
-			s.Metric = m.value
-		default:
-			s.matchers = append(s.matchers, m)
-		}
-	}
-	return s
-}
-
-// unquote returns the value of a PromQL string. It returns other text unchanged.
-func unquote(text string) string {
-	if strings.HasPrefix(text, "'") {
-		toDoubleQuotes := strings.NewReplacer(`\\`, `\\`, `\'`, `'`, `"`, `\"`, `'`, `"`)
-		text = toDoubleQuotes.Replace(text)
-	}
-	if value, err := strconv.Unquote(text); err == nil {
-		return value
-	}
-	return text
 }
 
 func (m matcher) accepts(value string) bool {

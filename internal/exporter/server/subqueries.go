@@ -13,11 +13,12 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // For a subquery, Prometheus allocates memory for every step of every series, even where it has no data, and --query.max-samples does not
-// count that memory. So the proxy refuses subqueries with too many steps. It finds them with a small tokenizer, because the PromQL parser
-// of Prometheus is too large a dependency for this one check.
+// count that memory. So the proxy refuses subqueries with too many steps.
 const (
 	// maxSteps is the limit that Prometheus itself has for a range query.
 	maxSteps = 11000
@@ -25,13 +26,7 @@ const (
 	defaultStep = 15
 )
 
-var (
-	// promQLToken matches space, a comment, a string, brackets with their content, a word, or any other character.
-	promQLToken = regexp.MustCompile(`(?s)^(?:\s+|#[^\r\n]*|"(?:\\.|[^"\\])*"?|'(?:\\.|[^'\\])*'?|` + "`[^`]*`?" +
-		`|\[(?:#[^\r\n]*|[^\]])*\]?|\w+|.)`)
-	promQLComment = regexp.MustCompile(`#[^\r\n]*`)
-	plainNumber   = regexp.MustCompile(`^(0|[1-9]\d*)(\.\d+)?$`) // no leading zero, because PromQL reads 010 as octal
-)
+var plainNumber = regexp.MustCompile(`^(0|[1-9]\d*)(\.\d+)?$`) // no leading zero, because PromQL reads 010 as octal
 
 // A subquery is a PromQL expression with [RANGE:STEP]. Prometheus evaluates it span/step times. step and span are in seconds.
 type subquery struct {
@@ -110,11 +105,9 @@ func tightestSubquery(query string) (*subquery, error) {
 	var outer []level
 	var this level
 
-	for query != "" {
-		token := promQLToken.FindString(query)
-		query = query[len(token):]
-		switch {
-		case strings.TrimSpace(token) == "", token[0] == '#':
+	for t := range promql.Tokens(query) {
+		switch token := t.Text; {
+		case t.IsBlank():
 		case strings.EqualFold(token, "by"), strings.EqualFold(token, "without"): // still the same operand, as in sum(…) by (…)[1h:]
 		case token == "(":
 			outer = append(outer, this)
@@ -124,7 +117,7 @@ func tightestSubquery(query string) (*subquery, error) {
 			this = outer[len(outer)-1]
 			outer = outer[:len(outer)-1]
 			this.operand = tighter(this.operand, inside)
-		case token[0] == '[':
+		case t.Kind == promql.Range:
 			s, err := parseBrackets(token)
 			if err != nil {
 				return nil, err
@@ -142,7 +135,7 @@ func tightestSubquery(query string) (*subquery, error) {
 
 // parseBrackets reads [RANGE:STEP]. It returns nil for [RANGE], which is no subquery.
 func parseBrackets(brackets string) (*subquery, error) {
-	brackets = strings.Join(strings.Fields(promQLComment.ReplaceAllString(brackets, "")), "")
+	brackets = "[" + strings.Join(strings.Fields(promql.WithoutComments(brackets[1:])), "")
 	rangeText, stepText, isSubquery := strings.Cut(strings.Trim(brackets, "[]"), ":")
 	if !isSubquery {
 		return nil, nil

@@ -4,35 +4,22 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/agnivade/levenshtein"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
-var (
-	// nonMetricParts match the parts of a PromQL expression that contain no metric names: strings, comments, labels and ranges.
-	nonMetricParts = []*regexp.Regexp{
-		regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`|#.*"),
-		regexp.MustCompile(`\{[^}]*\}|\[[^\]]*\]|(?i)\b(?:by|without|on|ignoring|group_left|group_right)\b(?:\s*\([^)]*\))?`),
-	}
-	wordOrCall = regexp.MustCompile(`\b[A-Za-z_][\w:]*(?:\s*\()?`)
-	keyword    = regexp.MustCompile(`^(?i:and|or|unless|bool|offset|atan2|inf|nan)$`)
-	// unlistedMetric matches the metrics of the client library and of Prometheus itself. They exist, although ExportedNames lacks them.
-	unlistedMetric = regexp.MustCompile(`^(?:go_|process_|scrape_|prometheus_|quorate_build_info$|ALERTS$|ALERTS_FOR_STATE$)`)
-)
+// unlistedMetric matches the metrics of the client library and of Prometheus itself. They exist, although ExportedNames lacks them.
+var unlistedMetric = regexp.MustCompile(`^(?:go_|process_|scrape_|prometheus_|quorate_build_info$|ALERTS$|ALERTS_FOR_STATE$)`)
 
-// MetricsIn returns the metric names in a PromQL expression. It uses regular expressions, because importing the PromQL parser would link
-// much of Prometheus into the program.
+// MetricsIn returns the metric names in a PromQL expression, each once.
 func MetricsIn(expr string) (names []string) {
-	for _, part := range nonMetricParts {
-		expr = part.ReplaceAllString(expr, " ")
-	}
-	for _, name := range wordOrCall.FindAllString(expr, -1) {
-		if !strings.HasSuffix(name, "(") && !keyword.MatchString(name) && !slices.Contains(names, name) {
+	for _, s := range promql.Selectors(expr) {
+		if name := s.Metric(); name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // A rule is an alerting or recording rule of Quorate, either as this program ships it or as Prometheus has loaded it.
@@ -135,31 +135,24 @@ func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]strin
 	return signatures, nil
 }
 
-// promQLToken matches one token of a PromQL expression: a string in any of the three kinds of quotes, a comment, a name, or an
-// operator that compares, multiplies or divides. Numbers are not tokens.
-var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + `|#.*|\b[a-zA-Z_][\w:]*|[<>=!~]+|[*/]`)
-
 // labelsOfAlert matches a clause "without (…, alertstate, …)". A signature leaves it out, because it also lists the labels that the user
 // has added to alerts.
 var labelsOfAlert = regexp.MustCompile(`without\s*\([^)]*\balertstate\b[^)]*\)`)
 
 // signature reduces a PromQL expression to its sorted names, strings and operators, so that two rules can be compared. The signature stays
-// the same if Prometheus reformats the expression, or if a user changes a threshold or an exemption. The PromQL parser is not used,
-// because linking it would add much to the memory of the exporter, which is the same program.
+// the same if Prometheus reformats the expression, or if a user changes a threshold or an exemption.
 func signature(expr string) string {
 	expr = alertconfig.WithoutExemptions(expr)
 
 	var tokens []string
-	for _, token := range promQLToken.FindAllString(labelsOfAlert.ReplaceAllString(expr, ""), -1) {
+	for token := range promql.Tokens(labelsOfAlert.ReplaceAllString(expr, "")) {
 		switch {
-		case token[0] == '#':
-		case token == "by", token == "ignoring": // Prometheus omits these words if their list of labels is empty
-		default:
-			if text, err := strconv.Unquote(token); err == nil {
-				token = text
-			}
-			token, _, _ = strings.Cut(token, ":for_") // the rules for Mimir use copies of recording rules, named NAME:for_…
-			tokens = append(tokens, strings.ToLower(strings.Trim(token, "'")))
+		case token.Text == "by", token.Text == "ignoring": // Prometheus omits these words if their list of labels is empty
+		case token.Kind == promql.Comparison, token.Text == "*", token.Text == "/":
+			tokens = append(tokens, token.Text)
+		case token.Kind == promql.Word, token.Kind == promql.String:
+			text, _, _ := strings.Cut(token.Value(), ":for_") // the rules for Mimir use copies of recording rules, named NAME:for_…
+			tokens = append(tokens, strings.ToLower(text))
 		}
 	}
 	slices.Sort(tokens)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/text/promql"
 )
 
 const userRulesItem = "your rules"
@@ -42,9 +43,13 @@ func (s snapshot) reportFailing(failing []rule, stored families) (items []check.
 
 // metricsAmong returns the metrics of these families that the rule reads, except "up", which each job has.
 func (r rule) metricsAmong(stored []family) (metrics []string) {
-	tokens := promQLToken.FindAllString(r.Query, -1)
+	reads := map[string]bool{}
+	for _, s := range promql.Selectors(r.Query) {
+		reads[s.Metric()] = true
+	}
+
 	for _, f := range stored {
-		if f.metric != "up" && slices.Contains(tokens, f.metric) {
+		if f.metric != "up" && reads[f.metric] {
 			metrics = append(metrics, f.metric)
 		}
 	}
