@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/steps"
 )
 
 // plan connects to the nodes, runs the preflight checks, and makes the plan. Its connections can only read. An interrupted run can leave a
@@ -33,6 +35,13 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 			if err := s.preflight(ctx); err != nil {
 				return nil, err
 			}
+		}
+
+		// A plan that is only shown includes the erasure of disks. Apply makes its own plan, in which that needs s.AllowWipe.
+		if !apply {
+			preview := s.env(set)
+			preview.AllowWipe = true
+			return engine.MakePlan(ctx, steps.All(preview), s.options())
 		}
 	}
 	return engine.MakePlan(ctx, s.steps(set), s.options())
@@ -62,7 +71,8 @@ func (s *Session) savePlan(p *engine.Plan, file string) error {
 }
 
 // Plan shows the changes that Apply would make, and returns the exit code. If file is not "", it also saves the plan there. If detailed is
-// true and there are changes, the exit code is 2.
+// true and there are changes, the exit code is 2. The plan shows the erasure of each used disk with `wipe: true`, which Apply
+// refuses without AllowWipe.
 func (s *Session) Plan(ctx context.Context, file string, detailed bool) (int, error) {
 	p, err := s.plan(ctx, false)
 	if err != nil {
@@ -103,7 +113,11 @@ func (s *Session) writePlan(p *engine.Plan, file string) error {
 		return nil
 	}
 	if p.Writes() > 0 {
-		return s.writeNext("`quorate provision apply -f " + s.Spec.File() + "` makes these changes")
+		flags := "-f " + s.Spec.File()
+		if slices.ContainsFunc(p.Changes(engine.Create), func(c engine.Change) bool { return c.Risk == engine.High }) {
+			flags += " --allow-wipe"
+		}
+		return s.writeNext("`quorate provision apply " + flags + "` makes these changes")
 	}
 	return s.writeNext("`quorate provision verify -f " + s.Spec.File() + "` checks the state of the cluster")
 }

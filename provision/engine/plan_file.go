@@ -96,9 +96,6 @@ func sameChange(now, saved Change) bool {
 	sameObject := now.Step == saved.Step && now.Node == saved.Node && now.Path == saved.Path
 	sameAction := now.Action == saved.Action && now.Risk == saved.Risk
 	sameResult := now.To == saved.To || now.ToOfProgram
-
-	// In the plans of 0.9.0 and earlier, the erasure of a disk does not end with the identity of the disk.
-	withoutDisk, _, _ := strings.Cut(now.From, "; disk ")
-	sameStart := saved.From == now.From || saved.From == withoutDisk
+	sameStart := now.From == saved.From
 	return sameObject && sameAction && sameStart && sameResult
 }

@@ -1,7 +1,10 @@
 package provisionproof
 
 import (
+	"bytes"
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -31,6 +34,45 @@ func planOSDs(t *testing.T, w *World, set nodes.Set) *engine.Plan {
 	plan, err := engine.MakePlan(t.Context(), steps.All(e), engine.Options{Cluster: e.Spec.Metadata.Name, Target: []string{"ceph-osds"}})
 	must(t, err)
 	return plan
+}
+
+func TestAPlanShowsAnErasureButDoesNotAllowIt(t *testing.T) {
+	w := smallCluster(t, 3, oneOSD)
+	must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdc", Used: "ext4"}))
+	file := filepath.Join(t.TempDir(), "plan.json")
+	plan := func(ctx context.Context, s *provision.Session) (int, error) {
+		s.Options.Target = []string{"ceph-osds"}
+		return s.Plan(ctx, file, true)
+	}
+
+	w.Spec.Spec.Nodes[0].OSDs = []spec.OSD{{Dev: "/dev/sdc"}}
+	refused(t, w, plan, "the disk is not empty (ext4)", "wipe: true")
+
+	w.Spec.Spec.Nodes[0].OSDs[0].Wipe = true
+	expect(t, w, plan, engine.ExitChanges, "erase /dev/sdc", "ext4 on S00102", " --allow-wipe` makes these changes")
+	text, err := os.ReadFile(file)
+	must(t, err)
+	saved, err := engine.ReadPlan(bytes.NewReader(text))
+	must(t, err)
+
+	for _, want := range []*engine.Plan{nil, saved} {
+		refused(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+			_, err := plan(ctx, s)
+			must(t, err)
+			return s.Apply(ctx, want)
+		}, "erase it with `quorate provision apply --allow-wipe`")
+	}
+
+	fleet, err := w.Fleet()
+	must(t, err)
+	defer fleet.Close()
+	_, err = engine.Apply(t.Context(), steps.All(w.env(fleet)), saved, engine.Options{Cluster: saved.Cluster, Target: []string{"ceph-osds"}})
+	if err == nil || sent(w.Writes(), "wipedisk") >= 0 {
+		t.Fatalf("the disk was erased without AllowWipe: %v", err)
+	}
+
+	expect(t, w, applyOSDs(saved), engine.ExitOK)
+	osdOn(t, w, "S00102")
 }
 
 func TestOnlyTheDiskOfThePlanIsErased(t *testing.T) {
@@ -66,7 +108,10 @@ func TestOnlyTheDiskOfThePlanIsErased(t *testing.T) {
 		swap()
 	}
 
-	saved.Steps[0].Changes[0].From = "used: ext4" // as 0.9.0 has saved it
+	withoutIdentity := planOSDs(t, w, fleet)
+	withoutIdentity.Steps[0].Changes[0].From = "used: ext4"
+	refused(t, w, applyOSDs(withoutIdentity), engine.ErrChanged.Error())
+
 	expect(t, w, applyOSDs(saved), engine.ExitOK, "ext4 on S00102")
 	osdOn(t, w, "S00102")
 }

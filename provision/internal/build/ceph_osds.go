@@ -207,10 +207,12 @@ func whyNotAllowed(d pve.Disk, inFile, byFlag bool) string {
 	switch {
 	case inFile && byFlag:
 		return ""
-	case d.MayBeInUse() && !inFile:
+	case inFile:
+		return notEmpty + "; if nothing needs its data, erase it with `quorate provision apply --allow-wipe`"
+	case d.MayBeInUse():
 		return notEmpty + ", and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`"
 	}
-	return notEmpty + "; if nothing needs its data, erase it with wipe: true in the file and --allow-wipe"
+	return notEmpty + "; if nothing needs its data, erase it with wipe: true in the file and apply --allow-wipe"
 }
 
 func whyNoDB(o *op.Op, node string, want spec.OSD) (operation.Reasons, error) {
