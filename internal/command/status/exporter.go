@@ -113,8 +113,8 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 }
 
 // readWhyNoExporter handles a node without an exporter process. If the systemd unit is enabled, the exporter should run, which is a
-// problem. Otherwise the exporter counts as not installed, unless a process of another user than root has its name. Such a
-// process is not trusted, but may have found a fault, so the state of the node is unknown.
+// problem. Otherwise the exporter counts as not installed. A process of another user than root with its name is only mentioned: any
+// user can start one, so it must not change the exit code.
 func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, node string, runsAsOtherUser bool) {
 	const unit = "quorate"
 	units, err := nodes.ReadUnits(ctx, shell, unit)
@@ -123,7 +123,7 @@ func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, n
 		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: "the exporter does not run"})
 	case runsAsOtherUser:
 		const why = "the exporter is not asked, because any user can have started it; start it as root or from a system service"
-		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: why})
+		n.skip(fmt.Sprintf("%s of %s: %s", exporterFacts, node, why))
 	case err != nil:
 		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
 	default:

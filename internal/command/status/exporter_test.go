@@ -21,9 +21,10 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 		{name: "other nodes have none", healthy: true, want: "halted VMs of pve1, pve3: `quorate setup` installs"},
 		{name: "it has crashed", rule: pvesim.Rule{Command: "find-exporter", Status: 1}, want: "halted VMs of pve2: the exporter does not run"},
 		{
-			name: "another user has started one",
-			rule: pvesim.Rule{Node: 1, Command: "find-exporter", Status: 1, Body: "4711\n"},
-			want: "of pve1: the exporter is not asked, because any user can have started it; start it as root or from a system service",
+			name:    "another user has started one",
+			healthy: true,
+			rule:    pvesim.Rule{Node: 1, Command: "find-exporter", Status: 1, Body: "4711\n"},
+			want:    "of pve1: the exporter is not asked, because any user can have started it; start it as root or from a system service",
 		},
 		{
 			name: "it has crashed, and another process has its name",
