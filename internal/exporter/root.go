@@ -374,6 +374,10 @@ func (f *PVEConfig) addNodeHandlers(all map[privsep.Request]privsep.Handler, s *
 		stats := source.NewStats("tasks", nil)
 		tasks := watch.NewTaskWatch(m.Name, watch.TaskFiles{Root: os.DirFS("/")}, time.Now, stats, log)
 		s.Loop(func(ctx context.Context) error { tasks.Run(ctx); return nil })
+		s.Loop(func(ctx context.Context) error {
+			tasks.WatchGuests(ctx, pve.FromFiles(f.Etc, pve.ReadPlacedGuests))
+			return nil
+		})
 		all[readTasks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return tasks.Tasks(ctx) }, Status: stats.Status}
 		all[readBackupRuns] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return tasks.BackupRuns(ctx) }}
 		all[readBackupVersion] = privsep.Handler{Read: func(context.Context) (any, error) { return tasks.BackupRunsVersion(), nil }}

@@ -92,12 +92,14 @@ type TaskWatch struct {
 	flight *source.Flight[TaskCounts]
 	last   atomic.Pointer[TaskCounts]
 	runs   atomic.Pointer[BackupRuns]
+	guests atomic.Pointer[clusterGuests] // nil while they are unknown
 
 	runsVersion atomic.Uint64 // is incremented each time that runs is stored
 
 	// These fields need no lock, because only one read runs at a time.
 	list       TaskList
-	evaluated  bool // evaluate has processed the current task lists, and need not run again
+	evaluated  bool           // evaluate has processed the current task lists, and need not run again
+	usedGuests *clusterGuests // the value of guests for evaluate
 	ended      *EndedTasks
 	backups    map[string]BackupRun          // the backup tasks whose logs were read, by UPID
 	shutdowns  map[shutdownDuringBackup]bool // true if the log of the backup shows that it shut the VM down
@@ -160,7 +162,8 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	if err != nil {
 		return TaskCounts{}, err
 	}
-	if changed {
+	if guests := w.guests.Load(); changed || guests != w.usedGuests {
+		w.usedGuests = guests
 		w.evaluated = false
 	}
 
@@ -202,7 +205,7 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 // clock was set.
 const bootAccuracy = 100 * time.Millisecond
 
-// evaluate sets those fields of c that depend only on the tasks and the boot time, and not on the current time. final is false if a log was
+// evaluate sets those fields of c that depend on the tasks, the guests and the boot time, but not on the current time. final is false if a log was
 // unreadable or incomplete, so that the next read must evaluate the tasks again.
 func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool, err error) {
 	c.Started = maps.Clone(c.Started)
@@ -211,6 +214,7 @@ func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (f
 	c.Backups = maps.Clone(c.Backups)
 	c.Stored = maps.Clone(c.Stored)
 	final = w.addGuests(c, tasks, boot)
+	c.forgetRemoved(w.usedGuests, tasks)
 	w.addFailedStarts(c, tasks)
 	c.addUnstopped(tasks, boot)
 	err = w.addBackups(c, tasks)
