@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
@@ -241,39 +240,3 @@ func (c Config) OwnRules() []OwnRule { return c.own }
 
 // HasOwnRules reports whether the user has added rules.
 func (c Config) HasOwnRules() bool { return c.groups != nil }
-
-// Summary says what the file changes, or returns "".
-func (c Config) Summary() string {
-	var kept, off, changed, parts []string
-	for _, one := range c.changes {
-		if one.on {
-			kept = append(kept, one.alert)
-		}
-		if one.off {
-			off = append(off, one.alert)
-		} else if one.threshold != nil || one.forDuration != "" || len(one.labels) > 0 || len(one.exempt) > 0 {
-			changed = append(changed, one.alert)
-		}
-	}
-
-	if subjects := c.subjectsOff(); subjects != nil {
-		parts = append(parts, "switches off the alerts about "+strings.Join(subjects, ", "))
-		if slices.Contains(subjects, "quorum") {
-			kept = append(kept, Causes()...)
-		}
-		if kept != nil {
-			slices.Sort(kept)
-			parts = append(parts, "keeps "+strings.Join(slices.Compact(kept), ", "))
-		}
-	}
-	if off != nil {
-		parts = append(parts, "switches off "+strings.Join(off, ", "))
-	}
-	if changed != nil {
-		parts = append(parts, "changes "+strings.Join(changed, ", "))
-	}
-	if c.HasOwnRules() {
-		parts = append(parts, "adds rules")
-	}
-	return strings.Join(parts, "; ")
-}

@@ -207,3 +207,16 @@ func TestTheTimeForALostDiskIsTheWholeWait(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSummaryMarksCriticalAlerts(t *testing.T) {
+	c, err := Parse([]byte(`alerts:
+  HAFailoverFailed: {enabled: false}
+  HAFailoverLate: {enabled: false}
+  GuestDown: {for: 1h}
+  NodeDown: {severity: warning}
+`))
+	const want = "switches off HAFailoverFailed (critical), HAFailoverLate; changes GuestDown (critical), NodeDown (critical by default)"
+	if got := c.Summary(); err != nil || got != want {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
