@@ -241,6 +241,7 @@ func readAll(reads map[string]func() error) error {
 
 const (
 	pveFactInterval    = time.Minute
+	pveFactRetry       = 10 * time.Second // the interval while pveproxy does not listen, as after a boot
 	pveFactTimeout     = 10 * time.Second
 	pveFactIdleTimeout = 10 * time.Minute // Run stops reading after this time without a scrape
 )
@@ -270,7 +271,7 @@ func NewPVEFacts(api PVEAPI, node func(context.Context) (pve.Members, error)) *P
 
 // Run refreshes the facts once a minute until ctx ends. It skips the reads if no scrape has used the facts for 10 minutes.
 func (f *PVEFacts) Run(ctx context.Context) error {
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, pveFactInterval) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, f.interval()) {
 		f.mu.Lock()
 		idle := time.Since(f.scraped) >= pveFactIdleTimeout
 		f.mu.Unlock()
@@ -279,6 +280,16 @@ func (f *PVEFacts) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// interval returns the time until the next refresh.
+func (f *PVEFacts) interval() time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if pve.IsKind(f.last.clusterErr, pve.Refused) {
+		return pveFactRetry
+	}
+	return pveFactInterval
 }
 
 // Refresh reads the facts once. A caller with its own clock, such as a simulation, calls it once a minute instead of using Run.

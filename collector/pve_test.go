@@ -215,6 +215,29 @@ func (f *pveFactsFake) TokenExpiry(context.Context) (time.Time, error) { return 
 
 func (f *pveFactsFake) QDevice(context.Context) (map[string]pve.Text, error) { return nil, f.err() }
 
+// startingAPI refuses the first request for the version.
+type startingAPI struct{ pveFactsFake }
+
+func (a *startingAPI) Version(context.Context) (pve.Version, error) {
+	if a.calls.Add(1) == 1 {
+		return pve.Version{}, &pve.Error{Kind: pve.Refused}
+	}
+	return pve.Version{}, nil
+}
+
+func TestPVEFactsAreReadSoonAfterTheAPIStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := &startingAPI{}
+		f := NewPVEFacts(api, nil)
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+
+		if err := errors.Join(f.Run(ctx), f.current().clusterErr); err != nil || api.calls.Load() != 2 {
+			t.Errorf("%d reads, want 2; error: %v", api.calls.Load(), err)
+		}
+	})
+}
+
 func TestPVEFactsAreReadOnceAMinuteAndNeverOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := &pveFactsFake{}

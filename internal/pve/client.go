@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"maps"
 	"net/http"
 	"sync"
 	"time"
@@ -31,7 +32,7 @@ type Client struct {
 	lists     singleflight.Group
 
 	mu      sync.Mutex
-	failing map[string]time.Time // the paths whose last request got no answer, with the time of that failure
+	failing map[string]failedRequest // the paths whose last request got no answer
 }
 
 // New checks c and returns a Client. It sends nothing: a user with a password logs in with the first request.
@@ -58,7 +59,7 @@ func New(c Config) (*Client, error) {
 		library:   library,
 		stats:     source.NewStats("pve", c.Now, Kinds()...),
 		now:       c.Now,
-		failing:   map[string]time.Time{},
+		failing:   map[string]failedRequest{},
 	}, nil
 }
 
@@ -72,8 +73,14 @@ func (c *Client) Close() error {
 // Address returns host and port of the first endpoint.
 func (c *Client) Address() string { return c.transport.endpoints[0].Host }
 
+// A failedRequest is a request that got no answer from a working API.
+type failedRequest struct {
+	at           time.Time
+	noConnection bool // the request was not sent, so the failure says nothing about its path
+}
+
 // failureExpiry is how long Status reports the API as down after a request got no answer. An answer to a later request for the same path
-// ends that earlier.
+// ends that earlier. After a refused connection, an answer for any path does.
 const failureExpiry = 5 * time.Minute
 
 // Status returns the state of the API as a source of the exporter. The API is up if it answered the last request to each path. An error
@@ -83,8 +90,8 @@ func (c *Client) Status() source.Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.Up = s.Requests > 0
-	for path, at := range c.failing {
-		if c.now().Sub(at) >= failureExpiry {
+	for path, failure := range c.failing {
+		if c.now().Sub(failure.at) >= failureExpiry {
 			delete(c.failing, path)
 			continue
 		}
@@ -105,15 +112,17 @@ func (c *Client) sendAndCount(ctx context.Context, method, path string, send fun
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	failure := failedRequest{at: c.now(), noConnection: IsKind(err, Refused)}
 	var e *Error
 	switch {
 	case err == nil, errors.As(err, &e) && e.isFromWorkingAPI():
 		delete(c.failing, path)
+		maps.DeleteFunc(c.failing, func(_ string, f failedRequest) bool { return f.noConnection && f.at.Before(began) })
 	case !IsKind(err, Timeout):
-		c.failing[path] = c.now()
+		c.failing[path] = failure
 	case errors.Is(err, context.Canceled): // the caller has given up, which says nothing about the API
 	case c.now().Sub(began) >= minTimeToAnswer:
-		c.failing[path] = c.now()
+		c.failing[path] = failure
 	}
 	return err
 }

@@ -53,3 +53,22 @@ func TestACAAndATokenThatComeLaterArePickedUp(t *testing.T) {
 		t.Errorf("the CA has come: %v", err)
 	}
 }
+
+func TestAnAnswerEndsTheFailuresOfRefusedConnections(t *testing.T) {
+	for kind, isUp := range map[Kind]bool{Refused: true, Dial: false, Truncated: false, Unauthorized: false} {
+		a := newAuthority(t)
+		cl := a.client(t, nil, a.serve(t, reply(goodStatus)))
+		fail := func() {
+			_ = cl.sendAndCount(t.Context(), http.MethodGet, "/version", func(context.Context) error { return &Error{Kind: kind} })
+		}
+
+		_ = cl.sendAndCount(t.Context(), http.MethodGet, "/nodes", func(context.Context) error { fail(); return nil })
+		if cl.Status().Up {
+			t.Errorf("%s: up after the answer to a request from before the failure", kind)
+		}
+
+		if _, err := cl.ClusterStatus(patient(t)); err != nil || cl.Status().Up != isUp {
+			t.Errorf("%s: want up = %t after a later request; error: %v", kind, isUp, err)
+		}
+	}
+}
