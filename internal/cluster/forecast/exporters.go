@@ -51,6 +51,25 @@ func (r *failover) unseenIssue(node string, n pve.Need) Issue {
 	return issue
 }
 
+// OtherExportersCheck reports whether the outcome of some losses is unknown, and only because of paths or devices that the exporters of
+// other nodes check.
+func OtherExportersCheck(losses []Loss) bool {
+	isUnchecked := func(i Issue) bool { return i.Code == cluster.FailoverUnknown && !i.Accepted && !i.remote }
+	hasUnchecked := func(g Guest) bool { return g.HA && slices.ContainsFunc(g.Reasons, isUnchecked) }
+
+	hasUnknown := false
+	for _, l := range losses {
+		if l.Unknown == "" {
+			continue
+		}
+		if !l.onlyGuestsUnknown || slices.ContainsFunc(l.Guests, hasUnchecked) {
+			return false
+		}
+		hasUnknown = true
+	}
+	return hasUnknown
+}
+
 // MayNeedLocalRead reports whether a guest may need something that only the exporter of each node can read, such as a path. If not, no
 // forecast has a Guest.Here, and all exporters have the same forecast.
 func MayNeedLocalRead(s cluster.State) bool {

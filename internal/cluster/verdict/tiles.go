@@ -215,6 +215,9 @@ func lossTile(s cluster.State) Tile {
 		t.Note = "needs " + human.ShortList(notTolerated)
 	case unknown != nil:
 		t.Value = "unknown"
+		if forecast.OtherExportersCheck(losses) {
+			t.Lines = append(t.Lines, Line{cluster.Info, "other nodes", "`quorate what-if` also checks their files and devices"})
+		}
 	case losses != nil:
 		t.Value = "survives"
 		t.Note = "the loss of any one node"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/text/human"
@@ -67,7 +68,9 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	found := verdict.Of(s)
 	v := view{Node: s.Reader, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems}
 	for _, p := range found.Risks {
-		if p.Severity != cluster.Info {
+		// No exporter can read the files of another node, and no user can change that. The tile "Node loss" still says "unknown".
+		isCheckedElsewhere := p.Code == cluster.FailoverUnknown && forecast.OtherExportersCheck(forecast.Losses(s))
+		if p.Severity != cluster.Info && !isCheckedElsewhere {
 			v.Risks = append(v.Risks, p)
 		}
 	}
