@@ -65,6 +65,7 @@ groups:
         expr: max by (cluster, node) (quorate:backup_failed > 0 or $firing())
         for: 0s # the task has ended with an error
         severity: warning
+        about: [node]
         short: A backup failed
         title: >-
           A backup on node {{ $labels.node }} failed
@@ -179,6 +180,7 @@ groups:
         keeps_value: true
         for: 1d # time to add a new guest to a backup job
         severity: warning
+        about: [id]
         short: The guest is in no backup job
         title: >-
           Guest $id($labels.id) is in no
@@ -244,6 +246,7 @@ groups:
         hold: 7d
         for: 1h # time for a node that has the log of the last backup to reboot
         severity: warning
+        about: [id]
         object: [storage]
         short: A backup of the guest is overdue
         title: >-
@@ -360,6 +363,7 @@ groups:
         expr: $firing() unless ($working_storages())
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         severity: critical
+        about: [node]
         object: [storage]
         short: Running guests lost a storage
         title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}'
@@ -391,6 +395,7 @@ groups:
         expr: $firing() unless ($working_storages())
         for: 15m # longer than a file server or a backup server takes to reboot
         severity: warning
+        about: [node]
         object: [storage]
         short: A storage is not available
         title: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}'
@@ -500,6 +505,7 @@ groups:
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: critical
+        about: [node]
         object: [storage]
         short: A storage is full
         title: '$storage() is full'
@@ -514,6 +520,7 @@ groups:
         for: 6h # longer than the backups of a night, after which old ones are removed
         threshold: {value: 90, min: 10, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
+        about: [node]
         object: [storage]
         short: A storage is nearly full
         title: '$storage() is nearly full'
@@ -542,6 +549,7 @@ groups:
         for: 3h # longer than a backup takes, after which old ones are removed
         threshold: {value: 4, min: 1, max: 365, meaning: 'time until the storage is full, in days'}
         severity: warning
+        about: [node]
         object: [storage]
         short: A storage may be full in days
         title: '$storage() fills up'

@@ -35,6 +35,7 @@ groups:
           )
         for: 0s # the journal has the reason already
         severity: warning
+        about: [node]
         object: [boot]
         ends_by_itself: it is about the past hour
         short: The node rebooted unexpectedly
@@ -67,6 +68,7 @@ groups:
         expr: max by (cluster, node) (last_over_time(quorate_watchdog_near_miss_timestamp_seconds[1h])) > time() - 3600
         for: 0s # watchdog-mux has waited for 50 s
         severity: warning
+        about: [node]
         ends_by_itself: it is about the past hour
         short: The HA watchdog nearly expired
         title: 'The HA watchdog nearly reset node {{ $labels.node }}'
@@ -104,6 +106,7 @@ groups:
           unless on (cluster, id) last_over_time(quorate:guest_listed{tags=~"(.*;)?no-alert(;.*)?"}[1h])
         for: 0s # the journal has the kill already
         severity: warning
+        about: [node, id]
         ends_by_itself: it is about the past hour
         short: The guest was killed for memory
         title: The kernel of {{ $labels.node }} killed $id($labels.id)$name_of($labels.id) for lack of memory

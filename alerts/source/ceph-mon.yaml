@@ -79,6 +79,7 @@ groups:
           unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
         severity: critical
+        about: [node]
         short: The node has no access to Ceph
         title: >-
           Node {{ $labels.node }} cannot reach Ceph
@@ -127,6 +128,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
         for: 5m # a monitor that was away for long first copies the database of another one
         severity: warning
+        about: [node]
         short: A Ceph monitor is not in quorum
         title: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
         end: Ceph monitor {{ $labels.ceph_daemon }} is in quorum again
@@ -225,6 +227,7 @@ groups:
         expr: max by (cluster, node, ceph_daemon) ($last_known(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
+        about: [node]
         short: A Ceph daemon fails repeatedly
         title: Ceph daemon {{ $labels.ceph_daemon }} fails again and again
         end: Ceph daemon {{ $labels.ceph_daemon }} no longer fails again and again

@@ -22,6 +22,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN"}
         for: 5m # a restart takes a minute; after 10 minutes Ceph marks the OSD out and moves its data
         severity: warning
+        about: [node]
         short: An OSD is down
         title: "{{ $labels.ceph_daemon }} is down"
         end: '{{ $labels.ceph_daemon }} is up again'
@@ -41,6 +42,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
         for: 5m # like CephOSDDown
         severity: warning
+        about: [node]
         short: All OSDs of the host are down
         title: "All OSDs of {{ $labels.node }} are down"
         end: node {{ $labels.node }} has an OSD that is up again
@@ -77,6 +79,7 @@ groups:
         for: 1m # the expression already counts over 30 minutes
         threshold: {value: 5, min: 2, max: 100, meaning: 'changes between up and down in 30 minutes'}
         severity: warning
+        about: [node]
         short: An OSD fails repeatedly
         title: >-
           {{ $labels.ceph_daemon }} repeatedly goes down and comes back
@@ -101,6 +104,7 @@ groups:
         for: 15m # a deep scrub of a PG takes minutes, and OSDs take turns
         threshold: {value: 20, min: 1, max: 10000, meaning: 'write latency above which an OSD can count as slow, in ms'}
         severity: warning
+        about: [node]
         short: An OSD is slow
         title: >-
           {{ $labels.ceph_daemon }} is much slower than other OSDs

@@ -15,6 +15,7 @@ groups:
         hold: 1d
         for: 30m # time to upgrade the exporters of all nodes
         severity: warning
+        about: [node]
         short: The exporter lacks a collector
         title: 'The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector'
         end: the exporter on node {{ $labels.node }} has all that the alert rules need
@@ -27,6 +28,7 @@ groups:
         hold: 1d
         for: 30m # the alert about a full disk comes first
         severity: warning
+        about: [node]
         short: Quorate cannot save its state
         title: 'Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state'
         end: Quorate{{ with $labels.node }} on node {{ . }}{{ end }} can save its state again

@@ -35,6 +35,7 @@ groups:
         # seconds. Both take less time.
         for: 5m
         severity: warning
+        about: [node]
         short: The exporter does not answer
         title: 'The exporter of node {{ $labels.node }} does not answer'
         end: the exporter on node {{ $labels.node }} answers again
@@ -53,6 +54,7 @@ groups:
         hold: 7d
         for: 30m # time to install the exporter on a node that has just joined
         severity: warning
+        about: [node]
         short: The node is not monitored
         title: 'Prometheus does not monitor node {{ $labels.node }}'
         end: node {{ $labels.node }} is monitored, or was removed
@@ -82,6 +84,7 @@ groups:
         # mark the OSDs as down.
         for: 7m
         severity: warning
+        about: [node]
         object: [source]
         short: A source of the exporter is down
         title: 'The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}'
@@ -106,6 +109,7 @@ groups:
         # fire first, because it suppresses this one.
         for: 7m
         severity: warning
+        about: [node]
         object: [source]
         short: A source of the exporter hangs
         title: '{{ $labels.source }} hangs on node {{ $labels.node }}'
@@ -129,6 +133,7 @@ groups:
         # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
         for: 5m
         severity: warning
+        about: [node]
         object: [collector]
         short: A collector of the exporter fails
         title: 'Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} fails'
@@ -180,6 +185,7 @@ groups:
         # Proxmox VE has waited five minutes already. After a boot, pvestatd reports the node before it reads any storage.
         for: 2m
         severity: warning
+        about: [node]
         short: pvestatd does not report
         title: 'pvestatd on node {{ $labels.node }} reports nothing'
         end: Proxmox VE knows the status of guests on node {{ $labels.node }} again
@@ -233,6 +239,7 @@ groups:
         # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
         for: 5m
         severity: warning
+        about: [node]
         short: The exporter has old values
         title: 'Some values of Proxmox VE on node {{ $labels.node }} are out of date'
         end: the values of Proxmox VE on node {{ $labels.node }} are current again
@@ -245,6 +252,7 @@ groups:
         hold: 1d
         for: 12h # time to replace the CA, or to repair /etc/pve; months remain
         severity: warning
+        about: [node]
         short: The certificate is not renewed
         title: 'The exporter on node {{ $labels.node }} cannot renew its certificate'
         end: the exporter on node {{ $labels.node }} can renew its certificate again

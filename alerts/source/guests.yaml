@@ -127,6 +127,7 @@ groups:
         expr: $held() and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down > 0
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         severity: critical
+        about: [node, id]
         short: The guest does not run
         title: Guest $guest($labels) does not run
         end: guest $guest($labels) runs again
@@ -150,6 +151,7 @@ groups:
         expr: $held() and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted > 0
         for: 2m # nothing starts this guest, so this is only the time in which the node's services and its exporter start
         severity: warning
+        about: [node, id]
         short: The guest is still off
         title: Guest $guest($labels) is still off after the failure of {{ $labels.node }}
         end: guest $guest($labels) runs again
@@ -170,6 +172,7 @@ groups:
         for: 0s # the value already covers 30 minutes
         threshold: {value: 3, min: 1, max: 100, meaning: 'restarts in 30 minutes; in a day, one less'}
         severity: warning
+        about: [id]
         ends_by_itself: it counts the restarts of the last 30 minutes
         short: HA restarts the guest repeatedly
         title: HA guest $id($labels.id)$name_of($labels.id) ends again and again

@@ -66,6 +66,7 @@ groups:
         hold: 7d
         for: 8m # an ISO image can be in a guest for some minutes; the exporter needs up to 5 minutes to notice a change on another node
         severity: warning
+        about: [id]
         short: A failover of the guest may fail
         title: Guest $id($labels.id) may not start on another node
         end: the failover of guest $id($labels.id) is no longer reported as a risk

@@ -43,6 +43,7 @@ groups:
           ) > 0
         for: 0s # the manager has given up: the state changes only when you act
         severity: critical
+        about: [id]
         short: The guest has the HA state error
         title: >-
           HA guest $id($labels.id)$name_of($labels.id)
@@ -62,6 +63,7 @@ groups:
         expr: max by (cluster, id, node) ($firing())
         for: 30s # a minute with the limit in the fault
         severity: critical
+        about: [node, id]
         short: No online node may run the guest
         title: >-
           HA guest $id($labels.id) is off:
@@ -80,6 +82,7 @@ groups:
         expr: max by (cluster, node) ($firing())
         for: 1m # 3 minutes with the limit in the fault
         severity: critical
+        about: [node]
         short: HA cannot confirm the fence
         title: Fencing of node {{ $labels.node }} is not confirmed
         end: HA no longer waits for the fencing of node {{ $labels.node }}
@@ -109,6 +112,7 @@ groups:
           and on (cluster) up{job="proxmox"}
         for: 0s # the limit is in quorate:ha_failover_disarmed
         severity: critical
+        about: [id]
         short: 'No failover: HA is disarmed'
         title: HA guest $id($labels.id) is off because HA is disarmed
         end: HA guest $id($labels.id) no longer waits for HA to be armed
@@ -125,6 +129,7 @@ groups:
         expr: max by (cluster, id, node) ($firing())
         for: 1m # 3 minutes with the limit in the fault
         severity: critical
+        about: [node, id]
         short: The guest is stuck on an offline node
         title: >-
           HA guest $id($labels.id) is stuck on the offline node
@@ -178,6 +183,7 @@ groups:
         expr: max by (cluster, node) ($firing())
         for: 1m # 3 minutes with the limit in the fault
         severity: warning
+        about: [node]
         short: The HA agent does not report
         title: The HA agent of node {{ $labels.node }} does not work
         end: the HA agent of node {{ $labels.node }} is no longer overdue
@@ -198,6 +204,7 @@ groups:
         hold: 1d
         for: 0s # the limit is in the fault
         severity: warning
+        about: [id]
         short: The failover takes too long
         title: Failover of HA guest $id($labels.id) takes longer than 4 minutes
         end: HA guest $id($labels.id) no longer waits for its failover
@@ -221,6 +228,7 @@ groups:
         hold: 14d
         for: 30s # as HARecoveryStuck; 6 minutes with the limit in the fault
         severity: critical
+        about: [node, id]
         short: The failover has failed
         title: Failover of $id($labels.id)$name_of($labels.id) from {{ $labels.node }} failed
         end: HA guest $id($labels.id) no longer waits for its failover from {{ $labels.node }}
@@ -242,6 +250,7 @@ groups:
           )
         for: 1m # the guests of a node start one after the other
         severity: warning
+        about: [node]
         ends_by_itself: it is about the past minutes
         short: HA did not restart guests in time
         title: HA failover of guests of node {{ $labels.node }} was late
@@ -269,6 +278,7 @@ groups:
         expr: (quorate:ha_maintenance or on (cluster) $last_known(quorate:ha_maintenance, 1d)) == 1 and on (cluster) up{job="proxmox"}
         for: 8h # a working day
         severity: warning
+        about: [node]
         short: Maintenance mode is still on
         title: Node {{ $labels.node }} has been in HA maintenance for over 8 hours
         end: node {{ $labels.node }} is no longer in HA maintenance

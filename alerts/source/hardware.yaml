@@ -86,6 +86,7 @@ groups:
           )
         for: 2m # longer than a reading of the disks or a restart of an OSD, and shorter than CephOSDDown waits
         severity: warning
+        about: [node]
         object: [serial|device]
         short: A disk is lost
         title: >-
@@ -121,6 +122,7 @@ groups:
           unless on (cluster, node) (last_over_time(ceph_daemon:ceph_osd_up:max[1h]) unless on (cluster, ceph_daemon) quorate:osd_lost_with_disk)
         for: 0s # DiskLost has waited
         severity: info
+        about: [node]
         ends_by_itself: it sends no message
         short: An OSD lost its disk
         title: '{{ or $labels.ceph_daemon "Each OSD" }} on {{ $labels.node }} has lost its disk'
@@ -134,6 +136,7 @@ groups:
         hold: 1d
         for: 0s # it does not end by itself
         severity: critical
+        about: [node]
         short: A root file system has failed
         title: The root file system of {{ $labels.node }} is read-only or has errors
         end: the root file system of {{ $labels.node }} no longer reports a failure
@@ -148,6 +151,7 @@ groups:
           )
         for: 6h # longer than an installer on a USB stick is plugged in
         severity: warning
+        about: [node]
         object: [serial|device]
         short: A disk gives no health data
         title: >-
@@ -168,6 +172,7 @@ groups:
           )
         for: 10m # two readings of the disk
         severity: warning
+        about: [node]
         object: [serial|device]
         short: A disk is failing
         title: >-
@@ -205,6 +210,7 @@ groups:
           )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         severity: warning
+        about: [node]
         object: [serial|device, type]
         short: A disk has new errors
         title: >-
@@ -226,6 +232,7 @@ groups:
           max without (instance, job, type) (quorate_disk_errors{type="media"} >= 50 or quorate_disk_pending_sectors > 0)
         for: 1h # a pending sector disappears when it is written again
         severity: warning
+        about: [node]
         object: [serial|device]
         short: A disk is damaged
         title: >-
@@ -246,6 +253,7 @@ groups:
           )
         for: 10m # two readings of the disk
         severity: warning
+        about: [node]
         object: [serial|device]
         short: A disk has too few spare blocks
         title: >-
@@ -278,6 +286,7 @@ groups:
           )
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
         severity: warning
+        about: [node]
         object: [serial|device]
         short: An SSD is wearing out
         title: >-
@@ -303,6 +312,7 @@ groups:
           )
         for: 30m # a scrub or a backup can heat a disk for some minutes
         severity: warning
+        about: [node]
         object: [serial|device]
         short: A disk is too hot
         title: >-
@@ -344,6 +354,7 @@ groups:
           group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed))
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         severity: warning
+        about: [node]
         object: [pool]
         short: A ZFS pool is degraded
         title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded
@@ -361,6 +372,7 @@ groups:
           group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
         for: 2m # several readings of the pool
         severity: critical
+        about: [node]
         object: [pool]
         short: A ZFS pool is not available
         title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
@@ -383,6 +395,7 @@ groups:
         expr: max by (cluster, node, pool, type) ($firing() unless on (cluster, instance, pool) quorate:zfs_pool_removed)
         for: 20m # if ZFS takes the disk out of the pool, ZFSPoolDegraded fires before
         severity: warning
+        about: [node]
         object: [pool, type]
         short: A ZFS pool has errors
         title: >-
@@ -415,6 +428,7 @@ groups:
         expr: group by (cluster, node, pool) ($firing())
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         severity: warning
+        about: [node]
         object: [pool]
         short: A RAID array is degraded
         title: RAID array {{ $labels.pool }} on {{ $labels.node }} is degraded
@@ -431,6 +445,7 @@ groups:
         expr: group by (cluster, node, pool) ($firing())
         for: 2m # several readings of the array
         severity: critical
+        about: [node]
         object: [pool]
         short: A RAID array has failed
         title: RAID array {{ $labels.pool }} on {{ $labels.node }} has failed
@@ -460,6 +475,7 @@ groups:
         for: 30m # the snapshot of a backup needs metadata for a while
         threshold: {value: 80, min: 10, max: 95, scale: 0.01, meaning: 'used metadata, in percent'}
         severity: warning
+        about: [node]
         object: [pool]
         short: Thin pool metadata is nearly full
         title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
@@ -476,6 +492,7 @@ groups:
         expr: max by (cluster, node, pool) ($firing() unless quorate:thin_pool_removed)
         for: 2m # several readings of the pool
         severity: critical
+        about: [node]
         object: [pool]
         short: 'Thin pool: metadata full, or failed'
         title: Thin pool {{ $labels.pool }} on {{ $labels.node }} has failed, or its metadata is full
@@ -493,6 +510,7 @@ groups:
         expr: max by (cluster, node, pool) ($firing() unless (quorate:thin_pool_removed or quorate:zfs_pool_removed))
         for: 0s # a thin pool queues writes for only 60 s, and ZFS refuses them at once
         severity: critical
+        about: [node]
         object: [pool]
         short: A local pool is full
         title: Pool {{ $labels.pool }} on {{ $labels.node }} has no space left
@@ -536,6 +554,7 @@ groups:
           )
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         severity: critical
+        about: [node]
         no_problem: a CPU reaches this temperature for seconds under load, so one moment says nothing
         object: [chip, sensor]
         short: A temperature is critical
@@ -571,6 +590,7 @@ groups:
         for: 30m # longer than a short load
         threshold: {value: 10, min: 1, max: 100, meaning: 'difference from the week before, in °C'}
         severity: warning
+        about: [node]
         object: [chip, sensor]
         short: A temperature is unusually high
         title: "{{ $labels.node }} is much hotter than usual"

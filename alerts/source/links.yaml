@@ -193,6 +193,7 @@ groups:
         # Two scrapes of 15 s are added.
         for: 1m
         severity: warning
+        about: [node]
         object: [link]
         short: A corosync link is down
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down'
@@ -233,6 +234,7 @@ groups:
         # The value already covers 10 minutes.
         for: 0s
         severity: warning
+        about: [node]
         object: [link]
         short: A corosync link fails repeatedly
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again'
@@ -281,6 +283,7 @@ groups:
         # At once: corosync reports a wait only if it took most of the token timeout.
         for: 0s
         severity: warning
+        about: [node]
         ends_by_itself: it is about the past minutes
         short: Corosync had to wait for a CPU
         title: 'Corosync on node {{ $labels.node }} had to wait for a CPU'
@@ -366,6 +369,7 @@ groups:
         for: 10m
         threshold: {value: 5, min: 0.5, max: 250, scale: 0.001, meaning: 'round-trip time, in ms'}
         severity: warning
+        about: [node]
         object: [link]
         short: A corosync link is slow
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow'
@@ -390,6 +394,7 @@ groups:
         for: 10m
         threshold: {value: 1, min: 0.1, max: 90, scale: 0.01, meaning: 'lost packets, in percent'}
         severity: warning
+        about: [node]
         object: [link]
         short: A corosync link loses packets
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets'

@@ -32,6 +32,7 @@ groups:
           )
         for: 0s # the migration has ended
         severity: warning
+        about: [node]
         ends_by_itself: it is about the past minutes
         short: A migration failed
         title: 'A migration away from node {{ $labels.node }} failed'
@@ -54,6 +55,7 @@ groups:
         for: 0s # the value already covers an hour; a single failure can be a problem of the guest, three are one of the node
         threshold: {value: 3, min: 1, max: 1000, meaning: 'failed migrations in an hour'}
         severity: warning
+        about: [node]
         ends_by_itself: it is about the past hour
         short: Migrations fail repeatedly
         title: 'Migrations away from node {{ $labels.node }} fail again and again'
@@ -133,6 +135,7 @@ groups:
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         severity: critical
+        about: [vmid]
         ends_by_itself: it stays while the exporter of its own node does not answer, as VMStoppedByError does
         short: The VM is paused since its migration
         # If the VM has already run on the node where it is paused, the node that it has left belongs to an earlier migration.
@@ -166,6 +169,7 @@ groups:
           or on (cluster, vmid) label_replace(max by (cluster, vmid) ($last_known(quorate:vm_hangs, 1d)) > 0, "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         severity: critical
+        about: [vmid]
         ends_by_itself: it stays while the exporter of its own node does not answer, see migration-ends_test.yaml
         short: QEMU stopped the VM after an error
         title: >-
@@ -187,6 +191,7 @@ groups:
           and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
         for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         severity: warning
+        about: [vmid]
         ends_by_itself: a migration without a source is over
         short: The migration makes no progress
         title: >-
@@ -223,6 +228,7 @@ groups:
         for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
         threshold: {value: 2.5, min: 0.1, max: 300, meaning: 'pause, in seconds'}
         severity: warning
+        about: [vmid]
         ends_by_itself: it is about the past minutes
         short: A migration paused a VM too long
         title: >-

@@ -203,6 +203,7 @@ groups:
         # In this time all nodes are scraped, which shows an outage, and a port negotiates again. CephNodeCutOff, an effect, needs 90 s.
         for: 1m
         severity: critical
+        about: [node]
         object: [network]
         short: The node lost a Ceph network
         title: >-
@@ -239,6 +240,7 @@ groups:
         expr: max_over_time(quorate:link_shares_fault[1m])
         for: 0s # at once, because the alert that it suppresses must not fire earlier
         severity: info
+        about: [node]
         ends_by_itself: it sends no message
         short: Ports of corosync and Ceph are down
         title: Corosync link {{ $labels.link }} of {{ $labels.node }} is down together with a network of Ceph
@@ -328,6 +330,7 @@ groups:
         hold: 7d
         for: 2m # if Ceph fails because of it, CephNetworkDown fires before
         severity: warning
+        about: [node]
         object: [network]
         short: Wrong MTU on a Ceph network
         title: >-
@@ -358,6 +361,7 @@ groups:
         hold: 7d
         for: 2m # time to change the MTUs of several interfaces by hand
         severity: warning
+        about: [node]
         object: [network]
         short: Wrong MTU on a network port
         title: >-
@@ -407,6 +411,7 @@ groups:
         expr: $firing() unless present_over_time(quorate:port_unstable:up[3m])
         for: 2m # after a boot or a change, a port needs up to a minute for its carrier and for LACP
         severity: warning
+        about: [node]
         object: [device]
         short: A network port is down
         title: >-
@@ -434,6 +439,7 @@ groups:
         expr: max by (cluster, node, device, link) ($last_known(quorate_port_failure_periods, 1d) and on (cluster, instance) up) >= 4
         for: 15m # if a corosync link fails with the port, CorosyncLinkFlapping fires before
         severity: warning
+        about: [node]
         object: [device]
         short: A network port fails repeatedly
         title: Port {{ $labels.device }} of {{ $labels.node }} goes down again and again
@@ -456,6 +462,7 @@ groups:
         hold: 7d
         for: 5m # time to correct a typing error in the file
         severity: warning
+        about: [node]
         object: [device]
         short: A network port is missing
         title: Port {{ $labels.device }} of {{ $labels.node }} is configured, but does not exist
@@ -488,6 +495,7 @@ groups:
         keeps_value: true
         for: 5m # a switch that boots can offer a low speed at first
         severity: warning
+        about: [node]
         object: [device]
         short: A network port runs at a lower speed
         title: Port {{ $labels.device }} of {{ $labels.node }} is slower than before
@@ -522,6 +530,7 @@ groups:
         hold: 7d
         for: 0s # the value already covers 15 minutes
         severity: warning
+        about: [node]
         object: [device]
         short: A network port has checksum errors
         title: Port {{ $labels.device }} of {{ $labels.node }} receives damaged packets

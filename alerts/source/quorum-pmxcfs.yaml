@@ -30,6 +30,7 @@ groups:
         # With the second scrape, these are 30 s. A restart of pve-cluster, or its connection to a new corosync, takes up to 15 s.
         for: 15s
         severity: critical
+        about: [node]
         short: pve-cluster is stopped or hangs
         title: 'pve-cluster does not work on node {{ $labels.node }}'
         end: pve-cluster no longer fails on node {{ $labels.node }}

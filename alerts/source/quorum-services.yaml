@@ -10,6 +10,7 @@ groups:
         hold: 1d
         for: 4m # a failure of watchdog-mux or of the HA master resets the node before that
         severity: warning
+        about: [node]
         object: [daemon]
         short: A service has failed
         title: Service {{ $labels.daemon }} has failed on node {{ $labels.node }}

@@ -538,6 +538,7 @@ groups:
         # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
         for: 90s
         severity: critical
+        about: [node]
         short: Corosync is stopped or hangs
         title: 'Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}'
         end: corosync runs again on node {{ $labels.node }}
@@ -552,6 +553,7 @@ groups:
         expr: max by (cluster, node, daemon) ($last_known(quorate_service_failure_periods{daemon!="corosync-qdevice"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
+        about: [node]
         object: [daemon]
         short: A service fails repeatedly
         title: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again
@@ -573,6 +575,7 @@ groups:
         # can be back by then.
         for: 2m
         severity: critical
+        about: [node]
         short: The cluster lost contact with the node
         title: $lost_node(does not answer)
         end: node {{ $labels.node }} is back
@@ -652,6 +655,7 @@ groups:
         # The expression has 8 of them, because a restart of Prometheus can begin this wait again.
         for: 2m
         severity: critical
+        about: [node]
         no_problem: 'without the node there is no state: the page does not load, and status fails'
         ends_by_itself: up is there as long as the target is
         short: The node does not answer
@@ -668,6 +672,7 @@ groups:
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         severity: warning
+        about: [node]
         short: The node is not back yet
         title: 'Node {{ $labels.node }} was shut down and is not back'
         end: node {{ $labels.node }} is back
@@ -688,6 +693,7 @@ groups:
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s
         severity: info
+        about: [node]
         ends_by_itself: it sends no message
         short: The node is away on purpose or boots
         title: 'Node {{ $labels.node }} is away on purpose or still boots'

@@ -11,6 +11,7 @@ import (
 // Properties are what the source says about an alert for other readers than Prometheus.
 type Properties struct {
 	Short     string   // what the alert means, for the tables of the dashboards
+	About     []string // the labels that name its node and its guest: node, and id or vmid
 	Object    []string // the labels that name its disk, pool or other object
 	NoProblem string   // why the verdict has no problem for this critical alert
 }
@@ -37,7 +38,7 @@ func readProperties(source fs.FS) (map[string]Properties, error) {
 				return nil, fmt.Errorf("alerts/source/%s: %s needs the key short, with a text of at most %d characters",
 					file.name, rule.Alert, maxShortLength)
 			}
-			all[rule.Alert] = Properties{Short: rule.Short, Object: rule.Object, NoProblem: rule.NoProblem}
+			all[rule.Alert] = Properties{Short: rule.Short, About: rule.About, Object: rule.Object, NoProblem: rule.NoProblem}
 		}
 	}
 	return all, nil

@@ -33,6 +33,13 @@ func Object(alert string) []string {
 %s	}
 	return nil
 }
+
+// About returns the labels that name the node and the guest of an alert: node, and id or vmid.
+func About(alert string) []string {
+	switch alert {
+%s	}
+	return nil
+}
 `
 
 func TestObjectLabelsAreCurrent(t *testing.T) {
@@ -42,13 +49,16 @@ func TestObjectLabelsAreCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var cases strings.Builder
+	var cases, about strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if labels := all[name].Object; len(labels) > 0 {
 			fmt.Fprintf(&cases, "\tcase %q:\n\t\treturn %#v\n", name, labels)
 		}
+		if labels := all[name].About; len(labels) > 0 {
+			fmt.Fprintf(&about, "\tcase %q:\n\t\treturn %#v\n", name, labels)
+		}
 	}
-	want := fmt.Sprintf(objectLabelsCode, &cases)
+	want := fmt.Sprintf(objectLabelsCode, &cases, &about)
 
 	if *update {
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {

@@ -58,6 +58,7 @@ type sourceRule struct {
 	KeepsValue       bool `yaml:"keeps_value"`
 	Threshold        *Threshold
 	Severity         string
+	About            []string
 	Object           []string
 	NoProblem        string `yaml:"no_problem"`
 	EndsByItself     string `yaml:"ends_by_itself"` // only the tests of package alerts read it

@@ -68,7 +68,7 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 		parsed[name] = f
 	}
 	known := alertsByName(parsed)
-	if err := cmp.Or(c.checkNames(known), c.checkSubjects(known), c.checkExemptions(known), c.checkThresholds()); err != nil {
+	if err := cmp.Or(c.checkNames(known), c.checkSubjects(known), c.checkExemptions(), c.checkThresholds()); err != nil {
 		return err
 	}
 
@@ -103,7 +103,7 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 		}
 	}
 
-	if err := c.changeLabelsAndExemptions(files, known); err != nil {
+	if err := c.changeLabelsAndExemptions(files); err != nil {
 		return err
 	}
 	if len(off) == 0 {
@@ -116,13 +116,13 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 	return rulegen.AddSettingRecord(files, rulegen.AlertsOffRule(off), "The alerts that are switched off. `quorate check` reads this list.")
 }
 
-func (c Config) changeLabelsAndExemptions(files map[string][]byte, known map[string]alerts.Rule) error {
+func (c Config) changeLabelsAndExemptions(files map[string][]byte) error {
 	if !slices.ContainsFunc(c.changes, func(one change) bool { return len(one.labels) > 0 || len(one.exempt) > 0 }) {
 		return nil
 	}
 	return EditAlerts(files, func(r *alerts.Rule) {
 		maps.Copy(r.Labels, c.changeOf(r.Alert).labels)
-		r.Expr = c.withExemptions(*r, known)
+		r.Expr = c.withExemptions(*r)
 	})
 }
 

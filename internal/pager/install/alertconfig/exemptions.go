@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/alertlabels"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
@@ -62,27 +63,25 @@ func (c *change) readExemptions(key, list *yaml.Node) error {
 }
 
 // labelIn returns the label by which an alert names the guest or node, and the values that it can have for e. The label is "" if the
-// alert is not about one guest or node. An expression does not show its labels, so they are taken from the texts of the alert.
-func (e exemption) labelIn(rule alerts.Rule) (label string, values []string) {
-	texts := rule.Annotations["summary"] + rule.Annotations["description"]
+// alert is not about one guest or node.
+func (e exemption) labelIn(alert string) (label string, values []string) {
+	labels := alertlabels.About(alert)
 	switch {
-	case !e.isGuest && strings.Contains(texts, "$labels.node"):
+	case !e.isGuest && slices.Contains(labels, "node"):
 		return "node", []string{e.name}
-	case !e.isGuest, rule.Alert == "ReplicationFailed": // the label id of that alert names a job
-		return "", nil
-	case strings.Contains(texts, "$labels.vmid"):
+	case e.isGuest && slices.Contains(labels, "vmid"):
 		return "vmid", []string{e.name}
-	case strings.Contains(texts, "$labels.id"):
+	case e.isGuest && slices.Contains(labels, "id"):
 		return "id", []string{pve.GuestIDOfKind(pve.KindVM, e.name).Label(), pve.GuestIDOfKind(pve.KindContainer, e.name).Label()}
 	}
 	return "", nil
 }
 
 // checkExemptions refuses an exemption that would have no effect, or that would hide the loss of a node.
-func (c Config) checkExemptions(known map[string]alerts.Rule) error {
+func (c Config) checkExemptions() error {
 	for _, one := range c.changes {
 		for _, e := range one.exempt {
-			label, _ := e.labelIn(known[one.alert])
+			label, _ := e.labelIn(one.alert)
 			switch {
 			case slices.Contains(Causes(), one.alert):
 				return errorAt(e.line, "%s cannot have exemptions, because other alerts do not fire for the fault that it reports: "+
@@ -97,8 +96,8 @@ func (c Config) checkExemptions(known map[string]alerts.Rule) error {
 	return nil
 }
 
-// withExemptions returns the expression of an alert without the exempt guests and nodes. known has the shipped alerts by name.
-func (c Config) withExemptions(rule alerts.Rule, known map[string]alerts.Rule) string {
+// withExemptions returns the expression of an alert without the exempt guests and nodes.
+func (c Config) withExemptions(rule alerts.Rule) string {
 	all := slices.Concat(c.changeOf(rule.Alert).exempt, c.changeOf(inhibitsFor()[rule.Alert]).exempt)
 	if len(all) == 0 {
 		return rule.Expr
@@ -106,7 +105,7 @@ func (c Config) withExemptions(rule alerts.Rule, known map[string]alerts.Rule) s
 
 	expr := "(\n  " + strings.ReplaceAll(strings.TrimSpace(rule.Expr), "\n", "\n  ") + "\n)"
 	for _, e := range all {
-		label, values := e.labelIn(known[rule.Alert])
+		label, values := e.labelIn(rule.Alert)
 		for _, value := range values {
 			if e.cluster == "" {
 				expr += fmt.Sprintf("\nunless on (%s) %s", label, rulegen.ConstantSeries(label, value))

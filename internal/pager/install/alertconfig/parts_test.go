@@ -90,12 +90,12 @@ func TestExemptionsUseTheLabelsThatAlertsHave(t *testing.T) {
 		"vmid": regexp.MustCompile(`\bvmid=`),
 		"id":   regexp.MustCompile(`\bid="(qemu|lxc)/`),
 	}
-	for name, rule := range shippedAlerts(t) {
+	for name := range shippedAlerts(t) {
 		for label, form := range forms {
-			used, _ := exemption{isGuest: label != "node"}.labelIn(rule)
+			used, _ := exemption{isGuest: label != "node"}.labelIn(name)
 			if has := form.MatchString(fired[name]); has != (used == label) {
 				t.Errorf("%s: an exemption uses the label %q, and the alert has %s: %t; "+
-					"let its texts name its node and its guest, and expect these labels in a rule test", name, used, label, has)
+					"list the labels of its node and its guest in the key about, run make rules, and expect them in a rule test", name, used, label, has)
 			}
 		}
 	}
@@ -125,9 +125,8 @@ func TestExemptionsRemoveOnlyTheirGuestOrNode(t *testing.T) {
   - {series: 'y{cluster="a"}', values: 10000}
   promql_expr_test:
 `
-	known := shippedAlerts(t)
 	for alert, want := range map[string]int{"GuestDown": 11010, "VMStoppedByError": 11100, "DiskLost": 11010, "CephOSDDiskLost": 11010, "DiskHot": 11111} {
-		expr := c.withExemptions(alerts.Rule{Alert: alert, Expr: "x or y"}, known)
+		expr := c.withExemptions(alerts.Rule{Alert: alert, Expr: "x or y"})
 		test += fmt.Sprintf("  - {expr: %q, exp_samples: [{labels: '{}', value: %d}]}\n", "sum("+expr+")", want)
 	}
 
