@@ -4,7 +4,6 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var guestAffected = NewGauge("quorate_guest_affected_info",
@@ -13,20 +12,14 @@ var guestAffected = NewGauge("quorate_guest_affected_info",
 
 // addAffectedGuests adds the running guests that a fault hits. It covers only the guests of this node, because a node that cannot reach
 // Ceph cannot tell whether the other nodes can.
-func (s *Scrape) addAffectedGuests(m *Metrics, f Facts, state cluster.State) {
-	r := stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), State: state}
-	r.readStorages()
-	r.LocalPools = f.ClusterPools()
-	r.Networks = f.ClusterNetworks()
-	r.Agents = s.haLRMs()
-
-	for _, g := range verdict.GuestsWithoutStorage(s.exporter.withLastDisks(r.State)) {
+func (s *Scrape) addAffectedGuests(m *Metrics, state cluster.State) {
+	for _, g := range verdict.GuestsWithoutStorage(s.exporter.withLastDisks(state)) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
 	}
-	for _, g := range verdict.GuestsOnSilentCeph(r.State) {
+	for _, g := range verdict.GuestsOnSilentCeph(state) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "monitors")
 	}
-	for _, g := range verdict.GuestsBeforeReset(r.State, r.Reader) {
+	for _, g := range verdict.GuestsBeforeReset(state, state.Reader) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset")
 	}
 }

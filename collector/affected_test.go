@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
@@ -25,13 +26,15 @@ func TestANodeWithoutQuorumReportsItsGuestsThatHang(t *testing.T) {
 	state := cluster.State{Reader: "pve1", Quorate: new(true), Guests: []pve.Guest{inCeph, local}, Failover: &pve.Failover{}}
 	state.Failover.DisksOn = map[pve.GuestID][]string{inCeph.ID(): {"rbd"}, local.ID(): {"local"}}
 	scrape := &Scrape{exporter: &Exporter{}}
-	scrape.addAffectedGuests(&Metrics{}, facts, state)
+	assembled, _ := scrape.assembleState(facts, time.Time{}, forMetrics)
+	state.Storages = assembled.Storages
+	scrape.addAffectedGuests(&Metrics{}, state)
 
 	state.Quorate = new(false)
 	state.Failover = nil
 	state.Ceph = &cluster.Ceph{Health: "HEALTH_WARN", Flags: []string{"pauserd", "pausewr"}}
 	var m Metrics
-	scrape.addAffectedGuests(&m, facts, state)
+	scrape.addAffectedGuests(&m, state)
 
 	if got := m.families.By(guestAffected.Name, "id"); !maps.Equal(got, map[string]float64{"qemu/100": 1}) {
 		t.Errorf("got %v, want only qemu/100", got)

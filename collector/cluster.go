@@ -19,19 +19,25 @@ import (
 // ClusterState converts the metrics to the state of the cluster. The subject of a collector that is off looks absent: without the collector
 // ceph, for example, the state shows a cluster without Ceph.
 func (f Facts) ClusterState(at time.Time) cluster.State {
-	r := f.readLossState(at)
+	r := f.readFaultState(at)
 	r.readStoppedGuests()
-	r.readStorages()
 	r.Boots = f.ClusterBoots()
 	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
 	r.Blind = f.unreadHardware(r.Reader)
 	r.FailedRoots = f.failedRoots()
-	r.LocalPools = f.ClusterPools()
 	r.RootUse = f.By(metricname.RootUsedRatio, "node")
-	r.Networks = f.ClusterNetworks()
 	r.BadPorts = f.ClusterBadPorts()
 	return r.State
+}
+
+// readFaultState is readLossState with the storages, pools and networks, which show the guests that a fault hits.
+func (f Facts) readFaultState(at time.Time) *stateReader {
+	r := f.readLossState(at)
+	r.readStorages()
+	r.LocalPools = f.ClusterPools()
+	r.Networks = f.ClusterNetworks()
+	return r
 }
 
 // readLossState reads only the part of the state that forecast.Losses needs to forecast the failure of a node. Every scrape calls it, so it

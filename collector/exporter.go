@@ -1,7 +1,6 @@
 package collector
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -245,19 +244,7 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 // either State or Gather on a scrape, not both: each passes the scrape to the fault tracker, which would then see it twice.
 func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	facts := NewFacts(s.gather(demand{}))
-	state := facts.ClusterState(at)
-	state.Reader = cmp.Or(s.exporter.sources.Node, state.Reader)
-	state.Failover = s.Failover()
-	state.Agents = s.haLRMs()
-	s.applyProcesses(&state)
-	s.faults.AddTo(&state)
-	if state.Remote {
-		s.addRemoteErrors(&state, facts)
-	}
-	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
-	if meter := s.exporter.sources.Links; meter != nil {
-		state.Probes = meter.recent.summary(at)
-	}
+	state, _ := s.assembleState(facts, at, forVerdict)
 	return state, facts
 }
 
@@ -271,22 +258,14 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		return m
 	}
 
-	now := e.opts.Now()
-	state := f.readLossState(now).State
-	state.Reader = cmp.Or(e.sources.Node, state.Reader)
-	state.Failover = s.Failover()
-	corrected := s.applyProcesses(&state)
-	if slices.Contains(e.Names(), "ceph") {
-		state.Ceph = s.recentCeph(state.Ceph, now)
-	}
-
+	state, corrected := s.assembleState(f, e.opts.Now(), forMetrics)
 	if hasFaults {
 		s.observeParts(f, state)
 	}
 	if hasFaults && s.filter.selects("faults") {
 		s.observeFaults(&m, f, state)
 		m.addProcesses(corrected, s.faults.Guests)
-		s.addAffectedGuests(&m, f, state)
+		s.addAffectedGuests(&m, state)
 		e.guests.Store(new(s.faults.Guests))
 	}
 

@@ -1,0 +1,53 @@
+package collector
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A stateUse says for what the state of a scrape is assembled.
+type stateUse int
+
+const (
+	// forMetrics is the input of the fault tracker and the other derived metrics. Each scrape needs it, so it has only what they read.
+	forMetrics stateUse = iota
+	// forVerdict is the whole state, with the results of the fault tracker.
+	forVerdict
+)
+
+// assembleState returns the state of the cluster in this scrape. It combines the metrics in f, the data that the collectors pass on
+// beside their metrics, and what the exporter remembers. corrected are the guests whose process contradicts their status in the API.
+func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state cluster.State, corrected []pve.Guest) {
+	e := s.exporter
+	if use == forVerdict {
+		state = f.ClusterState(at)
+	} else {
+		state = f.readFaultState(at).State
+	}
+
+	state.Reader = cmp.Or(e.sources.Node, state.Reader)
+	state.Failover = s.Failover()
+	state.Agents = s.haLRMs()
+	corrected = s.applyProcesses(&state)
+
+	if use == forMetrics {
+		if slices.Contains(e.Names(), "ceph") {
+			state.Ceph = s.recentCeph(state.Ceph, at)
+		}
+		return state, corrected
+	}
+
+	s.faults.AddTo(&state)
+	if state.Remote {
+		s.addRemoteErrors(&state, f)
+	}
+	e.noteCephAnswer(state.Ceph, e.opts.Now())
+	if meter := e.sources.Links; meter != nil {
+		state.Probes = meter.recent.summary(at)
+	}
+	return state, corrected
+}
