@@ -45,7 +45,9 @@ var (
 	guestOffAt = NewGauge("quorate_guest_off_timestamp_seconds",
 		"Time since which a guest of this node, or any HA guest, does not run although nobody has stopped it; then 0 for 10 minutes. "+
 			"Label cause says why it counts: ha, onboot, oom_kill, interrupted by a failure of its node, or ended, which can be a "+
-			"shutdown from inside. With node_lost, it is a guest of another node that has not run since the failure of that node.", "node", "id", "name", "cause")
+			"shutdown from inside. With node_lost, it is a guest of another node that has not run since the failure of that node. "+
+			"A stop counts only when its task has ended, so an orderly shutdown can appear here for a moment: let a rule wait with for.",
+		"node", "id", "name", "cause")
 	guestShouldRun = NewGauge("quorate_guest_should_run",
 		"1 if no task has stopped a guest of this node, and it starts at boot, was killed for lack of memory, or ran when the node "+
 			"failed. Else 0. It does not include the requests of HA. Absent for an HA guest without quorum.", "node", "id")
