@@ -1,7 +1,9 @@
 package provisionproof
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -154,6 +157,43 @@ func TestTheExporterFromAPackage(t *testing.T) {
 	w.Spec.Spec.Monitoring.Exporter.Package = ""
 	applied(t, w, "the program again", -1)
 	everywhere(t, w, "the program again", "copied")
+}
+
+func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
+	testkit.Slow(t)
+	// A package needs a program for Linux that loads a library of corosync. The real one is too large to pack quickly.
+	data, err := os.ReadFile(testkit.Program(t, "dpkg-deb", "dpkg"))
+	must(t, err)
+	data = bytes.ReplaceAll(data, []byte("liblzma.so.5"), []byte("libcmap.so.4"))
+	program := steps.Program{Path: packaging.PackagedProgram, OS: "linux", Arch: "amd64", Cgo: true, Data: data}
+	_, deb, err := program.Package()
+	must(t, err)
+
+	w := newWorld(t, pvesim.V92)
+	w.Program = func() (steps.Program, error) { return program, nil }
+	installByHand := func(node int, deb, program []byte) {
+		for _, c := range []struct{ command, input string }{
+			{"install -D -m 0644 /dev/stdin /root/quorate.deb", string(deb)},
+			{"apt-get -y install /root/quorate.deb", ""},
+			{"install -D -m 0755 /dev/stdin " + packaging.PackagedProgram, string(program)},
+		} {
+			if exit, _, errs := w.Fake.RunCommand(node, c.command, c.input); exit != 0 {
+				t.Fatal(errs)
+			}
+		}
+	}
+	installByHand(1, deb, data)
+	installByHand(2, deb, []byte("another build of this version"))
+	installByHand(3, pvesim.Deb("quorate", "0.1"), data)
+
+	expect(t, w, plainApply, engine.ExitOK, "pve1: keep a copy of the installed", "pve2: install quorate_", "pve3: install quorate_")
+	if count := strings.Count(strings.Join(w.Writes(), "\n"), "--reinstall"); count != 2 {
+		t.Errorf("%d installations, want 2", count)
+	}
+	if kept, _, _ := w.Fake.FileOf(1, "/var/cache/quorate/quorate.deb"); kept != string(deb) {
+		t.Error("pve1 has no copy of the package, so `setup --undo` would keep its exporter")
+	}
+	applied(t, w, "again", 0)
 }
 
 func TestAProgramThatDoesNotRunOnTheNodeReplacesNone(t *testing.T) {

@@ -45,7 +45,7 @@ const (
 	exporterStateDir = "/var/lib/quorate-exporter" // the StateDirectory of the unit
 
 	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation. So if packagePath exists, the
-	// package was installed by quorate and not by hand.
+	// package is managed by quorate and not by hand.
 	packageUpload = "/var/cache/quorate/upload/quorate.deb"
 	packagePath   = "/var/cache/quorate/quorate.deb"
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/artifact"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/packaging"
@@ -20,6 +21,7 @@ type nodeFile struct {
 	text, to         string // Text and To of the change in the plan
 	data             []byte
 	link             string // if set, an existing file with other content is replaced by a symlink to this path
+	program          []byte // for a package: the program in it, if that is known
 }
 
 // absentFile returns a nodeFile that must not exist.
@@ -48,7 +50,7 @@ func exporterFiles(e *op.Env, secured bool, prometheus string) ([]nodeFile, erro
 	link := "link to " + packagedPath
 	return []nodeFile{
 		exporterSettings(e, secured, prometheus),
-		{kind: "package", path: packagePath, to: name, data: deb, text: "install " + name},
+		{kind: "package", path: packagePath, to: name, data: deb, program: program, text: "install " + name},
 		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
 		absentFile("unit", unitPath),
 	}, nil
@@ -138,6 +140,16 @@ func planExporterFiles(o *op.Op, node string, files []nodeFile, stop []nodes.Com
 			continue
 		}
 
+		isInstalled, err := hasSamePackage(o, node, f, sums)
+		if err != nil {
+			return nil, err
+		}
+		if isInstalled { // `setup --undo` removes a package only if the node has this copy
+			keep := func(o *op.Op) error { return o.Run(node, nodes.WriteFile(f.path, "0644", f.data)) }
+			changes = append(changes, fileChange(o.Env, node, "keep a copy of the installed "+f.to, f.kind+f.path, sums[f.path], f.to, keep))
+			continue
+		}
+
 		changes = append(changes, fileChange(o.Env, node, f.text, f.kind+f.path, sums[f.path], f.to, func(o *op.Op) error {
 			commands, err := prepareFile(o, node, f)
 			if err != nil {
@@ -147,6 +159,21 @@ func planExporterFiles(o *op.Op, node string, files []nodeFile, stop []nodes.Com
 		}))
 	}
 	return changes, nil
+}
+
+// hasSamePackage returns whether f is a package that is installed on the node. It also compares the program, because two builds can have
+// the same version. sums has the checksums of the files on the node, by path.
+func hasSamePackage(o *op.Op, node string, f nodeFile, sums map[string]string) (bool, error) {
+	if f.program == nil || sums[packagedPath] != op.Sum(f.program) {
+		return false, nil
+	}
+
+	control, err := artifact.ReadControl(f.data)
+	if err != nil {
+		return false, fmt.Errorf("read %s: %w", f.to, err)
+	}
+	installed, err := o.PackageVersion(node, exporterUnit)
+	return installed == control.Version, err
 }
 
 // fileDiffers returns whether a file must be written or removed. sums has the checksums of the files that exist on the node, by path.
