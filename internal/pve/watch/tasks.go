@@ -229,25 +229,3 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 func (e *EndedTasks) isOutOfRange(end time.Time) bool {
 	return !end.After(e.begun.Truncate(time.Second)) || end.After(e.latest)
 }
-
-// wasCancelled reports whether a user has ended a migration, by the button Stop or by migrate_cancel in QEMU's monitor. Only the first
-// error counts, because a user can also stop a task that hangs after a failure.
-func wasCancelled(log string) bool {
-	if strings.Contains(log, "resuming VM failed") { // the VM stays paused
-		return false
-	}
-
-	for line := range strings.Lines(log) {
-		switch line = strings.TrimSpace(line); {
-		case strings.HasSuffix(line, "migration status error: cancelled"):
-			return true
-		case strings.HasSuffix(line, "received interrupt - delayed"): // between two phases; the next line has the error
-		case strings.Contains(line, "query migrate failed") && strings.HasSuffix(line, "interrupted by signal"):
-			return true
-		case strings.Contains(line, "ERROR: "):
-			// Proxmox VE has the same words for SIGPIPE, which it gets if it writes to a broken tunnel.
-			return strings.HasSuffix(line, "interrupted by signal") && !strings.Contains(line, "writing to tunnel failed")
-		}
-	}
-	return false
-}

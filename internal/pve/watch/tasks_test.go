@@ -390,7 +390,7 @@ func TestOnlyAStopBeforeAnyErrorCancelsAMigration(t *testing.T) {
 		"ERROR: writing to tunnel failed: interrupted by signal\n":                                  false,
 		"": false,
 	} {
-		if got := wasCancelled(log); got != want {
+		if got := WasCancelled(log); got != want {
 			t.Errorf("%q: got %t", log, got)
 		}
 	}

@@ -254,7 +254,7 @@ func (w *TaskWatch) addFailedMigration(c *TaskCounts, t NodeTask) {
 	if err != nil {
 		w.log.Warn("cannot read the target of a migration", "task", t.UPID, "err", err)
 	}
-	if wasCancelled(log) {
+	if WasCancelled(log) {
 		return
 	}
 

@@ -17,7 +17,7 @@ type Task struct {
 
 	// These fields come from the log of the task. They are zero if the log could not be read.
 	Live      bool           // QEMU started to migrate; false if the guest was off, or the task failed earlier
-	Cancelled bool           // a user stopped the live migration
+	Cancelled bool           // a user stopped the migration
 	Downtime  *time.Duration // as reported by QEMU
 }
 
@@ -76,10 +76,7 @@ func migratedVM(t watch.NodeTask) (vmid int, ok bool) {
 func newTask(vmid int, ok bool, log string) Task {
 	t := Task{VMID: vmid, OK: ok}
 	t.Live = strings.Contains(log, "starting online/live migration on ") || strings.Contains(log, "start migrate command to ")
-
-	// An interrupted task counts as cancelled only if QEMU had started to migrate. If a user stops the task earlier, it counts as failed.
-	interruptedWhileLive := t.Live && strings.Contains(log, "online migrate failure - interrupted by signal")
-	t.Cancelled = strings.Contains(log, "migration status error: cancelled") || interruptedWhileLive
+	t.Cancelled = watch.WasCancelled(log)
 
 	if d, ok := watch.ParseTaskDowntime(log); ok {
 		t.Downtime = &d
