@@ -23,13 +23,16 @@ var (
 	migrationConverging = NewGauge(metricname.QEMUMigrationConverging,
 		"0 if the guest changes its memory about as fast as QEMU sends it, so that the migration may never finish. Both conditions must be true: the dirty rate is at least 0.9 of the throughput, and this pass started with at least 0.9 of the bytes of the previous pass. Also 0 if nothing was sent for 30 s. Else it is 1 with postcopy, and absent during the first pass.", "vmid")
 	migrationResults = newCounter("qemu_migrations_total",
-		"Finished live migrations since the exporter started. The source node counts them as outgoing, with the result from QEMU or from the task log. Result failed includes migrations that Proxmox VE refused; result unknown means that neither QEMU nor the task log had a result. The target node counts them as incoming: completed if the guest runs there, failed if its QEMU process ended before.", "direction", "result")
+		"Finished live migrations since the exporter started. The source node counts them as outgoing, with the result from QEMU or from the task log. Result failed includes migrations that Proxmox VE refused; result unknown means that neither QEMU nor the task log had a result. The target node counts them as incoming: completed if the guest runs there, failed if its QEMU process ended before, often also after a cancellation.", "direction", "result")
 	migrationDuration = newHistogram("qemu_migration_duration_seconds",
 		"Duration of completed migrations from this node to others, as reported by QEMU.")
 	migrationDowntime = newHistogram("qemu_migration_downtime_seconds",
-		"Downtime of migrations from this node to others, as reported by QEMU. The guest is paused for much longer: see qemu_migration_guest_pause_seconds.")
+		"Downtime of migrations from this node to others, as reported by QEMU. It is only the first part of the guest's pause; qemu_migration_guest_pause_seconds has the second.")
 	migrationPause = newHistogram("qemu_migration_guest_pause_seconds",
-		"Time for which guests were paused on this node after their migration to it, from the end of the transfer until they ran. The accuracy at each end is half a sampling interval. The downtime that the source node reports is not included.")
+		"Only the second part of the pause of guests that migrated to this node: from the end of the transfer until they ran. The accuracy at each end is half a sampling interval. The first part is qemu_migration_downtime_seconds on the source node.")
+	migrationResumeWait = NewGauge("qemu_migration_resume_wait_seconds",
+		"The second part of the pause of a VM that has migrated to this node: from the end of the transfer until it ran. "+
+			"Present for an hour, while its QEMU process exists.", "vmid")
 	migrationTransferred = newCounter("qemu_migration_transferred_bytes_total",
 		"Bytes sent by finished migrations from this node to others, including failed and cancelled ones. Bytes after the last sample of a migration are not included.")
 	migrationStopped = NewGauge(metricname.QEMUPausedAfterMigrationSeconds,
@@ -41,11 +44,11 @@ var (
 	migrationSourceStopped = NewGauge("qemu_migration_source_stopped_timestamp_seconds",
 		"Time when the guest stopped running on this node because of its migration to another. Present for 10 minutes.", "vmid")
 	migrationDestinationRunning = NewGauge("qemu_migration_destination_running_timestamp_seconds",
-		"Time when the guest started to run on this node after its migration. Present for 10 minutes. Subtract qemu_migration_source_stopped_timestamp_seconds of the source node to get the whole pause.", "vmid")
+		"Time when the guest started to run on this node after its migration. Present for 10 minutes. Subtract qemu_migration_source_stopped_timestamp_seconds of the source node to get the whole pause, if the clocks of both nodes agree.", "vmid")
 	migrationMovedPaused = NewGauge("qemu_migration_source_paused_timestamp_seconds",
 		"Time when a guest left this node that was paused before its migration, and so stays paused after it. Present for 10 minutes.", "vmid")
 	migrationLongestPause = NewGauge("qemu_migration_longest_pause_seconds",
-		"Longest pause of the guest in its migrations of the last 10 minutes, as far as this node has measured it: the downtime on the source node, "+
+		"Longest part of a pause that this node has measured in the guest's migrations of the last 10 minutes: the downtime on the source node, "+
 			"or the wait for the resume on the target node, if that was less than a minute.", "vmid")
 	qmpBusy = newCounter("quorate_qmp_busy_total",
 		"Requests to the QEMU monitor of a VM that were skipped because the monitor was busy.")
@@ -88,7 +91,7 @@ func MigrationSpec() Spec {
 		Families: slices.Concat([]*Family{migrationActive, migrationIncoming, migrationStatus}, migrationGauges.families, []*Family{
 			migrationConverging, migrationResults, migrationDuration, migrationDowntime, migrationPause, migrationTransferred,
 			migrationStopped, vmHalted, vmSilent, migrationSourceStopped, migrationDestinationRunning, migrationMovedPaused,
-			migrationLongestPause, qmpBusy, qmpTimeouts, qmpSampleDuration,
+			migrationLongestPause, migrationResumeWait, qmpBusy, qmpTimeouts, qmpSampleDuration,
 		}),
 		Has:   func(s Sources) bool { return s.Migrations != nil },
 		Lacks: "no VMs on this machine: run the exporter on a Proxmox VE node, or set --qmp.dir to the directory of the QEMU monitor sockets",
@@ -149,6 +152,9 @@ func addMigrations(m *Metrics, v qemu.View) {
 	}
 	for vmid, d := range v.LongestPause {
 		m.Add(migrationLongestPause, d.Seconds(), strconv.Itoa(vmid))
+	}
+	for vmid, d := range v.ResumeWait {
+		m.Add(migrationResumeWait, d.Seconds(), strconv.Itoa(vmid))
 	}
 	for vmid, at := range v.MovedPaused {
 		m.Add(migrationMovedPaused, unixSeconds(at), strconv.Itoa(vmid))

@@ -64,6 +64,7 @@ func migrationExample() qemu.View {
 	v.Durations = []time.Duration{2 * time.Second, 20 * time.Second}
 	v.Downtimes = []time.Duration{20 * time.Millisecond}
 	v.Pauses = []time.Duration{900 * time.Millisecond}
+	v.ResumeWait[105] = 900 * time.Millisecond
 	v.Arriving = []int{107}
 	v.Stopped[103] = 90 * time.Second
 	v.Halted[106] = "io-error"
@@ -92,6 +93,7 @@ qemu_migration_iterations{vmid="100"} 2
 qemu_migration_ram_remaining_bytes{vmid="100"} 2.51277312e+08
 qemu_migration_ram_total_bytes{vmid="100"} 2.68967936e+08
 qemu_migration_ram_transferred_bytes{vmid="100"} 1.3667266e+07
+qemu_migration_resume_wait_seconds{vmid="105"} 0.9
 qemu_migration_source_stopped_timestamp_seconds{vmid="104"} 1.7952236685e+09
 qemu_migration_throughput_bytes_per_second{vmid="100"} 2.5e+07
 qemu_migration_transferred_bytes_total 5e+08

@@ -15,7 +15,7 @@ var (
 	taskMigrationDuration = newHistogram("pve_vm_migrate_duration_seconds",
 		"Duration of the tasks of successful migrations.")
 	taskMigrationDowntime = newHistogram("pve_vm_migrate_downtime_seconds",
-		"Downtime of successful live migrations, as reported in the task log. The guest is paused for longer: see qemu_migration_guest_pause_seconds.")
+		"Downtime of successful live migrations, as reported in the task log. It is only the first part of the guest's pause; qemu_migration_guest_pause_seconds has the second.")
 	taskTotal = newCounter("pve_task_total",
 		"Finished tasks of this node since the exporter started. If the HA manager starts a guest, the type is qmstart or vzstart; hastart is the request of a user.", "type")
 	taskFailed = newCounter(metricname.PVETaskFailedTotal,
@@ -67,6 +67,7 @@ func TasksSpec() Spec {
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,
 			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved, guestNotMovedTo,
 			guestRestarted, guestInterrupted, tasksRunning, guestStartFailed, migrationFailedAt, nodeBackupFailed, guestBackupFailed,
+			migrationTaskStart, migrationTaskDuration, migrationTaskDowntime,
 		},
 		Has:   func(s Sources) bool { return s.Tasks != nil },
 		Lacks: "no Proxmox VE on this machine: run the exporter on a node",
@@ -131,6 +132,7 @@ func TasksSpec() Spec {
 				m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
 			}
 
+			addMigrationTasks(m, t, err == nil)
 			durations.add(m, t.Durations)
 			downtimes.add(m, t.Downtimes)
 			return err

@@ -48,6 +48,8 @@ type TaskCounts struct {
 	// FailedMigrations has the end times of the failed migrations of the last hour. The key is the guest and the start time of the task,
 	// such as qemu/100@1795219962.
 	FailedMigrations map[string]time.Time
+	// RecentMigrations has the migrations that run, or have ended within MigrationRetention.
+	RecentMigrations []Migration
 
 	// FailedStarts has the guests whose last start on this node has failed, unless a task has stopped them since.
 	FailedStarts map[string]FailedStart
@@ -103,6 +105,7 @@ type TaskWatch struct {
 	ended      *EndedTasks
 	backups    map[string]BackupRun          // the backup tasks whose logs were read, by UPID
 	shutdowns  map[shutdownDuringBackup]bool // true if the log of the backup shows that it shut the VM down
+	migrations map[string]Migration          // those of TaskCounts.RecentMigrations, by UPID
 	replicated map[string]time.Time          // the start of the last counted run, by replication job
 }
 
@@ -195,6 +198,8 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 		c.Interrupted = nil
 		c.StoppedBeforeBoot = nil
 	}
+
+	c.RecentMigrations = w.recentMigrations(tasks, boot, now)
 
 	err = errors.Join(err, w.countReplications(&c))
 	w.last.Store(&c)

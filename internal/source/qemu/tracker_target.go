@@ -15,7 +15,7 @@ type targetState struct {
 	lastInmigrate time.Time      // the time of the last sample in the state inmigrate
 	pausedFrom    time.Time      // the estimated end of the transfer; zero if not known
 	lastPaused    time.Time      // the time of the last sample with a paused guest
-	resumed       bool           // the guest has run on this node
+	resumedAt     time.Time      // when the guest began to run on this node; zero until then
 	pause         *time.Duration // the time from the end of the transfer until the guest ran; nil if not known
 }
 
@@ -40,7 +40,7 @@ func (t *Tracker) updateTarget(p *process, s Sample) {
 	}
 
 	switch {
-	case m.result == Completed && !m.resumed: // Advance counted the migration while the guest was still paused
+	case m.result == Completed && m.resumedAt.IsZero(): // Advance counted the migration while the guest was still paused
 		if s.VMState == stateRunning {
 			t.noteResume(p, s)
 		}
@@ -81,10 +81,9 @@ func (p *process) estimateTransferEnd(s Sample) {
 // long it was paused. Both values are estimates, because the pause begins and ends between samples.
 func (t *Tracker) noteResume(p *process, s Sample) {
 	m := &p.target
-	if m.resumed {
+	if !m.resumedAt.IsZero() {
 		return
 	}
-	m.resumed = true
 
 	previousSample := m.lastInmigrate
 	if !m.lastPaused.IsZero() {
@@ -95,6 +94,7 @@ func (t *Tracker) noteResume(p *process, s Sample) {
 	if isShortGap {
 		resumedAt = middle(previousSample, s.At)
 	}
+	m.resumedAt = resumedAt
 	t.resumed[p.vmid] = resumedAt
 
 	// View.LongestPause gets only the part of the pause that was observed: from the first to the last sample with a paused guest. A pause

@@ -194,6 +194,23 @@ func TestAVMArrivesUntilItsMemoryIsHere(t *testing.T) {
 	}
 }
 
+func TestTheWaitForTheResumeEndsWithItsProcessOrAfterAnHour(t *testing.T) {
+	here := status(statusCompleted)
+	tr := trackerAt0().all(sampleAt(1, stateInmigrate, status("active")), sampleAt(1.5, statePaused, here),
+		sampleAt(21, statePaused, here), sampleAt(21.5, stateRunning, here))
+	if got := tr.View(moment(3600)).ResumeWait; got[100] != 20*time.Second {
+		t.Errorf("got %v, want 20 s", got)
+	}
+	if got := tr.View(moment(3700)).ResumeWait; len(got) > 0 {
+		t.Errorf("after an hour: %v", got)
+	}
+
+	tr.Gone(100)
+	if got := tr.View(moment(30)).ResumeWait; len(got) > 0 {
+		t.Errorf("after the end of the process: %v", got)
+	}
+}
+
 func TestGuestThatStaysPausedAfterItsMigration(t *testing.T) {
 	here := status(statusCompleted)
 	tr := trackerAt0()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
 )
 
 // The directions of a migration, as seen from this node.
@@ -78,6 +79,9 @@ type View struct {
 	// LongestPause has the longest pause of each guest in the migrations of the last 10 minutes. It is only the part that this node has
 	// measured: the downtime on the source, or the wait for the resume on the target.
 	LongestPause map[int]time.Duration
+	// ResumeWait has the time from the end of the transfer until the guest ran, for each QEMU process that a migration has started here
+	// within watch.MigrationRetention. With the downtime on the source, it makes the whole pause.
+	ResumeWait map[int]time.Duration
 }
 
 // isHalted reports whether a QEMU state means that the guest is paused or has faulted, and stays so until it is resumed or restarted.
@@ -100,6 +104,7 @@ func (t *Tracker) View(at time.Time) View {
 		SourceStopped:      maps.Clone(t.stopped),
 		DestinationRunning: maps.Clone(t.resumed),
 		MovedPaused:        maps.Clone(t.movedPaused),
+		ResumeWait:         map[int]time.Duration{},
 		LongestPause:       map[int]time.Duration{},
 	}
 	for _, p := range t.pauses {
@@ -114,6 +119,10 @@ func (t *Tracker) View(at time.Time) View {
 
 	for _, id := range slices.Sorted(maps.Keys(t.processes)) {
 		p := t.processes[id]
+		if p.target.pause != nil && at.Sub(p.target.resumedAt) <= watch.MigrationRetention {
+			v.ResumeWait[id] = *p.target.pause
+		}
+
 		maxAge := maxSampleAge
 		if t.Resting(id) {
 			maxAge += RestInterval

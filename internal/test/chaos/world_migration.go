@@ -95,10 +95,10 @@ func (w *world) canMigrate(from, to *node) bool {
 // handOver ends a migration, and returns whether it has worked.
 func (w *world) handOver(g *guest, to *node) bool {
 	from := g.node
+	w.after(time.Hour+tick, func() { w.changes++ }) // the exporter stops reporting its task
 	if !w.canMigrate(from, to) || g.cannotMove {
 		w.endMigration(g, "migration aborted")
 		w.holdCondition(subject{kind: migrationFailed, node: from}, 9*time.Minute)
-		w.after(time.Hour+tick, func() { w.changes++ }) // the exporter stops reporting it
 		return false
 	}
 	w.endMigration(g, "OK")
