@@ -68,7 +68,7 @@ func TestMigrateReportsProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, text := range []string{"move vm:101 (web) to pve3 (live migration)", ":hamigrate:101:", ":qmigrate:101:", " of memory sent, ",
-		"vm:101 (web) from pve1 to pve3: migrated, paused for at least 12ms"} {
+		"vm:101 (web) from pve1 to pve3: migrated, downtime 12ms (a part of the pause)"} {
 		if !w.Reported(text) {
 			t.Errorf("no event contains %q", text)
 		}

@@ -25,7 +25,7 @@ type MoveReport struct {
 	// HA manager.
 	Duration    *operation.Seconds `json:"durationSeconds,omitempty"`
 	Transferred int64              `json:"transferredBytes,omitempty"`
-	// Downtime is the pause of the VM as QEMU reports it. The real pause of the guest is longer.
+	// Downtime is the part of the VM's pause that QEMU reports.
 	Downtime *operation.Seconds `json:"qemuDowntimeSeconds,omitempty"`
 	operation.ProbeResult
 	Warnings []string `json:"warnings,omitempty"`
@@ -52,7 +52,7 @@ func (r *MoveReport) Text() string {
 
 	switch {
 	case r.Downtime != nil:
-		line("downtime", r.Downtime.String()+", measured by QEMU")
+		line("downtime", r.Downtime.String()+", measured by QEMU; only a part of the pause")
 	case r.Way == MoveLive:
 		line("downtime", "unknown: not in the task log")
 	}

@@ -113,14 +113,17 @@ func (r *Report) taskSection() (s verdict.Section) {
 		return s
 	}
 
-	s = verdict.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
+	s = verdict.Section{
+		Title: "Tasks",
+		Text:  fmt.Sprintf("%d running, %d %s in the last 24 hours", len(r.Running), len(r.Failed), failedWord(r.Failed...)),
+	}
 	add := func(name, text string) { s.Lines = append(s.Lines, verdict.Line{Name: name, Text: text}) }
 	age := func(t Task) string { return human.Duration(max(r.At.Sub(nodestatus.LastChange(t)), 0)) }
 	for _, t := range r.Running[:min(len(r.Running), shownTasks)] {
 		add("running for "+age(t), r.state.NamedTask(t.Type, t.ID)+" on "+t.Node)
 	}
 	for _, t := range r.Failed[:min(len(r.Failed), shownTasks)] {
-		add("failed "+age(t)+" ago", r.state.NamedTask(t.Type, t.ID)+" on "+t.Node+": "+pve.Outcome(t.Status))
+		add(failedWord(t)+" "+age(t)+" ago", r.state.NamedTask(t.Type, t.ID)+" on "+t.Node+": "+pve.Outcome(t.Status))
 	}
 
 	var locked []string
@@ -178,4 +181,12 @@ func (r *Report) riskSection() (s verdict.Section) {
 		s.Lines = append(s.Lines, verdict.Line{Name: fmt.Sprintf("and %d more (-o json shows all)", more)})
 	}
 	return s
+}
+
+// failedWord describes tasks that have ended with an error. In the task list, a cancelled migration has the status of a failed one.
+func failedWord(tasks ...Task) string {
+	if slices.ContainsFunc(tasks, func(t Task) bool { return pve.TaskType(t.Type).MigratesGuest() }) {
+		return "failed or cancelled"
+	}
+	return "failed"
 }

@@ -57,8 +57,8 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 	wantPage("migrate", 3, "vm:100 (&lt;b&gt;) from pve1 to pve2", `value="25"`, "128.0 MiB/s, up to 24 s left")
 	api.end = `,"endtime":10,"status":"OK"`
 	api.log = `[{"t":"average migration speed: 1.0 GiB/s - downtime 33 ms"},{"t":"TASK OK"}]`
-	wantPage("", 2, "paused for at least 33ms")
-	wantPage("", 0, "paused for at least 33ms")
+	wantPage("", 2, "downtime 33ms (a part of the pause)")
+	wantPage("", 0, "downtime 33ms (a part of the pause)")
 }
 
 func TestTheStoryNamesAMigrationToALostNode(t *testing.T) {

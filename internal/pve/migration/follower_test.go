@@ -175,7 +175,7 @@ func TestAWarningNamesWhatWasMeasured(t *testing.T) {
 		sample Sample
 		want   string
 	}{
-		{beyond + raised, Sample{Rate: 100, DirtyRate: 40, Converges: new(true)}, "allowed pause raised to 400ms"},
+		{beyond + raised, Sample{Rate: 100, DirtyRate: 40, Converges: new(true)}, "allowed downtime raised to 400ms"},
 		{beyond, Sample{Rate: 100, DirtyRate: 95, Converges: new(false)}, "dirty rate near or above the transfer rate"},
 		{beyond, Sample{Converges: new(false)}, "transfer recently stalled"},
 	} {

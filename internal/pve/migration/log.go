@@ -46,6 +46,7 @@ type parser struct {
 	progress     Progress
 	recent       []memoryReport
 	allowedPause float64 // in seconds
+	cancellation watch.Cancellation
 
 	started    time.Time     // the start of the task
 	zone       time.Duration // the offset of the node's time zone; the log has local times without a zone
@@ -74,6 +75,9 @@ func (p *parser) add(line string) {
 	if !p.addTransferLine(text) && !p.addValueLine(text) {
 		p.addStep(text)
 	}
+
+	p.cancellation.Add(line)
+	p.progress.Cancelled = p.cancellation.Found() && p.progress.Phase != Done
 }
 
 // addTransferLine reads a line with the progress of the memory or of a disk. It returns false for any other line.
@@ -97,7 +101,7 @@ func (p *parser) addTransferLine(text string) bool {
 	return false
 }
 
-// addValueLine reads a line with a single value: the target, the allowed pause, the memory sent in total, or the downtime. It
+// addValueLine reads a line with a single value: the target, the allowed downtime, the memory sent in total, or the downtime. It
 // returns false for any other line.
 func (p *parser) addValueLine(text string) bool {
 	if target, ok := watch.ParseTaskTarget(text); ok {

@@ -39,7 +39,10 @@ type Progress struct {
 	Reason string      `json:"reason,omitempty"` // for Failed and Unknown
 	Transfer
 
-	// Downtime is the pause that QEMU has measured on the source node, in seconds. The guest is paused for longer than that.
+	// Cancelled is true if a user has stopped the migration. Its task then goes through the phases Aborting and Failed.
+	Cancelled bool `json:"cancelled,omitempty"`
+
+	// Downtime is the part of the guest's pause that QEMU has measured on the source node, in seconds.
 	Downtime *float64 `json:"qemuDowntimeSeconds,omitempty"`
 }
 
@@ -58,7 +61,7 @@ type Transfer struct {
 	// transfer rate.
 	DirtyRate float64 `json:"dirtyBytesPerSecond,omitempty"`
 	// AllowedPause is the downtime that QEMU aims for, in seconds. Proxmox VE polls QEMU, and counts how often the remaining memory has
-	// grown or is 0. Each sixth time, it doubles the allowed pause (PVE::QemuMigrate). So a raised pause shows that there were many passes,
+	// grown or is 0. Each sixth time, it doubles the allowed downtime (PVE::QemuMigrate). So a raised pause shows that there were many passes,
 	// but not whether the migration converges.
 	AllowedPause float64 `json:"allowedPauseSeconds,omitempty"`
 	PauseRaised  bool    `json:"allowedPauseRaised,omitempty"`
@@ -74,7 +77,10 @@ func (p Progress) sendsMemory() bool { return p.Phase == Memory || p.Phase == Ch
 
 // Troubled reports whether the migration has failed or is being aborted, or may end with a longer pause than configured.
 func (p Progress) Troubled() bool {
-	return p.Phase == Failed || p.Phase == Aborting || p.diverges() || p.PauseRaised
+	if p.Phase == Failed || p.Phase == Aborting {
+		return !p.Cancelled
+	}
+	return p.diverges() || p.PauseRaised
 }
 
 func (p Progress) diverges() bool { return p.Converges != nil && !*p.Converges }

@@ -40,13 +40,19 @@ func (p Progress) State() string {
 	case Changes:
 		return "first pass done, resending changes" + p.rateText()
 	case Aborting:
+		if p.Cancelled {
+			return "cancelled, cleaning up"
+		}
 		return "cleaning up after an error"
 	case Done:
 		if p.Downtime == nil {
 			return "migrated"
 		}
-		return "migrated, paused for at least " + human.MeasuredDuration(duration(*p.Downtime))
+		return "migrated, downtime " + human.MeasuredDuration(duration(*p.Downtime)) + " (a part of the pause)"
 	case Failed:
+		if p.Cancelled {
+			return "cancelled"
+		}
 		return "the task failed: " + p.Reason
 	}
 	return "progress unknown: " + p.Reason
@@ -59,7 +65,7 @@ func (p Progress) rateText() string {
 	return ", " + human.Size(p.Rate) + "/s"
 }
 
-// Outlook describes whether the migration converges, the time left and the allowed pause. The most important part is first, because a
+// Outlook describes whether the migration converges, the time left and the allowed downtime. The most important part is first, because a
 // narrow terminal cuts off the end. The result is empty unless p.Sending() is true.
 func (p Progress) Outlook() string {
 	if !p.Sending() {
@@ -70,7 +76,7 @@ func (p Progress) Outlook() string {
 }
 
 // convergenceText compares the dirty rate with the transfer rate. It never predicts a failure: at any dirty rate, QEMU finishes as soon as
-// it can send the remaining memory within the allowed pause.
+// it can send the remaining memory within the allowed downtime.
 func (p Progress) convergenceText() string {
 	switch {
 	case p.diverges() && p.Rate <= 0:
@@ -113,9 +119,9 @@ func (p Progress) pauseText() string {
 	case p.AllowedPause <= 0:
 		return ""
 	case p.PauseRaised:
-		return "allowed pause raised to " + pause
+		return "allowed downtime raised to " + pause
 	}
-	return "allowed pause " + pause
+	return "allowed downtime " + pause
 }
 
 // barWidth lets the bar and the state fit into 80 columns.

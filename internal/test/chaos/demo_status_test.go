@@ -75,7 +75,7 @@ func TestStatusPrintsTheVerdictOfTheExporter(t *testing.T) {
 		_, err := d.Migrate("mail", "2")
 		d.must(err)
 		d.exporterAfter(30*time.Second, "lab: healthy", "vm:100 (mail) from pve1 to pve2", "1 running, 0 failed")
-		d.exporterAfter(40*time.Second, "lab: healthy", "migrated, paused for at least 48ms")
+		d.exporterAfter(40*time.Second, "lab: healthy", "migrated, downtime 48ms (a part of the pause)")
 
 		d.must(d.Inject("node-down", "3"))
 		d.exporterAfter(time.Minute, "NOT HEALTHY", "! pve3 is offline", "vm:103 (db1)")

@@ -58,8 +58,8 @@ func TestDemoMigratesAndRecoversFromALostNode(t *testing.T) {
 	_, err := d.Migrate("mail", "2")
 	d.must(err)
 	d.after(30*time.Second, "lab: healthy", "vm:100 (mail) from pve1 to pve2", "6.7 GiB of 8.0 GiB", "left in the first pass")
-	d.after(20*time.Second, "lab: healthy", "converging, about 10 s left, allowed pause 100ms")
-	d.after(20*time.Second, "lab: healthy", "5 running guests", "migrated, paused for at least 48ms")
+	d.after(20*time.Second, "lab: healthy", "converging, about 10 s left, allowed downtime 100ms")
+	d.after(20*time.Second, "lab: healthy", "5 running guests", "migrated, downtime 48ms (a part of the pause)")
 	if sent := d.Messages(); len(sent) > 0 {
 		t.Errorf("a healthy cluster has sent %v", sent)
 	}

@@ -52,7 +52,7 @@ func (d *Demo) wantVMAway(t *testing.T, node int) {
 func checkMigrate(t *testing.T, d *Demo) {
 	d.bringVM(t, 1)
 	d.Quorate(t, "migrate", fmt.Sprint(realVM), "pve2").Want(t, 0, "moved from pve1 to pve2", "measured by QEMU")
-	d.waitStatusOn(t, 3, "from pve1 to pve2: migrated, paused for at least")
+	d.waitStatusOn(t, 3, "from pve1 to pve2: migrated, downtime")
 	if at := d.vmNode(realVM); at != 2 {
 		t.Errorf("QEMU runs on node %d", at)
 	}
