@@ -24,7 +24,7 @@ func bootRow() Row {
 * on (cluster, node) group_left () max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds{CLUSTER}) * 1000
 or 0 * ` + boots,
 			},
-		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired"),
+		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired").needsPackage(),
 	}}
 }
 

@@ -4,18 +4,17 @@ package dashboards
 func ceph() Dashboard {
 	return Dashboard{
 		UID: uidCeph, Title: "Ceph",
-		Question:     "Is all data available and safe, and are the disks of the guests fast enough?",
-		First:        "PGs with problems",
-		withoutRules: true,
+		Question: "Is all data available and safe, and are the disks of the guests fast enough?",
+		First:    "PGs with problems",
 		Variables: []Variable{
-			{Name: "node", Label: "Node", Query: `label_values(corosync_member_up{CLUSTER}, node)`},
+			nodeMenu(),
 			{Name: "pool", Label: "Pool", Query: `label_values(ceph_pool_metadata{CLUSTER}, name)`},
 		},
 		Rows: []Row{
-			{Title: "Current state", Panels: append(cephFaultTiles(), cephOtherTiles()...)},
+			tileRow("Current state", append(cephFaultTiles(), cephOtherTiles()...)...),
 			{Title: "Data", Panels: []Panel{
-				pgGraph("PGs with problems"),
-				timeline("Health checks", "Problems that Ceph reports, including muted ones.", healthChecks, "{{name}}", checkWords()...).size(12, 8).unknownWhile(cephIsSilent).
+				pgGraph(),
+				timeline("Health checks", "Problems that Ceph reports, including muted ones.", healthChecks, "{{name}}", checkWords()...).size(12, 8).
 					runbooks("CephHealthMuted", "CephMonClockSkew", "CephMonDiskLow", "CephMonDiskCritical", "CephMgrModuleFailed"),
 				graph("Missing and misplaced copies", "Number of copies of objects. Misplaced: safe, but not in their final place. Missing: Ceph must create them again. Unfound: lost, unless an OSD that is down comes back.", "short",
 					coloured(red, `max by (cluster) (ceph_num_objects_unfound{CLUSTER})`, "unfound {{cluster}}"),
@@ -25,113 +24,189 @@ func ceph() Dashboard {
 				recoveryGraph(),
 			}},
 			{Title: "OSDs", Panels: []Panel{
-				// Each OSD is 0 or 1. So the minimum plus the maximum is 0 if all are down, 1 if some are, and 2 if all are up.
-				timeline("OSDs by host", "Shows whether all OSDs of the host are up.",
-					`min by (cluster, node) (ceph_daemon:ceph_osd_up:max{CLUSTER, node=~"$node"}) + max by (cluster, node) (ceph_daemon:ceph_osd_up:max)`, "{{node}}",
-					Word{0, "all down", orange, "CephOSDHostDown"}, Word{1, "some down", orange, "CephOSDDown"}, Word{2, "all up", green, ""}).
-					unknownWhile(cephIsSilent).runbooks("CephOSDFlapping", "CephOSDDiskLost"),
-				graph("Write latency of the slowest OSDs", "Mean write time of the five slowest OSDs over 10 minutes. One slow OSD slows down all guests.", "ms",
-					line(`topk(5, max by (cluster, ceph_daemon, node) (ceph_daemon:ceph_osd_commit_latency_ms:avg10m{CLUSTER, node=~"$node"}))`, "{{ceph_daemon}} {{node}}")).
+				timeline("OSDs by host", "Shows whether all OSDs of the host are up.", osdsByHost, "{{hostname}}",
+					upWords("all up", "OSDs down", orange, "CephOSDDown")...).
+					runbooks("CephOSDHostDown", "CephOSDFlapping", "CephOSDDiskLost"),
+				graph("Write latency of the slowest OSDs", "Mean write time of the five slowest OSDs. One slow OSD slows down all guests.", "ms",
+					line(`topk(5, max by (cluster, ceph_daemon) (avg_over_time(ceph_osd_commit_latency_ms{CLUSTER}[$__rate_interval]))`+withHost+`)`, "{{ceph_daemon}} {{hostname}}")).
 					size(12, 7).steps(from(20, orange, "CephOSDSlow")),
 				osdTable(),
 			}},
 			{Title: "Pools", Panels: []Panel{
 				poolTable(),
 				graph("Requests by pool", "Reads and writes per second.", "ops",
-					line(byPool(`max by (cluster, pool_id) (clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0))`), "{{pool}}")),
+					line(byPool(`clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0)`), "{{name}}")).none(noDirectCephData),
 				graph("Pool usage", "How full each pool is. An alert fires above the line.", "percentunit",
-					line(`max by (cluster, pool) (pool:ceph_pool_percent_used:max{CLUSTER, pool=~"$pool"})`, "{{pool}}")).
+					line(byPool(`ceph_pool_percent_used{CLUSTER}`), "{{name}}")).
 					steps(from(0.85, orange, "CephPoolNearFull")).runbooks("CephPoolGrowth", "CephPoolFull"),
 			}},
 			{Title: "Monitors and managers", Collapsed: true, Panels: []Panel{
 				timeline("Monitors", "Shows whether the monitor is in quorum. A gap means that the monitors had no quorum.",
-					`max by (cluster, ceph_daemon) (ceph_daemon:ceph_mon_quorum_status:max{CLUSTER})`, "{{ceph_daemon}}", upWords("in quorum", "not in quorum", orange, "CephMonDown")...).
-					unknownWhile(cephIsSilent),
+					`min by (cluster, ceph_daemon) (`+lowest(`ceph_mon_quorum_status{CLUSTER}`)+` == 0
+  or ceph_mon_quorum_status{CLUSTER}`+cephInStep+`)`, "{{ceph_daemon}}", upWords("in quorum", "not in quorum", orange, "CephMonDown")...),
 				timeline("Managers", "Active and standby managers. Without an active one, the numbers of PGs and used space are old.",
-					`max by (cluster, ceph_daemon) (ceph_mgr_status{CLUSTER})`, "{{ceph_daemon}}", Word{0, "standby", blue, ""}, Word{1, "active", green, ""}).
-					unknownWhile(managerIsSilent).runbooks("CephNoActiveMgr", "CephMgrStandbyLost", "CephDaemonFlapping"),
-				timeline("OSD flags", "Flags for maintenance. While one is set, Ceph may not repair lost copies.",
-					`cluster:ceph_osd_flag:max{CLUSTER}`, "{{flag}}", Word{0, "not set", green, ""}, Word{1, "set", orange, "CephFlagsLeftSet"}).
-					unknownWhile(cephIsSilent).size(24, 7).runbooks("CephIOPaused"),
+					`max by (cluster, ceph_daemon) (ceph_mgr_status{CLUSTER}
+  and on (cluster, instance) min_over_time(quorate_source_up{source="ceph_mgr"}[$__rate_interval]) == 1`+upInStep+`)`,
+					"{{ceph_daemon}}", Word{0, "standby", blue, ""}, Word{1, "active", green, ""}).
+					none(noDirectCephData).runbooks("CephNoActiveMgr", "CephMgrStandbyLost", "CephDaemonFlapping"),
+				flagTimeline(),
 			}},
 		},
 	}
 }
 
-// cephTile shows the health of Ceph. The expression blocked has a series while I/O is blocked.
-func cephTile(title, blocked string) Panel {
-	const about = "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in."
-	return tile(title, about, cephState(blocked)).words(cephWords()...).none("no Ceph data")
+// noDirectCephData is the text for no data in a panel whose metrics the API of Proxmox VE lacks.
+const noDirectCephData = "no data (with only a token, this " + needsPackageText + ")"
+
+const (
+	// inactivePGs has the placement groups of each pool that guests cannot use. A stale PG still counts as active in Ceph.
+	inactivePGs = `(ceph_pg_total{CLUSTER} - ceph_pg_active - ceph_pg_creating > ceph_pg_stale or ceph_pg_stale{CLUSTER})`
+
+	// cephState is a number that cephWords translates. Ceph's own health has three exceptions. Inactive PGs block I/O, although Ceph only
+	// warns. Errors about insecure keys are only a warning. And an OSD that is down stays a warning after Ceph has marked it out.
+	cephState = `max by (cluster) ((
+  4 * sgn(` + inactivePGs + ` > 0 or quorate_ceph_paused{CLUSTER} > 0)
+  or ceph_health_status{CLUSTER} and on (cluster) ceph_health_detail{severity="HEALTH_ERR", name!~"AUTH_INSECURE_.+"} == 1
+  or sgn(ceph_health_status{CLUSTER})
+  or 1 - ceph_osd_up{CLUSTER} > 0
+)` + unlessDown + `)`
+
+	// chosenOSDs has the OSDs of the chosen nodes. Ceph can have the name of a host with its domain.
+	chosenOSDs = `ceph_osd_metadata{hostname=~"$node([.].+)?"}`
+
+	// withHost adds the label hostname to the series of the chosen OSDs.
+	withHost = `
+  * on (cluster, ceph_daemon) group_left (hostname) topk by (cluster, ceph_daemon) (1, ` + chosenOSDs + `)`
+
+	// osdsByHost is 1 if all OSDs of a host were up, and else 0.
+	osdsByHost = `min by (cluster, hostname) (min by (cluster, ceph_daemon) (
+  min_over_time(ceph_osd_up{CLUSTER}[$__rate_interval]) == 0
+  or ceph_osd_up{CLUSTER}` + cephInStep + `
+)` + withHost + `)`
+
+	// healthChecks has a series for each health check that Ceph has raised: 1 for a warning, and 2 for an error. It also has a series named
+	// "health" for Ceph's overall health, so that the panel of a healthy cluster is not empty.
+	healthChecks = `label_replace(max by (cluster) (max_over_time(ceph_health_status{CLUSTER}[$__rate_interval])
+ ` + cephInStep + `), "name", "health", "", "")
+or max by (cluster, name) (2 * max_over_time(ceph_health_detail{CLUSTER, severity="HEALTH_ERR"}[$__rate_interval])
+  or max_over_time(ceph_health_detail{CLUSTER}[$__rate_interval])) > 0`
+)
+
+func cephTile(title string) Panel {
+	const about = "Health of Ceph. NO ANSWER means that the monitors have no quorum, or that no exporter can reach them or log in."
+	const silent = `3 + max by (cluster) (quorate_source_up{CLUSTER, source="ceph"}` + unlessDown + `) == 3`
+	return tile(title, about, silent+"\nor "+cephState).words(cephWords()...).none("no Ceph data")
+}
+
+// sumOfPools adds up a number of PGs. With only a token, there is one series for all pools.
+func sumOfPools(expr string) string {
+	return `sum by (cluster) (max by (cluster, pool_id) (` + expr + `))`
+}
+
+// daemonsDown returns a tile that counts the daemons for which a metric is 0.
+func daemonsDown(title, about, metric string) Panel {
+	daemons := `min by (cluster, ceph_daemon) (` + metric + `{CLUSTER}` + withCeph + `)`
+	return tile(title, about, `sum by (cluster) (1 - `+daemons+`)`).of(`count by (cluster) (` + daemons + `)`)
 }
 
 func cephFaultTiles() []Panel {
+	allPGs := sumOfPools(`ceph_pg_total{CLUSTER}` + withCeph)
 	return []Panel{
-		cephTile("Health", `cluster:ceph_pg_inactive:sum{CLUSTER} > 0 or quorate_ceph_paused{CLUSTER} == 1`),
-		tile("OSDs down", "OSDs that are down, including those that are out.", `sum(ceph_daemon:ceph_osd_up:max{CLUSTER} == bool 0)`).
-			steps(fromOne(orange, "CephOSDDown")).unknownWhile(cephIsSilent),
-		tile("PGs inactive", "Placement groups whose data guests cannot read or write.", `sum(cluster:ceph_pg_inactive:sum{CLUSTER})`).
-			steps(fromOne(red, "CephPGsInactive")).unknownWhile(managerIsSilent),
-		tile("PGs degraded", "Placement groups with missing or old copies of their data.", `sum(cluster:ceph_pg_degraded:sum{CLUSTER})`).
-			steps(fromOne(orange, "CephPGsDegraded")).unknownWhile(managerIsSilent),
+		cephTile("Health"),
+		daemonsDown("OSDs down", "OSDs that are down, including those that are out.", "ceph_osd_up").steps(fromOne(orange, "CephOSDDown")),
+		tile("PGs inactive", "Placement groups whose data guests cannot read or write.", sumOfPools(inactivePGs+withCeph)).
+			of(allPGs).steps(fromOne(red, "CephPGsInactive")),
+		tile("PGs degraded", "Placement groups with missing or old copies of their data. As in the alert, undersized ones count too.",
+			sumOfPools(`(ceph_pg_degraded{CLUSTER} > ceph_pg_undersized or ceph_pg_undersized{CLUSTER})`+withCeph)).
+			of(allPGs).steps(fromOne(orange, "CephPGsDegraded")),
 		tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
-			`clamp(min($answering(quorate_ceph_osd_down_survivable{CLUSTER})), 0, 2)`).
-			words(Word{0, "0", red, "CephNextHostLossInactive"}, Word{1, "1", green, ""}, Word{2, "2 or more", green, ""}).unknownWhile(cephIsSilent),
-		tile("Monitors down", "Monitors that are not in quorum.", `sum(ceph_daemon:ceph_mon_quorum_status:max{CLUSTER} == bool 0)`).
-			steps(fromOne(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").unknownWhile(cephIsSilent),
+			`clamp(min by (cluster) (quorate_ceph_osd_down_survivable{CLUSTER}`+withCeph+`), 0, 2)`).
+			words(Word{0, "0", red, "CephNextHostLossInactive"}, Word{1, "1", green, ""}, Word{2, "2 or more", green, ""}).needsPackage(),
+		daemonsDown("Monitors down", "Monitors that are not in quorum.", "ceph_mon_quorum_status").
+			steps(fromOne(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk"),
 	}
 }
 
 func cephOtherTiles() []Panel {
 	return sized(8, 3,
-		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.", `min(max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}))`).
+		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.",
+			`max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}`+unlessDown+`)`).
 			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
 		tile("Space used", "Used share of the total disk space.",
-			`sum(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER})) / sum(max by (cluster) (ceph_cluster_total_bytes{CLUSTER}))`).unit("percentunit"),
-		tile("Fullest pool", "How full the fullest pool is.", `max(pool:ceph_pool_percent_used:max{CLUSTER})`).
-			unit("percentunit").steps(from(0.85, orange, "CephPoolNearFull")).unknownWhile(cephIsSilent),
+			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit"),
+		tile("Fullest pool", "How full the fullest pool is.", `max by (cluster) (ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).
+			unit("percentunit").steps(from(0.85, orange, "CephPoolNearFull")),
 	)
 }
 
-// healthChecks has a series for each health check that Ceph has raised: 1 for a warning, and 2 for an error. It also has a series named
-// "health" for Ceph's overall health, so that the panel of a healthy cluster is not empty.
-const healthChecks = `label_replace(max by (cluster) (ceph_health_status{CLUSTER}), "name", "health", "", "")
-or max by (cluster, name) (ceph_health_detail{CLUSTER, severity="HEALTH_ERR"} * 2 or ceph_health_detail{CLUSTER, severity!="HEALTH_ERR"}) > 0`
+// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state. The worst state is drawn last, so that no other line
+// covers it.
+func pgGraph() Panel {
+	// The lowest total keeps the new PGs of a pool from counting as inactive.
+	stale := highest(`ceph_pg_stale{CLUSTER}`)
+	inactive := lowest(`ceph_pg_total{CLUSTER}`) + ` - ` + lowest(`ceph_pg_active`) + "\n  > " + stale + ` or ` + stale
+	return graph("PGs with problems", "Placement groups (PGs) with a problem. Inactive: guests cannot use the data. Undersized: copies are missing. Degraded: copies are missing or old. Remapped: data is being moved.", "none",
+		coloured(blue, sumOfPools(highest(`ceph_pg_remapped{CLUSTER}`)), "remapped {{cluster}}"),
+		coloured(yellow, sumOfPools(highest(`ceph_pg_degraded{CLUSTER}`)), "degraded {{cluster}}"),
+		coloured(orange, sumOfPools(highest(`ceph_pg_undersized{CLUSTER}`)), "undersized {{cluster}}"),
+		coloured(red, sumOfPools(inactive), "inactive {{cluster}}"),
+	).atMostPoints(timelinePoints).runbooks("CephPGsInactive", "CephPGsUndersized", "CephPGsStuck", "CephPGsDamaged", "CephPGRepairFailed")
+}
+
+// recoveryGraph uses deriv(), because Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a
+// reset, and show a peak.
+func recoveryGraph() Panel {
+	return graph("Recovery and guest traffic", "Data that Ceph moves for recovery, and data that guests read and write. Strong recovery can slow down guests.", "Bps",
+		coloured(yellow, `max by (cluster) (quorate_ceph_recovery_bytes_per_second{CLUSTER})`, "recovery {{cluster}}"),
+		coloured(read, sumOfPools(`clamp_min(deriv(ceph_pool_rd_bytes{CLUSTER}[$__rate_interval]), 0)`), "clients read {{cluster}}"),
+		coloured(write, sumOfPools(`clamp_min(deriv(ceph_pool_wr_bytes{CLUSTER}[$__rate_interval]), 0)`), "clients write {{cluster}}"),
+	).none(noDirectCephData).runbooks("CephRecoveryStarvesClients")
+}
+
+func flagTimeline() Panel {
+	p := timeline("OSD flags", "Flags for maintenance. While one is set, Ceph may not repair lost copies.", "", "",
+		Word{0, "not set", grey, ""}, Word{1, "set", orange, "CephFlagsLeftSet"})
+
+	p.Queries = nil
+	for _, flag := range []string{"noout", "nodown", "noup", "noin", "norebalance", "nobackfill", "norecover", "noscrub", "nodeep_scrub"} {
+		p.Queries = append(p.Queries, line(`max by (cluster) (`+highest(`ceph_osd_flag_`+flag+`{CLUSTER}`)+`)`, flag+" {{cluster}}"))
+	}
+	return p.size(24, 7).none(noDirectCephData).runbooks("CephIOPaused")
+}
 
 func osdTable() Panel {
-	osd := func(metric string) string { return `max by (cluster, ceph_daemon) $answering(` + metric + `{CLUSTER})` }
-	onHosts := ` * on (cluster, ceph_daemon) group_left (node, device_class) ceph_daemon:ceph_osd_metadata:info{node=~"$node"}`
+	osd := func(expr string) string {
+		return `min by (cluster, ceph_daemon) (` + expr + ` and on (cluster, ceph_daemon) ` + chosenOSDs + `)`
+	}
 	return table("OSDs", "All OSDs that have ever started. For an OSD that is down, some values are missing.",
-		[]Key{{Label: "node", Title: "Host"}, {Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "device_class", Title: "Class", Width: 70}},
-		Column{Title: "Up", Expr: osd("ceph_osd_up") + onHosts, Words: upWords("up", "down", orange, "CephOSDDown")},
-		Column{Title: "In", Expr: osd("ceph_osd_in") + onHosts, Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true},
-		Column{Title: "Used", Expr: osd("ceph_osd_stat_bytes_used") + ` / (` + osd("ceph_osd_stat_bytes") + ` > 0)` + onHosts, Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: osd("ceph_osd_stat_bytes") + onHosts, Unit: "bytes"},
-		Column{Title: "PGs", Expr: osd("ceph_osd_numpg") + onHosts},
-		Column{Title: "Write time", Expr: osd("ceph_osd_commit_latency_ms") + onHosts, Unit: "ms"},
-		Column{Title: "Weight", Expr: osd("ceph_osd_weight") + onHosts},
-	).ascending("Up")
+		[]Key{{Label: "hostname", Title: "Host"}, {Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "device_class", Title: "Class", Width: 70}},
+		Column{Title: "Up", Expr: osd(`ceph_osd_up{CLUSTER}` + withCeph), Words: upWords("up", "down", orange, "CephOSDDown")},
+		Column{Title: "In", Expr: osd(`ceph_osd_in{CLUSTER}`), Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true},
+		Column{Title: "Used", Expr: osd(`ceph_osd_stat_bytes_used{CLUSTER} / (ceph_osd_stat_bytes > 0)`), Unit: "percentunit", Bar: true},
+		Column{Title: "Size", Expr: osd(`ceph_osd_stat_bytes{CLUSTER}`), Unit: "bytes"},
+		Column{Title: "PGs", Expr: osd(`ceph_osd_numpg{CLUSTER}`)},
+		Column{Title: "Write time", Expr: osd(`ceph_osd_commit_latency_ms{CLUSTER}`), Unit: "ms"},
+		Column{Title: "Weight", Expr: osd(`ceph_osd_weight{CLUSTER}`)},
+		Column{Expr: `group by (cluster, ceph_daemon, hostname, device_class) (ceph_osd_metadata{CLUSTER, hostname=~"$node([.].+)?"})`},
+	).none("no Ceph data").ascending("Up")
 }
 
 func poolTable() Panel {
-	pool := func(metric string) string {
-		return byPool(`max by (cluster, pool_id) $answering(` + metric + `{CLUSTER})`)
-	}
 	return table("Pools", "All pools. The free space depends on the fullest OSD.",
-		[]Key{{Label: "pool", Title: "Pool"}},
-		Column{Title: "Used", Expr: pool("ceph_pool_percent_used"), Unit: "percentunit", Bar: true, Steps: []Step{from(0.85, orange, "CephPoolNearFull")}},
-		Column{Title: "Stored", Expr: pool("ceph_pool_stored"), Unit: "bytes"},
-		Column{Title: "Free", Expr: pool("ceph_pool_max_avail"), Unit: "bytes"},
-		Column{Title: "Quota", Expr: pool("ceph_pool_quota_bytes"), Unit: "bytes", Words: []Word{{0, "none", grey, ""}}},
-		Column{Title: "Objects", Expr: pool("ceph_pool_objects"), Unit: "short"},
-		Column{Title: "PGs", Expr: pool("ceph_pg_total")},
-		Column{Title: "Inactive", Expr: byPool(`max by (cluster, pool_id) (pool:ceph_pg_inactive:max{CLUSTER})`), Steps: []Step{fromOne(red, "CephPGsInactive")}},
-		Column{Title: "Undersized", Expr: pool("ceph_pg_undersized"), Steps: []Step{fromOne(orange, "CephPGsUndersized")}},
-		Column{Title: "Recovery", Expr: pool("ceph_pool_recovering_bytes_per_sec"), Unit: "Bps"},
-	)
+		[]Key{{Label: "name", Title: "Pool"}},
+		Column{Title: "Used", Expr: byPool(`ceph_pool_percent_used{CLUSTER}`), Unit: "percentunit", Bar: true, Steps: []Step{from(0.85, orange, "CephPoolNearFull")}},
+		Column{Title: "Stored", Expr: byPool(`ceph_pool_stored{CLUSTER}`), Unit: "bytes"},
+		Column{Title: "Free", Expr: byPool(`ceph_pool_max_avail{CLUSTER}`), Unit: "bytes"},
+		Column{Title: "Quota", Expr: byPool(`ceph_pool_quota_bytes{CLUSTER}`), Unit: "bytes", Words: []Word{{0, "none", grey, ""}}, Plain: true},
+		Column{Title: "Objects", Expr: byPool(`ceph_pool_objects{CLUSTER}`), Unit: "short"},
+		Column{Title: "PGs", Expr: byPool(`ceph_pg_total{CLUSTER}`)},
+		Column{Title: "Inactive", Expr: byPool(inactivePGs), Steps: []Step{fromOne(red, "CephPGsInactive")}},
+		Column{Title: "Undersized", Expr: byPool(`ceph_pg_undersized{CLUSTER}`), Steps: []Step{fromOne(orange, "CephPGsUndersized")}},
+		Column{Title: "Recovery", Expr: byPool(`ceph_pool_recovering_bytes_per_sec{CLUSTER}`), Unit: "Bps"},
+	).none("no Ceph data")
 }
 
-// byPool replaces the label pool_id with the label pool, which has the name of the pool. It keeps only the pools that the user has chosen
-// in the menu.
+// byPool replaces the label pool_id with the label name, and keeps only the pools that the user has chosen in the menu.
 func byPool(expr string) string {
-	return `max by (cluster, pool) (` + expr + ` * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info{pool=~"$pool"})`
+	return `max by (cluster, name) (max by (cluster, pool_id) (` + expr + `) * on (cluster, pool_id) group_right () ceph_pool_metadata{name=~"$pool"})`
 }

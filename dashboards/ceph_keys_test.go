@@ -11,21 +11,10 @@ func TestErrorsAboutKeyTypesShowCephAsAWarning(t *testing.T) {
 		{`ceph_health_detail{cluster="more",` + tickets + `}`, "1x100"},
 		{`ceph_health_detail{cluster="more",name="MDS_DAMAGE",severity="HEALTH_ERR"}`, "1x100"},
 	}
-	promtool(t, inputs, []exprTest{
-		{of(cephState(blockedByProblem), "keys"), "1m", []sample{{"{}", 1}}},
-		{of(cephState(blockedByProblem), "more"), "1m", []sample{{"{}", 2}}},
-	})
+	withoutRules(t, inputs, wantTile(t, uidCeph, "Health", "keys", 1), wantTile(t, uidCeph, "Health", "more", 2))
 }
 
-func TestARefusedKeyIsNotShownAsLostQuorum(t *testing.T) {
-	inputs := []input{
-		{`quorate_source_up{cluster="key",source="ceph"}`, "0x100"},
-		{`quorate_source_login_failed{cluster="key",source="ceph"}`, "1x100"},
-		{`quorate_source_up{cluster="down",source="ceph"}`, "0x100"},
-		{`quorate_source_login_failed{cluster="down",source="ceph"}`, "0x100"},
-	}
-	promtool(t, inputs, []exprTest{
-		{of(cephState(blockedByProblem), "key"), "1m", []sample{{"{}", 3}}},
-		{of(cephState(blockedByProblem), "down"), "1m", []sample{{"{}", 4}}},
-	})
+func TestCephThatNoExporterReadsHasNoHealth(t *testing.T) {
+	inputs := []input{{`quorate_source_up{cluster="a",source="ceph"}`, "1 0x9"}, {`ceph_health_status{cluster="a"}`, "0"}}
+	withoutRules(t, inputs, wantTile(t, uidCeph, "Health", "a", 3))
 }

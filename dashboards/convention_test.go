@@ -14,7 +14,6 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -75,23 +74,13 @@ func metrics() map[string]*collector.Family {
 // A query of a page with the place it stands in.
 type located struct{ where, expr string }
 
-// queries returns the queries with their macros expanded. Recording rules are not replaced: package alerts checks their expressions.
-func queries(t *testing.T) []located {
-	t.Helper()
-	definitions, err := rulegen.ReadDefinitions()
-	if err != nil {
-		t.Fatal(err)
-	}
-
+// queries returns the queries of all panels, menus and annotations.
+func queries() []located {
 	var all []located
-	for _, d := range writtenPages() {
+	for _, d := range All() {
 		for _, p := range d.Panels() {
-			for _, q := range p.withoutFalseGreen(d.unusableData()).Queries {
-				expr, err := definitions.Expand(q.Expr)
-				if err != nil {
-					t.Fatal(err)
-				}
-				all = append(all, located{d.UID + ": " + p.Title, expr})
+			for _, q := range p.Queries {
+				all = append(all, located{d.UID + ": " + p.Title, q.Expr})
 			}
 		}
 		for _, v := range d.Variables {
@@ -128,7 +117,7 @@ func TestPanelsSayWhatTheyAre(t *testing.T) {
 // The same words mean the same everywhere.
 func TestTilesOfOneTitleShowTheSame(t *testing.T) {
 	seen := map[string]Panel{}
-	for _, d := range writtenPages() {
+	for _, d := range All() {
 		for _, p := range d.Panels() {
 			if p.Kind != Tile {
 				continue
@@ -145,12 +134,7 @@ func TestTilesOfOneTitleShowTheSame(t *testing.T) {
 func TestQueriesUseWhatExists(t *testing.T) {
 	known := metrics()
 	_, recorded := rules(t)
-	all := queries(t)
-	for record, expr := range substitutes() {
-		all = append(all, located{"the substitute for " + record, expr})
-	}
-
-	for _, q := range all {
+	for _, q := range queries() {
 		expr := q.expr
 		if inner, is := strings.CutPrefix(expr, "label_values("); is {
 			expr = inner[:strings.LastIndex(inner, ",")]
@@ -161,7 +145,8 @@ func TestQueriesUseWhatExists(t *testing.T) {
 		}
 		for _, s := range read.Selectors {
 			f, ok := known[s.Name]
-			if _, rule := recorded[s.Name]; !ok && !rule {
+			_, isNativeHistogram := known[s.Name+"_bucket"]
+			if _, rule := recorded[s.Name]; !ok && !rule && !isNativeHistogram {
 				t.Errorf("%s: nothing exports %s", q.where, s.Name)
 			}
 			for _, m := range s.Matchers {
@@ -175,7 +160,7 @@ func TestQueriesUseWhatExists(t *testing.T) {
 
 // plain replaces the variables of Grafana by text that the parser of PromQL accepts.
 var plain = strings.NewReplacer("{CLUSTER, ", "{", "{CLUSTER}", "{}", "[$__rate_interval]", "[1111111ms]", "[$__range]", "[2222222ms]",
-	"offset $__range", "offset 1h", "$__interval", "1m", "$__rate_interval", "1111111", "$__range", "2222222")
+	"offset $__range", "offset 1h", "$__interval", "3333333ms", "[$__range:", "[1h:", "$__rate_interval", "1111111", "$__range", "2222222")
 
 // queryResult is a function of Grafana around an expression of one line.
 var queryResult = regexp.MustCompile(`^query_result\((.+)\)$`)
@@ -211,6 +196,8 @@ func ranges(t *testing.T, expr string) (all []ranged) {
 			r.duration = "$__rate_interval"
 		case 2222222:
 			r.duration = "$__range"
+		case 3333333:
+			r.duration = "$__interval"
 		}
 		for _, n := range path {
 			if call, ok := n.(*parser.Call); ok {
@@ -248,7 +235,7 @@ func TestRangesOfQueries(t *testing.T) {
 // Whoever chose one cluster must not see the state of another one. What is only matched against a
 // selector of the chosen clusters may stand without.
 func TestQueriesKeepToTheChosenClusters(t *testing.T) {
-	for _, q := range queries(t) {
+	for _, q := range queries() {
 		if !strings.Contains(q.expr, "{CLUSTER") {
 			t.Errorf("%s: no selector is of the chosen clusters: %s", q.where, q.expr)
 		}
@@ -266,22 +253,30 @@ func TestQueriesKeepToTheChosenClusters(t *testing.T) {
 // A counter tells nothing by its level, and rates need a range that fits the scrapes and the graph.
 func TestQueriesReadCountersAsRates(t *testing.T) {
 	known := metrics()
-	for _, q := range queries(t) {
-		read := reading(t, q.expr)
-		over := map[string]bool{}
+	for _, q := range queries() {
+		hasRate := map[string]bool{}
 		for _, r := range ranges(t, q.expr) {
-			over[r.name] = true
-			isRate := slices.Contains([]string{"rate", "increase", "irate", "deriv"}, r.function)
-			if isRate && r.duration != "$__rate_interval" && r.duration != "$__range" && !strings.HasPrefix(q.where, "annotation") {
+			if !slices.Contains([]string{"rate", "increase", "irate", "deriv"}, r.function) {
+				continue
+			}
+			hasRate[r.name] = true
+
+			allowed := []string{"$__rate_interval"}
+			if r.function == "increase" { // the windows of $__rate_interval overlap, and would show an event several times
+				allowed = []string{"$__range", "$__interval"}
+			}
+			if !slices.Contains(allowed, r.duration) {
 				t.Errorf("%s: %s(%s[%s])", q.where, r.function, r.name, r.duration)
 			}
-			if f := known[r.name]; f == nil && !strings.Contains(r.name, ":") || f != nil && isRate != (f.Kind == collector.Counter) && r.function != "changes" {
-				t.Errorf("%s: %s of %s, which is no counter or is one", q.where, r.function, r.name)
+			if f := known[r.name]; f != nil && f.Kind != collector.Counter {
+				t.Errorf("%s: %s of %s, which is no counter", q.where, r.function, r.name)
 			}
 		}
-		for _, s := range read.Selectors {
-			// 0 * sum(counter) is there exactly while the counter is.
-			if f := known[s.Name]; f != nil && f.Kind == collector.Counter && !over[s.Name] && !strings.Contains(q.expr, "0 * sum("+s.Name+"{CLUSTER})") {
+
+		for _, s := range reading(t, q.expr).Selectors {
+			isDifference := strings.Contains(q.expr, "- "+s.Name+" offset $__interval")
+			isPresence := strings.Contains(q.expr, "0 * group by (cluster) ("+s.Name+"{CLUSTER})")
+			if f := known[s.Name]; f != nil && f.Kind == collector.Counter && !hasRate[s.Name] && !isDifference && !isPresence {
 				t.Errorf("%s: %s is a counter and stands without rate or increase", q.where, s.Name)
 			}
 		}
@@ -290,7 +285,7 @@ func TestQueriesReadCountersAsRates(t *testing.T) {
 
 // Zero is what is known to be none: vector(0) would say so of what nobody can tell.
 func TestQueriesInventNoZero(t *testing.T) {
-	for _, q := range queries(t) {
+	for _, q := range queries() {
 		if strings.Contains(q.expr, "vector(") {
 			t.Errorf("%s: %s", q.where, q.expr)
 		}

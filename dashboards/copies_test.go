@@ -134,6 +134,7 @@ func invented() []recording {
 	return []recording{
 		{"quorate_boot_timestamp_seconds", boot, "1+0x100"},
 		{"quorate_guests_running", `node="pve1",` + target, "2+0x100"},
+		{"quorate_node_info", `node="pve1",` + target, "1+0x100"},
 		{"quorate_boot_id", boot, "7+0x100"},
 		{"quorate_watchdog_near_miss_timestamp_seconds", `node="pve1",` + target, "1+0x100"},
 		{"quorate_network_read", `node="pve1",` + target, "1+0x100"},
@@ -184,6 +185,16 @@ func of(expr, cluster string) string {
 // promtool runs tests of expressions on the inputs with the bundle's rules.
 func promtool(t *testing.T, inputs []input, tests []exprTest) {
 	t.Helper()
+	rules, err := filepath.Abs("../alerts/rules/*.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	runPromtool(t, []string{rules}, at(1), inputs, tests)
+}
+
+// runPromtool runs tests of expressions on inputs with a sample at each interval.
+func runPromtool(t *testing.T, rules []string, interval string, inputs []input, tests []exprTest) {
+	t.Helper()
 	inputs = scraped(inputs)
 
 	testkit.Slow(t)
@@ -195,22 +206,13 @@ func promtool(t *testing.T, inputs []input, tests []exprTest) {
 	default:
 		t.Skipf("%v (Debian package prometheus)", err)
 	}
-	rules, err := filepath.Glob("../alerts/rules/*.yaml")
-	if err != nil || len(rules) == 0 {
-		t.Fatalf("no rules (%v)", err)
-	}
-	for i := range rules {
-		if rules[i], err = filepath.Abs(rules[i]); err != nil {
-			t.Fatal(err)
-		}
-	}
 	type group struct {
 		Interval string     `yaml:"interval"`
 		Input    []input    `yaml:"input_series"`
 		Tests    []exprTest `yaml:"promql_expr_test"`
 	}
-	text, err := yaml.Marshal(map[string]any{"rule_files": rules, "evaluation_interval": at(1),
-		"tests": []group{{at(1), inputs, tests}}})
+	text, err := yaml.Marshal(map[string]any{"rule_files": rules, "evaluation_interval": interval,
+		"tests": []group{{interval, inputs, tests}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +251,8 @@ func TestPanelsShowTheSameWithThreeCopiesAsWithOne(t *testing.T) {
 			// Which of equal values are among the top ones is chance.
 			expr = regexp.MustCompile(`topk\(\d+, `).ReplaceAllString(expr, "(")
 			same := func(cluster string) string {
-				return `label_replace((` + of(expr, cluster) + `), "cluster", "", "", "")`
+				withoutCluster := `label_replace((` + of(expr, cluster) + `), "cluster", "", "", "")`
+				return `label_replace(` + withoutCluster + `, "observer", "$1", "observer", "(.+) ` + cluster + `")`
 			}
 			for _, pair := range [][2]string{{oneCopy, threeCopies}, {threeCopies, oneCopy}} {
 				a, b := same(pair[0]), same(pair[1])

@@ -2,13 +2,12 @@
 // and a tile is a panel that shows one number or word.
 //
 //	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds
-//	pages.go                 All, which lists the pages and completes their queries with the next three files
-//	without_rules.go         replaces recording rules by their expressions, on the pages that need only the exporter
-//	jobs.go                  lets these pages find the scrape jobs
-//	steps.go                 makes timelines show the worst value of each step
+//	cluster_rules.go         the one row that needs the full set of rules
+//	pages.go jobs.go         All, which lists the pages, and the menus with which they find the scrape jobs
 //	model.go panel.go        the types of which a page is made, and their constructors
-//	queries.go words.go      expressions and value texts that several pages share
-//	missing_data.go          expressions that keep a summary from being green while data is missing
+//	queries.go               the joins that choose the exporters whose values count
+//	events.go nodes.go …     expressions and value texts that several pages share
+//	missing_data.go          what a panel shows without its data
 //	render.go render_*.go    from these types to Grafana's JSON, with Grafana's Foundation SDK
 //	json/UID.json            the shipped files; `make dashboards` writes them, and a test checks that they are current
 //	provisioning/            the files that make Grafana load the dashboards from a folder
@@ -19,7 +18,7 @@
 //   - A title, a description, a unit, and a text for a missing value. The title of a tile must fit on a small screen.
 //   - Queries that read only the clusters that the user has chosen. For that, a selector contains CLUSTER, which also matches a series
 //     without the label cluster.
-//   - Queries that use only metrics of the exporter and recording rules of package alerts. If several exporters export the same value of
+//   - Queries that use only metrics of the exporter and ALERTS, outside of that one row. If several exporters export the same value of
 //     the whole cluster, the result must count it only once.
 //   - No zero for an unknown value. A tile must have no value while its metric is missing, so a count is written sum(x == bool 0),
 //     and never with "or vector(0)".

@@ -5,16 +5,17 @@ package dashboards
 func forecastTable() Panel {
 	// The metric is always 1, so the factors turn each outcome into its number in forecastWords. "group" gives 1, which is "unknown".
 	const outcome = `max by (cluster, id) (
-  0 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="starts"}
+  0 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="starts"}` + withQuorum + `
   or 2 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="may-not-start"}
   or 3 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"}
 )
 or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
 
-	// A reason that affects all guests, such as the loss of quorum, has no series of quorate_guest_failover_issue. For such a guest,
-	// otherReason supplies a text that refers to `quorate what-if`.
-	const otherReason = `label_replace(group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome=~"may-not-start|stays-off"}),
-  "text", "quorate what-if shows the reason", "", "")`
+	// A reason that affects all guests of a node has no series of quorate_guest_failover_issue.
+	const quorumReason = `label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"},
+    "text", "the cluster can lose quorum with the next node", "", "") and on (cluster) corosync_quorum_at_risk == 1`
+	const otherReason = `label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest"},
+    "text", "Ceph or HA itself: see quorate what-if", "outcome", "may-not-start|stays-off")`
 
 	return table("If its node fails", "Whether each HA guest starts on another node, and one reason if not. `quorate what-if` shows all reasons.",
 		[]Key{
@@ -22,13 +23,13 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", ou
 			{Label: "target", Title: "HA chooses", Width: 110}, {Label: "text", Title: "Reason"},
 		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
-		Column{Expr: withGuestName(`topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))`)},
-		// Show one reason for each guest. Skip an "unknown" that only means that one exporter cannot see a device on another node. The last
-		// line keeps a row for guests without any reason.
+		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))` + named},
+		// Show one reason for each guest. Skip an "unknown" that only means that one exporter cannot see a device on another node.
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}
-  unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{CLUSTER, reason="FailoverUnknown"}))
-or on (cluster, id) ` + otherReason + `
-or on (cluster, id) group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"})`},
+  unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{reason="FailoverUnknown"}
+  or on (cluster, id) ` + quorumReason + `
+  or on (cluster, id) ` + otherReason + `
+))`},
 	).runbooks("HAFailoverImpossible")
 }
 

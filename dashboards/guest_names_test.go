@@ -10,8 +10,9 @@ func TestNoPanelShowsTheLabelOfAGuest(t *testing.T) {
 	check := func(title, expr string, showsWhat bool, texts ...string) {
 		t.Helper()
 		text := strings.Join(texts, " ")
+		text = strings.ReplaceAll(text, guestLegend, "")
 		if strings.Contains(text, "{{id}}") || strings.Contains(text, "{{vmid}}") {
-			t.Errorf("%s shows only the ID of a guest: use byGuest and {{what}}", title)
+			t.Errorf("%s shows only the ID of a guest: use guestLegend", title)
 		}
 		showsWhat = showsWhat || strings.Contains(text, "{{what}}")
 		if showsWhat && !strings.Contains(expr, `"vm:$1"`) {

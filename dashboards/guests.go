@@ -14,115 +14,119 @@ func guestsAndNodes() Dashboard {
 		Question: "Which guests run on which node, what uses the most resources, and which guest has no backup?",
 		First:    "Nodes",
 		Variables: []Variable{
-			{Name: "node", Label: "Node", Query: `label_values(pve_node_info{CLUSTER}, name)`},
+			nodeMenu(),
 			guestMenu(`pve_guest_info{CLUSTER, node=~"$node"}`),
 		},
 		Rows: []Row{
-			{Title: "Current state", Panels: guestTiles()},
+			tileRow("Current state", guestTiles()...),
 			{Title: "Nodes", Panels: []Panel{
-				nodeTable("$node"),
-				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeFact("pve_cpu_usage_ratio", "$node"), "{{node}}")),
+				nodeTable(),
+				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeLoad("pve_cpu_usage_ratio", ""), "{{node}}")),
 				graph("Memory of nodes", "Used share of the memory. If a node fails, the other nodes need memory for its HA guests.", "percentunit",
-					line(nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", "$node"), "{{node}}")),
+					line(nodeLoad("pve_memory_usage_bytes", "pve_memory_size_bytes"), "{{node}}")),
 			}},
-			{Title: "Disks and temperatures", Collapsed: true, Panels: []Panel{
+			{Title: "Disks and temperatures", Collapsed: true, Panels: fromPackage(
 				diskTable(),
 				zfsPoolTable(),
 				thinPoolTable(),
 				mdArrayTable(),
 				graph("Temperatures of nodes", "Hottest sensor of each node, without disks.", "celsius",
-					line(`max by (cluster, node) (`+onChosenNodes(`max by (cluster, instance) (node_hwmon_temp_celsius{CLUSTER})`)+`)`, "{{node}}")).
-					runbooks("TemperatureCritical", "TemperatureUnusual").shows(WithHardware),
-			}},
+					line(`max by (cluster, node) (node_hwmon_temp_celsius{CLUSTER}`+onChosenNodes+`)`, "{{node}}")).
+					runbooks("TemperatureCritical", "TemperatureUnusual").size(24, 8).shows(WithHardware),
+			)},
 			{Title: "Guests", Panels: []Panel{
 				guestTable(),
-				graph("CPU of guests", "Number of used CPUs, for the five guests that use the most.", "none",
-					topGuests(guestLoad("pve_cpu_usage_ratio")+` * on (cluster, id) `+guestFact("pve_cpu_usage_limit"))),
-				graph("Memory of guests", "Used memory, for the five guests that use the most.", "bytes", topGuests(guestLoad("pve_memory_usage_bytes"))),
-				graph("Network of guests", "Received and sent data, for the five guests with the most traffic.", "Bps",
-					topGuests(guestRate("pve_network_receive_bytes_total")+` + `+guestRate("pve_network_transmit_bytes_total"))),
-				graph("Disks of guests", "Read and written data, for the five guests with the most traffic.", "Bps",
-					topGuests(guestRate("pve_disk_read_bytes_total")+` + `+guestRate("pve_disk_written_bytes_total"))),
+				topGuests("CPU of guests", "Number of used CPUs", "none", `pve_cpu_usage_ratio{CLUSTER} * pve_cpu_usage_limit`),
+				topGuests("Memory of guests", "Used memory", "bytes", `pve_memory_usage_bytes{CLUSTER}`),
+				topGuests("Network of guests", "Received and sent data", "Bps",
+					`(rate(pve_network_receive_bytes_total{CLUSTER}[$__rate_interval]) + rate(pve_network_transmit_bytes_total[$__rate_interval]))`),
+				topGuests("Disks of guests", "Read and written data", "Bps",
+					`(rate(pve_disk_read_bytes_total{CLUSTER}[$__rate_interval]) + rate(pve_disk_written_bytes_total[$__rate_interval]))`),
 			}},
 			{Title: "Storages and backups", Panels: []Panel{
 				storageTable(),
-				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.",
-					[]Key{{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}},
-					Column{Expr: withGuestName(`max by (cluster, id) (pve_guest_info{CLUSTER, template="0"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0))`)}).
-					size(10, 8).runbooks("GuestNotBackedUp", "GuestBackupOld", "StorageUnavailable", "StorageFull", "StorageNearFull", "StorageGrowth"),
+				graph("Use of storages", "The used share of each storage, on the node where it is the highest.", "percentunit",
+					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).runbooks("StorageGrowth"),
+				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
+					Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`}).size(24, 6).runbooks("GuestNotBackedUp", "GuestBackupOld"),
 			}},
-			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
+			{Title: "Replication and failed tasks", Collapsed: true, Panels: fromPackage(
 				replicationTable(),
-				graph("Failed tasks", "Tasks of Proxmox VE that ended with an error, by type.", "none", line(
-					`round(sum by (cluster, node, type) (`+onChosenNodes(`sum by (cluster, instance, type) (increase(pve_task_failed_total{CLUSTER}[$__rate_interval]))`)+`)) > 0`, "{{node}} {{type}}")).
+				graph("Failed tasks", "Tasks of Proxmox VE that ended with an error, by type.", "none",
+					line(`sum by (cluster, node, type) ((`+newEvents(`pve_task_failed_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`) > 0`, "{{node}} {{type}}")).
 					bars().runbooks("BackupFailed").shows(AfterTaskFailure),
-			}},
+			)},
 		},
 	}
 }
 
-// topGuests has a line for each of the five guests with the largest values.
-func topGuests(expr string) Query { return line(`topk(5, `+byGuest(expr)+`)`, "{{what}}") }
+const (
+	// chosenGuests has the guests that the user has chosen in the menus.
+	chosenGuests = `pve_guest_info{CLUSTER, template="0", node=~"$node", id=~"$guest"}`
+
+	// onOnlineNodes drops the guests and storages of a lost node, because Proxmox VE repeats their last values for 5 minutes.
+	onOnlineNodes = `
+  and on (cluster, instance, node) label_replace(pve_up{id=~"node/.+"} == 1, "node", "$1", "id", "node/(.+)")` + withQuorum
+
+	// withGuestLabels precedes a selector of pve_guest_info, and adds its labels to a metric of guests.
+	withGuestLabels = `
+  * ignoring (node, name, type, template, tags) group_right () `
+
+	// ofOnlineGuests keeps the series of the chosen guests whose node is online, and adds their labels.
+	ofOnlineGuests = withGuestLabels + chosenGuests + onOnlineNodes
+
+	notBackedUp = `pve_guest_info{CLUSTER, template="0"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0)`
+)
+
+// topGuests returns a graph with a line for each of the ten guests with the largest values.
+func topGuests(title, what, unit, expr string) Panel {
+	return graph(title, what+", for the ten guests with the highest values.", unit,
+		line(`topk(10, max by (cluster, id, name) (`+expr+ofOnlineGuests+`))`, guestLegend)).atMostPoints(fewPoints)
+}
 
 func guestTiles() []Panel {
-	return []Panel{
-		tile("Nodes online", "Nodes that are online.", `sum(max by (cluster, id) (pve_up{CLUSTER, id=~"node/.+"}`+unlessOutvoted+`))`).
-			runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown", "VMStoppedByError"),
-		tile("Guests running", "Virtual machines and containers that are running. That includes VMs that are paused, or stopped by an error.", `sum((`+guestUp+`) unless on (cluster) quorate:cluster_quorate == 0)`),
-		tile("Guests stopped", "Guests that are not running. Templates are not counted.",
-			`sum(((`+guestUp+`) == bool 0) and on (cluster, id) pve_guest_info{template="0"} unless on (cluster) quorate:cluster_quorate == 0)`),
+	const guests = `pve_guest_info{CLUSTER, template="0"}`
+	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + ` or 0 * ` + guests + withQuorum + `)`
+	return sized(6, 4,
+		nodesOnlineTile(),
+		tile("Guests running", "Guests that run on an online node. That includes VMs that are paused, or stopped by an error. Templates are not counted.",
+			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+guests+withQuorum+`))`).runbooks("VMStoppedByError"),
 		tile("Not backed up", "Guests that are in no enabled backup job.",
-			`count(max by (cluster, id) (pve_guest_info{CLUSTER, template="0"}) and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0)) or 0 * count(pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp"),
-		tile("Failed backups", "Backup tasks that failed in the selected time range.", `round(sum(increase(pve_task_failed_total{CLUSTER, type="vzdump"}[$__range]))) or 0 * count(pve_node_info{CLUSTER})`).
-			runbooks("BackupFailed"),
-		rulesTile(),
-	}
-}
-
-// guestFact returns a metric of Proxmox VE for the guests and nodes that the user has chosen in the menus.
-func guestFact(metric string) string {
-	return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, id) pve_guest_info{template="0", node=~"$node"}` +
-		unlessOutvoted + `)`
-}
-
-// guestLoad is guestFact for a metric that is only valid while the guest runs. It omits the guests of lost nodes, because Proxmox VE
-// repeats their last values for 5 minutes.
-func guestLoad(metric string) string {
-	return `(` + guestFact(metric) + ` unless on (cluster, id) ` + guestsOnLostNodes + `)`
-}
-
-// guestRate returns the rate of a counter of Proxmox VE, for the guests and nodes that the user has chosen in the menus.
-func guestRate(counter string) string {
-	return `max by (cluster, id) (rate(` + counter + `{CLUSTER, id=~"$guest"}[$__rate_interval]) and on (cluster, id) pve_guest_info{template="0", node=~"$node"})`
-}
-
-func guestTable() Panel {
-	return table("Guests", "All guests with their resource usage. Proxmox VE does not know how full the disks of a VM are.",
-		[]Key{
-			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90},
-			{Label: "cause", Title: "Why off", Texts: causeTexts},
-		},
-		guestStateColumn(),
-		Column{Title: "CPU", Expr: guestLoad("pve_cpu_usage_ratio"), Unit: "percentunit", Bar: true},
-		Column{Title: "CPUs", Expr: guestFact("pve_cpu_usage_limit")},
-		Column{Title: "Memory", Expr: guestLoad("pve_memory_usage_bytes") + ` / ` + guestFact("pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: guestFact("pve_memory_size_bytes"), Unit: "bytes"},
-		Column{Title: "Uptime", Expr: guestLoad("pve_uptime_seconds"), Unit: "dtdurations"},
-		Column{Expr: withGuestName(guestsByNode("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`)},
-		Column{Expr: guestCauses()},
+			`count by (cluster) (group by (cluster, id) (`+notBackedUp+`))
+or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp"),
+		tile("Failed backups", "Backup tasks that failed in the selected time range.",
+			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed").needsPackage(),
 	)
 }
 
+func guestTable() Panel {
+	setting := func(expr string) string {
+		return `max by (cluster, id) (` + expr + ` and on (cluster, id) ` + chosenGuests + `)`
+	}
+	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
+	return table("Guests", "All guests with their resource usage. Proxmox VE knows how full the root disk of a container is, but not the disk of a VM.",
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 80}, Key{Label: "cause", Title: "Why off", Texts: causeTexts}),
+		guestStateColumn(),
+		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true},
+		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`)},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true},
+		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes"},
+		Column{Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit", Words: []Word{{0, "-", grey, ""}}, Plain: true},
+		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},
+		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s"},
+		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node, name) (` + chosenGuests + unlessOutvoted + `))`},
+		Column{Expr: guestCauses},
+	).size(24, 10).none("unknown").ascending("Guest")
+}
+
 func guestStateColumn() Column {
-	// The factors are the numbers of the Words below, and the first branch that has the guest wins. pve_up supplies 0 and 1.
-	states := `2 * group by (cluster, id) ` + guestsOnLostNodes + `
-or 5 * ` + guestsWithActivity(pve.Faulted) + `
-or 4 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + `
-or ` + guestFact("pve_up") + `
-or 3 * group by (cluster, id) ` + guestsWithoutQuorum
-	return Column{Title: "State", Expr: `(` + states + `) and ` + guestFact("pve_guest_info"), Words: []Word{
-		{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""},
-		{4, "paused", grey, ""}, {5, "error", red, "VMStoppedByError"},
+	// The highest value wins, and pve_up supplies 0 and 1.
+	states := `max by (cluster, id) ((3 * ` + guestsWithActivity(pve.Faulted) + `
+  or 2 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + ` or pve_up)
+  and on (cluster, instance, id) (` + chosenGuests + onOnlineNodes + `))
+or -group by (cluster, id) (` + chosenGuests + `)`
+	return Column{Title: "State", Expr: states, Words: []Word{
+		unknownWord(), {0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "paused", grey, ""}, {3, "error", red, "VMStoppedByError"},
 	}}
 }
 
@@ -136,116 +140,45 @@ func guestsWithActivity(activities ...pve.Activity) string {
 		}
 	}
 
-	return `group by (cluster, id) (quorate_guest_status{CLUSTER, status=~"` + strings.Join(statuses, "|") + `"}` + unlessOutvoted + `)`
+	return `quorate_guest_status{CLUSTER, status=~"` + strings.Join(statuses, "|") + `"}`
 }
 
-// guestCauses has a series for each chosen guest. If the guest is stopped and the exporters report why, the series has that reason in the
-// label cause.
-func guestCauses() string {
-	return `topk by (cluster, id) (1, group by (cluster, id, cause) (quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"oom_kill|interrupted|node_lost"} > 0))
-  and on (cluster, id) ` + guestFact("pve_up") + ` == 0
-or on (cluster, id) ` + guestFact("pve_guest_info")
-}
+// guestCauses has a series for each chosen guest. If it is off, the label cause has the reason that the exporters report.
+const guestCauses = `topk by (cluster, id) (1, group by (cluster, id, cause) (
+  quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"oom_kill|interrupted|node_lost"} > 0
+  unless on (cluster, id) pve_up == 1 and on (cluster, id) ` + chosenGuests + `
+))
+or on (cluster, id) group by (cluster, id) (` + chosenGuests + `)`
 
 func causeTexts() map[string]string {
 	return map[string]string{"oom_kill": "out of memory", "interrupted": "node failure", "node_lost": "node lost"}
 }
 
-func diskTable() Panel {
-	disk := func(metric string) string {
-		return `max by (cluster, node, device, serial) (quorate_disk_` + metric + `)`
-	}
-	state := func(code, states string) string {
-		return code + ` * ` + disk(`state{CLUSTER, node=~"$node", state=~"`+states+`"}`)
-	}
-	failing := disk(`failing{CLUSTER, node=~"$node"}`)
-	ioErrors := `4 * sgn(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0)`
-	states := failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + ` or ` + failing + ` or ` + state("3", "no_data")
-
-	return table("Disks", "Disks of each node, also those that are lost or have no health data.",
-		[]Key{
-			{Label: "node", Title: "Node", Width: 90}, {Label: "device", Title: "Disk", Width: 80}, {Label: "use", Title: "Used for"},
-			{Label: "model", Title: "Model"}, {Label: "serial", Title: "Serial"},
-		},
-		Column{Title: "State", Expr: states, Words: []Word{
-			{0, "OK", green, ""}, {1, "failing", orange, "DiskFailing"}, {2, "lost", orange, "DiskLost"}, {3, "no health data", orange, "DiskHealthUnknown"},
-			{4, "I/O errors", orange, "DiskErrors"},
-		}},
-		Column{Title: "Wear", Expr: disk(`wear_ratio{CLUSTER, node=~"$node"}`), Unit: "percentunit", Steps: []Step{from(0.99, orange, "DiskWearOut")}},
-		Column{Title: "Errors", Expr: disk(`errors{CLUSTER, node=~"$node", type="media"}`), Steps: []Step{from(50, orange, "DiskDamaged")}},
-		Column{Title: "Temperature", Expr: disk(`temperature_celsius{CLUSTER, node=~"$node"}`), Unit: "celsius"},
-		Column{Expr: `max by (cluster, node, device, serial, use, model) (quorate_disk_state{CLUSTER, node=~"$node"} or quorate_disk_info{CLUSTER, node=~"$node"})`},
-	).size(24, 8).runbooks("DiskErrors", "DiskHot", "DiskSpareLow", "DisksNotRead", "RootFileSystemFailed").shows(WithHardware)
+// storageUse has the highest used share of each storage on the nodes that match a regular expression.
+func storageUse(nodes string) string {
+	return `max by (cluster, storage) (label_replace(
+  pve_disk_usage_bytes{CLUSTER, id=~"storage/` + nodes + `/.+"} / (pve_disk_size_bytes{id=~"storage/.+"} > 0), "storage", "$1", "id", ".+/(.+)"
+))`
 }
 
-func zfsPoolTable() Panel {
-	state := func(code, matcher string) string {
-		return code + ` * max by (cluster, node, pool) (quorate_zfs_pool_state{CLUSTER, node=~"$node", ` + matcher + `})`
-	}
-	states := state("3", `state=~"suspended|faulted|unavail"`) + ` or ` + state("2", `state!="online"`) + ` or ` + state("1", `state="online"`)
-	return table("ZFS pools", "Imported ZFS pools of each node.",
-		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
-		Column{Title: "State", Expr: states, Words: []Word{
-			{1, "online", green, ""}, {2, "degraded", orange, "ZFSPoolDegraded"}, {3, "not available", red, "ZFSPoolUnavailable"},
-		}},
-		Column{
-			Title: "Errors",
-			Expr:  `max by (cluster, node, pool) (quorate_zfs_pool_errors{CLUSTER, node=~"$node"})`,
-			Steps: []Step{from(1, orange, "ZFSPoolErrors")},
-		},
-		poolSpaceColumn("quorate_zfs_pool_state"),
-	).size(12, 6).shows(WithHardware)
-}
-
-// poolSpaceColumn shows whether the pools that have this metric are full.
-func poolSpaceColumn(metric string) Column {
-	return Column{
-		Title: "Space",
-		Expr:  `max by (cluster, node, pool) (quorate_local_pool_full{CLUSTER, node=~"$node"} and on (cluster, node, pool) ` + metric + `{CLUSTER})`,
-		Words: []Word{{0, "not full", green, ""}, {1, "full", red, "LocalPoolFull"}},
-	}
-}
-
-func mdArrayTable() Panel {
-	state := func(code, name string) string {
-		return code + ` * max by (cluster, node, pool) (quorate_md_array_state{CLUSTER, node=~"$node", state="` + name + `"})`
-	}
-	states := state("4", "failed") + ` or ` + state("3", "degraded") + ` or ` + state("2", "building") + ` or ` + state("1", "online")
-	return table("RAID arrays", "Active Linux software RAIDs (md) of each node.",
-		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Array"}},
-		Column{Title: "State", Expr: states, Words: []Word{
-			{1, "online", green, ""}, {2, "building", green, ""}, {3, "degraded", orange, "RAIDArrayDegraded"}, {4, "failed", red, "RAIDArrayFailed"},
-		}},
-	).size(24, 5).shows(WithHardware)
-}
-
-func thinPoolTable() Panel {
-	pool := func(metric string) string {
-		return `max by (cluster, node, pool) (quorate_thin_pool_` + metric + `{CLUSTER, node=~"$node"})`
-	}
-	return table("Thin pools", "LVM thin pools of each node. Their metadata can be full while there is space for data.",
-		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
-		Column{Title: "State", Expr: pool("failed"), Words: []Word{{0, "OK", green, ""}, {1, "failed", red, "ThinPoolMetadataFull"}}},
-		poolSpaceColumn("quorate_thin_pool_failed"),
-		Column{Title: "Metadata", Expr: pool("metadata_ratio"), Unit: "percentunit", Steps: []Step{
-			from(0.8, orange, "ThinPoolMetadataNearFull"), from(0.95, red, "ThinPoolMetadataFull"),
-		}},
-	).size(12, 6).shows(WithHardware)
+func storageSteps() []Step {
+	return []Step{from(nearlyFullShare, orange, "StorageNearFull"), from(fullShare, red, "StorageFull")}
 }
 
 func storageTable() Panel {
-	// The state of a storage on an offline node is unknown (-1), although Proxmox VE repeats its last state for 5 minutes.
-	const onOfflineNode = `-1 * group by (cluster, id) (pve_storage_info{CLUSTER, node=~"$node"} and on (cluster, node) ` + offlineNodes + `)`
-	storage := func(metric string) string {
-		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"storage/$node/.+"}` + unlessOutvoted + `)`
-	}
+	const storages = `pve_storage_info{CLUSTER, node=~"$node"}`
+	const chosen = `{CLUSTER, id=~"storage/$node/.+"}`
 	return table("Storages", "All storages of each node.",
-		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 90}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 80}},
-		Column{Title: "State", Expr: onOfflineNode + ` or ` + storage("pve_up"), Words: append(upWords("available", "offline", orange, ""), unknownWord())},
-		Column{Title: "Used", Expr: storage("pve_disk_usage_bytes") + ` / (` + storage("pve_disk_size_bytes") + ` > 0)`, Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: storage("pve_disk_size_bytes"), Unit: "bytes"},
-		Column{Expr: `max by (cluster, id, storage, node, plugintype) (pve_storage_info{CLUSTER, node=~"$node"})`},
-	).size(14, 8)
+		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 70}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 60}},
+		Column{
+			Title: "State", Words: append(upWords("available", "offline", orange, ""), unknownWord()),
+			Expr: `min by (cluster, id) (pve_up and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
+or -group by (cluster, id) (` + storages + `)`,
+		},
+		Column{Title: "Used", Expr: `max by (cluster, id) (pve_disk_usage_bytes` + chosen + ` / (pve_disk_size_bytes > 0))`, Unit: "percentunit", Bar: true},
+		Column{Title: "Size", Expr: `max by (cluster, id) (pve_disk_size_bytes` + chosen + `)`, Unit: "bytes"},
+		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
+	).size(12, 8).none("unknown").ascending("State").runbooks("StorageUnavailable")
 }
 
 func replicationTable() Panel {

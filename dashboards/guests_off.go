@@ -1,66 +1,44 @@
 package dashboards
 
-// These expressions have the guests that do not run, as the exporters report them. Each series has the labels id and node.
+// These expressions have the guests that do not run, as the exporters report them. Each series has the labels id, name and node.
 const (
 	// reportedLost has the guests that ran on a node that is not a member, unless the node was shut down or still runs guests.
-	reportedLost = `(
-  $listed(quorate_guest_lost_info)
-  unless on (cluster, node) (quorate:node_left or quorate_guests_running > 0` + unlessDown + `)
-)`
+	reportedLost = `quorate_guest_lost_info{CLUSTER}
+    unless on (cluster, node) (max by (cluster, node) (quorate_node_failed) == 0 or quorate_guests_running > 0` + unlessDown + `)`
 
-	// reportedOff has the guests that should run and are off. The first branch has the causes that only the guest's own node reports, also
-	// without quorum. A container that moves is off for a moment, so 30 s are allowed. Without pvestatd, other nodes do not see a start.
-	reportedOff = `(
-  (quorate_guest_off_timestamp_seconds{CLUSTER, cause!~"ha|node_lost|ended"}` + unlessDown + `)
-  or $listed(quorate_guest_off_timestamp_seconds{cause=~"ha|node_lost"}) unless on (cluster, id) quorate_guest_process_up{CLUSTER} == 1
-) > 0 < time() - 30`
+	// reportedOff has the guests that should run and are off. Without pvestatd, other nodes do not see a start, so the process counts.
+	reportedOff = `quorate_guest_off_timestamp_seconds{CLUSTER, cause!="ended"} > 0 unless on (cluster, id) quorate_guest_process_up == 1`
 
-	// offAfterReset has the HA guests of a node that has had no quorum since its boot. Without quorum, HA still shows them as started.
-	offAfterReset = `(
-  $listed(pve_ha_service_node_info{CLUSTER}) and on (cluster, job, instance, id) pve_ha_requested_state{state="started"} == 1
-  and on (cluster, node) (quorate_node_not_joined == 1` + unlessDown + `)
-)`
+	// offWithoutQuorum has the HA guests that reportedOff lacks without quorum: HA had given them up, or their node has been reset.
+	offWithoutQuorum = `pve_guest_info{CLUSTER} and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
+    and on (cluster, instance, id) (pve_ha_state{state="error"} == 1 unless ignoring (state) pve_up == 1
+      or pve_ha_service_node_info and on (cluster, node) quorate_node_not_joined == 1)`
 
-	// offAfterHAError has the guests that HA had given up before the cluster lost quorum. Without quorum, reportedOff lacks them.
-	offAfterHAError = `(
-  $listed(pve_ha_service_node_info{CLUSTER}) and on (cluster, job, instance, id) pve_ha_state{state="error"} == 1
-  and on (cluster, job, instance, id) ` + haShouldRun + `
-  and on (cluster, job, instance) pve_up{id=~"cluster/.+"} == 0
-  unless on (cluster, job, instance, id) pve_up == 1
-)`
+	// haltedVMs has the VMs that QEMU has stopped after an error.
+	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) label_replace(qemu_vm_halted{status!~"paused|suspended"}, "id", "qemu/$1", "vmid", "(.+)")`
 
-	// haltedVMs has the VMs that QEMU has stopped after an error. It has no label node.
-	haltedVMs = `label_replace(
-  qemu_vm_halted{CLUSTER, status!~"paused|suspended"} == 1` + unlessDown + `, "id", "qemu/$1", "vmid", "(.+)"
-)`
+	// reportedOffStates has one series for each of these guests. The factors are the numbers of the Words in reportedOffTable.
+	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
+  3 * ` + haltedVMs + `
+  or 2 * ` + reportedLost + `
+  or sgn(` + reportedOff + `)
+  or ` + offWithoutQuorum + `
+)` + unlessOutvoted + `))`
 )
 
-// reportedOffStates has a series for each guest that does not run. The factors are the numbers of the Words in reportedOffTable, and the
-// first branch that has the guest wins.
-func reportedOffStates() string {
-	return `topk by (cluster, id) (1,
-  group by (cluster, id, node) ` + offAfterReset + `
-  or on (cluster, id) 0 * group by (cluster, id, node) ` + reportedLost + `
-  or on (cluster, id) group by (cluster, id, node) (` + reportedOff + `)
-  or on (cluster, id) group by (cluster, id, node) ` + offAfterHAError + `
-  or on (cluster, id) 2 * group by (cluster, id, node) (` + withNodeLabel(haltedVMs) + `)
-)`
-}
-
 func reportedOffTile() Panel {
-	return tile("Guests off", "The number of guests in the table of those that are off or lost.",
-		`count(`+reportedOffStates()+`) or 0 * count(quorate_guests_running{CLUSTER})`).
-		steps(fromOne(red, "GuestDown")).unknownWhile(exporterIsDown + " or " + quorumIsLost)
+	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
+		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)).
+		steps(fromOne(red, "GuestDown")).needsPackage()
 }
 
 // reportedOffTable lists the guests that do not run. Unlike guestsOffTable it needs no rules, and so has only what an exporter reports now.
 func reportedOffTable() Panel {
 	const about = "Guests that do not run although no task has stopped them, with and without HA. " +
 		"lost: the cluster has lost its node, which can still run it. halted: QEMU has stopped it after an error."
-	return table("Guests that are off or lost", about,
-		[]Key{{Label: "id", Title: "Guest", Width: 70, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Width: 62}},
-		Column{Title: "State", Expr: withGuestName(reportedOffStates()), Words: []Word{
-			{0, "lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}, {2, "halted", red, "VMStoppedByError"},
+	return table("Guests that are off or lost", about, guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
+		Column{Title: "State", Expr: reportedOffStates, Words: []Word{
+			{1, "off", red, "GuestDown"}, {2, "lost", red, "NodeDown"}, {3, "halted", red, "VMStoppedByError"},
 		}},
-	).ascending("Guest").shows(WhileAlerting)
+	).ascending("Guest").shows(WhileAlerting).needsPackage()
 }

@@ -2,7 +2,6 @@ package dashboards
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/internal/rulegen"
 )
@@ -17,31 +16,10 @@ func jobMenus() []Variable {
 	}
 }
 
-// scoped limits each metric in a query to the chosen clusters and to the default jobs, if the page needs no rules. The expressions of
-// recording rules read all clusters, and some read all jobs.
-func (d Dashboard) scoped(query string) string {
-	if !d.withoutRules {
-		return query
-	}
-
-	defaultJobs := `job=~"` + strings.Join(rulegen.DefaultNames().Jobs(), "|") + `"`
-	return rulegen.ReplaceSelectors(query, func(s rulegen.Selector) string {
-		if s.IsRecord() {
-			return s.String()
-		}
-
-		if !strings.HasPrefix(s.Matchers, "CLUSTER") {
-			s.Matchers = strings.TrimSuffix("CLUSTER, "+s.Matchers, ", ")
-		}
-		s.Matchers = strings.ReplaceAll(s.Matchers, `job=~".+"`, defaultJobs)
-		return s.String()
-	})
-}
-
 // withJobs makes a query read the jobs of jobMenus, if the page has these menus. It is only for the JSON: other programs run the queries
 // of All, or copy them to pages that lack the menus.
 func (d Dashboard) withJobs(query string) string {
-	if !d.withoutRules {
+	if !d.hasJobMenus {
 		return query
 	}
 	return rulegen.WithJobVariables(Resolve(query))

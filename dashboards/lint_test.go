@@ -51,6 +51,7 @@ type drawn struct {
 	Type, Title string
 	Description string
 	Collapsed   bool
+	Repeat      string
 	Panels      []drawn
 	Datasource  *struct{ Type, UID string }
 	GridPos     struct{ X, Y, W, H int }
@@ -127,7 +128,7 @@ func TestPagesKeepToGrafanasSchema(t *testing.T) {
 		if problems := schemaProblems(text); problems != "" {
 			t.Errorf("%s: %s", p.name, problems)
 		}
-		if misspelt := bytes.Replace(text, []byte(`"transparent"`), []byte(`"transparant"`), 1); schemaProblems(misspelt) == "" {
+		if misspelt := bytes.Replace(text, []byte(`"transparent":`), []byte(`"transparant":`), 1); schemaProblems(misspelt) == "" {
 			t.Errorf("%s: an unknown key in a panel is accepted", p.name)
 		}
 		if err := d.Validate(); err != nil {
@@ -173,7 +174,7 @@ func TestPagesPassTheLintersRules(t *testing.T) {
 				case (i == 1 || p.Templating.List[i-1].Name == "main_job") && v.Name != "cluster":
 					t.Errorf("the variable after data source and jobs is %s, not cluster", v.Name)
 				}
-				if v.Name == clusterSuffix { // no choice, but a word for legends
+				if v.Name == clusterSuffix || v.Name == packageSuffix { // no choice, but a text
 					continue
 				}
 				if v.Refresh != 2 {

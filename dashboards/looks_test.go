@@ -2,7 +2,6 @@ package dashboards
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +19,7 @@ func eachDrawn(t *testing.T, do func(where string, d drawn)) {
 	t.Helper()
 	for _, p := range pages(t) {
 		for _, d := range p.all() {
-			do(p.UID+": "+d.Title, d)
+			do(p.UID+": "+strings.TrimSuffix(d.Title, " $"+packageSuffix), d)
 		}
 	}
 }
@@ -217,7 +216,7 @@ func TestLinesOfZerosHaveASensibleScale(t *testing.T) {
 func TestWhatIsOverHasNoColour(t *testing.T) {
 	for _, d := range All() {
 		for _, p := range d.Panels() {
-			hasColour := len(p.Steps) > 0 || len(p.Words) > 0
+			hasColour := p.hasColours()
 			if p.Kind == Tile && strings.Contains(p.Queries[0].Expr, "$__range") && hasColour != (p.Title == "Failed failovers") {
 				t.Errorf("%s: %s counts the past, and has a colour: %t", d.UID, p.Title, hasColour)
 			}
@@ -227,7 +226,7 @@ func TestWhatIsOverHasNoColour(t *testing.T) {
 
 // Two time stamps of one event may be of two events, one of which is not told yet.
 func TestNoTimeIsTheDifferenceOfTwoStamps(t *testing.T) {
-	for _, q := range queries(t) {
+	for _, q := range queries() {
 		tree, err := parser.NewParser(parser.Options{}).ParseExpr(plain.Replace(labelValues.ReplaceAllString(q.expr, "$1")))
 		if err != nil {
 			t.Fatal(err)
@@ -242,43 +241,18 @@ func TestNoTimeIsTheDifferenceOfTwoStamps(t *testing.T) {
 	}
 }
 
-// Open rows have no empty halves: what is there only sometimes is a tile, a low table, or in a row to open.
+// Open rows have no empty halves: what is there only sometimes is a tile, a low table, or in a row to open. The page about
+// migrations has nothing else.
 func TestWhatIsRarelyThereIsOutOfTheWay(t *testing.T) {
 	for _, d := range All() {
 		for _, r := range d.Rows {
 			for _, p := range r.Panels {
 				small := p.Kind == Tile || p.Kind == Table && (p.Height <= 5 || d.UID == uidCluster)
-				if !r.Collapsed && p.Shows != Always && !small {
+				if !r.Collapsed && p.Shows != Always && !small && d.UID != uidMigration {
 					t.Errorf("%s: %s shows something only %s", d.UID, p.Title, p.Shows)
 				}
 			}
 		}
-	}
-}
-
-// A guest cannot run on a dead node, whatever Proxmox VE says for five more minutes.
-func TestRunningGuestsAreCheckedAgainstTheirNode(t *testing.T) {
-	for _, q := range queries(t) {
-		if strings.Contains(q.expr, `pve_up{CLUSTER, id=~"(qemu|lxc)`) && !strings.Contains(q.expr, "quorate:node_up == 0") {
-			t.Errorf("%s: %s", q.where, q.expr)
-		}
-	}
-}
-
-// A dead node and its guests have no load, whatever Proxmox VE says for five more minutes.
-func TestTheLoadOfALostNodeIsLeftOut(t *testing.T) {
-	load := regexp.MustCompile(`pve_(cpu_usage_ratio|memory_usage_bytes|disk_usage_bytes|uptime_seconds)\{`)
-	found := 0
-	for _, q := range queries(t) {
-		if load.MatchString(q.expr) && !strings.Contains(q.expr, "storage/") {
-			found++
-			if !strings.Contains(q.expr, "quorate:node_up == 0") {
-				t.Errorf("%s: %s", q.where, q.expr)
-			}
-		}
-	}
-	if found == 0 {
-		t.Error("no query reads the load of a node")
 	}
 }
 
@@ -295,7 +269,7 @@ func TestSeriesNameTheirClusterOnlyAmongSeveral(t *testing.T) {
 
 // Ceph's module goes on telling of a health check that is over, with the value 0, and 0 bytes is no quota.
 func TestZerosThatMeanNothingAreNotShownAsValues(t *testing.T) {
-	for _, d := range writtenPages() {
+	for _, d := range All() {
 		for _, p := range d.Panels() {
 			if p.Kind == Timeline && strings.Contains(p.Queries[0].Expr, "ceph_health_detail") && !strings.HasSuffix(p.Queries[0].Expr, "> 0") {
 				t.Errorf("%s: %s shows health checks that are over", d.UID, p.Title)

@@ -42,10 +42,7 @@ func TestTheMenuGuestHasTheUsualNames(t *testing.T) {
 }
 
 func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
-	inputs := []input{
-		{`quorate:node_up{cluster="a",node="pve3"}`, "0"},
-		guestInfo(`cluster="a",id="qemu/100",node="pve3"`, "1"),
-	}
+	inputs := append(lostNode(), guestInfo(`cluster="a",id="qemu/100",node="pve3"`, "1"))
 	for _, g := range []struct{ id, cause, since, up string }{
 		{"qemu/101", "oom_kill", "1", "0"},
 		{"qemu/102", "node_lost", "1", "0"},
@@ -63,7 +60,7 @@ func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
 		{Expr: onPVE1(guestStateColumn().Expr), At: at(0), Samples: []sample{
 			{`{id="qemu/101"}`, 0}, {`{id="qemu/102"}`, 0}, {`{id="qemu/103"}`, 0}, {`{id="qemu/104"}`, 1},
 		}},
-		{Expr: onPVE1(guestCauses()), At: at(0), Samples: []sample{
+		{Expr: onPVE1(guestCauses), At: at(0), Samples: []sample{
 			{`{id="qemu/101",cause="oom_kill"}`, 1}, {`{id="qemu/102",cause="node_lost"}`, 1}, {`{id="qemu/103"}`, 1}, {`{id="qemu/104"}`, 1},
 		}},
 	})
@@ -73,7 +70,7 @@ func TestTheTableOfGuestsShowsNoHaltedVMAsRunning(t *testing.T) {
 	words := map[string]string{"": "running", "finish-migrate": "running", "suspended": "paused", "prelaunch": "paused", "io-error": "error"}
 	column := guestStateColumn()
 
-	var inputs []input
+	inputs := lostNode()
 	var want []sample
 	for status, word := range words {
 		id := `id="qemu/` + status + `"`
@@ -82,7 +79,8 @@ func TestTheTableOfGuestsShowsNoHaltedVMAsRunning(t *testing.T) {
 		if status != "" {
 			inputs = append(inputs, input{`quorate_guest_status{` + labels + `,node="pve1",status="` + status + `"}`, "1"})
 		}
-		want = append(want, sample{"{" + id + "}", float64(slices.IndexFunc(column.Words, func(w Word) bool { return w.Text == word }))})
+		i := slices.IndexFunc(column.Words, func(w Word) bool { return w.Text == word })
+		want = append(want, sample{"{" + id + "}", float64(column.Words[i].Value)})
 	}
 
 	expr := "max by (id) (" + ofAll(strings.ReplaceAll(column.Expr, "$node", "pve1")) + ")"
@@ -94,7 +92,7 @@ func TestNodesOfTwoClustersDoNotShareARow(t *testing.T) {
 	var inputs []input
 	for _, cluster := range []string{"a", "b"} {
 		labels := `{cluster="` + cluster + `",instance="1",node="pve1"}`
-		inputs = append(inputs, input{"corosync_member_up" + labels, "1"}, input{"quorate:instance_node" + labels, "1"})
+		inputs = append(inputs, input{"corosync_member_up" + labels, "1"}, input{"quorate_node_info" + labels, "1"})
 	}
 	expr := "count by (observer) (" + ofAll(membershipMatrix().Queries[0].Expr) + ")"
 	promtool(t, inputs, []exprTest{{Expr: expr, At: at(0), Samples: []sample{{`{observer="pve1 a"}`, 1}, {`{observer="pve1 b"}`, 1}}}})

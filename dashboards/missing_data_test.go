@@ -2,43 +2,108 @@ package dashboards
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-func TestNoTileIsGreenBesideAClusterThatDoesNotAnswer(t *testing.T) {
-	t.Run("scraped", func(t *testing.T) { checkNoTileIsGreen(t, "0+0x100") })
-	t.Run("in a remote store", func(t *testing.T) { checkNoTileIsGreen(t, "1 stale") })
+func TestEachClusterHasItsOwnTiles(t *testing.T) {
+	for _, p := range pages(t) {
+		var row drawn
+		for _, d := range p.Panels {
+			if d.Type == "row" {
+				row = d
+			}
+			if d.Type == string(Tile) && (row.Repeat != "cluster" || !strings.Contains(row.Title, "$cluster")) {
+				t.Errorf("%s: %s is in the row %q, which is not repeated with the name of each cluster", p.UID, d.Title, row.Title)
+			}
+		}
+	}
 }
 
-func checkNoTileIsGreen(t *testing.T, up string) {
-	t.Helper()
+// The cluster "three" has failed while Prometheus restarted, so its last values are still there. "gone" has stopped writing to a remote
+// store. The cluster "one" beside them is healthy.
+func TestNoTileIsGreenForAClusterThatDoesNotAnswer(t *testing.T) {
 	w := readWalk(t)
-	inputs := []input{{`up{cluster="dead",job="proxmox",instance="pve9:9921"}`, up}}
+	healthy := at(w.states[0].step)
+	inputs := []input{{`up{cluster="gone",instance="pve9:9921"}`, "1 stale"}}
 	for _, in := range w.inputs() {
-		if strings.Contains(in.Series, `cluster="`+oneCopy+`"`) {
-			inputs = append(inputs, in)
+		if strings.HasPrefix(in.Series, `up{cluster="`+threeCopies) {
+			in.Values = "0x100"
 		}
+		inputs = append(inputs, in)
 	}
-	var tests []exprTest
+
+	tests := []exprTest{{of(quorumTile().Queries[0].Expr, oneCopy), healthy, []sample{{`{cluster="one"}`, 1}}}}
 	for _, d := range All() {
 		for _, p := range d.Panels() {
-			if p.Kind != Tile {
-				continue
-			}
-			both := ofAll(p.Queries[0].Expr)
-			healthy := at(w.states[0].step)
-			if len(p.Steps) > 0 {
-				tests = append(tests, exprTest{Expr: fmt.Sprintf("(%s) >= 0 < %g", both, p.Steps[0].From), At: healthy})
-			}
-			for _, word := range p.Words {
-				if word.Colour == green {
-					tests = append(tests, exprTest{Expr: fmt.Sprintf("(%s) == %d", both, word.Value), At: healthy})
-				}
+			for _, expr := range falseTiles(p) {
+				tests = append(tests, exprTest{Expr: of(expr, threeCopies), At: healthy}, exprTest{Expr: of(expr, "gone"), At: healthy})
 			}
 		}
 	}
-	promtool(t, inputs, tests)
+	withoutRules(t, inputs, tests...)
+}
+
+// falseTiles returns expressions that have a series if a tile is green, or shows only its total.
+func falseTiles(p Panel) (all []string) {
+	if p.Kind != Tile {
+		return nil
+	}
+
+	value := p.Queries[0].Expr
+	if len(p.Steps) > 0 {
+		all = append(all, fmt.Sprintf("(%s) < %g", value, p.Steps[0].From))
+	}
+	for _, word := range p.Words {
+		if word.Colour == green {
+			all = append(all, fmt.Sprintf("(%s) == %d", value, word.Value))
+		}
+	}
+	if p.hasTotal {
+		all = append(all, fmt.Sprintf("(%s) unless (%s)", p.Queries[1].Expr, value))
+	}
+	return all
+}
+
+// lostNode returns an exporter with quorum in the cluster "a", for which pve1 is online and pve3 is not.
+func lostNode() []input {
+	return constant(map[string]string{
+		`up{cluster="a"}`:                    "1",
+		`pve_cluster_quorum{cluster="a"}`:    "1",
+		`pve_up{cluster="a",id="node/pve1"}`: "1",
+		`pve_up{cluster="a",id="node/pve3"}`: "0",
+	})
+}
+
+// Proxmox VE repeats the last values of a lost node for five minutes.
+func TestALostNodeHasNoLoadAndNoRunningGuests(t *testing.T) {
+	inputs := append(lostNode(),
+		guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
+		guestInfo(`cluster="a",id="qemu/300",node="pve3"`, "1"), input{`pve_up{cluster="a",id="qemu/300"}`, "1"})
+	for id, load := range map[string]string{"node/pve1": "0.1", "qemu/100": "0.1", "node/pve3": "0.3", "qemu/300": "0.3"} {
+		labels := `{cluster="a",id="` + id + `"}`
+		inputs = append(inputs, input{"pve_cpu_usage_limit" + labels, "1"}, input{"pve_memory_size_bytes" + labels, "1"},
+			input{"pve_cpu_usage_ratio" + labels, load}, input{"pve_memory_usage_bytes" + labels, load}, input{"pve_uptime_seconds" + labels, load})
+	}
+
+	tests := []exprTest{wantTile(t, uidGuests, "Guests running", "a", 1), wantTile(t, uidCluster, "Nodes down", "a", 1)}
+	readsLoad := regexp.MustCompile(`pve_(cpu_usage_ratio|memory_usage_bytes|uptime_seconds)`)
+	for _, q := range queries() {
+		if readsLoad.MatchString(q.expr) {
+			tests = append(tests, exprTest{"sum(" + of(q.expr, "a") + ")", at(5), []sample{{"{}", 0.1}}})
+		}
+	}
+	withoutRules(t, inputs, tests...)
+}
+
+func TestWithOnlyATokenTilesSayThatTheyNeedThePackage(t *testing.T) {
+	withoutRules(t, append(lostNode(), input{`quorate_remote_info{cluster="a"}`, "1"}),
+		wantTile(t, uidQuorum, "Quorum", "a", 1),
+		wantTile(t, uidQuorum, "Links down", "a", -2),
+		wantTile(t, uidCluster, "Guests off/lost", "a", -2),
+		wantTile(t, uidMigration, "Without progress", "a", -2),
+		wantTile(t, uidMigration, "Failed", "a", -2))
 }
 
 // A store can keep fewer samples than the rules write.

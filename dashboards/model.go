@@ -15,7 +15,7 @@ type Dashboard struct {
 	Variables []Variable
 	Rows      []Row
 
-	withoutRules bool // the page needs only the exporter, in a scrape job of any name
+	hasJobMenus bool // the page reads a scrape job of any name
 }
 
 // A Variable is a menu at the top of a page. Each page also gets the menus for the data source and the cluster.
@@ -33,6 +33,8 @@ type Row struct {
 	Title     string
 	Collapsed bool
 	Panels    []Panel
+
+	perCluster bool // Grafana repeats the row for each chosen cluster
 }
 
 // A Kind is Grafana's name for a type of panel.
@@ -72,11 +74,11 @@ type Panel struct {
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
 
-	secondSort string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
-	missing    string // of a tile or a timeline: an expression that has a series while data is missing; the panel is not green then
-	costly     bool   // the query reads so many series that the panel gets fewer points
-	signed     bool   // of a graph: values can be below zero
-	showsWorst bool   // each point shows the worst value since the previous one
+	secondSort  string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
+	maxPoints   int    // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
+	hasTotal    bool   // of a tile: the second query is shown beside the first, as in "2 of 6"
+	onlyOnNodes bool   // an exporter with only an API token has no data for the panel
+	signed      bool   // of a graph: values can be below zero
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
@@ -170,6 +172,8 @@ func (c Column) width() int {
 		longest = max(longest, len(w.Text))
 	}
 	switch {
+	case c.Unit == "s", c.Unit == "bytes", c.Unit == "Bps":
+		longest = max(longest, len("12.3 mins"))
 	case c.Unit == "dtdurations":
 		longest = max(longest, durationCharacters)
 	case strings.HasPrefix(c.Unit, "time:"): // a format such as MM-DD follows, which is as long as the text
@@ -224,22 +228,21 @@ type Annotation struct {
 
 // Annotations returns the annotations, which are the same on every page. There are few, because many marks hide the data.
 func Annotations() []Annotation {
-	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER}` + onlyWithHAQuorum + `)`
-	// The last line is for steps of more than 3 minutes.
-	const fences = `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m])) > 0
-unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $__interval)) > 0
-or max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[$__interval])) > 0`
-	problems := func(severity string) string {
-		// Mark only the start of a problem. A mark for its whole duration would also tint the graphs of all that is healthy.
-		problem := `quorate:problem{CLUSTER, severity="` + severity + `"}`
-		return `max by (cluster, alertname, what) (` + namingGuests(worstOfStep(problem)+` unless `+problem+` offset $__interval`) + `)`
+	const failovers = `group by (cluster, id) (max_over_time(pve_ha_failover_in_progress_seconds{CLUSTER}[$__rate_interval]))`
+	// Mark only the start of an alert. A mark for its whole duration would also tint the graphs of all that is healthy.
+	starts := func(severity string) string {
+		firing := `ALERTS{CLUSTER, alertstate="firing", severity="` + severity + `", ` + ourSubjects + `}`
+		return `group by (cluster, alertname, node, name) (
+  last_over_time(` + firing + `[$__interval])
+  unless ` + firing + ` offset $__interval
+)`
 	}
 
 	return []Annotation{
-		{Name: "Fenced nodes", Colour: yellow, Expr: fences, Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
-		{Name: "Critical problems", Colour: red, Expr: problems("critical"), Title: "{{alertname}}", Text: "{{what}}", Shows: WhilePaging, On: true},
-		{Name: "Failovers", Colour: blue, Expr: byGuest(worstOfStep(failovers)), Title: "failover of {{what}}", Shows: WhileFailingOver},
-		{Name: "Warnings", Colour: orange, Expr: problems("warning"), Title: "{{alertname}}", Text: "{{what}}", Shows: WhileAlerting},
+		{Name: "Fenced nodes", Colour: yellow, Expr: haEventsPerStep("pve_ha_fence_total", "cluster, node") + ` > 0`, Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
+		{Name: "Critical problems", Colour: red, Expr: starts("critical"), Title: "{{alertname}}", Text: "{{node}} {{name}}", Shows: WhilePaging, On: true},
+		{Name: "Failovers", Colour: blue, Expr: `count by (cluster) (` + failovers + `)`, Title: "HA restarts guests", Shows: WhileFailingOver},
+		{Name: "Warnings", Colour: orange, Expr: starts("warning"), Title: "{{alertname}}", Text: "{{node}} {{name}}", Shows: WhileAlerting},
 	}
 }
 

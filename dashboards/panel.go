@@ -4,11 +4,33 @@ import "slices"
 
 // Each constructor sets the defaults for one kind of panel. The methods of Panel return a copy with one setting changed.
 
-// tile returns a panel that shows the current value of expr as a number or a word. expr must have one series.
+// Limits for the steps of a panel.
+const (
+	timelinePoints = 240 // so that a single step is wide enough to be seen
+	fewPoints      = 100 // for a query with many series, because a pager limits the samples of a query
+)
+
+// noteLegend makes a tile show the label note beside its value.
+const noteLegend = "{{note}}"
+
+// tileRow returns a row that is repeated for each cluster. So a healthy cluster cannot hide one that has no data.
+func tileRow(title string, tiles ...Panel) Row {
+	return Row{Title: title, Panels: tiles, perCluster: true}
+}
+
+// sized gives the same size to all the tiles.
+func sized(width, height int, tiles ...Panel) []Panel {
+	for i := range tiles {
+		tiles[i] = tiles[i].size(width, height)
+	}
+	return tiles
+}
+
+// tile returns a panel that shows the current value of expr as a number or a word. expr must have one series for a cluster.
 func tile(title, about, expr string) Panel {
 	return Panel{
 		Kind: Tile, Title: title, About: about, Queries: []Query{{Expr: expr}},
-		Unit: "none", None: "unknown", Width: 4, Height: 4, missing: clusterIsSilent,
+		Unit: "none", None: "unknown", Width: 4, Height: 4,
 	}
 }
 
@@ -16,7 +38,7 @@ func tile(title, about, expr string) Panel {
 func timeline(title, about, expr, legend string, words ...Word) Panel {
 	return Panel{
 		Kind: Timeline, Title: title, About: about, Queries: []Query{{Expr: expr, Legend: legend}},
-		Unit: "none", None: "no data", Width: 12, Height: 7, Words: words, showsWorst: true,
+		Unit: "none", None: "no data", Width: 12, Height: 7, Words: words, maxPoints: timelinePoints,
 	}
 }
 
@@ -34,25 +56,6 @@ func line(expr, legend string) Query { return Query{Expr: expr, Legend: legend} 
 // coloured returns a query for a graph with a fixed colour, so that the colour means the same on every page.
 func coloured(colour, expr, legend string) Query {
 	return Query{Expr: expr, Legend: legend, Colour: colour}
-}
-
-// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state. The worst state is drawn last, so that no other line
-// covers it.
-func pgGraph(title string) Panel {
-	p := graph(title, "Placement groups (PGs) with a problem. Inactive: guests cannot use the data. Undersized: copies are missing. Degraded: copies are missing or old. Remapped: data is being moved.", "none",
-		coloured(blue, `cluster:ceph_pg_remapped:sum{CLUSTER}`, "remapped {{cluster}}"),
-		coloured(yellow, `cluster:ceph_pg_degraded:sum{CLUSTER}`, "degraded {{cluster}}"),
-		coloured(orange, `cluster:ceph_pg_undersized:sum{CLUSTER}`, "undersized {{cluster}}"),
-		coloured(red, `cluster:ceph_pg_inactive:sum{CLUSTER}`, "inactive {{cluster}}"),
-	).runbooks("CephPGsInactive", "CephPGsUndersized", "CephPGsStuck", "CephPGsDamaged", "CephPGRepairFailed")
-	p.showsWorst = true
-	return p
-}
-
-func recoveryGraph() Panel {
-	return graph("Recovery and guest traffic", "Data that Ceph moves for recovery, and data that guests read and write. Strong recovery can slow down guests.", "Bps",
-		coloured(yellow, recoveryBytes, "recovery"), coloured(read, clientRead, "clients read"), coloured(write, clientWrite, "clients write"),
-	).runbooks("CephRecoveryStarvesClients")
 }
 
 // table returns a panel with a row for each combination of values of the keys. Grafana merges the results of the columns' queries by their
@@ -76,11 +79,17 @@ func (p Panel) steps(s ...Step) Panel           { p.Steps = s; return p }
 func (p Panel) runbooks(alerts ...string) Panel { p.Runbooks = alerts; return p }
 func (p Panel) detail(uid string) Panel         { p.Detail = uid; return p }
 func (p Panel) shows(w When) Panel              { p.Shows = w; return p }
-func (p Panel) bars() Panel                     { p.Bars = true; return p }
 func (p Panel) points() Panel                   { p.Points = true; return p }
-func (p Panel) withFewPoints() Panel            { p.costly = true; return p }
+func (p Panel) atMostPoints(n int) Panel        { p.maxPoints = n; return p }
 func (p Panel) withNegativeValues() Panel       { p.signed = true; return p }
 func (p Panel) matrix() Panel                   { p.Matrix = true; return p }
+
+// bars makes a graph show numbers of events. The bars of one step are stacked, so that none covers another.
+func (p Panel) bars() Panel {
+	p.Bars = true
+	p.Stacked = true
+	return p.atMostPoints(timelinePoints)
+}
 
 // ascending sorts a table by the column with this title, the lowest value first.
 func (p Panel) ascending(column string) Panel {
@@ -106,6 +115,18 @@ func (p Panel) name(legend string) Panel {
 	p.Queries[0].Legend = legend
 	p.Name = true
 	return p
+}
+
+// of adds a total to a tile, as in "2 of 6". The total must have no value while the tile has none.
+func (p Panel) of(total string) Panel {
+	p.Queries = append(p.Queries, Query{Expr: total, Legend: "of"})
+	p.hasTotal = true
+	return p
+}
+
+// hasColours reports whether some value of a tile is good or bad.
+func (p Panel) hasColours() bool {
+	return len(p.Steps) > 0 || slices.ContainsFunc(p.Words, func(w Word) bool { return w.Colour != transparent })
 }
 
 // fromOne returns the threshold for a count of faults whose alert fires at the first fault.

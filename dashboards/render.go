@@ -16,8 +16,9 @@ const (
 	tag         = "quorate"
 	runbookURL  = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
 
-	clusterSuffix  = "in"     // name of the hidden variable that adds the cluster's name to a legend
-	zeroWidthSpace = "\u200b" // stands for an empty text, because a variable needs a value
+	clusterSuffix  = "in"      // name of the hidden variable that adds the cluster's name to a legend
+	packageSuffix  = "package" // name of the hidden variable that adds needsPackageText to a title
+	zeroWidthSpace = "\u200b"  // stands for an empty text, because a variable needs a value
 
 	// keepContext ends the URL of a link to another page, so that this page opens with the same time range, data source and clusters.
 	keepContext = "${__url_time_range}&${datasource:queryparam}&${cluster:queryparam}"
@@ -39,12 +40,15 @@ func (d Dashboard) JSON() ([]byte, error) {
 		Link(linkTo("Runbooks", runbookURL)).
 		Variables(d.variables())
 	for _, a := range Annotations() {
-		a.Expr = d.withJobs(d.scoped(a.Expr))
+		a.Expr = d.withJobs(a.Expr)
 		b.Annotation(a.render())
 	}
 
 	for _, r := range d.Rows {
 		row := dashboard.NewRowBuilder(r.Title).Collapsed(r.Collapsed)
+		if r.perCluster {
+			row.Title(r.Title + ": $cluster").Repeat("cluster")
+		}
 		if r.Collapsed { // only a collapsed row contains its panels
 			for _, p := range r.Panels {
 				row.WithPanel(d.panelWithJobs(p).render())
@@ -159,7 +163,7 @@ func (a Annotation) render() cog.Builder[dashboard.AnnotationQuery] {
 	return adjusted[dashboard.AnnotationQuery]{b, func(q *dashboard.AnnotationQuery) { q.Placement = nil }}
 }
 
-// variables returns the menus for the data source, the jobs and the cluster, the page's own menus, and one hidden variable for legends.
+// variables returns the menus for the data source, the jobs and the cluster, the page's own menus, and the hidden variables.
 func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 	// If the targets have no label cluster, this menu is empty. Its entry "All" still matches these targets.
 	cluster := Variable{Name: "cluster", Label: "Cluster", Query: `label_values(up{job="proxmox"}, cluster)`}
@@ -170,7 +174,7 @@ func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 			Value: dashboard.StringOrArrayOfString{String: new("default")},
 		}),
 	}
-	if d.withoutRules {
+	if d.hasJobMenus {
 		for _, v := range jobMenus() {
 			all = append(all, v.render())
 		}
@@ -182,7 +186,7 @@ func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 		v.Query = d.withJobs(v.Query)
 		all = append(all, v.render())
 	}
-	return append(all, d.clusterNameVariable())
+	return append(all, d.clusterNameVariable(), d.packageVariable())
 }
 
 func (v Variable) render() cog.Builder[dashboard.VariableModel] {
@@ -213,6 +217,17 @@ func (d Dashboard) clusterNameVariable() cog.Builder[dashboard.VariableModel] {
 	ifOne := `label_replace(` + clusters + ` == 1, "in", "` + zeroWidthSpace + `", "", "")`
 	return queryVariable(clusterSuffix, `query_result(`+ifSeveral+` or `+ifOne+`)`).
 		Regex(`/in="([^"]*)"/`).
+		Hide(dashboard.VariableHideHideVariable)
+}
+
+// packageVariable returns the hidden variable that ends the title of a panel whose data only an exporter on a node has. Its value says
+// that if a chosen cluster is read with only a token, and is invisible otherwise.
+func (d Dashboard) packageVariable() cog.Builder[dashboard.VariableModel] {
+	tokenOnly := Resolve(d.withJobs(`group(quorate_remote_info{CLUSTER} unless on (cluster) quorate_node_info)`))
+	ifTokenOnly := `label_replace(` + tokenOnly + `, "text", "(` + needsPackageText + `)", "", "")`
+	otherwise := `label_replace(absent(` + tokenOnly + `), "text", "` + zeroWidthSpace + `", "", "")`
+	return queryVariable(packageSuffix, `query_result(`+ifTokenOnly+` or `+otherwise+`)`).
+		Regex(`/text="([^"]*)"/`).
 		Hide(dashboard.VariableHideHideVariable)
 }
 

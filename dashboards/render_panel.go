@@ -40,6 +40,7 @@ type panelBuilder[B any] interface {
 	Unit(string) B
 	NoValue(string) B
 	MaxDataPoints(float64) B
+	WithTransformation(dashboard.DataTransformerConfig) B
 }
 
 // newPanel sets the options that all panel types have.
@@ -49,14 +50,20 @@ func newPanel[B panelBuilder[B]](b B, p Panel) B {
 		defaultWidth  = 12
 		defaultHeight = 9
 	)
-	switch {
-	case p.costly:
-		b.MaxDataPoints(100) // for the limit of samples that a pager allows for a query
-	case p.showsWorst:
-		b.MaxDataPoints(240) // so that a single step is wide enough to be seen
+	if p.maxPoints > 0 {
+		b.MaxDataPoints(float64(p.maxPoints))
+	}
+	if len(p.Queries) > 0 && p.Queries[0].Legend == guestLegend {
+		for _, rename := range guestRenames() {
+			b.WithTransformation(dashboard.DataTransformerConfig{Id: "renameByRegex", Options: rename})
+		}
 	}
 
-	return b.Title(p.Title).
+	title := p.Title
+	if p.onlyOnNodes && p.Kind != Tile {
+		title += " $" + packageSuffix
+	}
+	return b.Title(title).
 		Description(p.About).
 		Datasource(dataSource()).
 		Targets(p.targets()).
@@ -68,14 +75,18 @@ func newPanel[B panelBuilder[B]](b B, p Panel) B {
 
 func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 	colour := common.BigValueColorModeBackground
-	if len(p.Words) == 0 && len(p.Steps) == 0 { // no value of this tile is good or bad
+	if !p.hasColours() {
 		colour = common.BigValueColorModeNone
 	}
 	text := common.BigValueTextModeValue
-	if p.Name {
+	switch {
+	case p.Name:
 		text = common.BigValueTextModeName
+	case len(p.Queries) > 0 && p.Queries[0].Legend == noteLegend:
+		text = common.BigValueTextModeValueAndName
 	}
-	return newPanel(stat.NewPanelBuilder(), p).
+
+	b := newPanel(stat.NewPanelBuilder(), p).
 		DataLinks(p.links()). // Links would add an icon that takes space from the title
 		Thresholds(p.thresholds()).
 		Mappings(append(wordMap(p.Words), noValueMapping(p.None))).
@@ -84,6 +95,11 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 		GraphMode(common.BigValueGraphModeNone).
 		JustifyMode(common.BigValueJustifyModeCenter).
 		ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"}))
+	if p.hasTotal {
+		b.Orientation(common.VizOrientationVertical) // side by side
+		b.OverrideByQuery(refID(1), []property{{Id: "unit", Value: "prefix:of "}, noColour()})
+	}
+	return b
 }
 
 // renderTimeline returns a timeline that gets its colours from the panel's Words. It sets no thresholds, because Grafana would then merge

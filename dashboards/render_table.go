@@ -77,7 +77,7 @@ func (p Panel) renderMatrix(b *tablepanel.PanelBuilder) cog.Builder[dashboard.Pa
 	options := matrixOptions{Row: p.Keys[0].Label, Column: p.Keys[1].Label, Value: "Value"}
 	return b.Mappings(wordMap(p.Columns[0].Words)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "groupingToMatrix", Options: options}).
-		OverrideByFieldType("number", []property{colouredCell()}).
+		OverrideByFieldType("number", []property{colouredCell(), {Id: "custom.minWidth", Value: 55}}).
 		OverrideByName(options.Row+`\`+options.Column, []property{{Id: "displayName", Value: p.Keys[0].Title}})
 }
 
@@ -139,7 +139,7 @@ func (k Key) properties() []property {
 		results[value] = dashboard.ValueMappingResult{Text: new(value), Color: new(colour)}
 	}
 	if k.Colours != nil {
-		all = append(all, colouredCell())
+		all = append(all, colouredCell(), noColour())
 	}
 	if len(results) > 0 {
 		all = append(all, property{Id: "mappings", Value: valueMap(results)})
@@ -171,6 +171,8 @@ func (c Column) properties() []property {
 		cell := colouredCell()
 		if c.Plain {
 			cell.Value = common.NewTableColorTextCellOptions()
+		} else {
+			all = append(all, noColour())
 		}
 		all = append(all, property{Id: "mappings", Value: wordMap(c.Words)}, cell)
 	}
@@ -183,7 +185,7 @@ func (c Column) properties() []property {
 		}
 	}
 
-	if c.whole {
+	if c.whole || c.Bar {
 		all = append(all, property{Id: "decimals", Value: 0})
 	}
 	if c.Bar {
@@ -217,3 +219,8 @@ func barCell() property {
 
 // width sets the width of a column. Grafana's default of 150 pixels would push the last columns out of sight.
 func width(pixels int) property { return property{Id: "custom.width", Value: pixels} }
+
+// noColour leaves the background of a value without a mapping as it is.
+func noColour() property {
+	return property{Id: "color", Value: dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(transparent)}}
+}

@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// No shipped page uses these settings; other programs do.
 func TestSettingsOfOwnPagesReachTheJSON(t *testing.T) {
 	stacked := graph("Traffic", "Bytes.", "Bps", line("up", "up"))
 	stacked.Stacked = true

@@ -1,49 +1,112 @@
 package dashboards
 
 import (
+	"fmt"
+	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// panelQuery returns the first query of a panel.
-func panelQuery(t *testing.T, uid, title string) string {
+func panelOf(t *testing.T, uid, title string) Panel {
 	t.Helper()
 	for _, d := range All() {
 		for _, p := range d.Panels() {
 			if d.UID == uid && p.Title == title {
-				return p.Queries[0].Expr
+				return p
 			}
 		}
 	}
 	t.Fatalf("%s has no panel %q", uid, title)
-	return ""
+	return Panel{}
 }
 
-func TestFourPagesNeedOnlyTheExporterAndTheOthersSayWhatTheyNeed(t *testing.T) {
-	for _, page := range pages(t) {
-		if !slices.Contains([]string{uidQuorum, uidCeph, uidHA, uidMigration}, page.UID) {
-			panelQuery(t, page.UID, "Full rules")
-			continue
-		}
+// panelQuery returns the first query of a panel.
+func panelQuery(t *testing.T, uid, title string) string {
+	t.Helper()
+	return panelOf(t, uid, title).Queries[0].Expr
+}
 
+// withoutRules is promtool for a Prometheus that has no rules.
+func withoutRules(t *testing.T, inputs []input, tests ...exprTest) {
+	t.Helper()
+	runPromtool(t, nil, at(1), inputs, tests)
+}
+
+// wantTile expects the value of a cluster's tile after 15 s.
+func wantTile(t *testing.T, uid, title, cluster string, value float64) exprTest {
+	t.Helper()
+	return exprTest{of(panelQuery(t, uid, title), cluster), at(5), []sample{{`{cluster="` + cluster + `"}`, value}}}
+}
+
+// plainQueries returns the queries in the JSON, without those of the row that needs the full set of rules.
+func plainQueries(t *testing.T) (all []located) {
+	t.Helper()
+	for _, page := range pages(t) {
+		page.Panels = slices.DeleteFunc(page.Panels, func(row drawn) bool { return row.Collapsed && row.Title == fullSetRow().Title })
 		for _, p := range page.all() {
 			for _, q := range p.Targets {
-				for _, s := range reading(t, q.Expr).Selectors {
-					values := map[string]string{}
-					for _, m := range s.Matchers {
-						values[m.Label] = m.Value
-					}
-					hasChosenJob := values["job"] == "$job" || values["job"] == "$main_job"
-					if strings.Contains(s.Name, ":") || !hasChosenJob || values["cluster"] != "$cluster" {
-						t.Errorf("%s: %s reads %s with %v", page.UID, p.Title, s.Name, values)
-					}
+				all = append(all, located{page.UID + ": " + p.Title, q.Expr})
+			}
+		}
+		for _, a := range page.Annotations.List {
+			all = append(all, located{page.UID + ": " + a.Name, a.Expr})
+		}
+	}
+	return all
+}
+
+func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
+	for _, q := range plainQueries(t) {
+		for _, s := range reading(t, q.expr).Selectors {
+			hasChosenJob := slices.ContainsFunc(s.Matchers, func(m testkit.Matcher) bool { return m.Value == "$job" || m.Value == "$main_job" })
+			if !hasChosenJob && s.Name != "ALERTS" {
+				t.Errorf("%s reads %s with %v", q.where, s.Name, s.Matchers)
+			}
+		}
+	}
+}
+
+func TestFewQueriesAreTooLongToEdit(t *testing.T) {
+	long := map[string]string{}
+	for _, q := range plainQueries(t) {
+		if len(q.expr) > 800 {
+			long[q.expr] = q.where
+		}
+	}
+	if len(long) > 5 {
+		t.Errorf("more than five queries have over 800 characters: %q", slices.Sorted(maps.Values(long)))
+	}
+}
+
+func TestTheOverviewListsEachAlertOfBothSetsAndNoOthers(t *testing.T) {
+	subjects := map[string]bool{}
+	for _, set := range []fs.FS{alerts.Core(), alerts.Rules()} {
+		groups, err := alerts.Load(set)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, g := range groups {
+			for _, r := range g.Rules {
+				if r.Alert != "" {
+					subjects[r.Labels["subject"]] = true
 				}
 			}
 		}
 	}
+
+	inputs := []input{{`ALERTS{alertname="WebsiteDown"}`, "1"}}
+	var want []sample
+	for subject := range subjects {
+		inputs = append(inputs, input{fmt.Sprintf(`ALERTS{alertname=%q,subject=%[1]q,vmid="100"}`, subject), "1"})
+		want = append(want, sample{fmt.Sprintf(`{alertname=%q,id="qemu/100"}`, subject), 1})
+	}
+	withoutRules(t, inputs, exprTest{"count by (alertname, id) (" + of(panelQuery(t, uidCluster, "Alerts"), "") + ")", at(0), want})
 }
 
 func TestPanelsThatAreCopiedToAnOwnPageNeedNoMenuJob(t *testing.T) {
@@ -76,23 +139,6 @@ func TestQueriesAreShortEnoughForVictoriaMetrics(t *testing.T) {
 	}
 }
 
-func TestARecordThatCannotBeReplacedIsRefused(t *testing.T) {
-	definitions, err := rulegen.ReadDefinitions()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for query, want := range map[string]string{
-		`max_over_time(quorate:node_up[1h])`: "a range or an offset",
-		`quorate:node_up{node!="a"}`:         "cannot apply",
-		`quorate:ceph_check`:                 "$last_known",
-		`quorate:no_such_rule`:               "exactly one rule",
-	} {
-		if _, err := inlineRecords(query, definitions); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: the error is %v, want one with %q", query, err, want)
-		}
-	}
-}
-
 func TestPagesWorkWithAnyJobAndWithoutTheLabelCluster(t *testing.T) {
 	const (
 		first  = `job="mine",instance="10.0.0.1:9921"`
@@ -106,23 +152,23 @@ func TestPagesWorkWithAnyJobAndWithoutTheLabelCluster(t *testing.T) {
 		{`pve_up{id="cluster/one",` + first + `}`, "1x9"},
 		{`up{` + second + `}`, "1 0x8"},
 		{`quorate_node_info{node="b",` + second + `}`, "1 stale"},
-		{`up{job="mine",instance="c.example.org:9921"}`, "0x9"},
-		{`up{job="mine",instance="10.0.0.4:9921"}`, "0x9"},
+		{`corosync_member_up{node="b",` + first + `}`, "0x9"},
+		{`corosync_member_up{node="c",` + first + `}`, "0x9"},
 		{`up{` + other + `}`, "1x9"},
 		{`pve_cluster_quorum{` + other + `}`, "0x9"},
 		{`pve_up{id="cluster/two",` + other + `}`, "0x9"},
 	}
 	show := func(title, jobs, nodes string) string {
 		menus := strings.NewReplacer("$job", jobs, "$main_job", jobs, "$node", nodes)
-		return of(menus.Replace(quorum().withJobs(panelQuery(t, uidQuorum, title))), "")
+		return of(menus.Replace(rulegen.WithJobVariables(Resolve(panelQuery(t, uidQuorum, title)))), "")
 	}
 
 	promtool(t, inputs, []exprTest{
 		{show("Quorum", "mine", ".*"), at(9), []sample{{"{}", 1}}},
 		{show("Quorum", "other", ".*"), at(9), []sample{{"{}", 0}}},
-		{show("Quorum", "mine|other", ".*"), at(9), nil},
-		{show("Quorum on each node", "mine", ".*"), at(9), []sample{{`{node="b"}`, -1}, {`{node="c"}`, -1}, {`{node="10.0.0.4"}`, -1}}},
-		{show("Quorum on each node", "mine", "(a|b)"), at(9), []sample{{`{node="b"}`, -1}}},
+		{show("Quorum", "mine|other", ".*"), at(9), []sample{{"{}", 2}}},
+		{show("Quorum on each node", "mine", ".*"), at(9), []sample{{`{node="b"}`, -1}, {`{node="c"}`, -1}, {`{node="a"}`, 1}}},
+		{show("Quorum on each node", "mine", "(a|b)"), at(9), []sample{{`{node="a"}`, 1}, {`{node="b"}`, -1}}},
 		{of(panelQuery(t, uidCluster, "Full rules"), ""), at(9), []sample{{"{}", 0}}},
 	})
 }

@@ -36,15 +36,15 @@ func nodeLossWords() []Word {
 
 func nodeWords() []Word {
 	return []Word{
-		{0, "down", red, "NodeDown"}, {1, "online", green, ""}, {2, "maintenance/off", blue, "NodeAway"},
-		{3, "no answer", red, "ClusterQuorumLost"}, {4, "no quorum", purple, ""},
+		{0, "down", red, "NodeDown"}, {1, "online", green, ""}, {2, "shut down", blue, "NodeAway"},
+		{3, "no answer", red, "ClusterQuorumLost"}, {4, "unknown", purple, ""},
 	}
 }
 
 func cephWords() []Word {
 	return []Word{
 		{0, "OK", green, ""}, {1, "WARN", orange, "CephHealthWarning"}, {2, "ERROR", red, "CephHealthError"},
-		{3, "NO LOGIN", red, "CephMonitorsUnreachable"}, {4, "NO QUORUM", red, "CephMonitorsUnreachable"}, {5, "I/O BLOCKED", red, "CephPGsInactive"},
+		{3, "NO ANSWER", red, "CephMonitorsUnreachable"}, {4, "I/O BLOCKED", red, "CephPGsInactive"},
 	}
 }
 
@@ -52,18 +52,18 @@ func checkWords() []Word {
 	return []Word{{0, "OK", green, ""}, {1, "warning", orange, "CephHealthWarning"}, {2, "error", red, "CephHealthError"}}
 }
 
-// haWords are the texts for the values of haGuests.
+// haWords are the texts for the values of haStates.
 func haWords() []Word {
 	return []Word{
-		{0, "OK", green, ""}, {1, "stopped", grey, ""}, {2, "starting/moving", blue, ""}, {3, "frozen", purple, ""},
-		{4, "recovering", orange, "HAFailoverSlow"}, {5, "down", red, "GuestDown"}, {6, "error", red, "HAServiceError"},
+		{0, "OK", green, ""}, {1, "stopped", grey, ""}, {2, "starting/moving", blue, ""}, {3, "recovering", orange, "HAFailoverSlow"},
+		{4, "frozen", purple, ""}, {5, "down", red, "GuestDown"}, {6, "error", red, "HAServiceError"},
 	}
 }
 
 func haNodeWords() []Word {
 	return []Word{
 		{0, "online", green, ""}, {1, "maintenance", blue, "NodeAway"}, {2, "unknown", purple, ""},
-		{3, "fence", red, "HAFenceNotConfirmed"}, {4, "gone", grey, ""},
+		{3, "fence", red, "HAFenceNotConfirmed"},
 	}
 }
 

@@ -35,7 +35,7 @@ groups:
           severity: warning
           subject: exporter
         annotations:
-          description: The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.
+          description: The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules read only jobs with other names. Alerts about its metrics cannot fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateJobNotRead.md
           summary: The alert rules do not read the job {{ $labels.job }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 

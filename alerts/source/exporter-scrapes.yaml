@@ -34,7 +34,7 @@ groups:
         short: The rules do not read a job
         title: 'The alert rules do not read the job {{ $labels.job }}'
         end: 'the alert rules no longer miss the data of job {{ $labels.job }}'
-        description: 'The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.'
+        description: 'The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules read only jobs with other names. Alerts about its metrics cannot fire.'
 
       # The targets that have the metrics of Ceph.
       - record: quorate:ceph_target

@@ -117,6 +117,6 @@ tests:
           - exp_labels: {severity: warning, subject: exporter, cluster: a, job: storage}
             exp_annotations:
               summary: The alert rules do not read the job storage (a)
-              description: The job storage scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.
+              description: The job storage scrapes the exporters of Quorate, but the rules read only jobs with other names. Alerts about its metrics cannot fire.
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateJobNotRead.md
       - {eval_time: 21m, alertname: QuorateJobNotRead, exp_alerts: []}

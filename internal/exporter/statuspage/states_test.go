@@ -88,7 +88,7 @@ var clusterStates = []clusterState{
 	},
 		problems: []string{"Ceph does not answer: too few of its monitors run, or they cannot be reached", ">the cluster does not survive the loss of pve1, pve2 or pve3"},
 		loss:     noNode + "pve1, pve2 or pve3",
-		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "0", "HA guests": "OK", "Ceph": "NO QUORUM"},
+		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "0", "HA guests": "OK", "Ceph": "NO ANSWER"},
 		alerts:   []string{"CephMonitorsUnreachable"}},
 	{name: "an OSD down", ceph: cephState{osd: 3, checks: []string{"OSD_DOWN", "PG_DEGRADED"}},
 		fault:    func(l *stateLab) { l.fake.RunCommand(3, "systemctl stop ceph-osd@2.service", "") },
@@ -99,7 +99,7 @@ var clusterStates = []clusterState{
 	{name: "quorum lost", off: []int{2, 3}, ceph: cephState{silent: true}, fault: func(l *stateLab) { l.must(errors.Join(l.fake.SetNodeDown(2, true), l.fake.SetNodeDown(3, true))) },
 		problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, ">pve2 is not reached, and 1 guest there may be off: vm:101",
 			">pve3 is not reached", ">Ceph does not answer: too few of its monitors run, or they cannot be reached; guests with disks in Ceph hang if OSDs are lost too"},
-		tiles:  map[string]string{"Quorum": "LOST", "Can lose a node": "NO", "Ceph": "NO QUORUM"},
+		tiles:  map[string]string{"Quorum": "LOST", "Can lose a node": "NO", "Ceph": "NO ANSWER"},
 		alerts: []string{"ClusterQuorumLost"}},
 	{name: "an HA guest waits for its fence", off: []int{2}, after: 30 * time.Second, fault: func(l *stateLab) { l.must(l.fake.SetNodeDown(2, true)) },
 		ceph: cephState{mons: 1, osd: 2, checks: []string{"MON_DOWN", "OSD_DOWN", "PG_DEGRADED"}},
@@ -207,7 +207,7 @@ func (s clusterState) prometheus(t *testing.T, promtool string, before, after []
 	at := fmt.Sprintf("%ds", healthy*scrape+int(wait.Seconds()))
 	for title, word := range s.tiles {
 		expr, value := tile(t, title, word)
-		queries = append(queries, object{"expr": expr, "eval_time": at, "exp_samples": []object{{"labels": "{}", "value": value}}})
+		queries = append(queries, object{"expr": expr, "eval_time": at, "exp_samples": []object{{"labels": `{cluster="lab1"}`, "value": value}}})
 	}
 	firing := []object{}
 	for _, name := range s.alerts {
@@ -303,7 +303,7 @@ func tile(t *testing.T, title, word string) (expr string, value float64) {
 		if p.Title != title || len(p.Targets) == 0 {
 			continue
 		}
-		expr = strings.ReplaceAll(p.Targets[0].Expr, `cluster=~"$cluster"`, `cluster="lab1"`)
+		expr = strings.NewReplacer("$cluster", "lab1", "$job", "proxmox", "$main_job", "proxmox").Replace(p.Targets[0].Expr)
 		if v, err := strconv.ParseFloat(word, 64); err == nil {
 			return expr, v
 		}

@@ -77,8 +77,8 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 		{Source: []string{"__name__"}, Regex: strings.Join(slices.Compact(keep), "|"), Action: "keep"},
 		{Source: []string{"__name__", "le"}, Regex: metricname.CorosyncLinkProbeRTTSeconds + "_bucket;(?:" + finerBuckets + ")", Action: "drop"},
 	}
-	// The shipped rules and dashboards read disk usage and size only for nodes and storages. Drop them for guests, unless a rule of the
-	// user may read them.
+	// The shipped rules read disk usage and size only for nodes and storages. Drop them for guests, unless a rule of the user may read
+	// them. Two columns of the dashboards' table of guests are missing then.
 	if !bytes.Contains(rules[alertconfig.OwnFile], []byte("pve_disk_")) {
 		all = append(all, relabelConfig{Source: []string{"__name__", "id"}, Regex: "pve_disk_(?:usage|size)_bytes;(?:qemu|lxc)/.+", Action: "drop"})
 	}

@@ -17,9 +17,9 @@ import (
 // checkPanelsWithoutRules waits until each panel of the dashboards that need only the exporter shows this state of TestLabTheCoreAlone.
 func checkPanelsWithoutRules(t *testing.T, w *workstation, state string) {
 	t.Helper()
-	// With rates over an hour, the last point of a graph has all events of the test.
-	variables := strings.NewReplacer("$__rate_interval", "1h", "$__interval", "15s", "$__range", "1h", "$job", "quorate", "$main_job", "quorate",
-		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
+	// With a step of an hour, the last bar of a graph has all events of the test.
+	variables := strings.NewReplacer("$__rate_interval", "45s", ":$__interval", ":15s", "$__interval", "1h", "$__range", "1h",
+		"$job", "quorate", "$main_job", "quorate", "$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
 	query := func(expr string) (model.Vector, error) {
 		return w.samples(variables.Replace(rulegen.WithJobVariables(dashboards.Resolve(expr))))
 	}

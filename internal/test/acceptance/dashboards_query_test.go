@@ -45,8 +45,12 @@ func allShown(t *testing.T) []shown {
 			for _, k := range p.Keys {
 				labels = append(labels, k.Label)
 			}
-			for _, q := range p.Queries {
-				add(shown{page: d.Title, panel: p.Title, kind: p.Kind, expr: dashboards.Resolve(q.Expr), legend: q.Legend, labels: labels, shows: p.Shows})
+			for i, q := range p.Queries {
+				title := p.Title
+				if p.Kind == dashboards.Tile && i > 0 {
+					title += ", total"
+				}
+				add(shown{page: d.Title, panel: title, kind: p.Kind, expr: dashboards.Resolve(q.Expr), legend: q.Legend, labels: labels, shows: p.Shows})
 			}
 		}
 	}

@@ -322,7 +322,7 @@ var labelValues = regexp.MustCompile(`^label_values\((.+), (\w+)\)$`)
 
 // What follows from a lost quorum or from lost monitors is not known any more.
 var (
-	withoutQuorum = []string{"pve_ha_quorate", "corosync_quorate", "quorate_guest_failover_*", "pve_ha_failover_failed_total", "quorate_node_not_joined"}
+	withoutQuorum = []string{"pve_cluster_quorum", "pve_ha_quorate", "corosync_quorate", "quorate_guest_failover_*", "pve_ha_failover_failed_total", "quorate_node_not_joined"}
 	withoutCeph   = []string{"ceph_*", "quorate_ceph_*"}
 )
 
@@ -332,14 +332,14 @@ var boardStates = []boardState{
 		"Cluster / Quorum": "1", "Cluster / Can lose a node": "2", "Cluster / Nodes down": "0", "Cluster / HA guests": "0", "Cluster / Ceph": "0",
 		"Cluster / Guests off/lost": "0", "Ceph / Monitors down": "0", "Exporters / Exporters down": "0",
 		"Quorum and links / Votes": "3", "Quorum and links / Split brain": "1", "Quorum and links / Links down": "0",
-		"Live migration / Migrations": "0", "Exporters / Exporters up": "3", "Exporters / Sources down": "0"}},
+		"Live migration / Migrations": "0", "Exporters / Exporters down, total": "3", "Exporters / Sources down": "0"}},
 	{name: "migration, OSD out", begin: []func(*testing.T, *boards){rebalance, migrate}, shows: []dashboards.When{dashboards.WhileMigrating},
 		says: map[string]string{"Live migration / Migrations": "1"}, stays: true, passes: true},
 	{name: "migrated", choose: true, shows: []dashboards.When{dashboards.AfterMigration, dashboards.WhileRecovering},
 		says: map[string]string{"Live migration / Migrations": "0", "Live migration / Paused after migration": "0"}},
 	{name: "link, OSD, HA, tasks", enter: []string{"backup-fail 2", "ha-error 102", "link-down 3 1", "osd-down 0"},
 		shows: []dashboards.When{dashboards.WhilePaging, dashboards.WhileAlerting, dashboards.WhileWarned, dashboards.WhileLinkDown, dashboards.AfterTaskFailure},
-		says:  map[string]string{"Quorum and links / Links down": "1", "Cluster / Ceph": "1", "Cluster / Guests off/lost": "1", "Cluster / HA guests": "6", "HA and failover / Guests in error": "1"}},
+		says:  map[string]string{"Quorum and links / Links down": "4", "Cluster / Ceph": "1", "Cluster / Guests off/lost": "1", "Cluster / HA guests": "6", "HA and failover / Guests in error": "1"}},
 	{name: "monitors down", enter: []string{"mon-quorum-lost"}, gone: withoutCeph, shows: []dashboards.When{dashboards.AfterErrors},
 		says: map[string]string{"Cluster / Ceph": "3", "Ceph / Monitors down": "", "Ceph / Space used": ""}},
 	{name: "node down", enter: []string{"node-down 3"}, shows: []dashboards.When{dashboards.WhileFailingOver, dashboards.WhileNodeOffline}, stays: true,

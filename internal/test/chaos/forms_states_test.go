@@ -12,7 +12,7 @@ import (
 
 func TestEachOutlookOfTheDashboardHasAForm(t *testing.T) {
 	b := testBundle(t)
-	for title, column := range map[string]string{"What is wrong": "What happens next", "Guests that are off or lost": "Restart in"} {
+	for title, column := range map[string]string{"What is wrong": "What happens next", "Restarts of guests": "Restart in"} {
 		var texts []string
 		for _, table := range where(b.panels, func(p panel) bool { return p.Title == title }) {
 			words, err := table.wordsOf(column)

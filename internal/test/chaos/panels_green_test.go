@@ -37,6 +37,10 @@ func (r panelReader) greenSpots(ctx context.Context) (all []greenSpot, err error
 }
 
 func isGreen(p dashboards.Panel, query int, value float64) bool {
+	if p.Kind == dashboards.Tile && query > 0 { // a total has no colour
+		return false
+	}
+
 	words := p.Words
 	if p.Kind == dashboards.Table {
 		words = p.Columns[query].Words
@@ -61,13 +65,13 @@ func (s greenSpot) isAbout(w *world, n *node) bool {
 
 // isAboutCluster returns whether the spot stands for more than one node, guest or daemon.
 func (s greenSpot) isAboutCluster() bool {
-	return s.labels["node"]+s.labels["id"]+s.labels["what"]+s.labels["ceph_daemon"] == ""
+	return s.labels["node"]+s.labels["id"]+s.labels["what"]+s.labels["ceph_daemon"]+s.labels["hostname"]+s.labels["peer"]+s.labels["instance"] == ""
 }
 
 func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
 	testkit.Slow(t)
 	// The nodes with quorum know these facts of the whole cluster. Each other summary needs the dead node.
-	knownWithQuorum := []string{"Quorum", "Split brain", "Manager", "Fullest pool", "OSD flags", "Guests in error", "HA armed", "PGs inactive", "Failed failovers"}
+	knownWithQuorum := []string{"Quorum", "Split brain", "Manager", "Fullest pool", "Guests in error", "HA armed", "PGs inactive", "Failed failovers"}
 	b := testBundle(t)
 	for _, si := range situations() {
 		t.Run(si.name, func(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 func TestTheDashboardListsTheGuestsOfALostNodeAfterTheirFailover(t *testing.T) {
 	b := testBundle(t)
-	table := where(b.panels, func(p panel) bool { return p.Title == "Guests that are off or lost" })[0]
+	table := where(b.panels, func(p panel) bool { return p.Title == "Restarts of guests" })[0]
 	words, err := table.wordsOf("State")
 	if err != nil {
 		t.Fatal(err)

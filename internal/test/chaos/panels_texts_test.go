@@ -14,8 +14,9 @@ import (
 // checkTexts compares what the panels show at the last point of graphs with this step.
 func (r panelReader) checkTexts(t *testing.T, step time.Duration, want paneltext.Texts) {
 	t.Helper()
+	steps := strings.NewReplacer("$__interval", step.String(), "$__rate_interval", max(step+usualInterval, 4*usualInterval).String())
 	query := func(expr string) (vector model.Vector, err error) {
-		result, err := r.engine.instant(t.Context(), r.fill(strings.ReplaceAll(expr, "$__interval", step.String())), r.now)
+		result, err := r.engine.instant(t.Context(), r.fill(steps.Replace(expr)), r.now)
 		for _, sample := range result {
 			metric := model.Metric{}
 			for name, value := range sample.Metric.Map() {
@@ -55,16 +56,15 @@ func wantedTexts() map[string]paneltext.Texts {
 			"ha: Guests that are off or lost": "State lxc/107 srv-ah pve3 = lost (red); State lxc/108 srv-ai pve3 = lost (red); State qemu/106 srv-ag pve3 = lost (red)",
 		},
 		"lost-quorum": {
-			"quorum: Guests off":                  "9 (red)",
 			"cluster: Guests off/lost":            "9 (red)",
 			"quorum: Quorum":                      "LOST (red)",
-			"quorum: Node states":                 "pve1 = no quorum (purple); pve2 = no answer (red); pve3 = no answer (red)",
+			"quorum: Node states":                 "pve1 = unknown (purple); pve2 = no answer (red); pve3 = no answer (red)",
 			"quorum: Guests that are off or lost": "…/100 …/103 …/107 …/108 …/101 …/102 …/104 …/105 …/106 …",
 		},
 		"degraded-pgs": {
-			"ceph: OSDs down":      "1 (orange)",
-			"ceph: PGs degraded":   "9 (orange)",
-			"ceph: PGs inactive":   "0 (green)",
+			"ceph: OSDs down":      "1 (orange); of 6",
+			"ceph: PGs degraded":   "9 (orange); of 16",
+			"ceph: PGs inactive":   "0 (green); of 16",
 			"ceph: Can lose hosts": "0 (red)",
 		},
 		"migration": {
@@ -79,10 +79,10 @@ func TestPanelsIgnoreTheOldValuesOfANodeWithoutQuorum(t *testing.T) {
 	situation{"isolated", []event{isolation}, 6 * time.Minute}.play(t, testBundle(t), func(t *testing.T, r panelReader) error {
 		r.checkTexts(t, usualInterval, paneltext.Texts{
 			"quorum: Quorum":                  "yes (green)",
-			"quorum: Quorum on each node":     "pve3 = LOST (red)",
-			"quorum: Node states":             "pve3 = down (red)",
-			"quorum: Links down":              "2 (orange)",
-			"quorum: Votes":                   "2",
+			"quorum: Quorum on each node":     "pve1 = yes (green); pve2 = yes (green); pve3 = LOST (red)",
+			"quorum: Node states":             "pve1 = online (green); pve2 = online (green); pve3 = down (red)",
+			"quorum: Links down":              "8 (orange); of 12",
+			"quorum: Votes":                   "2; of 3",
 			"ha: Worst guest":                 "OK (green)",
 			"ha: Failovers now":               "0",
 			"ha: Nodes":                       "pve1 = online (green); pve2 = online (green); pve3 = unknown (purple)",
@@ -101,33 +101,31 @@ func TestTimelinesShowAFaultThatEndedWithinOneStep(t *testing.T) {
 		want   paneltext.Texts
 	}{
 		{"power-loss", 2, paneltext.Texts{
-			"cluster: Nodes down": "0 (green)",
-			"cluster: Nodes":      "pve3 = down (red)",
-			"cluster: HA guests":  "worst = recovering (orange)",
-			"quorum: Node states": "pve3 = down (red)",
+			"cluster: Nodes down": "0 (green); of 3",
+			"cluster: Nodes":      "pve1 = online (green); pve2 = online (green); pve3 = down (red)",
+			"quorum: Node states": "pve1 = online (green); pve2 = online (green); pve3 = down (red)",
 			"ha: Nodes":           "…pve3 = fence (red)",
-			"ha: Guests":          "…vm:106 (srv-ag) = recovering (orange)",
-			"self: Exporters":     "…pve3 = down (orange)",
+			"ha: Guests":          "…qemu/106 srv-ag = recovering (orange)",
+			"self: Exporters":     "pve1:9921 = up (green); pve2:9921 = up (green); pve3:9921 = down (orange)",
 		}},
 		{"blackout", 1, paneltext.Texts{
 			"quorum: Quorum":              "yes (green)",
 			"quorum: Quorum on each node": "pve1 = LOST (red); pve2 = unknown (purple); pve3 = unknown (purple)",
-			"cluster: HA guests":          "worst = down (red)",
 			"ha: Guests":                  "",
-			"ceph: OSD flags":             "",
+			"ceph: Managers":              "",
 		}},
 		{"link-down", 1, paneltext.Texts{
-			"quorum: Links down":           "0 (green)",
-			"quorum: Links that were down": "link 1 pve2 = down (orange)",
+			"quorum: Links down":           "0 (green); of 12",
+			"quorum: Links that were down": "link 1 pve2 = down (orange); pve1 = up (green); pve3 = up (green)",
 		}},
 		{"ceph-cables-pulled", 1, paneltext.Texts{
 			"ceph: Health":                 "OK (green)",
 			"ceph: Health checks":          "…health = warning (orange)",
-			"ceph: OSDs by host":           "pve1 = all up (green); pve2 = all down (orange); pve3 = all up (green)",
+			"ceph: OSDs by host":           "pve1 = all up (green); pve2 = OSDs down (orange); pve3 = all up (green)",
 			"ceph: Monitors":               "…mon.pve2 = not in quorum (orange)…",
 			"ceph: PGs with problems":      "degraded = 16; inactive = 0; remapped = 0; undersized = 16",
-			"quorum: Networks of Ceph":     "ceph-public pve2 = DOWN (red)",
-			"quorum: Ports that were down": "eno1 pve2 = down (orange); eno2 pve2 = down (orange)",
+			"quorum: Networks of Ceph":     "ceph-public pve2 = DOWN (red); pve1 = up (green); pve3 = up (green)",
+			"quorum: Ports that were down": "eno1 pve2 = down (orange); eno2 pve2 = down (orange); pve1 = up (green); pve3 = up (green)",
 		}},
 	} {
 		t.Run(c.action, func(t *testing.T) {

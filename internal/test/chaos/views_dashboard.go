@@ -79,7 +79,7 @@ func (s viewer) checkPanels(ctx context.Context) error {
 
 // checkGuests checks the table of guests, and returns those of which it says only that their node is lost.
 func (s viewer) checkGuests(ctx context.Context) (inDoubt []*guest, err error) {
-	table, rows, err := s.queryPanel(ctx, "Guests that are off or lost")
+	table, rows, err := s.queryPanel(ctx, "Restarts of guests")
 	if err != nil {
 		return nil, err
 	}

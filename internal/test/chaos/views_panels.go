@@ -12,11 +12,13 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // A panel is a part of the dashboard Cluster, as Grafana gets it.
 type panel struct {
 	Title       string
+	Panels      []panel // of a collapsed row
 	Targets     []struct{ RefID, Expr string }
 	FieldConfig struct {
 		Defaults  struct{ Mappings mappings }
@@ -58,7 +60,13 @@ func loadPanels() ([]panel, error) {
 	}
 	var board struct{ Panels []panel }
 	err = json.Unmarshal(text, &board)
-	return board.Panels, err
+
+	var all []panel
+	for _, p := range board.Panels {
+		all = append(all, p)
+		all = append(all, p.Panels...)
+	}
+	return all, err
 }
 
 // word returns what a tile shows for a result, "" for none.
@@ -94,7 +102,9 @@ func (p panel) wordsOf(column string) (words mappings, err error) {
 }
 
 func (s viewer) queryDashboard(ctx context.Context, expr string) (promql.Vector, error) {
-	return s.views.instant(ctx, s.monitor, strings.ReplaceAll(expr, "$cluster", s.cluster))
+	names := rulegen.DefaultNames()
+	menus := strings.NewReplacer("$cluster", s.cluster, "$main_job", names.NodeJob, "$job", strings.Join(names.Jobs(), "|"))
+	return s.views.instant(ctx, s.monitor, menus.Replace(expr))
 }
 
 // queryPanel returns the first panel with a title, and the result of its first query.

@@ -51,6 +51,10 @@ func Read(query Querier, pages ...string) (Texts, error) {
 }
 
 func describe(p dashboards.Panel, query int, sample *model.Sample) string {
+	if p.Kind == dashboards.Tile && query > 0 {
+		return fmt.Sprint("of ", sample.Value)
+	}
+
 	title, _, _ := strings.Cut(p.Queries[query].Legend, "{{")
 	words, steps := p.Words, p.Steps
 	if p.Kind == dashboards.Table {
@@ -61,7 +65,7 @@ func describe(p dashboards.Panel, query int, sample *model.Sample) string {
 	parts := strings.Fields(title)
 	for _, label := range slices.Sorted(maps.Keys(sample.Metric)) {
 		if label != "cluster" && label != model.MetricNameLabel {
-			parts = append(parts, string(sample.Metric[label]))
+			parts = append(parts, strings.Fields(string(sample.Metric[label]))...)
 		}
 	}
 	if len(parts) > 0 {

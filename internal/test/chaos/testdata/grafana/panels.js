@@ -83,8 +83,11 @@ function* checkText(text) {
 function* checkTile(panel, frames) {
   const { fieldConfig } = panel;
   const values = grafana.getFieldDisplayValues({ ...context, data: frames, fieldConfig, reduceOptions: panel.options.reduceOptions });
-  if (values.length !== 1) {
+  if (values.length > panel.targets.length) {
     yield `has ${values.length} values`;
+  }
+  if (frames[0]?.refId === 'B') {
+    yield 'has only its total';
   }
   const shown = values[0].display;
   yield* checkText(shown.text);

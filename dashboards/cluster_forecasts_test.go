@@ -12,11 +12,11 @@ import (
 // A line of Grafana's grid takes 38 pixels, and its bars at the top take about 130 of the 900 of a laptop.
 func TestTheMorningsQuestionsAreOnTheFirstScreen(t *testing.T) {
 	var want []string
-	for _, p := range append(morningTables(), guestsOffTable(), problemTable(), nodeUpdatesTable()) {
-		want = append(want, p.Title)
+	for _, p := range []Panel{alertTable(), reportedOffTable(), nodeUpdatesTable(), oldestBackupsTable(), fullestStoragesTable()} {
+		want = append(want, uidCluster+": "+p.Title)
 	}
 	eachDrawn(t, func(where string, d drawn) {
-		if bottom := d.GridPos.Y + d.GridPos.H; slices.Contains(want, d.Title) && bottom > 20 {
+		if bottom := d.GridPos.Y + d.GridPos.H; slices.Contains(want, where) && bottom > 20 {
 			t.Errorf("%s ends at line %d", where, bottom)
 		}
 	})
@@ -63,21 +63,21 @@ func TestTheTableOfBackupsHasTheStateAndTheAgeOfEach(t *testing.T) {
 
 	promtool(t, inputs, []exprTest{
 		columnTest(backupTable(), 0,
-			sample{`{what="vm:102 (failed)"}`, 0},
-			sample{`{what="ct:103 (nojob)"}`, 1},
-			sample{`{what="vm:101 (old)"}`, 2},
-			sample{`{what="vm:104 (new)"}`, 3},
-			sample{`{what="vm:106"}`, 4}, // its node is lost
-			sample{`{what="vm:100 (good)"}`, 4},
-			sample{`{what="vm:105 (off)"}`, 5}),
+			sample{`{id="qemu/102"}`, 0},
+			sample{`{id="lxc/103"}`, 1},
+			sample{`{id="qemu/101"}`, 2},
+			sample{`{id="qemu/104"}`, 3},
+			sample{`{id="qemu/106"}`, 4}, // its node is lost
+			sample{`{id="qemu/100"}`, 4},
+			sample{`{id="qemu/105"}`, 5}),
 		columnTest(backupTable(), 1,
-			sample{`{what="vm:102 (failed)"}`, 7200},
-			sample{`{what="ct:103 (nojob)"}`, -1},
-			sample{`{what="vm:101 (old)"}`, 864000},
-			sample{`{what="vm:104 (new)"}`, -1},
-			sample{`{what="vm:106"}`, 3600},
-			sample{`{what="vm:100 (good)"}`, 3600},
-			sample{`{what="vm:105 (off)"}`, -1}),
+			sample{`{id="qemu/102"}`, 7200},
+			sample{`{id="lxc/103"}`, -1},
+			sample{`{id="qemu/101"}`, 864000},
+			sample{`{id="qemu/104"}`, -1},
+			sample{`{id="qemu/106"}`, 3600},
+			sample{`{id="qemu/100"}`, 3600},
+			sample{`{id="qemu/105"}`, -1}),
 	})
 }
 
@@ -102,10 +102,10 @@ func TestABackupIsRecentOnlyIfTheAlertCanJudgeIt(t *testing.T) {
 	}
 
 	promtool(t, constant(series), []exprTest{columnTest(backupTable(), 0,
-		sample{`{what="vm:100"}`, 3},
-		sample{`{what="vm:101"}`, 4},
-		sample{`{what="vm:102"}`, 3},
-		sample{`{what="vm:103"}`, 4})})
+		sample{`{id="qemu/100"}`, 3},
+		sample{`{id="qemu/101"}`, 4},
+		sample{`{id="qemu/102"}`, 3},
+		sample{`{id="qemu/103"}`, 4})})
 }
 
 func TestABackupIsRecentOnlyByItsSchedule(t *testing.T) {
@@ -196,11 +196,11 @@ func TestAPoolIsFullWhenItsSpaceOrItsQuotaIsUsedUp(t *testing.T) {
 
 func TestUpdatesThatWereNotReadAreUnknown(t *testing.T) {
 	inputs := constant(map[string]string{
-		`quorate:node_up{cluster="a",node="pve1"}`:                            "1",
-		`quorate:node_up{cluster="a",node="pve2"}`:                            "1",
-		`quorate:instance_node{cluster="a",instance="pve1:9921",node="pve1"}`: "1",
-		`quorate_updates_pending{cluster="a",instance="pve1:9921"}`:           "14",
-		`quorate_reboot_pending{cluster="a",instance="pve1:9921"}`:            "1",
+		`corosync_member_up{cluster="a",node="pve1"}`:                     "1",
+		`corosync_member_up{cluster="a",node="pve2"}`:                     "1",
+		`quorate_node_info{cluster="a",instance="pve1:9921",node="pve1"}`: "1",
+		`quorate_updates_pending{cluster="a",instance="pve1:9921"}`:       "14",
+		`quorate_reboot_pending{cluster="a",instance="pve1:9921"}`:        "1",
 	})
 	promtool(t, inputs, []exprTest{
 		columnTest(nodeUpdatesTable(), 1, sample{`{node="pve1"}`, 14}, sample{`{node="pve2"}`, -1}),

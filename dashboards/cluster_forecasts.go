@@ -6,12 +6,6 @@ import (
 	"github.com/quorate/quorate/internal/rulegen"
 )
 
-// morningTables returns the tables for a daily check: which backups are missing, which storage is full first, and what happened in the last
-// day. The limits and the forecasts are those of the alert rules. The pending updates are in nodeUpdatesTable.
-func morningTables() []Panel {
-	return []Panel{backupTable().size(7, 6), fullFirstTable().size(7, 6), lastDayTable().size(10, 6)}
-}
-
 // backupAge is the time since the last backup task that saved a guest. The rules remember that task if its node is lost.
 const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestamp_seconds:max{CLUSTER}))`
 
@@ -19,6 +13,7 @@ const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestam
 func backupTable() Panel {
 	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
 		"A stopped guest needs no new backup. Quorate does not check that a backup still exists."
+	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template="0"})`
 	// The factors are the numbers of the Words below, and the first branch that has the guest wins.
 	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
 or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
@@ -26,8 +21,9 @@ or 2 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestBackupOld"})
 or 5 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 0)
 or 4 * group by (cluster, id) (` + rulegen.RecentBackups + `)`
 
-	return table("Backups, the worst first", about, []Key{{Label: "what", Title: "Guest"}},
-		Column{Title: "Backup", Expr: forEachGuest(states, 3), Words: []Word{
+	return table("Backups, the worst first", about, guestKeys(),
+		Column{Title: "Backup", Expr: `(` + states + `
+or 3 * ` + guests + `) and ` + guests, Words: []Word{
 			{0, "failed", orange, "BackupFailed"},
 			{1, "no job", orange, "GuestNotBackedUp"},
 			{2, "too old", orange, "GuestBackupOld"},
@@ -35,21 +31,14 @@ or 4 * group by (cluster, id) (` + rulegen.RecentBackups + `)`
 			{4, "recent", green, ""},
 			{5, "stopped", grey, ""},
 		}},
-		ageColumn("Age", forEachGuest(backupAge, -1)),
+		ageColumn("Age", backupAge+` and `+guests+` or -`+guests),
+		Column{Expr: guests + named},
 	).none("unknown: no guest is reported").ascending("Backup").thenDescending("Age")
 }
 
 // ageColumn shows seconds, and -1 as unknown.
 func ageColumn(title, expr string) Column {
 	return Column{Title: title, Expr: expr, Unit: "s", Words: []Word{unknownWord()}, Plain: true, whole: true}
-}
-
-// forEachGuest has a series for each guest, with its name in the label "what". The value comes from expr, which must have the labels
-// cluster and id. A guest that expr lacks gets the value fallback.
-func forEachGuest(expr string, fallback int) string {
-	guests := withGuestName(`group by (cluster, id) (` + guestsByNode(".+") + `)`)
-	values := fmt.Sprintf("(%s) * on (cluster, id) group_left (name) (%s)\nor %d * (%[2]s)", expr, guests, fallback)
-	return `max by (cluster, what) (` + namingGuests(values) + `)`
 }
 
 // Values of the column "Full in", in days.
@@ -130,20 +119,4 @@ func lastDayTable() Panel {
 	began := Column{Title: "Began", Expr: starts, Unit: "dateTimeFromNow", pixels: 116}
 	return table("Problems of the last 24 hours, also ended ones", about, keys, began).
 		none("no problem is reported, or the rules give no data").descending("Began").shows(WhileAlerting)
-}
-
-// nodeUpdatesTable lists the nodes that are down first, and then those with the most updates.
-func nodeUpdatesTable() Panel {
-	const about = "Each node with the number of its packages with an update. After an installation of packages, " +
-		"that is unknown until the next daily check. A reboot is pending if it would start another kernel."
-	state := nodeStateColumn(".+")
-	state.pixels = 124 // so that a phone has room for the column Updates
-	updates := `max by (cluster, node) (` + withNodeLabel(`quorate_updates_pending{CLUSTER}`) + `) or 0 * (` + state.Expr + `) - 1`
-	reboot := `max by (cluster, node) (` + withNodeLabel(`quorate_reboot_pending{CLUSTER}`) + `) or 0 * (` + state.Expr + `) - 1`
-
-	return table("Nodes, updates and reboots", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
-		state,
-		Column{Title: "Updates", Expr: updates, Words: []Word{unknownWord()}, Plain: true},
-		Column{Title: "Reboot", Expr: reboot, Words: []Word{unknownWord(), {0, "no", green, ""}, {1, "pending", grey, ""}}},
-	).ascending("State").thenDescending("Updates")
 }

@@ -1,0 +1,70 @@
+package dashboards
+
+// unlessEndedBefore drops the migrations that had ended before the time range. An exporter reports each one for an hour.
+const unlessEndedBefore = `
+unless on (cluster, id, task) last_over_time(quorate_migration_start_timestamp_seconds{result!="running"}[1h] offset $__range)`
+
+// wholePauses has the pause of each live migration: the downtime on its source, and the wait for the resume on its target. Both are
+// durations, so the clocks of the nodes may differ. The target reports only the last migration of a VM. So the subquery adds the parts at
+// the times at which a migration was the last one.
+const wholePauses = `last_over_time((
+  max by (cluster, id, vmid, task, target) (quorate_migration_downtime_seconds` + chosenVMs + `
+    and topk by (cluster, id) (1, quorate_migration_start_timestamp_seconds{result="completed"}))
+  + on (cluster, vmid, target) group_left () max by (cluster, vmid, target) (qemu_migration_resume_wait_seconds
+    * on (cluster, instance) group_left (target) topk by (cluster, instance) (1, label_join(quorate_node_info, "target", "", "node")))
+)[$__range:$__interval])` + unlessEndedBefore
+
+// pausePoints is the number of steps of the subquery in wholePauses. Up to a time range of a month, there is one in each hour.
+const pausePoints = 1000
+
+// finished returns a metric of the migrations that have ended in the time range, and have these labels.
+func finished(metric, matchers string) string {
+	return `last_over_time(` + metric + `{CLUSTER, ` + matchers + `}[$__range])` + unlessEndedBefore
+}
+
+func finishedTable() Panel {
+	const about = "Migrations that ended in the selected time range. Pause: how long a VM did not run. The downtime is its first part. " +
+		"The pause is missing for a container, if the target did not measure its part, or if the VM soon moved on: then zoom in."
+	const chosen = `vmid=~"$vmid", result!="running"`
+	ofTask := func(expr string) string { return `max by (cluster, id, task) (` + expr + `)` }
+	starts := finished("quorate_migration_start_timestamp_seconds", chosen)
+	long := []Step{from(2.5, orange, "MigrationLongPause")}
+
+	return table("Finished migrations", about,
+		guestKeys(Key{Label: "task"}, Key{Label: "node", Title: "From", Link: uidGuests, Width: 100}, Key{Label: "target", Title: "To", Width: 100},
+			Key{Label: "result", Title: "Result", Width: 100, Colours: map[string]string{"failed": orange}}),
+		Column{Title: "Started", Expr: `1000 * max by (cluster, id, task, node, target, result) (` + starts + `)`, Unit: "time:MM-DD HH:mm:ss"},
+		Column{Title: "Duration", Expr: ofTask(finished("quorate_migration_duration_seconds", chosen)), Unit: "s"},
+		Column{Title: "Pause", Expr: ofTask(wholePauses), Unit: "s", Steps: long},
+		Column{Title: "Of that, downtime", Expr: ofTask(finished("quorate_migration_downtime_seconds", chosen)), Unit: "s", Steps: long},
+		Column{Expr: `group by (cluster, id, task) (` + starts + `)` + named},
+	).descending("Started").atMostPoints(pausePoints).runbooks("HAMigrationFailed", "MigrationLongPause").shows(AfterMigration)
+}
+
+// migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current
+// fault.
+func migrationRangeTiles() []Panel {
+	// The counter supplies the 0. It also has the live migrations of an exporter that lists no tasks.
+	count := func(result string) string {
+		return `count by (cluster) (group by (cluster, id, task) (` + finished("quorate_migration_start_timestamp_seconds", `result="`+result+`"`) + `))
+or sum by (cluster) (round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range])))`
+	}
+
+	return sized(6, 3,
+		tile("Completed", "Migrations that succeeded in the selected time range.", count("completed")),
+		tile("Failed", "Migrations that failed in the selected time range.", count("failed")).runbooks("HAMigrationFailed", "MigrationFailing"),
+		tile("Cancelled", "Migrations that a user stopped in the selected time range.", count("cancelled")),
+		longestPauseTile(),
+	)
+}
+
+// longestPauseTile also reads the parts, so that a long pause does not vanish if one of its parts is missing.
+func longestPauseTile() Panel {
+	const parts = `max_over_time(qemu_migration_longest_pause_seconds` + chosenVMs + `[$__range])`
+	p := tile("Longest pause", "The longest pause of a VM in the migrations of the selected time range. at least: only a part of it was measured.",
+		`topk by (cluster) (1, max by (cluster) (`+wholePauses+`)
+or label_replace(max by (cluster) (`+parts+`
+  unless `+parts+` == qemu_migration_longest_pause_seconds offset $__range), "note", "at least", "", ""))`)
+	p.Queries[0].Legend = noteLegend
+	return p.unit("s").none("none measured").atMostPoints(pausePoints).runbooks("MigrationLongPause").shows(AfterMigration)
+}

@@ -1,0 +1,73 @@
+package dashboards
+
+// nodeUp is 0 for a node that corosync or Proxmox VE shows as offline, and else 1. Without quorum, it has no value.
+const nodeUp = `min by (cluster, node) (
+  (corosync_member_up{CLUSTER} or label_replace(pve_up{CLUSTER, id=~"node/.+"}, "node", "$1", "id", "node/(.+)"))
+ ` + withQuorum + `
+)`
+
+// nodeCount is the total for a tile that reads nodeUp.
+const nodeCount = `count by (cluster) (` + nodeUp + `)`
+
+// shutDownNodes has 0 for each node that has left the cluster in an orderly way.
+const shutDownNodes = `(max by (cluster, node) (quorate_node_failed{CLUSTER}` + withQuorum + `) == 0)`
+
+// nodeStates has the state of each node that matches a regular expression, as a number that nodeWords translates. The first line that has
+// the node wins. The last one is for a cluster without quorum.
+func nodeStates(nodes string) string {
+	members := `(corosync_member_up{CLUSTER, node=~"` + nodes + `"} or ` + nodeFromID(`pve_up{CLUSTER, id=~"node/`+nodes+`"}`) + `)`
+	return `2 + max by (cluster, node) (quorate_node_failed{CLUSTER, node=~"` + nodes + `"}` + withQuorum + `) == 2
+or min by (cluster, node) (` + members + withQuorum + `)
+or 3 + max by (cluster, node) (` + members + unlessDown + `)`
+}
+
+// nodeTimeline shows the worst value of nodeStates in each step.
+func nodeTimeline(title, nodes string) Panel {
+	members := lowest(`corosync_member_up{CLUSTER, node=~"` + nodes + `"}`)
+	online := nodeFromID(lowest(`pve_up{CLUSTER, id=~"node/` + nodes + `"}`))
+	failed := highest(`quorate_node_failed{CLUSTER, node=~"` + nodes + `"}`)
+	return timeline(title, "The state of each node, as the nodes with quorum report it. With only a token, a node that was shut down is shown as down.",
+		`2 + max by (cluster, node) (`+failed+withQuorum+`) == 2
+or min by (cluster, node) ((`+members+`
+  or `+online+`)
+ `+quorumInStep+`)
+or 3 + max by (cluster, node) (`+members+`)`, "{{node}}", nodeWords()...)
+}
+
+func nodesOnlineTile() Panel {
+	return tile("Nodes online", "Nodes that are members of the cluster. Without quorum, the number is unknown.", `sum by (cluster) (`+nodeUp+`)`).
+		of(nodeCount).runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown")
+}
+
+func nodesDownTile() Panel {
+	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. With the package, a node that was shut down does not count.",
+		`sum by (cluster) (1 - `+nodeUp+` unless `+shutDownNodes+`)`).of(nodeCount).steps(fromOne(red, "NodeDown"))
+}
+
+// nodeLoad returns a metric of Proxmox VE for the chosen nodes, divided by the metric size unless that is empty. Lost nodes are left out,
+// because Proxmox VE repeats their last values for 5 minutes.
+func nodeLoad(metric, size string) string {
+	expr := metric + `{CLUSTER, id=~"node/$node"}`
+	if size != "" {
+		expr += ` / ` + size + `{id=~"node/.+"}`
+	}
+	return `max by (cluster, node) (` + nodeFromID(expr+` and pve_up{id=~"node/.+"} == 1`) + `)`
+}
+
+func nodeTable() Panel {
+	return table("Nodes", "Each node with its load, and the number of its running guests.",
+		[]Key{{Label: "node", Title: "Node", Link: uidGuests}},
+		Column{Title: "State", Expr: nodeStates("$node"), Words: nodeWords()},
+		Column{Title: "Guests up", Expr: `sum by (cluster, node) (max by (cluster, node, id) (pve_up{CLUSTER}` + ofOnlineGuests + `))`},
+		Column{Title: "CPU", Expr: nodeLoad("pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true},
+		Column{Title: "CPUs", Expr: nodeLoad("pve_cpu_usage_limit", "")},
+		Column{Title: "Memory", Expr: nodeLoad("pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
+		Column{Title: "Size", Expr: nodeLoad("pve_memory_size_bytes", ""), Unit: "bytes"},
+		Column{Title: "Root disk", Expr: nodeLoad("pve_disk_usage_bytes", "pve_disk_size_bytes"), Unit: "percentunit", Bar: true},
+		Column{Title: "Uptime", Expr: nodeLoad("pve_uptime_seconds", ""), Unit: "s"},
+	).size(24, 6).ascending("State") // nodes that are down first
+}
+
+func nodeMenu() Variable {
+	return Variable{Name: "node", Label: "Node", Query: `label_values(pve_node_info{CLUSTER}, name)`}
+}
