@@ -1,0 +1,53 @@
+// Places the rows and panels of a dashboard as Grafana's grid does. Sizes are in pixels.
+const columns = 24;
+const lineHeight = 38;
+const gap = 8;
+const headerHeight = 40;
+
+// rowsOf returns each row with its visible panels. In the JSON, only a collapsed row contains its panels.
+function rowsOf(panels, open) {
+  const rows = [];
+  for (const panel of panels) {
+    if (panel.type === 'row') {
+      rows.push({ ...panel, collapsed: panel.collapsed && !open, panels: open ? [...(panel.panels ?? [])] : [] });
+    } else {
+      rows.at(-1).panels.push(panel);
+    }
+  }
+  return rows;
+}
+
+// repeated returns a copy of a repeated row for each cluster. For an empty menu, Grafana makes one copy with an empty value.
+function repeated(row, clusters) {
+  if (!row.repeat) {
+    return [row];
+  }
+  return (clusters.length > 0 ? clusters : ['']).map((cluster) => ({ ...row, cluster }));
+}
+
+// layOut returns the rows and panels, each with its box, and the height of the page.
+export function layOut(all, clusters, { width, lines, open }) {
+  const columnWidth = (width - gap) / columns;
+  const panels = [];
+  let x = 0;
+  let y = 0;
+  let bottom = 0;
+
+  for (const row of rowsOf(all, open).flatMap((r) => repeated(r, clusters))) {
+    for (const panel of [row, ...row.panels]) {
+      const { w, h } = panel.gridPos;
+      if (x + w > columns) {
+        x = 0;
+        y = bottom;
+      }
+      bottom = Math.max(bottom, y + h);
+
+      const box = { left: gap + x * columnWidth, top: headerHeight + y * lineHeight, width: w * columnWidth - gap, height: h * lineHeight - gap };
+      if (y + h <= lines) {
+        panels.push({ ...panel, box, cluster: row.cluster });
+      }
+      x += w;
+    }
+  }
+  return { panels, height: headerHeight + Math.min(bottom, lines) * lineHeight };
+}
