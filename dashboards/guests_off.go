@@ -6,16 +6,22 @@ const (
 	reportedLost = `quorate_guest_lost_info{CLUSTER}
     unless on (cluster, node) (max by (cluster, node) (quorate_node_failed) == 0 or quorate_guests_running > 0` + unlessDown + `)`
 
-	// reportedOff has the guests that should run and are off. Without pvestatd, other nodes do not see a start, so the process counts.
-	reportedOff = `quorate_guest_off_timestamp_seconds{CLUSTER, cause!="ended"} > 0 unless on (cluster, id) quorate_guest_process_up == 1`
+	// offOnOwnNode has the guests that should run and are off, as their own node reports it, also without quorum.
+	offOnOwnNode = `sgn(quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"onboot|oom_kill|interrupted"} > 0)` + unlessDown
+
+	// reportedOff has those that any node reports. A guest that HA moves is off for a moment. Without pvestatd, other nodes do not see a
+	// start, so the process counts.
+	reportedOff = `quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"ha|node_lost"} > 0 < time() - 30 unless on (cluster, id) quorate_guest_process_up == 1`
 
 	// offWithoutQuorum has the HA guests that reportedOff lacks without quorum: HA had given them up, or their node has been reset.
 	offWithoutQuorum = `pve_guest_info{CLUSTER} and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
     and on (cluster, instance, id) (pve_ha_state{state="error"} == 1 unless ignoring (state) pve_up == 1
       or pve_ha_service_node_info and on (cluster, node) quorate_node_not_joined == 1)`
 
-	// haltedVMs has the VMs that QEMU has stopped after an error.
-	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) label_replace(qemu_vm_halted{status!~"paused|suspended"}, "id", "qemu/$1", "vmid", "(.+)")`
+	// haltedVMs has the VMs that QEMU has stopped after an error, or that a migration has left paused.
+	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) (quorate_guest_status{status=~".+-error|guest-panicked|watchdog"} or label_replace(
+    qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_paused_after_migration_seconds > 30
+    unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)"))`
 
 	// reportedOffStates has one series for each of these guests. The factors are the numbers of the Words in reportedOffTable.
 	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
@@ -23,7 +29,8 @@ const (
   or 2 * ` + reportedLost + `
   or sgn(` + reportedOff + `)
   or ` + offWithoutQuorum + `
-)` + unlessOutvoted + `))`
+)` + unlessOutvoted + `
+or ` + offOnOwnNode + `))`
 )
 
 func reportedOffTile() Panel {
@@ -35,7 +42,7 @@ func reportedOffTile() Panel {
 // reportedOffTable lists the guests that do not run. Unlike guestsOffTable it needs no rules, and so has only what an exporter reports now.
 func reportedOffTable() Panel {
 	const about = "Guests that do not run although no task has stopped them, with and without HA. " +
-		"lost: the cluster has lost its node, which can still run it. halted: QEMU has stopped it after an error."
+		"lost: the cluster has lost its node, which can still run it. halted: QEMU has stopped it after an error, or a migration has left it paused."
 	return table("Guests that are off or lost", about, guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
 		Column{Title: "State", Expr: reportedOffStates, Words: []Word{
 			{1, "off", red, "GuestDown"}, {2, "lost", red, "NodeDown"}, {3, "halted", red, "VMStoppedByError"},

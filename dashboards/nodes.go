@@ -9,8 +9,11 @@ const nodeUp = `min by (cluster, node) (
 // nodeCount is the total for a tile that reads nodeUp.
 const nodeCount = `count by (cluster) (` + nodeUp + `)`
 
-// shutDownNodes has 0 for each node that has left the cluster in an orderly way.
-const shutDownNodes = `(max by (cluster, node) (quorate_node_failed{CLUSTER}` + withQuorum + `) == 0)`
+// unlessPlanned drops the nodes that were shut down, or were switched off in maintenance mode while they had no guests.
+const unlessPlanned = `
+unless max by (cluster, node) (quorate_node_failed` + withQuorum + `) == 0
+unless on (cluster, node) (quorate_node_lost_guests == 0
+  and on (cluster, instance, node) label_replace(pve_ha_state{state="maintenance"} == 1, "node", "$1", "id", "node/(.+)"))`
 
 // nodeStates has the state of each node that matches a regular expression, as a number that nodeWords translates. The first line that has
 // the node wins. The last one is for a cluster without quorum.
@@ -40,8 +43,8 @@ func nodesOnlineTile() Panel {
 }
 
 func nodesDownTile() Panel {
-	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. With the package, a node that was shut down does not count.",
-		`sum by (cluster) (1 - `+nodeUp+` unless `+shutDownNodes+`)`).of(nodeCount).steps(fromOne(red, "NodeDown"))
+	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. With the package, a node that was shut down, or was empty and in maintenance, does not count.",
+		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`)`).of(nodeCount).steps(fromOne(red, "NodeDown"))
 }
 
 // nodeLoad returns a metric of Proxmox VE for the chosen nodes, divided by the metric size unless that is empty. Lost nodes are left out,

@@ -16,7 +16,10 @@ type tile struct {
 	bad         func(*trouble) bool
 }
 
-const guestsTile = "Guests off/lost"
+const (
+	guestsTile = "Guests off/lost"
+	offTable   = "Guests that are off or lost $package"
+)
 
 // couldBe returns a test for the troubles that a tile may count now.
 func (t tile) couldBe(s viewer) func(*trouble) bool {
@@ -37,7 +40,7 @@ func (s *sequence) checkDashboard(ctx context.Context) error {
 }
 
 func (s viewer) checkPanels(ctx context.Context) error {
-	inDoubt, err := s.checkGuests(ctx)
+	inDoubt, err := s.lostGuests(ctx)
 	if err != nil {
 		return err
 	}
@@ -77,15 +80,31 @@ func (s viewer) checkPanels(ctx context.Context) error {
 	return s.checkTables(ctx)
 }
 
-// checkGuests checks the table of guests, and returns those of which it says only that their node is lost.
-func (s viewer) checkGuests(ctx context.Context) (inDoubt []*guest, err error) {
-	table, rows, err := s.queryPanel(ctx, "Restarts of guests")
+// lostGuests returns the guests that guestsTile counts only because their node is lost. They may still run.
+func (s viewer) lostGuests(ctx context.Context) (lost []*guest, err error) {
+	table, rows, err := s.queryPanel(ctx, offTable)
 	if err != nil {
 		return nil, err
 	}
+
+	words, err := table.wordsOf("State")
+	for _, row := range rows {
+		if words.word(row.F) == "lost" {
+			lost = append(lost, s.about(row, "").guests...)
+		}
+	}
+	return lost, err
+}
+
+// checkGuests checks the table of guests of the full set.
+func (s viewer) checkGuests(ctx context.Context) error {
+	table, rows, err := s.queryPanel(ctx, "Restarts of guests")
+	if err != nil {
+		return err
+	}
 	words, err := table.wordsOf("State")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, row := range rows {
 		state := words.word(row.F)
@@ -103,12 +122,15 @@ func (s viewer) checkGuests(ctx context.Context) (inDoubt []*guest, err error) {
 		}
 		guestsMayBeOff(&about)
 		guestsAreOfLostNodes(&about)
-		inDoubt = append(inDoubt, about.guests...)
 	}
-	return inDoubt, s.checkOutlook(ctx, table, "Restart in")
+	return s.checkOutlook(ctx, table, "Restart in")
 }
 
 func (s viewer) checkTables(ctx context.Context) error {
+	if err := s.checkGuests(ctx); err != nil {
+		return err
+	}
+
 	table, problems, err := s.queryPanel(ctx, "What is wrong")
 	if err != nil {
 		return err
