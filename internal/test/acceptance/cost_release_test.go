@@ -46,8 +46,11 @@ func thisPagersFiles(t *testing.T, config install.Config, index int) []install.F
 	return files
 }
 
+// lastCommit is the commit of lastRelease.
+const lastCommit = "55a90ee8"
+
 func lastRelease(t *testing.T) release {
-	dir := buildRelease(t, "55a90ee8")
+	dir := buildRelease(t, lastCommit)
 	r := release{name: "0.10.0", program: dir + "/quorate"}
 
 	r.serveCluster = func(t *testing.T, size clusterSize) []install.File {

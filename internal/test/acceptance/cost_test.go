@@ -48,6 +48,7 @@ func TestLabCost(t *testing.T) {
 	t.Run("pager-30", b.pager30)
 	t.Run("pager-500", b.pager500)
 	t.Run("pager-5000", b.pager5000)
+	t.Run("dashboards", b.loadDashboards)
 	// These count events and bytes, not time.
 	together(t, subtests{"migrations": b.migrations, "ceph": b.ceph})
 	t.Run("history", b.history)
