@@ -1,10 +1,11 @@
 package dashboards
 
-// nodeUp is 0 for a node that corosync or Proxmox VE shows as offline, and else 1. Without quorum, it has no value.
-const nodeUp = `min by (cluster, node) (
+// nodeUp is 0 for a node that corosync or Proxmox VE shows as offline, and else 1. Without quorum, it has no value. The majority of the
+// exporters counts, because a node with a forced quorum takes all others for offline.
+const nodeUp = `min by (cluster, node) (avg by (cluster, node, id) (
   (corosync_member_up{CLUSTER} or label_replace(pve_up{CLUSTER, id=~"node/.+"}, "node", "$1", "id", "node/(.+)"))
  ` + withQuorum + `
-)`
+) > bool 0.5)`
 
 // nodeCount is the total for a tile that reads nodeUp.
 const nodeCount = `count by (cluster) (` + nodeUp + `)`
@@ -12,8 +13,8 @@ const nodeCount = `count by (cluster) (` + nodeUp + `)`
 // unlessPlanned drops the nodes that were shut down, or were switched off in maintenance mode while they had no guests.
 const unlessPlanned = `
 unless max by (cluster, node) (quorate_node_failed` + withQuorum + `) == 0
-unless on (cluster, node) (quorate_node_lost_guests == 0
-  and on (cluster, instance, node) label_replace(pve_ha_state{state="maintenance"} == 1, "node", "$1", "id", "node/(.+)"))`
+unless on (cluster, node) (label_replace(pve_ha_state{state="maintenance"} == 1, "node", "$1", "id", "node/(.+)")
+  and on (cluster, instance) corosync_quorate == 1 unless on (cluster, node) quorate_guest_lost_info)`
 
 // nodeStates has the state of each node that matches a regular expression, as a number that nodeWords translates. The first line that has
 // the node wins. The last one is for a cluster without quorum.

@@ -47,8 +47,8 @@ func (s viewer) checkPanels(ctx context.Context) error {
 	for _, tile := range []tile{
 		{"Quorum", "yes", func(t *trouble) bool { return t.kind.in(quorumLost, allOff) }},
 		{"Nodes down", "0", func(t *trouble) bool { return t.kind == nodeLost }},
-		{guestsTile, "0", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) }},
-		{"HA guests", "OK", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) && t.guest.ha }},
+		{guestsTile, "0", stopsGuest},
+		{"HA guests", "OK", func(t *trouble) bool { return stopsGuest(t) && t.guest.ha }},
 		{"Ceph", "OK", func(t *trouble) bool { return t.kind.in(dataBlocked, monsLost, osdDown, monDown) }},
 	} {
 		p, result, err := s.queryPanel(ctx, tile.title)
@@ -63,13 +63,18 @@ func (s viewer) checkPanels(ctx context.Context) error {
 				return !slices.ContainsFunc(s.truth.all, func(t *trouble) bool { return t.guest == g && tile.couldBe(s)(t) })
 			}))
 		}
+		least := len(troubles)
+		if tile.title == guestsTile { // only its own node reports a guest that is off; checkGuests demands the others
+			least -= len(where(troubles, func(t *trouble) bool { return t.kind != guestLost && !s.isScraped(t.guest.node) }))
+		}
+
 		count, err := strconv.Atoi(word)
 		switch {
 		case word == tile.good && troubles != nil:
 			s.report(falseAllClear, name+" is "+word+" with "+troubles[0].code(), "in spite of: %s", troubles)
 		case word != tile.good && word != "" && s.quiet():
 			s.report(viewErrs, name+" is bad without a trouble", "it shows %q", word)
-		case err == nil && count < len(troubles):
+		case err == nil && count < least:
 			s.report(viewErrs, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
 		case err == nil && count > most:
 			s.report(viewErrs, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
@@ -79,6 +84,10 @@ func (s viewer) checkPanels(ctx context.Context) error {
 	}
 	return s.checkTables(ctx)
 }
+
+func stopsGuest(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) }
+
+func (s viewer) isScraped(n *node) bool { return n.exporterRuns && onManagementNetwork(n) }
 
 // lostGuests returns the guests that guestsTile counts only because their node is lost. They may still run.
 func (s viewer) lostGuests(ctx context.Context) (lost []*guest, err error) {
@@ -106,6 +115,12 @@ func (s viewer) checkGuests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	off := where(rows, func(row promql.Sample) bool { return words.word(row.F) != "moved" })
+	if troubles := where(s.settled(), stopsGuest); len(off) > 0 && len(off) < len(troubles) {
+		s.report(viewErrs, "dashboard: "+table.Title+" lacks guests", "it has %d, in spite of: %s", len(off), troubles)
+	}
+
 	for _, row := range rows {
 		state := words.word(row.F)
 		about := s.about(row, row.Metric.String()+" has the state "+state)
