@@ -156,11 +156,11 @@ func pgGraph() Panel {
 // recoveryGraph uses deriv(), because Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a
 // reset, and show a peak.
 func recoveryGraph() Panel {
-	return graph("Recovery and guest traffic", "Data that Ceph moves for recovery, and data that guests read and write. Strong recovery can slow down guests.", "Bps",
+	return graph("Recovery and guest traffic", "Data that Ceph moves for recovery, and data that guests read and write. Strong recovery can slow down guests. The traffic of guests needs the package.", "Bps",
 		coloured(yellow, `max by (cluster) (quorate_ceph_recovery_bytes_per_second{CLUSTER})`, "recovery {{cluster}}"),
 		coloured(read, sumOfPools(`clamp_min(deriv(ceph_pool_rd_bytes{CLUSTER}[$__rate_interval]), 0)`), "clients read {{cluster}}"),
 		coloured(write, sumOfPools(`clamp_min(deriv(ceph_pool_wr_bytes{CLUSTER}[$__rate_interval]), 0)`), "clients write {{cluster}}"),
-	).none(noDirectCephData).runbooks("CephRecoveryStarvesClients")
+	).runbooks("CephRecoveryStarvesClients")
 }
 
 func flagTimeline() Panel {

@@ -36,12 +36,12 @@ func cluster() Dashboard {
 const ourSubjects = `subject=~"backups|boot|ceph|exporter|guests|ha|hardware|links|migration|network|quorum"`
 
 func alertTable() Panel {
-	const alerts = `max by (cluster, severity, alertname, id, where) (label_join(
+	const alerts = `max by (cluster, severity, alertname, id, where) (label_replace(label_join(
   label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", ` + ourSubjects + `}
     or 0 * ALERTS{CLUSTER, ` + ourSubjects + `},
     "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)"),
   "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "link", "source", "node", "hostname", "instance"
-))`
+), "where", "-", "where", " +"))`
 	return table("Alerts", "The alerts of the core or of the full set, also silenced ones. pending: the fault has not yet lasted long enough for a message.",
 		[]Key{
 			{Label: "severity", Title: "Severity", Width: 85, Colours: map[string]string{"critical": red, "warning": orange, "info": blue}},

@@ -34,7 +34,7 @@ or ` + offOnOwnNode + `))`
 )
 
 func reportedOffTile() Panel {
-	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
+	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. With only a token, or while a node does not answer, there can be more.",
 		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)).
 		steps(fromOne(red, "GuestDown")).needsPackage()
 }

@@ -58,16 +58,16 @@ or on (cluster, peer) group by (cluster, peer) (corosync_link_connected{CLUSTER,
 func offlineTable() Panel {
 	fact := func(expr string) string { return `max by (cluster, node) (` + expr + unlessOutvoted + `)` }
 	const about = "Nodes that have left the cluster. A node that still answers on a network of Ceph can still run its guests. " +
-		"Guests: those that ran there, also if HA has moved them since the failure."
+		"Guests: those that ran there, also if HA has moved them since the failure. The details need the package."
 	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
 		Column{
-			Title: "How it left", Expr: fact(`(quorate_node_failed{CLUSTER} or corosync_member_up{CLUSTER} - 1 < 0)`), Plain: true,
+			Title: "How it left", Expr: fact(`(quorate_node_failed{CLUSTER} or (corosync_member_up{CLUSTER} or quorate_remote_node_online{CLUSTER}) - 1 < 0)`), Plain: true,
 			Words: []Word{{0, "shut down", blue, "NodeAway"}, {1, "failed", red, "NodeDown"}, unknownWord()},
 		},
 		Column{Title: "Last contact", Expr: fact(`1000 * quorate_node_absent_timestamp_seconds{CLUSTER}`), Unit: "dateTimeFromNow"},
 		Column{Title: "Still answers", Expr: fact(`quorate_node_alive{CLUSTER}`), Words: []Word{{0, "no", grey, ""}, {1, "yes", orange, ""}}, Plain: true},
 		Column{Title: "Guests", Expr: fact(`quorate_node_lost_guests{CLUSTER}`)},
-	).shows(WhileNodeOffline).needsPackage()
+	).shows(WhileNodeOffline)
 }
 
 func quorumTile() Panel {

@@ -75,7 +75,7 @@ func (p Panel) legend() cog.Builder[common.VizLegendOptions] {
 		ShowLegend(true).
 		DisplayMode(common.LegendDisplayModeTable).
 		Placement(common.LegendPlacementRight).
-		Width(190).
+		Width(225).
 		Calcs([]string{"max"}).
 		SortBy("Max").
 		SortDesc(true)
