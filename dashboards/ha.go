@@ -98,8 +98,10 @@ func haTiles() []Panel {
 		tile("HA armed", "HA restarts guests only while it is armed. The forecast below shows whether it can. NO means that HA is disarmed or has no active master.",
 			`max by (cluster) (pve_ha_armed{CLUSTER}`+withQuorum+`)`).
 			words(upWords("yes", "NO", orange, "HADisarmed")...).runbooks("HAFailoverDisarmed").none("no HA data"),
+		// A tile that shows a name is blank without data, so the query supplies that text.
 		tile("HA master", "The node that is HA master, or was the last one.",
-			`topk by (cluster) (1, group by (cluster, node) (pve_ha_manager_info{CLUSTER}`+withQuorum+`))`).
+			`topk by (cluster) (1, group by (cluster, node) (pve_ha_manager_info{CLUSTER}`+withQuorum+`))
+or on (cluster) label_replace(group by (cluster) (up{CLUSTER}), "node", "no HA data", "", "")`).
 			name("{{node}}").runbooks("HANoMaster").none("no HA data"),
 		tile("Guests in error", "Guests that the HA manager could not start, stop or move. It ignores them until you act.",
 			count(`pve_ha_state{CLUSTER, state="error"}`)).of(guests).steps(fromOne(red, "HAServiceError")).none("no HA data"),

@@ -209,7 +209,7 @@ func lostQuorumPanels() paneltext.Texts {
 
 		"ha: Worst guest":                 "",
 		"ha: HA armed":                    "",
-		"ha: HA master":                   "",
+		"ha: HA master":                   "no HA data = 1",
 		"ha: Guests in error":             "",
 		"ha: Failovers now":               "",
 		"ha: Maintenance":                 "",
