@@ -75,7 +75,7 @@ const unknownNodes = `-group by (cluster, node) (corosync_member_up{CLUSTER})`
 func oldestBackupsTable() Panel {
 	const about = "The age of the last good backup of each guest. none known: no node that answers has the log of such a backup. " +
 		"Quorate does not check that a backup still exists."
-	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template="0"} and on (cluster) quorate_node_info)`
+	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template!="1"} and on (cluster) quorate_node_info)`
 	return table("Oldest backups", about, guestKeys(),
 		Column{
 			Title: "Last backup", Unit: "dateTimeFromNow", Words: []Word{{0, "none known", purple, ""}}, Plain: true,

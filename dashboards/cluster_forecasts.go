@@ -13,7 +13,7 @@ const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestam
 func backupTable() Panel {
 	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
 		"A stopped guest needs no new backup. Quorate does not check that a backup still exists."
-	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template="0"})`
+	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template!="1"})`
 	// The factors are the numbers of the Words below, and the first branch that has the guest wins.
 	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
 or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
@@ -87,7 +87,7 @@ or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTE
 			{noForecast, "no forecast", grey, ""},
 		}},
 		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true, pixels: 62},
-	).none("unknown: no storage is reported").ascending("Full in").thenDescending("Used")
+	).none("no storage is reported, or the rules give no data").ascending("Full in").thenDescending("Used")
 }
 
 // byPlace replaces the labels node, storage and pool with the label place, such as "local on pve1". The names are those of the status page.

@@ -61,8 +61,8 @@ func guestsAndNodes() Dashboard {
 }
 
 const (
-	// chosenGuests has the guests that the user has chosen in the menus.
-	chosenGuests = `pve_guest_info{CLUSTER, template="0", node=~"$node", id=~"$guest"}`
+	// chosenGuests has the guests that the user has chosen in the menus. Those of a lost node lose the label template.
+	chosenGuests = `pve_guest_info{CLUSTER, template!="1", node=~"$node", id=~"$guest"}`
 
 	// onOnlineNodes drops the guests and storages of a lost node, because Proxmox VE repeats their last values for 5 minutes.
 	onOnlineNodes = `
@@ -75,7 +75,7 @@ const (
 	// ofOnlineGuests keeps the series of the chosen guests whose node is online, and adds their labels.
 	ofOnlineGuests = withGuestLabels + chosenGuests + onOnlineNodes
 
-	notBackedUp = `pve_guest_info{CLUSTER, template="0"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0)`
+	notBackedUp = `pve_guest_info{CLUSTER, template!="1"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0)`
 )
 
 // topGuests returns a graph with a line for each of the ten guests with the largest values.
@@ -85,7 +85,7 @@ func topGuests(title, what, unit, expr string) Panel {
 }
 
 func guestTiles() []Panel {
-	const guests = `pve_guest_info{CLUSTER, template="0"}`
+	const guests = `pve_guest_info{CLUSTER, template!="1"}`
 	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + ` or 0 * ` + guests + withQuorum + `)`
 	return sized(6, 4,
 		nodesOnlineTile(),

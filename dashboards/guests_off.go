@@ -18,10 +18,8 @@ const (
     and on (cluster, instance, id) (pve_ha_state{state="error"} == 1 unless ignoring (state) pve_up == 1
       or pve_ha_service_node_info and on (cluster, node) quorate_node_not_joined == 1)`
 
-	// haltedVMs has the VMs that QEMU has stopped after an error, or that a migration has left paused.
-	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) (quorate_guest_status{status=~".+-error|guest-panicked|watchdog"} or label_replace(
-    qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_paused_after_migration_seconds > 30
-    unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)"))`
+	// haltedVMs has the VMs that QEMU or Proxmox VE reports as halted.
+	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) (quorate_guest_status{status=~".+-error|guest-panicked|watchdog"} or ` + haltedInQEMU + `)`
 
 	// reportedOffStates has one series for each of these guests. The factors are the numbers of the Words in reportedOffTable.
 	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
@@ -32,6 +30,11 @@ const (
 )` + unlessOutvoted + `
 or ` + offOnOwnNode + `))`
 )
+
+// haltedInQEMU has the label id of each VM that QEMU has stopped after an error, or that a migration has left paused.
+const haltedInQEMU = `label_replace(
+    qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_paused_after_migration_seconds > 30
+    unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
 
 func reportedOffTile() Panel {
 	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. With only a token, or while a node does not answer, there can be more.",

@@ -60,6 +60,7 @@ func haStates(read func(selector string) string) string {
   or 4 * pve_ha_state{CLUSTER, state="freeze"} > 0
   or 2 * pve_ha_state{CLUSTER, state=~"migrate|relocate"} > 0
   or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 - 2 * pve_up{CLUSTER}
+    or 5 * pve_ha_service_node_info{CLUSTER} and on (cluster, id) ` + haltedInQEMU + `
     or 3 * ` + haOnOfflineNodes + `
   ) and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
 `
@@ -118,7 +119,7 @@ or on (cluster) label_replace(group by (cluster) (up{CLUSTER}), "node", "no HA d
 // haRangeTiles count the events in the dashboard's time range. A past event is no current fault, so only a failed failover has a colour.
 func haRangeTiles() []Panel {
 	return sized(6, 3,
-		tile("Fenced nodes", "How often HA fenced a node in the selected time range.", haEventsInRange("pve_ha_fence_total")),
+		tile("Fenced nodes", "How often HA fenced a node in the selected time range. The events of each node come from the one exporter that has seen the most.", haEventsInRange("pve_ha_fence_total")),
 		tile("Failovers", "Guests that HA restarted on another node in the selected time range.", haEventsInRange("pve_ha_failover_total")),
 		tile("Failed failovers", "Guests that HA did not restart on another node in time, or at all, in the selected time range.",
 			haEventsInRange("pve_ha_failover_failed_total")+` > 0

@@ -41,7 +41,9 @@ func ofVM(expr string) string { return `max by (cluster, vmid) (` + expr + `)` }
 // vmLines returns a query with a line for each VM. Without the list of guests, a line has no name.
 func vmLines(expr string) Query {
 	vms := `max by (cluster, id) (label_replace(` + expr + `, "id", "qemu/$1", "vmid", "(.+)"))`
-	return line(vms+"\n "+named+"\nor on (cluster, id) "+vms, guestLegend)
+	return line(vms+`
+  * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info{CLUSTER} @ end())
+or on (cluster, id) `+vms, guestLegend)
 }
 
 func migrationTiles() []Panel {

@@ -5,11 +5,12 @@ const unlessEndedBefore = `
 unless on (cluster, id, task) last_over_time(quorate_migration_start_timestamp_seconds{result!="running"}[1h] offset $__range)`
 
 // wholePauses has the pause of each live migration: the downtime on its source, and the wait for the resume on its target. Both are
-// durations, so the clocks of the nodes may differ. The target reports only the last migration of a VM. So the subquery adds the parts at
-// the times at which a migration was the last one.
+// durations, so no clock changes the sum. The target reports only the last migration of a VM. So the subquery adds the parts at the times
+// at which a migration had the latest start. A task can fail after the VM has moved. A VM that was paused before is left out.
 const wholePauses = `last_over_time((
   max by (cluster, id, vmid, task, target) (quorate_migration_downtime_seconds` + chosenVMs + `
-    and topk by (cluster, id) (1, quorate_migration_start_timestamp_seconds{result="completed"}))
+    and topk by (cluster, id) (1, quorate_migration_start_timestamp_seconds and quorate_migration_downtime_seconds)
+    unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1h]))
   + on (cluster, vmid, target) group_left () max by (cluster, vmid, target) (qemu_migration_resume_wait_seconds
     * on (cluster, instance) group_left (target) topk by (cluster, instance) (1, label_join(quorate_node_info, "target", "", "node")))
 )[$__range:$__interval])` + unlessEndedBefore
@@ -46,25 +47,33 @@ func finishedTable() Panel {
 func migrationRangeTiles() []Panel {
 	// The counter supplies the 0. It also has the live migrations of an exporter that lists no tasks.
 	count := func(result string) string {
-		return `count by (cluster) (group by (cluster, id, task) (` + finished("quorate_migration_start_timestamp_seconds", `result="`+result+`"`) + `))
-or sum by (cluster) (round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range])))`
+		tasks := finished("quorate_migration_start_timestamp_seconds", `result="`+result+`"`)
+		return `sum by (cluster) (count by (cluster, instance) (group by (cluster, instance, task) (` + tasks + `))
+or sum by (cluster, instance) (round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range]))))`
 	}
 
 	return sized(6, 3,
-		tile("Completed", "Migrations that succeeded in the selected time range.", count("completed")),
-		tile("Failed", "Migrations that failed in the selected time range.", count("failed")).runbooks("HAMigrationFailed", "MigrationFailing"),
-		tile("Cancelled", "Migrations that a user stopped in the selected time range.", count("cancelled")),
+		tile("Completed", "Migrations of all guests that succeeded in the selected time range.", count("completed")),
+		tile("Failed", "Migrations of all guests that failed in the selected time range.", count("failed")).runbooks("HAMigrationFailed", "MigrationFailing"),
+		tile("Cancelled", "Migrations of all guests that a user stopped in the selected time range.", count("cancelled")),
 		longestPauseTile(),
 	)
 }
 
 // longestPauseTile also reads the parts, so that a long pause does not vanish if one of its parts is missing.
 func longestPauseTile() Panel {
-	const parts = `max_over_time(qemu_migration_longest_pause_seconds` + chosenVMs + `[$__range])`
-	p := tile("Longest pause", "The longest pause of a VM in the migrations of the selected time range. at least: only a part of it was measured.",
+	// longest has the highest value of a metric for each VM, unless that is from before the time range.
+	longest := func(metric string) string {
+		highest := `max_over_time(` + metric + chosenVMs + `[$__range])`
+		return highest + "\n    unless " + highest + ` == ` + metric + ` offset $__range`
+	}
+
+	p := tile("Longest pause", "The longest pause of the chosen VMs in the selected time range. at least: only a part of it was measured.",
 		`topk by (cluster) (1, max by (cluster) (`+wholePauses+`)
-or label_replace(max by (cluster) (`+parts+`
-  unless `+parts+` == qemu_migration_longest_pause_seconds offset $__range), "note", "at least", "", ""))`)
+or label_replace(max by (cluster) ((
+  max by (cluster, vmid) (`+longest("qemu_migration_resume_wait_seconds")+`)
+  or `+longest("qemu_migration_longest_pause_seconds")+`
+) unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])), "note", "at least", "", ""))`)
 	p.Queries[0].Legend = noteLegend
 	return p.unit("s").none("none measured").atMostPoints(pausePoints).runbooks("MigrationLongPause").shows(AfterMigration)
 }

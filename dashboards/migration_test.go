@@ -2,6 +2,7 @@ package dashboards
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -83,6 +84,35 @@ func TestAPartOfAPauseIsNamedAsAPart(t *testing.T) {
 		v.input(`qemu_migration_longest_pause_seconds{vmid="101"}`, changes{70: "20", 80: "stale"}),
 	}
 	v.check(t, inputs, v.want(panelQuery(t, uidMigration, "Longest pause"), sample{`{note="at least"}`, 20}))
+}
+
+func TestALongWaitForTheResumeIsAPauseUnlessTheVMWasPausedBefore(t *testing.T) {
+	for _, v := range []view{views()[0], views()[3]} {
+		inputs := slices.Concat(
+			move{"not resumed", "100", "pve1", "pve2", "failed", 71, "0.5"}.inputs(v),
+			move{"was paused", "101", "pve1", "pve2", "completed", 70, "0.5"}.inputs(v),
+			[]input{
+				v.input(`quorate_node_info{instance="pve2",node="pve2"}`, changes{0: "1"}),
+				v.input(`qemu_migration_resume_wait_seconds{instance="pve2",vmid="100"}`, changes{76: "300", 79: "stale"}),
+				v.input(`qemu_migration_resume_wait_seconds{instance="pve2",vmid="101"}`, changes{100: "1800"}),
+				v.input(`qemu_migration_source_paused_timestamp_seconds{instance="pve1",vmid="101"}`, changes{70: "1", 80: "stale"}),
+			})
+
+		want := sample{"{}", 300.5}
+		if v.span > time.Hour { // no step has both parts
+			want = sample{`{note="at least"}`, 300}
+		}
+		v.check(t, inputs, v.want(panelQuery(t, uidMigration, "Longest pause"), want))
+	}
+}
+
+func TestAnHAGuestThatStaysPausedAfterItsMigrationIsDown(t *testing.T) {
+	inputs := append(lostNode(),
+		input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
+		input{`pve_ha_service_node_info{cluster="a",id="qemu/100",node="pve1"}`, "1"},
+		input{`pve_ha_requested_state{cluster="a",id="qemu/100",state="started"}`, "1"},
+		input{`qemu_paused_after_migration_seconds{cluster="a",vmid="100"}`, "600"})
+	withoutRules(t, inputs, wantTile(t, uidHA, "Worst guest", "a", 5))
 }
 
 func TestRunningMigrationsIncludeTheCopyOfDisks(t *testing.T) {

@@ -2,6 +2,9 @@ package dashboards
 
 const needsPackageText = "needs the package"
 
+// tokenOnly has a series for each cluster that is read only through its API.
+const tokenOnly = `quorate_remote_info{CLUSTER} unless on (cluster) quorate_node_info`
+
 // unknownWord shows "unknown" for -1, which the queries return in place of a missing value.
 func unknownWord() Word { return Word{-1, "unknown", purple, ""} }
 
@@ -10,7 +13,7 @@ func unknownWord() Word { return Word{-1, "unknown", purple, ""} }
 func (p Panel) needsPackage() Panel {
 	p.onlyOnNodes = true
 	if p.Kind == Tile {
-		p.Queries[0].Expr += "\nor -2 * group by (cluster) (quorate_remote_info{CLUSTER})"
+		p.Queries[0].Expr += "\nor -2 * group by (cluster) (" + tokenOnly + ")"
 		p.Words = append(p.Words, Word{-2, needsPackageText, transparent, ""})
 	}
 	return p

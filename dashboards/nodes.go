@@ -30,12 +30,16 @@ func nodeTimeline(title, nodes string) Panel {
 	members := lowest(`corosync_member_up{CLUSTER, node=~"` + nodes + `"}`)
 	online := nodeFromID(lowest(`pve_up{CLUSTER, id=~"node/` + nodes + `"}`))
 	failed := highest(`quorate_node_failed{CLUSTER, node=~"` + nodes + `"}`)
+
+	// In a long step, each exporter can have had a gap, although the cluster had quorum.
+	words := nodeWords()
+	words[4].Text = "no quorum or no data"
 	return timeline(title, "The state of each node, as the nodes with quorum report it. With only a token, a node that was shut down is shown as down.",
 		`2 + max by (cluster, node) (`+failed+withQuorum+`) == 2
 or min by (cluster, node) ((`+members+`
   or `+online+`)
  `+quorumInStep+`)
-or 3 + max by (cluster, node) (`+members+`)`, "{{node}}", nodeWords()...)
+or 3 + max by (cluster, node) (`+members+`)`, "{{node}}", words...)
 }
 
 func nodesOnlineTile() Panel {

@@ -223,9 +223,9 @@ func (d Dashboard) clusterNameVariable() cog.Builder[dashboard.VariableModel] {
 // packageVariable returns the hidden variable that ends the title of a panel whose data only an exporter on a node has. Its value says
 // that if a chosen cluster is read with only a token, and is invisible otherwise.
 func (d Dashboard) packageVariable() cog.Builder[dashboard.VariableModel] {
-	tokenOnly := Resolve(d.withJobs(`group(quorate_remote_info{CLUSTER} unless on (cluster) quorate_node_info)`))
-	ifTokenOnly := `label_replace(` + tokenOnly + `, "text", "(` + needsPackageText + `)", "", "")`
-	otherwise := `label_replace(absent(` + tokenOnly + `), "text", "` + zeroWidthSpace + `", "", "")`
+	found := Resolve(d.withJobs(`group(` + tokenOnly + `)`))
+	ifTokenOnly := `label_replace(` + found + `, "text", "(` + needsPackageText + `)", "", "")`
+	otherwise := `label_replace(absent(` + found + `), "text", "` + zeroWidthSpace + `", "", "")`
 	return queryVariable(packageSuffix, `query_result(`+ifTokenOnly+` or `+otherwise+`)`).
 		Regex(`/text="([^"]*)"/`).
 		Hide(dashboard.VariableHideHideVariable)

@@ -3,7 +3,6 @@ package dashboards
 import (
 	"fmt"
 	"io/fs"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -72,15 +71,12 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 	}
 }
 
-func TestFewQueriesAreTooLongToEdit(t *testing.T) {
-	long := map[string]string{}
+func TestOnlyTheStatesOfGuestsAndThePauseHaveLongQueries(t *testing.T) {
 	for _, q := range plainQueries(t) {
-		if len(q.expr) > 800 {
-			long[q.expr] = q.where
+		joinsManyFacts := strings.Contains(q.expr, "qemu_vm_halted") || strings.Contains(q.expr, "qemu_migration_resume_wait_seconds")
+		if len(q.expr) > 800 && !joinsManyFacts {
+			t.Errorf("%s has a query of %d characters, want at most 800", q.where, len(q.expr))
 		}
-	}
-	if len(long) > 5 {
-		t.Errorf("more than five queries have over 800 characters: %q", slices.Sorted(maps.Values(long)))
 	}
 }
 

@@ -37,7 +37,7 @@ func nodeLossWords() []Word {
 func nodeWords() []Word {
 	return []Word{
 		{0, "down", red, "NodeDown"}, {1, "online", green, ""}, {2, "shut down", blue, "NodeAway"},
-		{3, "no answer", red, "ClusterQuorumLost"}, {4, "unknown", purple, ""},
+		{3, "no answer", red, "ClusterQuorumLost"}, {4, "no quorum", purple, ""},
 	}
 }
 

@@ -193,7 +193,7 @@ func lostQuorumPanels() paneltext.Texts {
 		"quorum: Offline nodes":                "…Last contact pve2 = +; Last contact pve3 = +…",
 		"quorum: Guests that are off or lost":  "State qemu/103 db1 pve# = off (red); State qemu/111 busy pve2 = lost (red)…",
 		"quorum: Quorum on each node":          "pve1 = LOST (red); pve2 = unknown (purple); pve3 = unknown (purple)",
-		"quorum: Node states":                  "pve1 = unknown (purple); pve2 = no answer (red); pve3 = no answer (red)",
+		"quorum: Node states":                  "pve1 = no quorum or no data (purple); pve2 = no answer (red); pve3 = no answer (red)",
 		"quorum: Nodes that see each other":    "member pve1 pve1 = yes (green); member pve2 pve1 = NO (red); member pve3 pve1 = NO (red)",
 		"quorum: Lost tokens":                  "pve1 = +",
 		"quorum: Links that were down":         "",

@@ -58,7 +58,7 @@ func wantedTexts() map[string]paneltext.Texts {
 		"lost-quorum": {
 			"cluster: Guests off/lost":            "9 (red)",
 			"quorum: Quorum":                      "LOST (red)",
-			"quorum: Node states":                 "pve1 = unknown (purple); pve2 = no answer (red); pve3 = no answer (red)",
+			"quorum: Node states":                 "pve1 = no quorum or no data (purple); pve2 = no answer (red); pve3 = no answer (red)",
 			"quorum: Guests that are off or lost": "…/100 …/103 …/107 …/108 …/101 …/102 …/104 …/105 …/106 …",
 		},
 		"degraded-pgs": {

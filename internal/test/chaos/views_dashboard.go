@@ -116,8 +116,13 @@ func (s viewer) checkGuests(ctx context.Context) error {
 		return err
 	}
 
+	// Only without quorum, an empty table can mean that the guests are unknown.
+	quorum, err := s.queryDashboard(ctx, `quorate:cluster_quorate == 1 and on (cluster) up{job="$main_job"} == 1`)
+	if err != nil {
+		return err
+	}
 	off := where(rows, func(row promql.Sample) bool { return words.word(row.F) != "moved" })
-	if troubles := where(s.settled(), stopsGuest); len(off) > 0 && len(off) < len(troubles) {
+	if troubles := where(s.settled(), stopsGuest); len(off)+len(quorum) > 0 && len(off) < len(troubles) {
 		s.report(viewErrs, "dashboard: "+table.Title+" lacks guests", "it has %d, in spite of: %s", len(off), troubles)
 	}
 
