@@ -101,22 +101,29 @@ func (w walk) inputs() []input {
 	put := func(cluster string, r recording) {
 		all = append(all, input{fmt.Sprintf(`%s{cluster=%q,%s}`, r.name, cluster, r.labels), r.values})
 	}
+	putOnEachNode := func(cluster string, r recording) {
+		for _, node := range []string{"pve1", "pve2", "pve3"} {
+			put(cluster, recording{r.name, strings.ReplaceAll(r.labels, walkNode, `instance="`+node+`:9921"`), r.values})
+		}
+	}
+
 	for _, r := range append(w.series, invented()...) {
 		here := strings.Contains(r.labels, walkNode)
 		if here {
 			put(alone, r)
 		}
 		switch {
+		case r.name == "pve_cluster_quorum", r.name == "quorate_source_up": // a copy is valid only while its original is
+			if here {
+				putOnEachNode(oneCopy, r)
+				putOnEachNode(threeCopies, r)
+			}
 		case !ofCluster[r.name]:
 			put(oneCopy, r)
 			put(threeCopies, r)
 		case here:
 			put(oneCopy, r)
-			for _, node := range []string{"pve1", "pve2", "pve3"} {
-				copied := r
-				copied.labels = strings.ReplaceAll(r.labels, walkNode, `instance="`+node+`:9921"`)
-				put(threeCopies, copied)
-			}
+			putOnEachNode(threeCopies, r)
 		}
 	}
 	return all

@@ -61,7 +61,7 @@ func offlineTable() Panel {
 		"Guests: those that ran there, also if HA has moved them since the failure. The details need the package."
 	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
 		Column{
-			Title: "How it left", Expr: fact(`(quorate_node_failed{CLUSTER} or (corosync_member_up{CLUSTER} or quorate_remote_node_online{CLUSTER}) - 1 < 0)`), Plain: true,
+			Title: "How it left", Expr: fact(`(quorate_node_failed{CLUSTER} or (corosync_member_up{CLUSTER} or ` + nodeFromID(`pve_up{CLUSTER, id=~"node/.+"}`) + `) - 1 < 0)`), Plain: true,
 			Words: []Word{{0, "shut down", blue, "NodeAway"}, {1, "failed", red, "NodeDown"}, unknownWord()},
 		},
 		Column{Title: "Last contact", Expr: fact(`1000 * quorate_node_absent_timestamp_seconds{CLUSTER}`), Unit: "dateTimeFromNow"},
