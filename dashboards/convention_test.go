@@ -265,6 +265,9 @@ func TestQueriesReadCountersAsRates(t *testing.T) {
 			if r.function == "increase" { // the windows of $__rate_interval overlap, and would show an event several times
 				allowed = []string{"$__range", "$__interval"}
 			}
+			if strings.HasPrefix(r.name, "corosync_link_probe_rtt_seconds") { // all buckets of a week take longer than a pager allows
+				allowed = []string{"5m"}
+			}
 			if !slices.Contains(allowed, r.duration) {
 				t.Errorf("%s: %s(%s[%s])", q.where, r.function, r.name, r.duration)
 			}

@@ -25,11 +25,11 @@ func quorum() Dashboard {
 			{Title: "Links", Panels: fromPackage(
 				timeline("Links that were down", "A link has its own bar while most of the nodes with quorum do not reach the node on it.",
 					linkStates, "{{peer}} {{link}}", upWords("up", "down", orange, "CorosyncLinkDown")...).size(24, 6).runbooks("CorosyncLinkFlapping"),
-				graph("Round-trip time", "95% of the test packets to the node were faster than this, measured from the node with the worst connection. An alert fires above the line.", "s",
-					line(`max by (cluster, peer, link) (
-  histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket{CLUSTER, peer=~"$node"}[$__rate_interval])) > 0
-  or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds{CLUSTER, peer=~"$node"}[$__rate_interval])) > 0
-)`, "{{peer}} link {{link}}")).
+				graph("Round-trip time", "95% of the test packets to the node in 5 minutes were faster than this, measured from the node with the worst connection. An alert fires above the line.", "s",
+					line(`max by (cluster, peer, link) ((
+  histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket{CLUSTER, peer=~"$node"}[5m])) > 0
+  or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds{CLUSTER, peer=~"$node"}[5m])) > 0
+) and corosync_link_connected == 1)`, "{{peer}} link {{link}}")).
 					steps(from(0.005, orange, "CorosyncLinkSlow")).atMostPoints(fewPoints),
 				graph("Packet loss", "Share of lost test packets to the node, measured from the node with the worst connection. An alert fires above the line.", "percentunit",
 					line(`max by (cluster, peer, link) (rate(corosync_link_probe_lost_total{CLUSTER, peer=~"$node"}[$__rate_interval])
