@@ -48,6 +48,14 @@ func (v view) Verdict() string {
 	return "healthy"
 }
 
+// Origin says where the state was read.
+func (v view) Origin() string {
+	if v.Remote {
+		return "the API"
+	}
+	return cmp.Or(v.Node, "this node")
+}
+
 // Worst returns the highest severity among the problems.
 func (v view) Worst() cluster.Severity {
 	worst := cluster.OK

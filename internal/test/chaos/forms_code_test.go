@@ -214,7 +214,7 @@ func textsOfPageHead(t *testing.T) (all []codeText) {
 		t.Fatal(err)
 	}
 
-	head := regexp.MustCompile(`(\{\{else\}\}this node|\{\{.*?\}\})+`).ReplaceAllString(pageHead.FindString(string(page)), hole)
+	head := regexp.MustCompile(`(\{\{.*?\}\})+`).ReplaceAllString(pageHead.FindString(string(page)), hole)
 	for _, problem := range pageProblem.FindAllString(head, -1) {
 		all = append(all, c.split(strings.ReplaceAll(textOf(pageLink.ReplaceAllString(problem, "")), "|", "\n"))...)
 	}
