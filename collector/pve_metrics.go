@@ -111,7 +111,7 @@ func pveClusterFamilies() []*Family {
 	return append([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
 		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
-		remoteInfo, remoteUp, remoteNodeUp,
+		remoteUp, remoteNodeUp,
 	}, pveNumbers.families...)
 }
 

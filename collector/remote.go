@@ -11,8 +11,6 @@ import (
 )
 
 var (
-	remoteInfo = NewGauge(metricname.RemoteInfo,
-		"1 if the exporter is not on a node, and reads the cluster through its API. Else absent.")
 	remoteUp = NewGauge(metricname.RemoteUp,
 		"1 if a URL of the API answers and accepts the token, else 0. Only from an exporter that is not on a node.")
 	remoteNodeUp = NewGauge("quorate_remote_node_up",
@@ -21,7 +19,6 @@ var (
 
 // addRemote adds what an exporter on a node would get from corosync.
 func (m *Metrics) addRemote(members pve.Members, quorum pve.Bool) {
-	m.Add(remoteInfo, 1)
 	m.Add(remoteUp, boolean(len(members.Nodes) > 0))
 	if !quorum.Known {
 		return

@@ -3,7 +3,7 @@ package dashboards
 const needsPackageText = "needs the package"
 
 // tokenOnly has a series for each cluster that is read only through its API.
-const tokenOnly = `quorate_remote_info{CLUSTER} unless on (cluster) quorate_node_info`
+const tokenOnly = `quorate_remote_up{CLUSTER} unless on (cluster) quorate_node_info`
 
 // unknownWord shows "unknown" for -1, which the queries return in place of a missing value.
 func unknownWord() Word { return Word{-1, "unknown", purple, ""} }

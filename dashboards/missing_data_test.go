@@ -98,7 +98,7 @@ func TestALostNodeHasNoLoadAndNoRunningGuests(t *testing.T) {
 }
 
 func TestWithOnlyATokenTilesSayThatTheyNeedThePackage(t *testing.T) {
-	withoutRules(t, append(lostNode(), input{`quorate_remote_info{cluster="a"}`, "1"}),
+	withoutRules(t, append(lostNode(), input{`quorate_remote_up{cluster="a"}`, "1"}),
 		wantTile(t, uidQuorum, "Quorum", "a", 1),
 		wantTile(t, uidQuorum, "Links down", "a", -2),
 		wantTile(t, uidCluster, "Guests off/lost", "a", -2),

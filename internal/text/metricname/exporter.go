@@ -5,6 +5,5 @@ const (
 	ScrapeCollectorSuccess = "quorate_scrape_collector_success" // 1 if a collector has finished in time and without an error
 	SourceUp               = "quorate_source_up"                // 1 if a source has answered the last request
 	NodeInfo               = "quorate_node_info"                // names the node on which the exporter runs
-	RemoteInfo             = "quorate_remote_info"
-	RemoteUp               = "quorate_remote_up" // only from an exporter that is not on a node
+	RemoteUp               = "quorate_remote_up"                // only from an exporter that is not on a node
 )
