@@ -117,9 +117,9 @@ func TestDamagedExpressionsLoseNoText(t *testing.T) {
 
 func TestVariablesAndVerbsAreNoMetrics(t *testing.T) {
 	const expr = `$listed(a{CLUSTER, node=%[1]q}[$__range]) > $up or b{id="${id}"} offset 1m or c`
-	const want = `$listed(<a 0 true>[$__range]) > $up or <b 1 true> offset 1m or <c 0 false>`
+	const want = `$listed(<a 0>[$__range]) > $up or <b 1> offset 1m or <c 0>`
 	got := ReplaceSelectors(expr, func(s Selector) string {
-		return fmt.Sprintf("<%s %d %t>", s.Name, len(Matchers(s.Matchers)), s.ReadsPast)
+		return fmt.Sprintf("<%s %d>", s.Name, len(Matchers(s.Matchers)))
 	})
 	if got != want {
 		t.Errorf("got %s", got)

@@ -7,10 +7,9 @@ import (
 
 // A Selector is a place in an expression that reads series.
 type Selector struct {
-	Text      string // as it is written, without a range or an offset
-	Name      string // the name before the braces, or ""
-	Matchers  string // the text between the braces
-	ReadsPast bool   // a range or an offset follows
+	Text     string // as it is written, without a range or an offset
+	Name     string // the name before the braces, or ""
+	Matchers string // the text between the braces
 
 	start int
 }
@@ -30,7 +29,7 @@ func Selectors(expr string) (all []Selector) {
 	for rest := withoutBlanks(expr); len(rest) > 0; {
 		length, isSelector := rest.firstPhrase()
 		if isSelector {
-			all = append(all, newSelector(expr, rest[:length], rest.at(length)))
+			all = append(all, newSelector(expr, rest[:length]))
 		}
 		rest = rest[length:]
 	}
@@ -49,10 +48,10 @@ func ReplaceSelectors(expr string, replace func(Selector) string) string {
 	return out.String() + expr[copied:]
 }
 
-// newSelector returns the selector that consists of some tokens of expr. next is the token after them.
-func newSelector(expr string, own tokenList, next Token) Selector {
+// newSelector returns the selector that consists of some tokens of expr.
+func newSelector(expr string, own tokenList) Selector {
 	first, last := own[0], own[len(own)-1]
-	s := Selector{Text: expr[first.Start:last.end()], ReadsPast: next.Kind == Range || next.isOneOf("offset"), start: first.Start}
+	s := Selector{Text: expr[first.Start:last.end()], start: first.Start}
 
 	if first.Kind == Word {
 		s.Name = first.Text
