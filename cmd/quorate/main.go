@@ -77,8 +77,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 // newApplication returns the parser with all commands.
 func newApplication() (*kingpin.Application, []subcommand) {
 	app := kingpin.New("quorate", "Monitoring, alerting and provisioning for Proxmox VE + Ceph clusters.\n\n"+
-"To monitor a cluster, run `quorate serve --pve.url URL` with a token, or `quorate setup` on a node. "+
-"Then add core.yaml to your Prometheus, or run `quorate pager install`. `quorate COMMAND --help` describes a command.")
+		"To monitor a cluster, run `quorate serve --pve.url URL` with a token, or `quorate setup` on a node. "+
+		"Then add core.yaml to your Prometheus, or run `quorate pager install`. `quorate COMMAND --help` describes a command.")
 	help := func(selected *kingpin.CmdModel) string {
 		p := describe(app)
 		if selected == nil {
