@@ -490,7 +490,7 @@ groups:
 
       # Prometheus has no data from any exporter: the scrape job is missing or wrong, or none of its targets answers.
       - alert: QuorateNoTargets
-        expr: absent(pve_cluster_quorum or quorate_remote_up)
+        expr: absent(pve_cluster_quorum) and absent(quorate_remote_up)
         for: 10m
         labels: {severity: warning, subject: exporter}
         annotations:
