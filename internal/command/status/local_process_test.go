@@ -133,9 +133,10 @@ func TestAnExporterOfAnotherUserIsReadOnlyIfASystemServiceStartsIt(t *testing.T)
 
 			var n nodeReport
 			n.readExporter(t.Context(), runner.LocalShell{Node: "pve1"}, "pve1")
-			isRead, isUnknown := len(n.failedRoots) > 0, len(n.blind) > 0
-			if isRead != tt.isRead || isUnknown == tt.isRead {
-				t.Errorf("read: %t, want %t; unknown: %v", isRead, tt.isRead, n.blind)
+			isRead := len(n.failedRoots) > 0
+			isSkipped := strings.Contains(strings.Join(n.notRead, "\n"), "the exporter is not asked")
+			if isRead != tt.isRead || isSkipped == tt.isRead || n.blind != nil {
+				t.Errorf("read: %t, want %t; not read: %v; problems: %v", isRead, tt.isRead, n.notRead, n.blind)
 			}
 		})
 	}
