@@ -59,6 +59,9 @@ func (p *Program) ApplyRemoteDefaults() {
 	}
 }
 
+var errNoToken = errors.New("--pve.url needs an API token: write USER@REALM!NAME=SECRET into a file and set --pve.token-file, or set " +
+	TokenVariable)
+
 // RemoteCluster returns the client of a remote exporter.
 func (f *PVEConfig) RemoteCluster(ctx context.Context, root *privsep.Client, log *slog.Logger) (*remoteapi.Cluster, error) {
 	config, err := f.clientConfig(ctx, root, log)
@@ -66,8 +69,7 @@ func (f *PVEConfig) RemoteCluster(ctx context.Context, root *privsep.Client, log
 		return nil, err
 	}
 	if config == nil {
-		return nil, errors.New("--pve.url needs an API token: write USER@REALM!NAME=SECRET into a file and set --pve.token-file, or set " +
-			TokenVariable)
+		return nil, errNoToken
 	}
 	return remoteapi.New(*config)
 }
@@ -75,6 +77,10 @@ func (f *PVEConfig) RemoteCluster(ctx context.Context, root *privsep.Client, log
 // openRemote opens the sources of a remote exporter, for the collectors that are on.
 func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Client, on func(collector string) bool, log *slog.Logger) error {
 	cluster, err := f.PVE.RemoteCluster(ctx, root, log)
+	if errors.Is(err, errNoToken) { // /pve and librados have their own logins
+		log.Warn("the cluster is not read", "err", err)
+		return nil
+	}
 	if err != nil {
 		return err
 	}

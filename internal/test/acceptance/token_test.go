@@ -171,3 +171,8 @@ func TestAMachineThatIsNoNodeHasNoQuorumOfItsOwn(t *testing.T) {
 		t.Errorf("pve_cluster_quorum is %g, %v; want it absent", value, err)
 	}
 }
+
+func TestAnExporterWithAURLAndNoTokenStartsAndClaimsNoQuorum(t *testing.T) {
+	x := startAlone(t, program(t), "--pve.etc=", "--pve.url="+testkit.Address(t))
+	x.mustScrape(t, "/metrics", seriesSums{"quorate_build_info{": 1, "pve_cluster_quorum{": 0})
+}
