@@ -103,8 +103,8 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the Ceph collector reports an unreadable key
 	}
 
-	if p.Sources.IsRemote() { // the items so far have advice for a node
-		r.Items = checkRemote(ctx, p, client, m, log)
+	if p.Sources.IsRemote() {
+		r.Items = append(withRemoteAdvice(r.Items), checkRemote(ctx, p, client, m, log)...)
 		return r, nil
 	}
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))

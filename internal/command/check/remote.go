@@ -48,6 +48,16 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 	return append(items, remoteCollectors(ctx, m)...)
 }
 
+// withRemoteAdvice replaces the advice in the items about the running exporter, which is for a node.
+func withRemoteAdvice(items []Item) []Item {
+	for i, item := range items {
+		if item.Repair != "" {
+			items[i].Repair = "read the log of the exporter, and check its job on the page Targets of your Prometheus"
+		}
+	}
+	return items
+}
+
 func urlItem(v remote.View) Item {
 	name := v.Client.Address()
 	switch {

@@ -158,7 +158,11 @@ func TestWithOnlyATokenTheAdviceOfCheckLeadsToSuccess(t *testing.T) {
 	s.wantOnPage(t, "NOT HEALTHY", "lacks VM.Audit on /vms")
 
 	restore()
+	flags = append(flags, "--", "--web.listen-address="+testkit.Address(t)) // no exporter runs there
 	check(token, "none for pve2.*HEALTH_OK.*3 nodes, 6 guests", 0)
+
+	flags[len(flags)-1] = "--web.listen-address=" + strings.TrimPrefix(s.exporter.url, "http://")
+	check(token, "no Prometheus has scraped.*page Targets", 6)
 
 	flags = append(flags, "--pve.token-file", token)
 	check("", "takes the name of a file", 6)
