@@ -18,7 +18,7 @@ func (c *Cancellation) Add(line string) {
 	case strings.Contains(line, "resuming VM failed"): // the VM stays paused
 		c.failed = true
 	case c.cancelled, c.failed:
-	case strings.HasSuffix(line, "migration status error: cancelled"):
+	case strings.Contains(line, "migration status error: cancelled"): // an error text of QEMU can follow
 		c.cancelled = true
 	case strings.HasSuffix(line, "received interrupt - delayed"): // between two phases; the next line has the error
 	case strings.Contains(line, "query migrate failed") && interrupted:

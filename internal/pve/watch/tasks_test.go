@@ -385,6 +385,7 @@ func TestOnlyAStopBeforeAnyErrorCancelsAMigration(t *testing.T) {
 	for log, want := range map[string]bool{
 		"ERROR: received interrupt - delayed\n" + stop:                                              true,
 		"query migrate failed: VM 100 qmp command 'query-migrate' failed - interrupted by signal\n": true,
+		"migration status error: cancelled - Unable to write to socket\nERROR: aborting\n":          true,
 		"ERROR: online migrate failure - aborting\n" + stop:                                         false,
 		stop + "ERROR: resuming VM failed: got timeout\n":                                           false,
 		"ERROR: writing to tunnel failed: interrupted by signal\n":                                  false,
