@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/source/hardware"
 	"github.com/quorate/quorate/internal/source/linkprobe"
@@ -99,17 +100,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 
 	readsCephThroughAPI := isRemote && !f.wantsLibrados(ctx, root)
 	if on("ceph") && !readsCephThroughAPI {
-		access := privsep.NewRemote[ceph.Access](root, "ceph.conf", readCeph)
-		c := ceph.New(access.Read, log.With("component", "ceph"))
-		s.Ceph = c.Ceph
-		for _, stats := range c.Stats() {
-			s.Statuses["ceph"] = append(s.Statuses["ceph"], func() source.Status {
-				status := stats.Status()
-				status.Stuck = max(status.Stuck, access.Status().Stuck) // ceph.conf is in the cluster file system, which can hang
-				return status
-			})
-		}
-		s.Loop(func(ctx context.Context) error { return c.Run(ctx, f.cephFlagErrors()...) })
+		f.openLibrados(s, root, log)
 	}
 
 	if on("network") && f.isClusterMachine(m) && Exists(netClass) {
@@ -149,6 +140,10 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if err != nil {
 		return s, err
 	}
+	// Without a token, only librados can read Ceph. Its key can come later; until then, the source reports why it is down.
+	if on("ceph") && s.Ceph == nil && clib.Supported {
+		f.openLibrados(s, root, log)
+	}
 	if s.Tasks != nil {
 		if err := f.openBackups(ctx, s, root, log.With("component", "backups")); err != nil {
 			return s, err
@@ -164,6 +159,21 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 
 // isClusterMachine reports whether this machine is a Proxmox VE node or has a corosync configuration.
 func (f *Config) isClusterMachine(m machine) bool { return m.Node || Exists(f.CorosyncConf) }
+
+// openLibrados opens the source that reads Ceph with a key.
+func (f *Config) openLibrados(s *Sources, root *privsep.Client, log *slog.Logger) {
+	access := privsep.NewRemote[ceph.Access](root, "ceph.conf", readCeph)
+	c := ceph.New(access.Read, log.With("component", "ceph"))
+	s.Ceph = c.Ceph
+	for _, stats := range c.Stats() {
+		s.Statuses["ceph"] = append(s.Statuses["ceph"], func() source.Status {
+			status := stats.Status()
+			status.Stuck = max(status.Stuck, access.Status().Stuck) // ceph.conf is in the cluster file system, which can hang
+			return status
+		})
+	}
+	s.Loop(func(ctx context.Context) error { return c.Run(ctx, f.cephFlagErrors()...) })
+}
 
 // cephFlagErrors returns the kinds of Ceph errors that are caused by a wrong command-line flag. These end the exporter at its start. Other
 // errors, such as a refused key, can appear at any boot. They must not end the exporter, because it also monitors quorum and HA.
