@@ -146,12 +146,19 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 
 	for _, address := range p.Sources.PVE.Endpoints() {
 		if u, err := url.Parse(address); err == nil {
-			if c, err := nodes.CertificateShown(ctx, u.Host); err == nil {
-				items = append(items, expiry("certificate of the API", c.NotAfter, renewal(c)))
-			}
+			items = append(items, checkAPICertificate(ctx, u.Host)...)
 		}
 	}
 	return items
+}
+
+// checkAPICertificate checks the expiry of the certificate at a host and port. It returns no item if it cannot read the certificate.
+func checkAPICertificate(ctx context.Context, address string) []Item {
+	c, err := nodes.CertificateShown(ctx, address)
+	if err != nil {
+		return nil
+	}
+	return []Item{expiry("certificate of the API", c.NotAfter, renewal(c))}
 }
 
 // expiry returns the item for a certificate or token. It is failed if less than renewBefore remains.

@@ -30,6 +30,9 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 	views := cluster.Views()
 	for _, v := range views {
 		items = append(items, urlItem(v))
+		if v.Err == nil {
+			items = append(items, checkAPICertificate(ctx, v.Client.Address())...)
+		}
 	}
 	choice := slices.IndexFunc(views, func(v remote.View) bool { return v.Err == nil })
 	if choice < 0 {

@@ -1,0 +1,79 @@
+package check
+
+import (
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/prometheus/exporter-toolkit/web"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// remoteProgram returns the settings of an exporter that reads a simulated node with a token. The certificate of the API ends at notAfter.
+func remoteProgram(t *testing.T, notAfter time.Time, listen string) exporter.Program {
+	t.Helper()
+	sim, err := pvesim.New(pvesim.Options{Nodes: 1, Standalone: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(sim.Close)
+
+	ca := testkit.NewCA(t)
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: sim.Node(1).Addr()})
+	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	api := httptest.NewUnstartedServer(proxy)
+	api.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Certificate(t, notAfter)}}
+	api.StartTLS()
+	t.Cleanup(api.Close)
+
+	caFile := filepath.Join(t.TempDir(), "ca.pem")
+	sim.AddUser("monitor@pve", "")
+	token, err := sim.AddToken("monitor@pve", "quorate", false)
+	if err := errors.Join(err, sim.Grant("/", "monitor@pve", "PVEAuditor"), os.WriteFile(caFile, ca.PEM, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+
+	switches := map[string]*exporter.Switch{}
+	for _, c := range collector.Specs() {
+		switches[c.Name] = &exporter.Switch{On: c.Name == "pve", Asked: c.Name == "ceph"}
+	}
+	return exporter.Program{
+		Sources:    exporter.Config{PVE: exporter.PVEConfig{URLs: []string{api.URL}, Token: pve.NewSecret(token), CAFile: caFile}},
+		Collectors: switches,
+		Clusters:   collector.ScopeAll,
+		Web:        &web.FlagConfig{WebListenAddresses: &[]string{listen}, WebConfigFile: new("")},
+	}
+}
+
+func wantFailedItems(t *testing.T, p exporter.Program, want ...string) {
+	t.Helper()
+	r, err := Here(t.Context(), p)
+
+	var failed []string
+	for _, item := range r.Items {
+		if item.State == Failed {
+			failed = append(failed, item.Name)
+		}
+	}
+	if err != nil || !slices.Equal(failed, want) {
+		t.Errorf("want the failed items %q, got %v:\n%s", want, err, r.Text())
+	}
+}
+
+func TestOffTheNodesACertificateThatExpiresSoonFails(t *testing.T) {
+	wantFailedItems(t, remoteProgram(t, time.Now().AddDate(0, 0, 2), testkit.Address(t)), "certificate of the API")
+	wantFailedItems(t, remoteProgram(t, time.Now().AddDate(1, 0, 0), testkit.Address(t)))
+}
