@@ -72,6 +72,8 @@ type Machine struct {
 	CephKey cephconf.KeyType // the type of the exporter's Ceph key; "" if it was not read
 }
 
+const notReadByRunning = "available, but the running exporter does not read it"
+
 // Collectors returns the items for all collectors. If the running exporter has no data from a collector, Collectors runs that
 // collector in this process. If it fails here too, the item shows the cause. If it works here, the exporter only needs a restart.
 func (m Machine) Collectors(ctx context.Context) (items []Item) {
@@ -98,7 +100,7 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 
 		found := m.judge(own, c)
 		if m.Running != nil && found[0].State == OK {
-			found = []Item{{title(c.Name), Failed, "available, but the running exporter does not read it", "systemctl restart quorate"}}
+			found = []Item{{title(c.Name), Failed, notReadByRunning, "systemctl restart quorate"}}
 		}
 		items = append(items, found...)
 	}

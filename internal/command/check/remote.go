@@ -103,10 +103,25 @@ func checkCoverage(views []remote.View) []Item {
 	return []Item{{"URLs", Warning, found, "repeat --pve.url for each node"}}
 }
 
-// remoteCollectors runs the collectors of the cluster in this process. An exporter on this machine may read another cluster.
+// remoteCollectors runs the collectors of the cluster in this process. An exporter on this machine may read another cluster, so its
+// values are not used, only its failures.
 func remoteCollectors(ctx context.Context, m Machine) []Item {
+	running := m.Running
 	m.Running = nil
 	m.Remote = true
 	m.Specs = slices.DeleteFunc(m.Specs, func(c collector.Spec) bool { return !slices.Contains([]string{"pve", "ha", "ceph"}, c.Name) })
-	return m.Collectors(ctx)
+
+	items := m.Collectors(ctx)
+	if running == nil {
+		return items
+	}
+
+	for _, c := range m.Specs {
+		i := slices.IndexFunc(items, func(item Item) bool { return item.Name == title(c.Name) && item.State == OK })
+		lacksAPI := c.Name == "pve" && !running.hasSeries(c) // another cluster can be without Ceph or HA
+		if i >= 0 && (running.Errors[c.Name] != nil || lacksAPI) {
+			items[i] = Item{title(c.Name), Failed, notReadByRunning, "read the log of the exporter, and restart it with the flags of this check"}
+		}
+	}
+	return items
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -76,4 +77,29 @@ func wantFailedItems(t *testing.T, p exporter.Program, want ...string) {
 func TestOffTheNodesACertificateThatExpiresSoonFails(t *testing.T) {
 	wantFailedItems(t, remoteProgram(t, time.Now().AddDate(0, 0, 2), testkit.Address(t)), "certificate of the API")
 	wantFailedItems(t, remoteProgram(t, time.Now().AddDate(1, 0, 0), testkit.Address(t)))
+}
+
+func TestOffTheNodesARunningExporterThatDoesNotReadTheClusterFails(t *testing.T) {
+	const success = "quorate_scrape_collector_success"
+	for name, tt := range map[string]struct {
+		metrics string
+		failed  []string
+	}{
+		"it reads the API":      {success + `{collector="pve"} 1` + "\n" + `pve_up{id="node/a"} 1`, nil},
+		"its token is rejected": {success + `{collector="pve"} 0` + "\nquorate_remote_up 0", []string{"Proxmox VE's API"}},
+		"it has no token":       {success + `{collector="corosync"} 1`, []string{"Proxmox VE's API"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			running := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/-/scraped" {
+					fmt.Fprintln(w, time.Now().Format(time.RFC3339), "127.0.0.1")
+					return
+				}
+				fmt.Fprintln(w, tt.metrics)
+			}))
+			defer running.Close()
+
+			wantFailedItems(t, remoteProgram(t, time.Now().AddDate(1, 0, 0), running.Listener.Addr().String()), tt.failed...)
+		})
+	}
 }
