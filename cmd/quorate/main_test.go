@@ -9,6 +9,9 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/promslog"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/source/clib"
 )
 
 func TestHelpAndVersionAreOnStandardOutput(t *testing.T) {
@@ -98,5 +101,20 @@ func TestCheckWithNothingThereAndBesideAnExporter(t *testing.T) {
 	code, out, errs = command(append([]string{"check", "--", "--web.listen-address=" + address}, flags...)...)
 	if code != 6 || !strings.Contains(out, "answers on "+address) || !strings.Contains(out, "no Prometheus has scraped this exporter") {
 		t.Errorf("exit %d\n%s\n%s", code, out, errs)
+	}
+}
+
+func TestHelpOfServeHasTheDefaultOfEachCollector(t *testing.T) {
+	_, help, _ := command("serve", "--help")
+	help = strings.Join(strings.Fields(help), " ")
+
+	for _, spec := range collector.Specs() {
+		want := "collector " + spec.Name + " (default: on;"
+		if !spec.On || spec.Cgo && !clib.Supported {
+			want = "collector " + spec.Name + " (default: off;"
+		}
+		if !strings.Contains(help, want) {
+			t.Errorf("the help lacks %q", want)
+		}
 	}
 }

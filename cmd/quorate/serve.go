@@ -30,9 +30,14 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes. On any other machine, it needs only --pve.url and an API token.")
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}
 	for _, spec := range collector.Specs() {
-		help := fmt.Sprintf("Enable the collector %s (scope: %s). %s", spec.Name, spec.Scope, withoutLinks(spec.Help))
 		isInBuild := clib.Supported || !spec.Cgo
 		onByDefault := spec.On && isInBuild
+		state := "off"
+		if onByDefault {
+			state = "on"
+		}
+		help := fmt.Sprintf("Enable the collector %s (default: %s; scope: %s). %s", spec.Name, state, spec.Scope, withoutLinks(spec.Help))
+
 		setting := &exporter.Switch{}
 		p.Collectors[spec.Name] = setting
 		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(onByDefault)).IsSetByUser(&setting.Asked).BoolVar(&setting.On)
