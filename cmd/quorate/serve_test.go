@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -139,6 +140,26 @@ func TestItKeepsRunningWithoutACephKey(t *testing.T) {
 		t.Errorf("the source ceph is not down:\n%s", text)
 	}
 	p.end(t)
+}
+
+func TestItReadsCephThroughTheAPIInAStaticBuild(t *testing.T) {
+	if clib.Supported {
+		t.Skip("this build can load librados")
+	}
+	dir := t.TempDir()
+	t.Setenv(exporter.TokenVariable, "monitor@pve!quorate=00000000-0000-0000-0000-000000000000")
+	if err := os.WriteFile(dir+"/ceph.conf", []byte("[global]\nkey = AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA==\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	p := start(t, "--pve.url="+testkit.Address(t), "--ceph.config="+dir+"/ceph.conf", "--pve.etc=", "--corosync.config=")
+	if text := p.get(t, "/metrics"); !strings.Contains(text, "quorate_remote_up 0") {
+		t.Errorf("the exporter does not ask the API:\n%s", text)
+	}
+	p.end(t)
+	if strings.Contains(p.log.String(), "without Ceph support") {
+		t.Errorf("the exporter has tried librados:\n%s", p.log)
+	}
 }
 
 func TestItEndsWhileItStarts(t *testing.T) {

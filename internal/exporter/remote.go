@@ -119,12 +119,17 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 }
 
 // wantsLibrados reports whether a remote exporter reads Ceph directly: the user has named a file of Ceph, or a key is at its usual place.
+// A static build cannot load librados, so it always uses the API.
 func (f *Config) wantsLibrados(ctx context.Context, root *privsep.Client) bool {
+	if !clib.Supported {
+		return false
+	}
 	if f.Ceph.ConfGiven || f.Ceph.Keyring != "" {
 		return true
 	}
+
 	_, err := call[ceph.Access](ctx, root, readCeph)
-	return err == nil && clib.Supported
+	return err == nil
 }
 
 // logIfNotRemote tells a user who gives URLs on a node that quorum and HA still come from this machine.
