@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -113,11 +114,27 @@ func (s *Session) writePlan(p *engine.Plan, file string) error {
 		return nil
 	}
 	if p.Writes() > 0 {
-		flags := "-f " + s.Spec.File()
-		if slices.ContainsFunc(p.Changes(engine.Create), func(c engine.Change) bool { return c.Risk == engine.High }) {
-			flags += " --allow-wipe"
-		}
-		return s.writeNext("`quorate provision apply " + flags + "` makes these changes")
+		return s.writeNext("`quorate provision apply " + s.applyFlags(p) + "` makes these changes")
 	}
 	return s.writeNext("`quorate provision verify -f " + s.Spec.File() + "` checks the state of the cluster")
+}
+
+// applyFlags returns the flags with which `provision apply` makes the changes of a plan, and no others.
+func (s *Session) applyFlags(p *engine.Plan) string {
+	flags := "-f " + s.Spec.File()
+	if len(s.Options.Target) > 0 {
+		flags += " --target " + strings.Join(s.Options.Target, ",")
+	}
+	if len(s.Options.Nodes) > 0 {
+		flags += " --nodes " + strings.Join(s.Options.Nodes, ",")
+	}
+	if s.Prune {
+		flags += " --prune"
+	}
+
+	erasesDisk := slices.ContainsFunc(p.Changes(engine.Create), func(c engine.Change) bool { return c.Risk == engine.High })
+	if erasesDisk {
+		flags += " --allow-wipe"
+	}
+	return flags
 }

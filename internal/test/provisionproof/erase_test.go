@@ -42,6 +42,7 @@ func TestAPlanShowsAnErasureButDoesNotAllowIt(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plan.json")
 	plan := func(ctx context.Context, s *provision.Session) (int, error) {
 		s.Options.Target = []string{"ceph-osds"}
+		s.Options.Nodes = []string{"pve1", "pve2"}
 		return s.Plan(ctx, file, true)
 	}
 
@@ -49,7 +50,7 @@ func TestAPlanShowsAnErasureButDoesNotAllowIt(t *testing.T) {
 	refused(t, w, plan, "the disk is not empty (ext4)", "wipe: true")
 
 	w.Spec.Spec.Nodes[0].OSDs[0].Wipe = true
-	expect(t, w, plan, engine.ExitChanges, "erase /dev/sdc", "ext4 on S00102", " --allow-wipe` makes these changes")
+	expect(t, w, plan, engine.ExitChanges, "erase /dev/sdc", "ext4 on S00102", " --target ceph-osds --nodes pve1,pve2 --allow-wipe` makes these changes")
 	text, err := os.ReadFile(file)
 	must(t, err)
 	saved, err := engine.ReadPlan(bytes.NewReader(text))
