@@ -14,10 +14,11 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabTheCoreAlone follows the shortest way of chapter 4: a scrape job without labels, a copy of core.yaml, and no bundle. Each
-// incident must fire exactly one alert of its name.
+// incident must fire exactly one alert of its name. It must also fire that alert in a Prometheus that has the files of 0.10.0.
 func TestLabTheCoreAlone(t *testing.T) {
 	lab.Soak(t)
 	t.Parallel()
@@ -35,21 +36,26 @@ func TestLabTheCoreAlone(t *testing.T) {
 		checkPanelsWithoutRules(t, w, state)
 		fmt.Fprintln(&times, time.Now().Unix(), state)
 	}
+	released := monitorWithTheReleasedCore(t, w, "55a90ee8")
 	incident := func(name, labels string, fault ...string) {
 		t.Helper()
 		alert := incidents.Named(name).Alert
 		everFired := fmt.Sprintf("max_over_time(%s[1h])", ourAlert(alert))
 		w.wantNoSeries(t, everFired)
+		released.wantNoSeries(t, everFired)
 		if err := l.Inject(t.Context(), fault[0], fault[1:]...); err != nil {
 			t.Fatal(err)
 		}
 
-		w.awaitSeries(t, fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", %s}`, alert, labels))
+		firing := fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", %s}`, alert, labels)
+		w.awaitSeries(t, firing)
+		released.awaitSeries(t, firing)
 		reached(name)
 	}
 
 	monitorWithTheCore(t, w)
 	w.awaitSeries(t, "absent(ALERTS)")
+	released.awaitSeries(t, `count(pve_cluster_quorum{job="pve"} == 1) == 3 unless on () ALERTS`)
 	reached("healthy")
 
 	incident(incidents.MigrationStuck, `vmid="111"`, incidents.MigrationStuck)
@@ -72,14 +78,18 @@ func TestLabTheCoreAlone(t *testing.T) {
 	w.awaitMessage(t, "#oncall", `\[FIRING:1\] ClusterQuorumLost`)
 }
 
-// monitorWithTheCore gives Prometheus the configuration of the manual. It changes only one thing in core.yaml: no alert waits for more
-// than a minute.
+// withShortWaits changes one thing in a core.yaml: no alert waits for more than a minute.
+func withShortWaits(core []byte) string {
+	return regexp.MustCompile(`for: \d+m`).ReplaceAllString(string(core), "for: 1m")
+}
+
+// monitorWithTheCore gives Prometheus the configuration of the manual.
 func monitorWithTheCore(t *testing.T, w *workstation) {
 	core, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.write(t, "/etc/prometheus/core.yaml", regexp.MustCompile(`for: \d+m`).ReplaceAllString(string(core), "for: 1m"))
+	w.write(t, "/etc/prometheus/core.yaml", withShortWaits(core))
 
 	const alerting = "\nalerting: {alertmanagers: [{static_configs: [{targets: ['localhost:9093']}]}]}\n"
 	w.write(t, "/etc/prometheus/prometheus.yml", manualBlock(t, "04-prometheus.md", "The core alerts")+alerting)
@@ -88,6 +98,35 @@ func monitorWithTheCore(t *testing.T, w *workstation) {
 	w.awaitSeries(t, `count(pve_cluster_quorum == 1) == 3`)
 	w.awaitSeries(t, `count(ceph_osd_up == 1) == 9`)
 	w.run(t, "quorate check --prometheus http://localhost:9090")
+}
+
+// monitorWithTheReleasedCore starts a second Prometheus with the core.yaml of a release, and with the job of its README. Nothing
+// upgrades a user's copy of these. The queries of the returned workstation go to this Prometheus.
+func monitorWithTheReleasedCore(t *testing.T, w *workstation, commit string) *workstation {
+	source := checkOut(t, commit)
+	core, err := os.ReadFile(filepath.Join(source, "alerts", alerts.CoreFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const dir = "/etc/prometheus/released"
+	w.shell(t, "mkdir "+dir, "")
+	w.write(t, dir+"/core.yaml", withShortWaits(core))
+	w.write(t, dir+"/prometheus.yml", testkit.CoreConfig(t, filepath.Join(source, "README.md")))
+
+	released := &workstation{l: w.l, node: w.node, prometheus: "localhost:9091", began: w.began}
+	argv := []string{
+		"/usr/bin/prometheus",
+		"--config.file=" + dir + "/prometheus.yml",
+		"--storage.tsdb.path=" + w.l.NodeDir(w.node) + "/released-tsdb",
+		"--web.listen-address=" + released.prometheus,
+	}
+	if err := w.l.StartDaemon(t.Context(), lab.Daemon{Node: w.node, Name: "released-prometheus", Argv: argv}); err != nil {
+		t.Fatal(err)
+	}
+
+	released.awaitSeries(t, `count(up == 1) == 3`)
+	return released
 }
 
 // keepTSDB copies the data of Prometheus into the new directory QUORATE_KEEP_TSDB, if that is set, with times as the file times.txt.

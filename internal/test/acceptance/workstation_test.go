@@ -69,14 +69,15 @@ const workstationPace lab.Pace = 5
 // A workstation is a machine of the lab outside the cluster, with Debian's Prometheus, Alertmanager and node_exporter. It has its
 // own /etc/prometheus and its own ports, so the commands of the manual run with their paths and addresses.
 type workstation struct {
-	l     *lab.Lab
-	node  int
-	slack slackMock
-	began time.Time
+	l          *lab.Lab
+	node       int
+	prometheus string // the address for queries
+	slack      slackMock
+	began      time.Time
 }
 
 func startWorkstation(t *testing.T, l *lab.Lab, node int) *workstation {
-	w := &workstation{l: l, node: node, began: time.Now()}
+	w := &workstation{l: l, node: node, prometheus: "localhost:9090", began: time.Now()}
 	listener, err := l.Listen(t.Context(), node, "tcp4", "127.0.0.1:5001")
 	if err != nil {
 		t.Fatal(err)
@@ -177,7 +178,7 @@ func (w *workstation) shortenWaits(t *testing.T) {
 
 // query returns the labels of the series that Prometheus finds.
 func (w *workstation) query(query string) ([]map[string]string, error) {
-	response, err := w.l.HTTPClient(w.node).PostForm("http://localhost:9090/api/v1/query", url.Values{"query": {query}})
+	response, err := w.l.HTTPClient(w.node).PostForm("http://"+w.prometheus+"/api/v1/query", url.Values{"query": {query}})
 	if err != nil {
 		return nil, err
 	}
