@@ -43,10 +43,17 @@ quorate pager install --auto-approve --notify /root/notify --heartbeat http://12
 			first.until(t, "the silence", amtool+` silence add alertname=Kept --duration=5h --author=root --comment=kept`)
 			first.until(t, "data", query("count(quorate:node_up)", "")+` | grep -q '"3"'`)
 			before := time.Now()
+			stored := c.storeData(t)
 
 			installPackage(t, "../../..", "", first)
-			t.Log(first.sh(t, `quorate setup --auto-approve`))
+			out := first.sh(t, `quorate setup --auto-approve`)
+			t.Log(out)
+			if !strings.Contains(out, "pve1: keep a copy of the installed") || strings.Contains(out, "pve1: install quorate_") {
+				t.Error("setup installs the package again on pve1")
+			}
+
 			c.checkUpgraded(t, before)
+			c.checkStoredData(t, stored)
 			c.checkSilenceWithoutOwnPager(t)
 			c.checkStrangerIsRefused(t)
 			c.checkLostNodeIsReported(t)
@@ -145,7 +152,8 @@ cat >/usr/local/bin/perl <<'end'
 curl -sfk https://127.0.0.1:8006/api2/json/access/ticket -d username=root@pam -d password=`+lab.PVEPassword+` |
 	sed -E 's/.*"ticket":"([^"]*)".*/\1/'
 end
-chmod 755 /usr/local/bin/perl
+printf '#!/bin/sh\necho proxmox-ve: 9.2.0\n' >/usr/local/bin/pveversion # a backup is incomplete without it
+chmod 755 /usr/local/bin/perl /usr/local/bin/pveversion
 ssh-keygen -A; systemctl start ssh`)
 		c.machines = append(c.machines, b)
 		c.receive(t, n)
