@@ -99,8 +99,13 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 		}
 
 		found := m.judge(own, c)
-		if m.Running != nil && found[0].State == OK {
+		switch {
+		case m.Running == nil:
+		case found[0].State == OK:
 			found = []Item{{title(c.Name), Failed, notReadByRunning, "systemctl restart quorate"}}
+		case found[0].State == Absent && m.Running.isRemote() && m.Running.Errors[c.Name] != nil:
+			// Only the flags of that exporter say where its cluster is.
+			found = []Item{{title(c.Name), Failed, m.Running.Errors[c.Name].Error(), "quorate check --pve.url URL ...   # with all flags --pve.* of the exporter"}}
 		}
 		items = append(items, found...)
 	}
@@ -116,6 +121,9 @@ func (s Scrape) isComplete(c collector.Spec) bool {
 	}
 	return s.Errors[c.Name] == nil && !s.Off[c.Name] && s.hasSeries(c)
 }
+
+// isRemote reports whether the scrape is from an exporter that reads a cluster only through its API.
+func (s Scrape) isRemote() bool { return s.count(metricname.RemoteUp) > 0 }
 
 // hasSeries reports whether the scrape has at least one series of a collector.
 func (s Scrape) hasSeries(c collector.Spec) bool {

@@ -107,6 +107,9 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		r.Items = append(withRemoteAdvice(r.Items), checkRemote(ctx, p, client, m, log)...)
 		return r, nil
 	}
+	if running != nil && running.isRemote() {
+		r.Items = withRemoteAdvice(r.Items)
+	}
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
 }

@@ -157,6 +157,12 @@ func TestWithOnlyATokenTheAdviceOfCheckLeadsToSuccess(t *testing.T) {
 	s.startExporter(t)
 	s.wantOnPage(t, "NOT HEALTHY", "lacks VM.Audit on /vms")
 
+	// An alert advises `quorate check`, and names no flags.
+	apiFlags := flags
+	flags = []string{"--", "--pve.etc=", "--corosync.config=", "--web.listen-address=" + strings.TrimPrefix(s.exporter.url, "http://")}
+	check("", `page Targets.*FAIL Proxmox VE's API +the running exporter cannot read it\s+repair: quorate check --pve.url`, 6)
+	flags = apiFlags
+
 	restore()
 	flags = append(flags, "--", "--web.listen-address="+testkit.Address(t)) // no exporter runs there
 	check(token, "none for pve2.*HEALTH_OK.*3 nodes, 6 guests", 0)
