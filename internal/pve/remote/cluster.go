@@ -70,6 +70,7 @@ func (c *Cluster) Views() []View {
 const urlCheckInterval = 10 * time.Minute
 
 // Run logs the URLs that do not work, until ctx ends. Without that, a wrong second URL would show only when the first node fails.
+// It also logs the first answer, so that a user sees that the flags are right.
 func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 	defer c.Close()
 	defer context.AfterFunc(ctx, c.Close)()
@@ -80,20 +81,27 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 	}
 	rights := source.NewChangeLog(log, "cannot read the whole cluster", "the API token has all permissions")
 
+	hasAnswered := false
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, urlCheckInterval) {
-		var working *pve.Client
+		var working *View
 		for i, v := range c.Views() {
 			if ctx.Err() != nil {
 				return nil
 			}
 			changes[i].Report(v.Err)
 			if v.Err == nil {
-				working = v.Client
+				working = &v
 			}
 		}
-		if working != nil {
-			rights.Report(c.rights.check(ctx, working))
+		if working == nil {
+			continue
 		}
+
+		if !hasAnswered {
+			hasAnswered = true
+			log.Info("the API answers", "cluster", working.Members.Name, "node", working.Members.Node, "nodes", len(working.Members.Nodes))
+		}
+		rights.Report(c.rights.check(ctx, working.Client))
 	}
 	return nil
 }

@@ -2,7 +2,9 @@ package remote
 
 import (
 	"errors"
+	"log/slog"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -60,6 +62,31 @@ func awaitFinal(t *testing.T, c *Cluster) (choice Choice) {
 		return err
 	})
 	return choice
+}
+
+// A logLines passes each entry of a log to its reader.
+type logLines chan string
+
+func (l logLines) Write(entry []byte) (int, error) {
+	l <- string(entry)
+	return len(entry), nil
+}
+
+func TestTheLogConfirmsTheFirstAnswer(t *testing.T) {
+	_, c := simulate(t, 3)
+	lines := make(logLines, 100)
+	var running sync.WaitGroup
+	running.Go(func() { _ = c.Run(t.Context(), slog.New(slog.NewTextHandler(lines, nil))) }) // it never fails
+	t.Cleanup(running.Wait)
+
+	select {
+	case line := <-lines:
+		if !strings.Contains(line, `level=INFO msg="the API answers"`) || !strings.HasSuffix(line, " node=pve3 nodes=3\n") {
+			t.Errorf("the first entry is %q", line)
+		}
+	case <-time.After(time.Minute):
+		t.Error("the log is empty")
+	}
 }
 
 func TestANodeWithQuorumCountsBehindManyWithout(t *testing.T) {
