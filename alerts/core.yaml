@@ -71,7 +71,7 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} is offline in the cluster
           description: >-
-            It has failed or is cut off, or its corosync does not work. Its guests may be off.
+            It has failed or is cut off, or its corosync does not work. Its guests may be off; the exporter's status page lists them.
             {{- if not $value }} It may also have been shut down or rebooted: the API does not show which.{{ end }}
             First step: Find out if the node still runs: try ping, SSH and its console. If it runs, do not reset it: check corosync.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
@@ -183,7 +183,7 @@ groups:
           summary: Placement groups in Ceph are degraded
           description: >-
             Number of PGs that lack a copy: {{ $value }}. Do not stop another OSD or node.
-            First step: Run `quorate status`, or open the status page. It shows the OSDs that are down, and whether Ceph restores the copies.
+            First step: Open the exporter's status page. It shows the OSDs that are down, and whether Ceph restores the copies.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
 
       # An OSD is above one of Ceph's limits for used space. By default, the lowest one is 85 %.
@@ -257,7 +257,7 @@ groups:
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
           description: >-
             HA has not started the guest on another node.
-            First step: Run `quorate status`, or open the status page. It shows why the guest does not run.
+            First step: Open the exporter's status page. It shows why the guest does not run.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
       # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
