@@ -3,6 +3,7 @@ package alerts
 import (
 	"fmt"
 	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -115,8 +116,19 @@ func TestCoreReadsDocumentedMetricsOfAnyJobAndKeepsClustersApart(t *testing.T) {
 	}
 }
 
+// The README shows the job for an exporter with only a token, and then the targets for the package.
 func TestCoreHasOneJobInAllDocuments(t *testing.T) {
-	want := testkit.CoreConfig(t, "../README.md")
+	readme, err := os.ReadFile("../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	nodes := regexp.MustCompile("change the job's targets to `(.*?)`").FindSubmatch(readme)
+	job, isLocal := strings.CutSuffix(testkit.CoreConfig(t, "../README.md"), "['localhost:9921']\n")
+	if nodes == nil || !isLocal {
+		t.Fatal("the README lacks the targets for a token, or those for the package")
+	}
+
+	want := job + string(nodes[1]) + "\n"
 	for _, file := range []string{CoreFile, "../docs/04-prometheus.md"} {
 		if got := testkit.CoreConfig(t, file); got != want {
 			t.Errorf("%s has\n%s\nbut the README has\n%s", file, got, want)

@@ -54,6 +54,9 @@ func newTokenSite(t *testing.T, o pvesim.Options, guests int) *tokenSite {
 		places[fmt.Sprintf("https://pve%d:8006", i+1)] = "https://" + c.Node(1+i%o.Nodes).Addr()
 	}
 	for word := range strings.FieldsSeq(strings.TrimPrefix(blocks[1][1], "quorate serve")) {
+		if word == "--web.listen-address=localhost:9921" { // each test has its own port
+			continue
+		}
 		if !strings.HasPrefix(word, "--") && places[word] == "" {
 			t.Fatalf("the manual has the unknown argument %q", word)
 		}
