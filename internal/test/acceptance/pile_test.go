@@ -16,6 +16,7 @@ func TestLabNothingPilesUp(t *testing.T) {
 		scrapes = 500
 	)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
+	t.Setenv("GOGC", "") // make raises it for the compiler, and the exporter's garbage would count as a leak
 	x := startExporters(t, l, l.ExporterArgs()...)[0]
 	up, down := claims(t, []string{`pve1: quorate_source_up{source="ceph"} == 1`}), claims(t, []string{
 		`pve1: quorate_source_up{source="ceph"} == 0`, `pve1: ceph_* absent`})
