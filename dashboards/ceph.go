@@ -65,9 +65,9 @@ const (
 	// cephState is a number that cephWords translates. Ceph's own health has three exceptions. Inactive PGs block I/O, although Ceph only
 	// warns. Errors about insecure keys are only a warning. And an OSD that is down stays a warning after Ceph has marked it out.
 	cephState = `max by (cluster) ((
-  4 * sgn(` + inactivePGs + ` > 0 or quorate_ceph_paused{CLUSTER} > 0)
+  4 * clamp_max(` + inactivePGs + ` > 0 or quorate_ceph_paused{CLUSTER} > 0, 1)
   or ceph_health_status{CLUSTER} and on (cluster) ceph_health_detail{severity="HEALTH_ERR", name!~"AUTH_INSECURE_.+"} == 1
-  or sgn(ceph_health_status{CLUSTER})
+  or ceph_health_status{CLUSTER} > bool 0
   or 1 - ceph_osd_up{CLUSTER} > 0
 )` + unlessDown + `)`
 

@@ -7,7 +7,7 @@ const (
     unless on (cluster, node) (max by (cluster, node) (quorate_node_failed) == 0 or quorate_guests_running > 0` + unlessDown + `)`
 
 	// offOnOwnNode has the guests that should run and are off, as their own node reports it, also without quorum.
-	offOnOwnNode = `sgn(quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"onboot|oom_kill|interrupted"} > 0)` + unlessDown
+	offOnOwnNode = `clamp_max(quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"onboot|oom_kill|interrupted"} > 0, 1)` + unlessDown
 
 	// reportedOff has those that any node reports. A guest that HA moves is off for a moment. Without pvestatd, other nodes do not see a
 	// start, so the process counts.
@@ -25,7 +25,7 @@ const (
 	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
   3 * ` + haltedVMs + `
   or 2 * ` + reportedLost + `
-  or sgn(` + reportedOff + `)
+  or clamp_max(` + reportedOff + `, 1)
   or ` + offWithoutQuorum + `
 )` + unlessOutvoted + `
 or ` + offOnOwnNode + `))`

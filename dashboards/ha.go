@@ -76,9 +76,9 @@ const haStopped = `(pve_ha_state{CLUSTER, state="stopped"} == 1)`
 func haHistory() string {
 	return `max by (cluster, id) ((` + haStates(highest) + `  or ` + haStopped + `
 )` + quorumInStep + `)
-* on (cluster, id) group_left (name) sgn(topk by (cluster, id) (1,
+* on (cluster, id) group_left (name) clamp_max(topk by (cluster, id) (1,
   2 * last_over_time(pve_guest_info{CLUSTER, id=~"$guest", name!=""}[1h] @ end()) or pve_ha_service_node_info{CLUSTER, id=~"$guest"}
-))`
+), 1)`
 }
 
 func worstHAGuestTile(title string) Panel {
@@ -107,7 +107,7 @@ or on (cluster) label_replace(group by (cluster) (up{CLUSTER}), "node", "no HA d
 		tile("Guests in error", "Guests that the HA manager could not start, stop or move. It ignores them until you act.",
 			count(`pve_ha_state{CLUSTER, state="error"}`)).of(guests).steps(fromOne(red, "HAServiceError")).none("no HA data"),
 		tile("Failovers now", "Guests of lost nodes that do not run on another node yet.",
-			count(`sgn(pve_ha_failover_in_progress_seconds{CLUSTER})
+			count(`pve_ha_failover_in_progress_seconds{CLUSTER} > bool 0
   or `+haOnOfflineNodes+`
     and on (cluster, instance, id) pve_ha_state{state=~"started|fence|recovery"} == 1`)).none("no HA data"),
 		tile("Maintenance", "Nodes in HA maintenance mode.",

@@ -8,7 +8,7 @@ func diskTable() Panel {
 		return code + ` * ` + disk(`state{CLUSTER, node=~"$node", state=~"`+states+`"}`)
 	}
 	failing := disk(`failing{CLUSTER, node=~"$node"}`)
-	ioErrors := `4 * sgn(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0)`
+	ioErrors := `4 * clamp_max(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0, 1)`
 	states := failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + ` or ` + failing + ` or ` + state("3", "no_data")
 
 	return table("Disks", "Disks of each node, also those that are lost or have no health data.",

@@ -199,6 +199,19 @@ func TestPagesPassTheLintersRules(t *testing.T) {
 	}
 }
 
+// In VictoriaMetrics 1.79, sgn gives 0 where its argument has no value. That 0 would hide the series behind "or", such as a fault.
+func TestNoQueryUsesSgn(t *testing.T) {
+	for _, p := range pages(t) {
+		for _, d := range p.all() {
+			for _, q := range d.Targets {
+				if strings.Contains(q.Expr, "sgn(") {
+					t.Errorf("%s, %s: write clamp_max(x, 1) in place of sgn(x)", p.UID, d.Title)
+				}
+			}
+		}
+	}
+}
+
 // lintPanel are the linter's rules for a panel.
 func lintPanel(t *testing.T, d drawn) {
 	t.Helper()

@@ -72,7 +72,7 @@ func offlineTable() Panel {
 
 func quorumTile() Panel {
 	return tile("Quorum", "LOST: no node that answers has quorum. MIXED: several clusters have the same label cluster, or none, so all panels are unreliable.",
-		`2 * sgn(count by (cluster) (group by (cluster, id) (pve_up{CLUSTER, id=~"cluster/.+"})) > 1)
+		`clamp_max(count by (cluster) (group by (cluster, id) (pve_up{CLUSTER, id=~"cluster/.+"})) > 1, 2)
 or max by (cluster) (pve_cluster_quorum{CLUSTER}`+unlessDown+`)`).
 		words(append(quorumWords(), Word{2, "MIXED", orange, "QuorateClustersMixed"})...)
 }

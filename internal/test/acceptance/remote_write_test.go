@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -108,6 +109,8 @@ func compareDashboards(t *testing.T, cluster, ofPager, ofStore string) {
 			var all []string
 			for _, r := range result {
 				delete(r.Metric, "__name__")
+				// An empty label is the same as none, but VictoriaMetrics lists it.
+				maps.DeleteFunc(r.Metric, func(_ model.LabelName, value model.LabelValue) bool { return value == "" })
 				row := r.Metric.String()
 				if strings.Contains(s.expr, "topk(") { // it chooses among equal values by chance
 					row = string(r.Metric["cluster"])
