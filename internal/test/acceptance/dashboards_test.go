@@ -64,7 +64,10 @@ func (st boardState) duty(s shown) duty {
 			return ok
 		})
 	})
+	value, hasValue := st.says[s.String()]
 	switch {
+	case s.kind == dashboards.Tile && hasValue && value == "":
+		return mustNot
 	case isGone:
 		return may
 	case s.shows == dashboards.Always, slices.Contains(st.shows, s.shows):
@@ -326,6 +329,17 @@ var (
 	withoutCeph   = []string{"ceph_*", "quorate_ceph_*"}
 )
 
+// withoutAnExporter adds the tiles that must be empty while an exporter does not answer: their 0 would be a false all-clear.
+func withoutAnExporter(says map[string]string) map[string]string {
+	for _, tile := range []string{
+		"Live migration / Without progress", "Live migration / Paused after migration",
+		"Exporters / Sources down", "Exporters / Collectors failed", "Exporters / Hanging request",
+	} {
+		says[tile] = ""
+	}
+	return says
+}
+
 // boardStates are walked in this order by one lab.
 var boardStates = []boardState{
 	{name: "healthy", sound: true, says: map[string]string{
@@ -343,9 +357,9 @@ var boardStates = []boardState{
 	{name: "monitors down", enter: []string{"mon-quorum-lost"}, gone: withoutCeph, shows: []dashboards.When{dashboards.AfterErrors},
 		says: map[string]string{"Cluster / Ceph": "3", "Ceph / Monitors down": "", "Ceph / Space used": ""}},
 	{name: "node down", enter: []string{"node-down 3"}, shows: []dashboards.When{dashboards.WhileFailingOver, dashboards.WhileNodeOffline}, stays: true,
-		says: map[string]string{"Cluster / Nodes down": "1", "Cluster / Can lose a node": "0", "Cluster / Quorum": "1"}},
+		says: withoutAnExporter(map[string]string{"Cluster / Nodes down": "1", "Cluster / Can lose a node": "0", "Cluster / Quorum": "1"})},
 	{name: "failed over", shows: []dashboards.When{dashboards.AfterFailover},
-		says: map[string]string{"Cluster / HA guests": "0", "Exporters / Exporters down": "1"}},
+		says: withoutAnExporter(map[string]string{"Cluster / HA guests": "0", "Exporters / Exporters down": "1"})},
 	{name: "quorum lost", enter: []string{"partition-links 1 2 3"}, gone: withoutQuorum,
 		says: map[string]string{"Cluster / Quorum": "0", "Cluster / Can lose a node": "0", "Cluster / Nodes down": "", "Cluster / HA guests": ""}},
 	{name: "corosync hung", enter: []string{"corosync-hang 2", `until pve1: corosync_member_up{node="pve2"} == 0`},
