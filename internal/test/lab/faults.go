@@ -391,7 +391,15 @@ func (l *Lab) revive(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		corosyncHasEnded := !l.Running(node, corosyncName)
 		for _, r := range records { // corosync is before its QDevice
+			// corosync-qdevice can outlive its corosync, and never registers with the next one. On a node, systemd stops both.
+			if r.Name == qdeviceName && corosyncHasEnded && r.alive() {
+				if err := r.stop(ctx, syscall.SIGKILL); err != nil {
+					return err
+				}
+			}
+
 			stopped := slices.ContainsFunc(l.inEffect(), func(f ActiveFault) bool { return slices.Contains(f.Stops, daemonID{node, r.Name}) })
 			switch {
 			case r.Stopped || r.Outside || stopped:
