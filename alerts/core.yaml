@@ -49,7 +49,7 @@ groups:
 
       # The vote of a node or of the quorum device is missing, and one more failure can end the quorum.
       - alert: ClusterQuorumAtRisk
-        expr: group by (cluster) (corosync_quorum_at_risk == 1 and corosync_total_votes < corosync_configured_votes)
+        expr: max by (cluster) (quorate_quorum_at_risk) == 1
         for: 15m
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -59,12 +59,24 @@ groups:
             First step: Start the missing node, or repair the quorum device, before you do any other work on the cluster.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
 
+      # A node with quorum does not get the vote of the quorum device. The server of the device can reboot in about 4 minutes.
+      - alert: CorosyncQdeviceLost
+        expr: max by (cluster) (quorate_qdevice_lost) == 1
+        for: 5m
+        labels: {severity: warning, subject: quorum}
+        annotations:
+          summary: The quorum device does not vote
+          description: >-
+            The vote of the quorum device is missing, so the next failure of a node can end the quorum.
+            First step: Run `corosync-qdevice-tool -s` on each node, and check that the server of the device runs.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
+
       # The nodes with quorum have lost a node, and it was not shut down (for that, quorate_node_failed is 0).
-      # Or the exporter of a node answers, but its corosync does not. Or an exporter with only a token sees the node offline (value 0).
+      # Or the exporter of a node answers, but its corosync does not.
       - alert: NodeDown
         expr: |
-          group by (cluster, node) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1)
-            unless max by (cluster, node) (quorate_node_failed) == 0 or min by (cluster, node) (last_over_time(quorate_remote_node_up[1m])) == 0
+          group by (cluster, node) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1 or quorate_remote_node_up == 0)
+            unless max by (cluster, node) (quorate_node_failed) == 0
           or group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
         for: 1m
         labels: {severity: critical, subject: quorum}
@@ -72,7 +84,6 @@ groups:
           summary: Node {{ $labels.node }} is offline in the cluster
           description: >-
             It has failed or is cut off, or its corosync does not work. Its guests may be off; the exporter's status page lists them.
-            {{- if not $value }} It may also have been shut down or rebooted: the API does not show which.{{ end }}
             First step: Find out if the node still runs: try ping, SSH and its console. If it runs, do not reset it: check corosync.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -91,7 +102,7 @@ groups:
 
       # A node left the cluster in an orderly way, as in a shutdown or a reboot, and has not joined again.
       - alert: NodeNotBack
-        expr: max by (cluster, node) (quorate_node_failed and on (cluster, instance) corosync_quorate == 1) == 0
+        expr: max by (cluster, node) (quorate_node_failed unless on (cluster, instance) pve_cluster_quorum == 0) == 0
         for: 15m
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -101,9 +112,9 @@ groups:
             First step: Find out if the node is off on purpose. If not, look at its console (IPMI), and start it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
 
-      # A node has booted in the last hour, and its journal shows no shutdown. A quick boot ends before NodeDown fires.
+      # A node has booted in the last hour, and its journal or its tasks show no shutdown. A quick boot ends before NodeDown fires.
       - alert: NodeRebootedUnexpectedly
-        expr: group by (cluster, node, reason) (time() - quorate_boot_timestamp_seconds{journal="read", reason!="orderly"} < 3600)
+        expr: group by (cluster, node, reason) (time() - quorate_boot_timestamp_seconds{journal=~"read|tasks", reason!="orderly"} < 3600)
         for: 0s
         keep_firing_for: 2m
         labels: {severity: warning, subject: boot}
@@ -294,7 +305,9 @@ groups:
 
       # QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
       - alert: VMStoppedByError
-        expr: group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600)
+        expr: |
+          group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600
+            or label_replace(quorate_guest_status{status=~"io-error|internal-error|guest-panicked|watchdog"}, "vmid", "$1", "id", "qemu/(.+)"))
         for: 30s
         keep_firing_for: 2m
         labels: {severity: critical, subject: migration}
@@ -400,6 +413,18 @@ groups:
             First step: Delete what is not needed: old snapshots, backups, ISO images and unused disks of guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
 
+      # A storage is not available on a node that is online. The wait is longer than the reboot of a file server or a backup server.
+      - alert: StorageUnavailable
+        expr: sum by (cluster, storage) (quorate_storage_unavailable) > 0
+        for: 15m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Storage {{ $labels.storage }} is not available
+          description: >-
+            Number of nodes without access to storage {{ $labels.storage }}: {{ $value }}. Guests with disks there cannot start, and backups to it fail.
+            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
+
       # A backup task of a node has failed, and its guests have not been saved since.
       - alert: BackupFailed
         expr: max by (cluster, node) (quorate_node_backup_failed) == 1
@@ -471,6 +496,30 @@ groups:
             Alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the nodes.
             First step: Run `quorate check` where the exporter runs. It shows the reason, and the command that repairs it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
+
+      # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
+      - alert: NodeStatusUnknown
+        expr: max by (cluster, node) (quorate_node_status_unknown) == 1
+        for: 2m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: pvestatd on node {{ $labels.node }} reports nothing
+          description: >-
+            pvestatd on {{ $labels.node }} is dead, or waits for a storage. Alerts about the storages of this node cannot fire.
+            First step: Run `pvesm status` on the node. If it hangs, repair that storage. Otherwise run `systemctl restart pvestatd`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
+
+      # The API token of the exporter expires within a week.
+      - alert: QuorateTokenExpires
+        expr: min by (cluster) (last_over_time(quorate_pve_token_expiry_timestamp_seconds[3m])) - time() < 7 * 86400
+        for: 0s
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The API token of the exporter expires soon
+          description: >-
+            The token expires in {{ $value | humanizeDuration }}. After that, alerts about guests, storages and HA cannot fire.
+            First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
       # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one
       # finds clusters of the same name: there are more exporters than a cluster has nodes.

@@ -113,7 +113,7 @@ func CorosyncSpec() Spec {
 		Name: "corosync", Scope: Node, On: true, Cgo: true,
 		Help: "Quorum, membership, links and token statistics of the local corosync.",
 		Families: slices.Concat([]*Family{clusterQuorum}, corosyncVotes.families, []*Family{corosyncMemberUp, corosyncMemberVotes, corosyncMemberDevice},
-			corosyncForecast.families, corosyncRing.families, corosyncLinks.families, corosyncTotem.families),
+			corosyncForecast.families, []*Family{quorumAtRisk, qdeviceLost}, corosyncRing.families, corosyncLinks.families, corosyncTotem.families),
 		Has:   func(s Sources) bool { return s.Corosync != nil },
 		Lacks: "this program was built without corosync support: use the Debian package",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {

@@ -266,6 +266,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		s.observeFaults(&m, f, state)
 		m.addProcesses(corrected, s.faults.Guests)
 		s.addAffectedGuests(&m, state)
+		m.addStorageFaults(state)
 		e.guests.Store(new(s.faults.Guests))
 	}
 

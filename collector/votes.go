@@ -11,6 +11,20 @@ import (
 var corosyncMemberDevice = NewGauge("corosync_member_qdevice_votes",
 	"Votes that the member gets from the quorum device. Absent without a quorum device.", "node_id", "node")
 
+// These two are the same facts with a token and on a node.
+var (
+	quorumAtRisk = NewGauge("quorate_quorum_at_risk",
+		"1 if the vote of a node or of the quorum device is missing, and one more failure can end the quorum, else 0. Absent without quorum.")
+	qdeviceLost = NewGauge("quorate_qdevice_lost",
+		"1 if an online node does not get the vote of the quorum device, else 0. Absent without quorum.")
+)
+
+// addVoteRisks adds what the votes of a partition with quorum lack. configured are the votes of all nodes and of the quorum device.
+func (m *Metrics) addVoteRisks(v votequorum.Votes, configured int) {
+	m.Add(quorumAtRisk, boolean(v.Present < configured && v.AtRisk()))
+	m.Add(qdeviceLost, boolean(v.Without().NoDevice != nil))
+}
+
 var corosyncForecast = newFields(nil, []field[corosync.Snapshot]{
 	{metricname.CorosyncTwoNode, func(s corosync.Snapshot) reading { return optional(1, s.Settings.TwoNode()) },
 		"1 if two_node is in effect, else absent."},
@@ -29,6 +43,10 @@ var corosyncForecast = newFields(nil, []field[corosync.Snapshot]{
 // quorum after the loss of a node.
 func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 	corosyncForecast.add(m, s)
+	if s.Quorate {
+		m.addVoteRisks(s.Votes(), int(s.ConfiguredVotes))
+	}
+
 	for _, n := range s.Members {
 		if n.Up && s.QDevice.Configured {
 			m.Add(corosyncMemberDevice, boolean(n.GetsDeviceVote)*float64(s.QDevice.Votes), fmt.Sprint(n.ID), n.Name)

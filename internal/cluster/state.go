@@ -104,6 +104,10 @@ const (
 // HasQuorum reports whether the state was read from a node with quorum.
 func (s State) HasQuorum() bool { return s.Quorate != nil && *s.Quorate }
 
+// Watches reports whether the exporter that has read the state judges the guests and storages of a node. An exporter on a node does so
+// only for its own. A remote one does so for all.
+func (s State) Watches(node string) bool { return s.Remote || node == s.Reader }
+
 // UnreadProblems returns the problem that a part of the state could not be read, as a list with one element.
 func (s State) UnreadProblems(p Part) []Problem {
 	text := string(p)

@@ -124,3 +124,15 @@ func onlyReaderMayLackCeph(s cluster.State) bool {
 	isCutOff := slices.Contains(s.Observed.WithoutCeph, s.Reader)
 	return isCutOff || networkCauseOn(s, s.Reader, publicNetworkOnly).Code == cluster.CephNetworkDown
 }
+
+// NodesWithoutStorage returns, by the name of a storage, the online nodes on which it is not available. It leaves out a storage whose loss
+// a fault of Ceph or of a local pool explains.
+func NodesWithoutStorage(s cluster.State) map[string][]string {
+	all := map[string][]string{}
+	for _, c := range StorageConditions(s) {
+		if c.code != "" {
+			all[c.Name] = append(all[c.Name], c.missing...)
+		}
+	}
+	return all
+}
