@@ -15,7 +15,8 @@ var (
 	bootTime = NewGauge(metricname.BootTimestamp,
 		"Time of the last boot of the node. reason is orderly, ha_watchdog, panic, hardware_error or unknown. "+
 			"before is a fault of the last 3 minutes before an unexpected end, or empty. "+
-			"journal is read, missing or unreadable; the reason is unknown unless it is read.", "node", "reason", "before", "journal")
+			"journal is read, missing or unreadable; the reason is unknown unless it is read. With only a token, it is tasks: "+
+			"the reason is orderly if the tasks before the boot show a shutdown.", "node", "reason", "before", "journal")
 	bootNumber = NewGauge(metricname.BootID,
 		"A number that is different for each boot of the node: the first 32 bits of the kernel's boot ID.", "node", "reason", "before", "journal")
 	watchdogNearMiss = NewGauge(metricname.WatchdogNearMissTimestamp,

@@ -56,7 +56,9 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	}
 	// The collector tasks exports this counter with the name of this node. A Scrape prefers Sources.Node, which needs no collector.
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
-		r.Reader = c.Label("node")
+		if !r.Remote {
+			r.Reader = c.Label("node")
+		}
 	}
 	if r.isDown("corosync") && !f.cannotAsk("corosync") {
 		r.Down = append(r.Down, "corosync")

@@ -201,7 +201,9 @@ func (e *Exporter) isLeader(ctx context.Context) bool {
 }
 
 // Gather implements prometheus.Gatherer. It never fails: metrics that cannot be exported are omitted and logged.
-func (s *Scrape) Gather() ([]*dto.MetricFamily, error) { return s.gather(demand{}), nil }
+func (s *Scrape) Gather() ([]*dto.MetricFamily, error) {
+	return s.reduce(Reduction{}, nil, demand{}), nil
+}
 
 // gather returns the metrics of the collectors and the derived metrics. It logs the series that it has to drop.
 func (s *Scrape) gather(d demand) []*dto.MetricFamily {

@@ -2,11 +2,13 @@ package collector
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -85,6 +87,9 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 
 	r := faults.Reading{State: state, Probes: map[string]bool{}, Answered: map[string]time.Time{}, Own: s.ownGuests(f)}
 	r.BootWithoutStarts = s.bootWithoutStarts()
+	if remote := s.metrics.remote; remote != nil {
+		r.Nodes = remote.nodes(state.Guests)
+	}
 	if ha := s.metrics.ha; ha != nil {
 		r.Agents = ha.LRMs
 		if ha.Quorate {
@@ -140,22 +145,26 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 	}
 
 	kills := f.By(guestKilled.Name, "id")
-	interruptions := f.By(guestInterrupted.Name, "id")
 	for id, onBoot := range s.metrics.onBoot {
-		label := id.Label()
-		g := faults.OwnGuest{OnBoot: onBoot, Started: tasks.Started[label], Stopped: tasks.Stopped[label]}
-		g.MayStopLater = tasks.LastStop[label].MayStopLater()
-		_, g.StartFailed = tasks.FailedStarts[label]
-		if at, killed := kills[label]; killed {
+		g := ownGuest(id, *tasks)
+		g.OnBoot = onBoot
+		if at, killed := kills[id.Label()]; killed {
 			g.Killed = time.Unix(int64(at), 0)
-		}
-		if interrupted, known := interruptions[label]; known {
-			g.Interrupted = interrupted == 1
-			g.StoppedBeforeBoot = interrupted == 0
 		}
 		own.Guests[id] = g
 	}
 	return own
+}
+
+// ownGuest returns what the tasks of its node show about a guest.
+func ownGuest(id pve.GuestID, tasks watch.TaskCounts) faults.OwnGuest {
+	label := id.Label()
+	g := faults.OwnGuest{Started: tasks.Started[label], Stopped: tasks.Stopped[label]}
+	g.MayStopLater = tasks.LastStop[label].MayStopLater()
+	_, g.StartFailed = tasks.FailedStarts[label]
+	_, g.Interrupted = slices.BinarySearch(tasks.Interrupted, label)
+	_, g.StoppedBeforeBoot = slices.BinarySearch(tasks.StoppedBeforeBoot, label)
+	return g
 }
 
 // addKnownTime adds a time as Unix seconds. It adds nothing for the zero time.

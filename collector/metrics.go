@@ -66,6 +66,7 @@ type Metrics struct {
 	ha       *pve.HA              // of the collector ha
 	tasks    *watch.TaskCounts    // of the collector tasks
 	onBoot   map[pve.GuestID]bool // of the collector pve-node
+	remote   *remoteFacts         // of the collector pve
 
 	processes map[pve.GuestID]bool // of the collector pve-node
 	daemons   []bootwatch.Daemon   // of the collector boot
@@ -92,6 +93,7 @@ func (m *Metrics) merge(other Metrics) {
 	m.onDemand = append(m.onDemand, other.onDemand...)
 	m.failover = cmp.Or(m.failover, other.failover)
 	m.ha = cmp.Or(m.ha, other.ha)
+	m.remote = cmp.Or(m.remote, other.remote)
 	m.tasks = cmp.Or(m.tasks, other.tasks)
 	m.daemons = append(m.daemons, other.daemons...)
 	if other.osdUpFrom != nil {

@@ -32,6 +32,7 @@ type PVESource struct {
 	Facts         *PVEFacts    // may be nil
 	FullStateSets bool         // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
 	Remote        RemoteQuorum // nil on a node, where corosync reports the quorum
+	Nodes         *RemoteNodes // nil on a node; needs Remote
 }
 
 // RemoteQuorum is the source of the quorum for an exporter that is not on a node.
@@ -58,6 +59,10 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 		"cluster status":    func() (err error) { d.status, err = s.readStatus(ctx, m); return err },
 		"cluster resources": func() (err error) { d.resources, err = s.API.Resources(ctx); return err },
 	})
+
+	if s.Nodes != nil {
+		s.Nodes.collect(ctx, m, d, err == nil)
+	}
 
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
 	// Export the cached facts only while the API answers. Otherwise they may be outdated.

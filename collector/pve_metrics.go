@@ -15,7 +15,7 @@ import (
 // That is why some names do not follow the naming rules of Prometheus.
 var (
 	pveUp = NewGauge(metricname.PVEUp,
-		"1 if the node is online, the guest is running or the storage is available. A VM that is paused or was stopped by an error has 1, except on /pve. For the ID of a cluster: 1 if the node that answered has quorum. Absent for guests and storages of an online node whose pvestatd reports nothing.", "id")
+		"1 if the node is online, the guest is running or the storage is available. A VM that is paused or was stopped by an error has 1, except on /pve. For the ID of a cluster: 1 if the node that answered has quorum. Absent for guests and storages of an online node whose pvestatd reports nothing. For those of an offline node, it is absent in place of 1, and 0 after 5 minutes, although guests of a node that is only cut off can run.", "id")
 	pveVersionInfo = NewGauge("pve_version_info",
 		"Proxmox VE version of the node that answered.", "release", "repoid", "version")
 	pveNodeInfo = NewGauge(metricname.PVENodeInfo,

@@ -108,11 +108,9 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 		defer s.exporter.states.mu.Unlock()
 	}
 	families := s.gather(d)
-	if r == (Reduction{}) {
-		return families
-	}
-
 	facts := NewFacts(families)
+	facts.omitOldStatuses()
+
 	if r.Copies > 0 {
 		var mark Metrics
 		mark.Add(copiesOmitted, boolean(s.omitCopies(nodes, facts, r.Copies)))

@@ -33,6 +33,9 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	state.Failover = s.Failover()
 	state.Agents = s.haLRMs()
 	corrected = s.applyProcesses(&state)
+	if remote := s.metrics.remote; remote != nil {
+		corrected = remote.addTo(&state)
+	}
 
 	if use == forMetrics {
 		if slices.Contains(e.Names(), "ceph") {
@@ -44,6 +47,9 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	s.faults.AddTo(&state)
 	if state.Remote {
 		s.addRemoteErrors(&state, f)
+	}
+	if remote := s.metrics.remote; remote != nil {
+		remote.addWarnings(&state, f)
 	}
 	e.noteCephAnswer(state.Ceph, e.opts.Now())
 	if meter := e.sources.Links; meter != nil {

@@ -73,8 +73,7 @@ func TasksSpec() Spec {
 		Lacks: "no Proxmox VE on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			t, err := s.Tasks(ctx)
-			m.Add(taskMigrations, float64(t.Migrations), t.Node)
-			m.Add(taskMigrationsFailed, float64(t.MigrationsFail), t.Node)
+			m.addNodeTasks(t, err == nil)
 			m.addCounts(taskTotal, t.Total)
 			m.addCounts(taskFailed, t.Failed)
 
@@ -83,9 +82,6 @@ func TasksSpec() Spec {
 			}
 			for id, at := range t.Stopped {
 				m.Add(guestStopped, float64(at.Unix()), id)
-			}
-			for id, f := range t.FailedStarts {
-				m.Add(guestStartFailed, float64(f.End.Unix()), t.Node, id, f.Class)
 			}
 
 			for id, b := range t.Backups {
@@ -104,40 +100,53 @@ func TasksSpec() Spec {
 			for id, at := range t.Replaced {
 				m.Add(guestReplaced, float64(at.Unix()), id)
 			}
-			for id, at := range t.NotMoved {
-				m.Add(guestNotMoved, float64(at.Unix()), t.Node, id)
-				if target := t.NotMovedTo[id]; target != "" {
-					m.Add(guestNotMovedTo, 1, t.Node, id, target)
-				}
-			}
-			for task, at := range t.FailedMigrations {
-				m.Add(migrationFailedAt, float64(at.Unix()), t.Node, task)
-			}
 			for id, at := range t.Restarted {
 				m.Add(guestRestarted, float64(at.Unix()), id)
-			}
-
-			for _, id := range t.Interrupted {
-				m.Add(guestInterrupted, 1, t.Node, id)
-			}
-			for _, id := range t.StoppedBeforeBoot {
-				m.Add(guestInterrupted, 0, t.Node, id)
 			}
 
 			if !t.Boot.IsZero() { // the tasks were read, even if err reports one unreadable log
 				m.tasks = &t
 			}
-			if err == nil {
-				m.Add(tasksRunning, float64(t.Running.Backups), t.Node, "backup")
-				m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
-			}
 
-			addMigrationTasks(m, t, err == nil)
 			durations.add(m, t.Durations)
 			downtimes.add(m, t.Downtimes)
 			return err
 		},
 	}
+}
+
+// addNodeTasks adds those metrics of the tasks that name their node, so that one exporter can have them for all nodes. Unless the tasks
+// are current, it is unknown which ones still run.
+func (m *Metrics) addNodeTasks(t watch.TaskCounts, isCurrent bool) {
+	m.Add(taskMigrations, float64(t.Migrations), t.Node)
+	m.Add(taskMigrationsFailed, float64(t.MigrationsFail), t.Node)
+	for id, f := range t.FailedStarts {
+		m.Add(guestStartFailed, float64(f.End.Unix()), t.Node, id, f.Class)
+	}
+
+	for id, at := range t.NotMoved {
+		m.Add(guestNotMoved, float64(at.Unix()), t.Node, id)
+		if target := t.NotMovedTo[id]; target != "" {
+			m.Add(guestNotMovedTo, 1, t.Node, id, target)
+		}
+	}
+	for task, at := range t.FailedMigrations {
+		m.Add(migrationFailedAt, float64(at.Unix()), t.Node, task)
+	}
+
+	for _, id := range t.Interrupted {
+		m.Add(guestInterrupted, 1, t.Node, id)
+	}
+	for _, id := range t.StoppedBeforeBoot {
+		m.Add(guestInterrupted, 0, t.Node, id)
+	}
+
+	if isCurrent {
+		m.Add(tasksRunning, float64(t.Running.Backups), t.Node, "backup")
+		m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
+	}
+
+	addMigrationTasks(m, t, isCurrent)
 }
 
 func addFailedBackups(m *Metrics, node string, failed *watch.FailedBackups) {

@@ -54,6 +54,7 @@ const (
 	NodeStatusUnknown         Code = "NodeStatusUnknown"
 	QuorateSourceDown         Code = "QuorateSourceDown"
 	QuorateSourceStuck        Code = "QuorateSourceStuck"
+	QuorateTokenExpires       Code = "QuorateTokenExpires"
 	StorageFull               Code = "StorageFull"
 	StorageGrowth             Code = "StorageGrowth"
 	StorageNearFull           Code = "StorageNearFull"
@@ -154,6 +155,7 @@ const (
 // Codes of the alerts about past events. They count as risks, because nothing is broken now.
 const (
 	GuestKilledForMemory     Code = "GuestKilledForMemory"
+	HAMigrationFailed        Code = "HAMigrationFailed"
 	NodeRebootedUnexpectedly Code = "NodeRebootedUnexpectedly"
 	WatchdogNearlyExpired    Code = "WatchdogNearlyExpired"
 )

@@ -7,15 +7,15 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// ApplyProcesses corrects the status of the guests of Reader by their processes, and returns the guests that it has changed. The status in
+// ApplyProcesses corrects the status of the guests of a node by their processes, and returns the guests that it has changed. The status in
 // Proxmox VE comes from pvestatd. If that is dead or hangs, the last status stays for five minutes, and is unknown after that.
 //
-// hasProcess has the guests with a process on Reader. boot is the time of its boot, or zero.
-func (s *State) ApplyProcesses(hasProcess map[pve.GuestID]bool, boot time.Time) (changed []pve.Guest) {
+// hasProcess has the guests with a process on the node. boot is the time of its boot, or zero.
+func (s *State) ApplyProcesses(node string, hasProcess map[pve.GuestID]bool, boot time.Time) (changed []pve.Guest) {
 	for i := range s.Guests {
 		g := &s.Guests[i]
 		status := statusByProcess(*g, hasProcess[g.ID()])
-		if g.Node != s.Reader || g.Template || status == g.Status {
+		if g.Node != node || g.Template || status == g.Status {
 			continue
 		}
 
@@ -26,7 +26,7 @@ func (s *State) ApplyProcesses(hasProcess map[pve.GuestID]bool, boot time.Time) 
 
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		if n.Name != s.Reader {
+		if n.Name != node {
 			continue
 		}
 

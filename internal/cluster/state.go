@@ -12,7 +12,7 @@ type State struct {
 	At     time.Time
 	Name   string // of the cluster; "" if it is unknown, or if the node is not in a cluster
 	Reader string // the node from which the state was read; "" if no node with quorum answers
-	Remote bool   // the state is from an exporter that is not on a node: it has no Reader, votes or forecast
+	Remote bool   // the state is from an exporter that is not on a node: it has no Reader and no forecast
 
 	Quorate  *bool // whether Reader has quorum
 	Votes    *pve.Votes
@@ -63,6 +63,12 @@ type State struct {
 
 	Migrations []migration.Progress // filled only for `quorate status`, the status page and messages
 
+	// Only a remote exporter fills the next fields.
+	DisksOn     map[pve.GuestID][]string // the storages with disks of each guest whose configuration was read
+	BadURLs     []string                 // why URLs of online nodes do not work, and what to do
+	TokenExpiry time.Time                // zero if the API token does not expire
+	FailedTasks []FailedTask
+
 	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered
 	Growth      Growth
@@ -77,6 +83,13 @@ type State struct {
 	TrustsOfflineOSDs bool
 
 	lastStarts map[int]time.Time // when each guest in Crashed was last started, by VMID
+}
+
+// A FailedTask is a backup that has not been made up for, or a migration of the last minutes that has failed.
+type FailedTask struct {
+	Code  Code // BackupFailed or HAMigrationFailed
+	Node  string
+	Guest string // of a migration, such as vm:100
 }
 
 // A BlindExporter is an exporter that fails to report a part of its node, such as its disks. What names the part, and Why the error.

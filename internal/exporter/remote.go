@@ -84,17 +84,36 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 	if err != nil {
 		return err
 	}
-	s.remote = cluster
-	s.Loop(func(ctx context.Context) error { return cluster.Run(ctx, log) })
 	if f.PVE.CAGiven && !Exists(f.PVE.CAFile) {
 		log.Warn("the file of --pve.ca-file does not exist; the CAs of the system are used", "file", f.PVE.CAFile)
 	}
 
+	s.ReadThroughAPI(cluster, on, log)
+	if s.PVE != nil {
+		s.PVE.API = sizedAPI{cluster, limitMemory}
+		s.PVE.FullStateSets = f.PVE.FullSets
+	}
+	return nil
+}
+
+// ReadThroughAPI opens the sources that read a cluster with only a token, for the collectors that are on.
+func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector string) bool, log *slog.Logger) {
+	s.remote = cluster
+	s.Loop(func(ctx context.Context) error { return cluster.Run(ctx, log) })
+
 	if on("pve") {
 		facts := collector.NewPVEFacts(cluster, nil)
 		s.Loop(facts.Run)
-		s.PVE = &collector.PVESource{API: sizedAPI{cluster, limitMemory}, Facts: facts, FullStateSets: f.PVE.FullSets, Remote: cluster}
-		s.Statuses["pve"] = []func() source.Status{cluster.Status}
+		s.PVE = &collector.PVESource{API: cluster, Facts: facts, Remote: cluster, Nodes: &collector.RemoteNodes{URLs: cluster}}
+		s.Statuses["pve"] = []func() source.Status{cluster.Status, cluster.URLStatus}
+	}
+
+	// The collector pve reads the tasks, because they must be newer than its status of the guests.
+	if on("pve") && on("tasks") {
+		nodes := watch.NewClusterWatch(cluster, time.Now, log)
+		s.Loop(nodes.Run)
+		s.PVE.Nodes.Watch = nodes
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status)
 	}
 
 	if on("ha") {
@@ -115,7 +134,6 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 			s.Statuses["ceph"] = append(s.Statuses["ceph"], stats.Status)
 		}
 	}
-	return nil
 }
 
 // wantsLibrados reports whether a remote exporter reads Ceph directly: the user has named a file of Ceph, or a key is at its usual place.

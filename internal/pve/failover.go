@@ -176,6 +176,21 @@ func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestN
 	return all
 }
 
+// A GuestUse is what the configuration of a guest says about its start and its disks.
+type GuestUse struct {
+	OnBoot  bool     // it has the option "Start at boot"
+	DisksOn []string // the storages with its disks, ordered by name
+}
+
+// ReadGuestUse reads the configuration of a guest on its node, without pending changes.
+func ReadGuestUse(ctx context.Context, api API, g Guest) (GuestUse, error) {
+	config, err := readGuestConfig(ctx, api, g, "config?current=1")
+	if err != nil {
+		return GuestUse{}, err
+	}
+	return GuestUse{OnBoot: On(config["onboot"]), DisksOn: NeedsOf(g.Kind, g.Node, config).diskStorages()}, nil
+}
+
 // readGuestConfig reads the configuration of a guest from the API, in the form that ParseGuestFile returns. The API returns the raw LXC
 // settings of a container as a list of [key, value] pairs. The mounts among them are stored under RawMountKey, one in each line.
 func readGuestConfig(ctx context.Context, api API, g Guest, path string) (Settings, error) {

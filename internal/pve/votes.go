@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -118,6 +120,15 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 	}
 
 	device, err := ReadQDevice(ctx, api)
+	return VotesOf(m, ring, device, map[string]bool{m.Node: HasDeviceVote(device)}), err
+}
+
+// HasDeviceVote reports whether a node gets the vote of the quorum device. device is the result of ReadQDevice on that node.
+func HasDeviceVote(device Settings) bool { return device["State"] == "Connected" }
+
+// VotesOf is EstimateVotes for answers that were read already. device is that of any node that has a quorum device. getsVote has the nodes
+// whose own answer is known. The others are assumed to get the vote if any of these does.
+func VotesOf(m Members, ring map[string]nodelist.Node, device Settings, getsVote map[string]bool) Votes {
 	v := Votes{Estimated: true, QDevice: len(device) > 0}
 	if v.QDevice {
 		// With the algorithm lms, pvecm gives the device as many votes as there are nodes, minus one. With ffsplit, it gives it one vote.
@@ -127,7 +138,7 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 			votes = 1
 		}
 		v.Expected = votes
-		if device["State"] == "Connected" {
+		if slices.Contains(slices.Collect(maps.Values(getsVote)), true) {
 			v.Device = votes
 		}
 	}
@@ -135,10 +146,14 @@ func EstimateVotes(ctx context.Context, api API, m Members) (Votes, error) {
 	var nodes []votequorum.Node
 	for name, n := range ring {
 		_, online := m.Has(name)
-		nodes = append(nodes, votequorum.Node{Name: name, Votes: int(n.Votes), Online: online, Device: v.Device})
+		node := votequorum.Node{Name: name, Votes: int(n.Votes), Online: online, Device: v.Device}
+		if gets, known := getsVote[name]; known && !gets {
+			node.Device = 0
+		}
+		nodes = append(nodes, node)
 		v.Expected += int(n.Votes)
 	}
 	v.SetNodes(nodes)
 	v.Majority = v.Expected/2 + 1
-	return v, err
+	return v
 }

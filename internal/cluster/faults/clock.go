@@ -59,7 +59,7 @@ func (t *Tracker) dropFutureTimes(now time.Time) {
 		m.Failures[i].Last = replace(s.Last, now)
 	}
 
-	for _, times := range []map[string]time.Time{m.Silent, t.onlineSince, t.offlineAt} {
+	for _, times := range []map[string]time.Time{m.Silent, t.onlineSince, t.offlineAt, t.remoteReadAt, t.onlineAt} {
 		for node, at := range times {
 			times[node] = replace(at, now)
 		}

@@ -24,15 +24,15 @@ type OffGuest struct {
 	Since      time.Time // since when the guest is off; zero if the outage has ended
 }
 
-// AddTo adds a guest that is still off to s.Ended or s.Missing. It does so only for the causes Ended and StartsAtBoot, because the verdict
-// finds the other causes without the tracker.
+// AddTo adds a guest that is still off to s.Ended or s.Missing. It leaves out the causes that the verdict finds without the
+// tracker.
 func (g OffGuest) AddTo(s *cluster.State) {
 	end := cluster.GuestEnd{VMID: g.ID.VMID, At: g.Since}
 	switch {
 	case g.Since.IsZero():
 	case g.Cause == Ended:
 		s.Ended = append(s.Ended, end)
-	case g.Cause == StartsAtBoot:
+	case g.Cause == StartsAtBoot, g.Cause == Interrupted && s.Remote: // a remote state has no pager, whose alert would name the guest
 		s.Missing = append(s.Missing, end)
 	}
 }

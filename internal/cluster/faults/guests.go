@@ -84,11 +84,19 @@ func (t *Tracker) observeGuests(r Reading) {
 
 		g.LostWith = t.lostWith(g, before[id])
 
-		status := t.statusOf(g, listed[id], r.State)
-		if g.Node != r.State.Reader {
+		shown := listed[id]
+		if r.lacksTasksOf(g) && shown.IsOff() { // only the tasks tell a stop from a crash, so keep the last status until they are read
+			shown.Status = pve.StatusUnknown
+		}
+
+		status := t.statusOf(g, shown, r.State)
+		switch {
+		case !r.State.Watches(g.Node):
 			g.Own = intent{}
-		} else if r.Own != nil {
-			g.Own = t.intentOf(id, status, r)
+		case r.ownOf(g.Node) != nil:
+			g.Own = t.intentOf(id, g.Node, status, r)
+		case g.Node != before[id].Node && r.State.Remote:
+			g.Own = t.intentBefore(id, g.Node, r)
 		}
 		wasDisabled := before[id].HA != "" && before[id].HA != pve.HARequestStarted
 		if wasDisabled && g.HA == pve.HARequestStarted && g.Own.Wish == wishStop {
@@ -97,7 +105,7 @@ func (t *Tracker) observeGuests(r Reading) {
 		}
 
 		g.Off = t.outageOf(id, g, before[id], status, service, r)
-		g.Ran = t.hasRun(g, listed[id])
+		g.Ran = t.hasRun(g, shown)
 		if g.Ran {
 			g.Stopped = time.Time{}
 		} else if before[id].Ran {
@@ -110,6 +118,7 @@ func (t *Tracker) observeGuests(r Reading) {
 		t.noteBoot(r.Own)
 		t.ownReadAt = r.State.At
 	}
+	t.noteRemoteBoots(r)
 
 	if !maps.Equal(all, before) {
 		t.changes++
@@ -171,7 +180,7 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 	}
 
 	for _, shown := range r.State.Guests {
-		if shown.Node == r.State.Reader && r.Own.hasNoReasonFor(shown.Lock) {
+		if r.ownOf(shown.Node).hasNoReasonFor(shown.Lock) {
 			shown.Lock = ""
 		}
 		listed[shown.ID()] = shown
@@ -282,7 +291,7 @@ func (t *Tracker) causeOf(id pve.GuestID, g guest, r Reading) Cause {
 		return UnderHA
 	case g.HA != "":
 		return ""
-	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At):
+	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At) && !r.knowsEndOf(g):
 		return NodeLost
 	}
 	return g.Own.cause()
@@ -306,19 +315,20 @@ func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
 // isRebootOver reports whether the node of a frozen guest is back from a reboot. Usually its HA agent is active again then. Otherwise, only
 // the node itself can tell, from the time of its boot.
 func (r Reading) isRebootOver(g guest, agent pve.HALRM) bool {
+	own := r.ownOf(agent.Node)
 	switch {
 	case agent.Mode == pve.LRMModeActive:
 		return true
-	case r.Own == nil || agent.Node != r.State.Reader || agent.Updated.IsZero():
+	case own == nil || own.Boot.IsZero() || agent.Updated.IsZero():
 		return false
-	case agent.Updated.Before(r.Own.Boot): // the agent has not started
+	case agent.Updated.Before(own.Boot): // the agent has not started
 		return true
 	}
 
 	// An agent that exits with an error, for example without watchdog-mux, leaves the same status as before a reboot. But before a reboot,
 	// the guest has run.
 	hasExited := r.State.At.Sub(agent.Updated) > agentTimeout
-	hasRunInThisBoot := g.Ran || latest(g.Own.Since, g.Own.EndedAt).After(r.Own.Boot)
+	hasRunInThisBoot := g.Ran || latest(g.Own.Since, g.Own.EndedAt).After(own.Boot)
 	return hasExited && !hasRunInThisBoot
 }
 
@@ -328,12 +338,12 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 	now := r.State.At
 	cause := t.causeOf(id, g, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
-	hasEnded := before.Ran || g.Own.EndedBy != ""
+	hasEnded := before.Ran || g.Own.EndedBy != "" || cause == StartsAtBoot && r.wasStartedLongAgo(g)
 
 	o := g.Off
 	o.Due = time.Time{}
 	due := cmp.Or(g.Off.Due, now)
-	isOver := s == running || cause == "" || t.wasStoppedForLock(id, before, s, now)
+	isOver := s == running || cause == "" || t.wasStoppedForLock(id, before, s, service, now)
 	isOverdue := hasEnded || now.Sub(due) >= guestStartTimeout
 
 	switch {
@@ -361,8 +371,14 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 }
 
 // wasStoppedForLock reports whether a guest has got a lock just after it was seen off. The migration of a container and a rollback stop
-// the guest before they lock it. A backup locks first, so its lock explains no earlier stop.
-func (t *Tracker) wasStoppedForLock(id pve.GuestID, before guest, s status, now time.Time) bool {
+// the guest before they lock it. A backup locks first, so its lock explains no earlier stop. Nor does the lock with which HA
+// relocates a guest that cannot start.
+func (t *Tracker) wasStoppedForLock(id pve.GuestID, before guest, s status, service pve.HAService, now time.Time) bool {
+	hasJustRun := now.Sub(before.Stopped) < lockDelay
+	if !hasJustRun || service.FailedNodes > 0 {
+		return false
+	}
+
 	switch before.Off.Cause {
 	case UnderHA, StartsAtBoot, Ended:
 		isInBackup := t.backupAt[id].Equal(now)

@@ -16,6 +16,9 @@ type departure struct {
 	How    cluster.Departure `json:"how,omitempty"`
 	Guests int               `json:"guests,omitempty"` // how many guests ran on the node
 	Fate   cluster.Life      `json:"fate,omitempty"`   // whether the node still answered on Ceph's networks after it left
+
+	// RanOutside is set by a remote exporter if the node has answered without quorum since.
+	RanOutside bool `json:"ranOutside,omitempty"`
 }
 
 const (
@@ -194,7 +197,7 @@ func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 			continue
 		}
 		a := cluster.Absence{Node: n.Name}
-		if watches {
+		if watches || r.State.Remote {
 			a.Since = t.memory.Absent[n.Name].At
 			a.How = t.memory.Absent[n.Name].How
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// OwnGuests is what only this node knows about its guests: from their files, its tasks and its journal.
+// OwnGuests is what only a node knows about its guests: from their configurations, its tasks and its journal.
 type OwnGuests struct {
 	Boot     time.Time
 	ShutDown time.Time         // when all guests were last shut down before the boot; can be zero
@@ -58,6 +58,7 @@ func (r Reading) hasLeft(id pve.GuestID, g guest) bool {
 // An OwnGuest has the times of the last events of a guest of this node. A time is zero if its task is not in the task lists any more.
 type OwnGuest struct {
 	OnBoot                   bool
+	OnBootUnread             bool // the configuration of the guest has not been read yet, so the remembered OnBoot counts
 	Started, Stopped, Killed time.Time
 	// StartFailed is true if Started is the end of a task that could not start the guest.
 	StartFailed bool
@@ -95,6 +96,8 @@ const (
 	// slowShutdownTime is how long a guest may take to stop after its shutdown task has timed out. Within this time, the stop is not a
 	// crash.
 	slowShutdownTime = 15 * time.Minute
+	// bootTolerance is how much the calculated time of one boot can vary.
+	bootTolerance = 30 * time.Second
 )
 
 // cause returns the Cause to report if the guest is off. It returns "" if the guest is allowed to be off.
@@ -111,16 +114,20 @@ func (i intent) cause() Cause {
 // bootDiffers reports whether the boot time of this node differs from the remembered one. The boot time is calculated from the clock, so a
 // small difference is only a correction of the clock.
 func (t *Tracker) bootDiffers(own *OwnGuests) bool {
-	return own.Boot.Sub(t.memory.Boot).Abs() > 30*time.Second
+	return own.Boot.Sub(t.memory.Boot).Abs() > bootTolerance
 }
 
-// intentOf returns the intent of a guest of this node after a reading. s is the current status of the guest.
-func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
+// intentOf returns the intent of a guest after a reading that has the guests of its node. s is the current status of the guest.
+func (t *Tracker) intentOf(id pve.GuestID, node string, s status, r Reading) intent {
 	now := r.State.At
-	i := t.intentBefore(id, r.State.Reader)
-	own, exists := r.Own.Guests[id]
+	ofNode := r.ownOf(node)
+	i := t.intentBefore(id, node, r)
+	own, exists := ofNode.Guests[id]
 	if !exists { // the guest is just moving to or from this node
 		return i
+	}
+	if own.OnBootUnread {
+		own.OnBoot = t.memory.Guests[id].Own.OnBoot
 	}
 
 	// A time after horizon was recorded before the clock was set back. If Since is such a time, correct it. isNew ignores tasks with such a
@@ -143,13 +150,13 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 		i.Since = own.Started
 	}
 
-	// Apply a reboot of the node. Only the first reading of an exporter can show one: later, a new boot time means that the clock was set.
-	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) {
-		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
+	// Apply a reboot of the node.
+	if last := t.lastReadOf(node, r); last.hasBooted {
+		wasShutDown := ofNode.ShutDown.After(latest(i.Since, last.boot))
 		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
 		// The guest can have started after the last reading and run until the node failed. Only the tasks show that.
 		ranUnseen := own.Interrupted && unseenStart
-		i = i.afterBoot(own, r.Own.Boot, restarts, ran || ranUnseen, wasShutDown)
+		i = i.afterBoot(own, ofNode.Boot, restarts, ran || ranUnseen, wasShutDown)
 		ran = false
 	}
 
@@ -167,19 +174,40 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	return i
 }
 
+// A lastRead is the last reading that had the guests of a node.
+type lastRead struct {
+	exists    bool
+	at        time.Time // zero if it was that of an earlier exporter
+	boot      time.Time
+	hasBooted bool // the current reading has a later boot
+}
+
+func (t *Tracker) lastReadOf(node string, r Reading) lastRead {
+	own := r.ownOf(node)
+	if !r.State.Remote {
+		// Only the first reading of an exporter can show a reboot of its node: later, a new boot time means that the clock was set.
+		hasBooted := t.ownReadAt.IsZero() && t.bootDiffers(own)
+		return lastRead{exists: !t.memory.Boot.IsZero(), at: t.ownReadAt, boot: t.memory.Boot, hasBooted: hasBooted}
+	}
+
+	boot, exists := t.memory.Boots[node]
+	return lastRead{exists: exists, at: t.remoteReadAt[node], boot: boot, hasBooted: own != nil && own.Boot.Sub(boot) > bootTolerance}
+}
+
 // intentBefore returns the intent that a guest had before this reading. For a guest that is new on this node, Since is the time of its
 // arrival. That excludes older tasks, which are from an earlier stay here or from another guest with the same VMID.
-func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
+func (t *Tracker) intentBefore(id pve.GuestID, self string, r Reading) intent {
 	before, known := t.memory.Guests[id]
+	last := t.lastReadOf(self, r)
 	var arrived time.Time
-	if !t.ownReadAt.IsZero() {
-		arrived = t.ownReadAt.Add(-time.Minute)
+	if !last.at.IsZero() {
+		arrived = last.at.Add(-time.Minute)
 	}
 	// A node can fail before a container that has just migrated there is seen running.
 	wasToRun := before.Ran || before.HA == pve.HARequestStarted
 
 	switch {
-	case t.memory.Boot.IsZero():
+	case !last.exists:
 		return intent{Wish: wishRun}
 	case !known: // the guest was created, cloned or restored
 		return intent{Wish: wishStop, Since: arrived, SeenOff: true}

@@ -31,6 +31,9 @@ type Tracker struct {
 	backupAt    map[pve.GuestID]time.Time     // when each guest last had the lock of a backup; only recent ones
 	continuity  map[string]cluster.Continuity // of each node since it was last online; no entry if that is unknown
 	parts       partWatch
+
+	remoteReadAt map[string]time.Time // ownReadAt of each node, in a remote exporter
+	onlineAt     map[string]time.Time // when a remote exporter last read each node as online
 }
 
 // memoryVersion is the version of the format of Memory.
@@ -49,6 +52,7 @@ type memory struct {
 	JoinedBoot  time.Time             `json:"joinedBoot,omitzero"` // the last boot in which this node had quorum
 	Guests      map[pve.GuestID]guest `json:"guests"`
 	Failures    []FailureSeries       `json:"failures,omitempty"`
+	Boots       map[string]time.Time  `json:"boots,omitempty"` // Boot of each node whose guests a remote exporter has read
 }
 
 // New returns a Tracker that continues from a saved Memory, which can be empty. If the Memory is damaged, it returns an error together with
@@ -57,6 +61,8 @@ func New(saved []byte, now time.Time) (*Tracker, error) {
 	t := &Tracker{changes: 1, backupAt: map[pve.GuestID]time.Time{}}
 	t.continuity = map[string]cluster.Continuity{}
 	t.parts = newPartWatch()
+	t.remoteReadAt = map[string]time.Time{}
+	t.onlineAt = map[string]time.Time{}
 	t.memory = memory{Version: memoryVersion, Began: now, Absent: map[string]departure{}, Guests: map[pve.GuestID]guest{}}
 	if len(saved) == 0 {
 		return t, nil
@@ -102,6 +108,7 @@ type Reading struct {
 	Probes   map[string]bool      // whether a node answers on a network of Ceph
 	Answered map[string]time.Time // when a node last answered; Probes changes only after several lost probes
 	Own      *OwnGuests
+	Nodes    map[string]RemoteNode // only in a remote exporter, which has no Own
 
 	BootWithoutStarts time.Time // when this node has booted; zero if a guest has started since, or if that is unknown
 }
@@ -130,9 +137,14 @@ func (t *Tracker) Observe(r Reading) Facts {
 	t.dropFutureTimes(r.State.At)
 	t.noteOnline(r.State)
 	t.noteOffline(r.State)
+	if r.State.Remote {
+		t.readDepartures(r)
+	}
 	t.noteSilence(r)
 	t.observeGuests(r)
-	t.correctDepartures(r.Agents, r.State.At)
+	if !r.State.Remote {
+		t.correctDepartures(r.Agents, r.State.At)
+	}
 	t.noteJoin(r)
 	t.endFailures(r)
 

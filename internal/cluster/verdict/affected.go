@@ -30,7 +30,21 @@ func affectedGuests(problems []cluster.Problem, guests []GuestCondition) (all []
 	return all
 }
 
-// GuestsWithoutStorage returns the guests that run on Reader and have disks on a storage that does not work. A Ceph storage does not count
+// watchedGuests returns the guests that run on Reader. For a remote state with quorum, it returns those of all online nodes.
+func watchedGuests(s cluster.State) (all []pve.Guest) {
+	if !s.Remote {
+		return s.Running(s.Reader)
+	}
+
+	for _, g := range s.Guests {
+		if g.IsOn() && hasCurrentStatus(s, g) {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// GuestsWithoutStorage returns the watched guests that run and have disks on a storage that does not work. A Ceph storage does not count
 // merely because the monitors do not answer, since a running guest needs only the OSDs.
 func GuestsWithoutStorage(s cluster.State) (all []pve.Guest) {
 	critical := criticalStorages(s)
@@ -42,7 +56,7 @@ func GuestsWithoutStorage(s cluster.State) (all []pve.Guest) {
 		return nil
 	}
 
-	for _, g := range s.Running(s.Reader) {
+	for _, g := range watchedGuests(s) {
 		disks, _ := diskCondition(s, g, critical)
 		if disks.Severity == cluster.Critical || cutOffCondition(s, g, networks).Severity == cluster.Critical {
 			all = append(all, g)
@@ -51,7 +65,7 @@ func GuestsWithoutStorage(s cluster.State) (all []pve.Guest) {
 	return all
 }
 
-// GuestsOnSilentCeph returns the guests that run on Reader with disks in Ceph while the monitors do not answer. It is unknown whether these
+// GuestsOnSilentCeph returns the watched guests that run with disks in Ceph while the monitors do not answer. It is unknown whether these
 // guests work: they hang if an OSD is down too, and only the monitors report the state of the OSDs.
 func GuestsOnSilentCeph(s cluster.State) (all []pve.Guest) {
 	if s.Ceph == nil || !s.Ceph.Silent {
@@ -59,7 +73,7 @@ func GuestsOnSilentCeph(s cluster.State) (all []pve.Guest) {
 	}
 
 	inCeph := slices.DeleteFunc(criticalStorages(s), func(c StorageCondition) bool { return !c.InCeph() })
-	for _, g := range s.Running(s.Reader) {
+	for _, g := range watchedGuests(s) {
 		if disks, _ := diskCondition(s, g, inCeph); disks.Severity == cluster.Critical {
 			all = append(all, g)
 		}

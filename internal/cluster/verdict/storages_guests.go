@@ -12,15 +12,16 @@ import (
 
 // disksOn returns the storages with disks of a guest, and whether they are known.
 func disksOn(s cluster.State, g pve.Guest) (storages []string, known bool) {
-	if s.Failover == nil {
-		return nil, false
+	disks := s.DisksOn
+	if s.Failover != nil {
+		disks = s.Failover.DisksOn
 	}
-	storages, known = s.Failover.DisksOn[g.ID()]
+	storages, known = disks[g.ID()]
 	return storages, known
 }
 
 // guestsWithDisks returns the guests that run on these nodes and have disks on a storage. A guest whose disks are unknown is assumed to use
-// each RBD storage, as in the alert GuestStorageLost. A remote state has the disks of no guest, so it names none.
+// each RBD storage, as in the alert GuestStorageLost. A remote exporter reads them within a short time, and assumes nothing.
 func guestsWithDisks(s cluster.State, v cluster.Storage, nodes []string) (all []cluster.Guest) {
 	if len(nodes) == 0 {
 		return nil
@@ -106,7 +107,12 @@ func diskCondition(s cluster.State, g pve.Guest, critical []StorageCondition) (C
 	}
 
 	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == g.Node && isPoolBroken(p) })
-	inCeph := func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }
+	inCeph := func(name string) bool {
+		if s.Failover == nil {
+			return slices.ContainsFunc(s.Storages, func(v cluster.Storage) bool { return v.Name == name && v.InCeph() })
+		}
+		return s.Failover.Storages[name].InOwnCeph()
+	}
 	mayUseBrokenPool := !known && onBrokenNode
 	mayUseFullPool := s.Ceph.HasCheck(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
 	if mayUseBrokenPool || mayUseFullPool {

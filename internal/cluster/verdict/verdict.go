@@ -48,7 +48,8 @@ func Of(s cluster.State) Verdict {
 		}
 	}
 
-	risks := slices.Concat(endRisks(s), forecast.FailoverRisks(s, losses), ownRisks(s), forecast.RebuildRisks(s), forecast.SharedHostRisks(s))
+	risks := slices.Concat(endRisks(s), forecast.FailoverRisks(s, losses), ownRisks(s), forecast.RebuildRisks(s), forecast.SharedHostRisks(s),
+		remoteRisks(s))
 	markAccepted(s, risks)
 	v.Risks = append(v.Risks, risks...)
 
@@ -64,7 +65,8 @@ func Of(s cluster.State) Verdict {
 
 // ownProblems returns the problems that the state shows, before the alerts of the pager are merged in.
 func ownProblems(s cluster.State) []cluster.Problem {
-	all := slices.Concat(serviceProblems(s), quorumProblems(s), shutdownProblems(s), haltProblems(s), hardwareProblems(s), networkProblems(s))
+	all := slices.Concat(serviceProblems(s), quorumProblems(s), shutdownProblems(s), haltProblems(s), hardwareProblems(s), networkProblems(s),
+		urlProblems(s))
 	if !s.HasQuorum() {
 		return slices.Concat(all, notJoinedProblems(s), resetProblems(s), unreachedProblems(s), answerProblems(s), cephProblems(s))
 	}

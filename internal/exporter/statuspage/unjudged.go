@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// unjudgedGuests are guests of other nodes that do not run. Only their own node can tell a fault from an intended stop.
+// unjudgedGuests are guests of other nodes that do not run. Only the tasks of their own node tell a fault from an intended stop.
 type unjudgedGuests struct {
 	names []string
 	Nodes []string
@@ -24,6 +24,10 @@ func newUnjudgedGuests(s cluster.State, problems []cluster.Problem) *unjudgedGue
 	var u unjudgedGuests
 	named := verdict.GuestsNamedBy(problems)
 	for _, g := range s.Guests {
+		if _, hasTasks := s.Locking[g.Node]; hasTasks && s.Remote {
+			continue
+		}
+
 		isPausedElsewhere := g.Node != s.Reader && g.Activity() == pve.Paused && !s.IsOffline(g.Node) && !cluster.HasNoAlertTag(g)
 		isUnjudged := s.IsOffElsewhere(g) || isPausedElsewhere
 		if isUnjudged && !named[g.SID()] {

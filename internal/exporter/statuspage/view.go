@@ -44,8 +44,20 @@ func (v view) Verdict() string {
 		return "NOT HEALTHY"
 	case v.Unjudged != nil:
 		return "healthy, but " + v.Unjudged.Summary()
+	case v.Remote && v.alertingRisks() > 0:
+		return "healthy, but with " + human.Count(v.alertingRisks(), "warning")
 	}
 	return "healthy"
+}
+
+// alertingRisks counts the risks for which there is an alert. The page of a remote exporter has no list of alerts.
+func (v view) alertingRisks() (count int) {
+	for _, p := range v.Risks {
+		if p.Runbook != "" {
+			count++
+		}
+	}
+	return count
 }
 
 // Origin says where the state was read.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,7 +28,9 @@ type Cluster struct {
 	last         Choice
 	lastErr      error
 	lastAt       time.Time
-	resourcesErr error // of the last read of the resources
+	resourcesErr error       // of the last read of the resources
+	members      pve.Members // of the last view with quorum
+	votes        voteState
 }
 
 // New returns a Cluster for the endpoints of c. It sends nothing.
@@ -66,10 +69,7 @@ func (c *Cluster) Views() []View {
 	return views
 }
 
-// urlCheckInterval is how often Run tries all URLs.
-const urlCheckInterval = 10 * time.Minute
-
-// Run logs the URLs that do not work, until ctx ends. Without that, a wrong second URL would show only when the first node fails.
+// Run checks the URLs and reads the votes, until ctx ends. Without that, a wrong second URL would show only when the first node fails.
 // It also logs the first answer, so that a user sees that the flags are right.
 func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 	defer c.Close()
@@ -81,14 +81,20 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 	}
 	rights := source.NewChangeLog(log, "cannot read the whole cluster", "the API token has all permissions")
 
+	var turnAt time.Time
 	hasAnswered := false
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, urlCheckInterval) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, checkTick) {
+		inTurn := time.Since(turnAt) >= checkInterval
+		if inTurn {
+			turnAt = time.Now()
+		}
+
 		var working *View
-		for i, v := range c.Views() {
+		for _, v := range c.check(ctx, c.dueURLs(inTurn)) {
 			if ctx.Err() != nil {
 				return nil
 			}
-			changes[i].Report(v.Err)
+			changes[v.index].Report(v.Err)
 			if v.Err == nil {
 				working = &v
 			}
@@ -104,6 +110,20 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 		rights.Report(c.rights.check(ctx, working.Client))
 	}
 	return nil
+}
+
+// check reads the views at some URLs, and what their nodes know about the votes.
+func (c *Cluster) check(ctx context.Context, indexes []int) []View {
+	views, _ := parallel.Map(indexes, func(i int) (View, error) {
+		v := c.readView(i)
+		c.readDevice(ctx, v)
+		return v, nil
+	})
+
+	if i := slices.IndexFunc(views, View.isQuorateMember); i >= 0 {
+		c.readRing(ctx, views[i])
+	}
+	return views
 }
 
 // Status returns the state of the API as a source of the exporter. It is up if a node has answered with all its guests and storages.

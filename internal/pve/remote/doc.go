@@ -1,7 +1,8 @@
 // Package remote reads a Proxmox VE cluster from a machine that is not one of its nodes, with an API token and the URLs of some nodes.
 //
 // Each node answers with its own view. A node without quorum repeats what it knew before the loss, and shows the others as offline. So
-// each read first chooses a node (Cluster.Choose), and one with quorum counts. In a healthy cluster, only one URL gets requests.
+// each read first chooses a node (Cluster.Choose), and one with quorum counts. In a healthy cluster, only one URL gets the requests
+// of a scrape. Cluster.Run checks the others in turn.
 //
 // A request for a node's view can outlast the read that started it, by at most viewTimeout. Cluster.Run ends all requests when it returns.
 package remote

@@ -24,6 +24,10 @@ type endpoint struct {
 	lacksQuorum atomic.Bool
 	// foreign is set if the last answer was from a node outside of the cluster. Cluster.mu guards it.
 	foreign error
+	// Cluster.mu guards these too.
+	url       urlState
+	checkedAt time.Time // by Run
+	device    deviceAnswer
 }
 
 // A View is the cluster as the node at one URL reports it.
@@ -56,6 +60,7 @@ func (c *Cluster) readView(index int) View {
 			v = View{Client: e.client, index: index, Err: explain(ctx, e.client, err)}
 		}
 		e.lacksQuorum.Store(!v.isQuorateMember())
+		c.noteURL(v)
 		return v, nil
 	})
 	return shared.(View)

@@ -38,10 +38,7 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 	if err != nil {
 		return s, err
 	}
-	planned, _ := planJobs(jobs, now) // the error is about invalid schedules, which ScheduleWatch reports
-	for _, j := range planned {
-		s.Jobs = append(s.Jobs, ScheduledBackup{Schedule: j.schedule, Storage: j.storage, Guests: s.selectedBy(j.backupJob)})
-	}
+	s.addJobs(jobs, now)
 
 	users, _, err := readWithTime(etcPVE, "user.cfg")
 	for line := range strings.Lines(users) {
@@ -50,6 +47,14 @@ func ReadBackupSetup(etcPVE fs.FS, now time.Time) (s BackupSetup, err error) {
 		}
 	}
 	return s, err
+}
+
+// addJobs adds those of the jobs that will run again. s.Guests must be set.
+func (s *BackupSetup) addJobs(jobs []backupJob, now time.Time) {
+	planned, _ := planJobs(jobs, now) // the error is about invalid schedules, which ScheduleWatch reports
+	for _, j := range planned {
+		s.Jobs = append(s.Jobs, ScheduledBackup{Schedule: j.schedule, Storage: j.storage, Guests: s.selectedBy(j.backupJob)})
+	}
 }
 
 // selectedBy returns the existing guests that a job selects, on all nodes.

@@ -9,6 +9,8 @@
 //   - BackupTracker compares the BackupRuns with the jobs and guests. The result is FailedBackups.
 //   - FailoverWatch reads the HA configuration and what each node provides. The result is a pve.Failover, the input of the forecast
 //     that says where each guest could restart.
+//   - ClusterWatch is for an exporter with only a token. It has a TaskWatch and a BackupTracker for each node, which read the API in
+//     place of files. The result is a ClusterView.
 //   - WatchRights logs which permissions the API token lacks.
 //
 // # Goroutines

@@ -225,6 +225,15 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 	return ended
 }
 
+// skip makes sure that Next never returns those of the tasks that have ended.
+func (e *EndedTasks) skip(tasks []NodeTask) {
+	for _, task := range tasks {
+		if !task.End.IsZero() {
+			e.counted[task.UPID] = task.End
+		}
+	}
+}
+
 // isOutOfRange reports whether a task with this end time does not count, because it is not after e.begun or is in the future.
 func (e *EndedTasks) isOutOfRange(end time.Time) bool {
 	return !end.After(e.begun.Truncate(time.Second)) || end.After(e.latest)

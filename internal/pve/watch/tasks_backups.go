@@ -48,7 +48,7 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 		case pve.BacksUp:
 			run, known := w.backups[t.UPID]
 			if !known {
-				log, err := w.files.backupLog(t)
+				log, err := w.reader.backupLog(t)
 				if err != nil {
 					failed = fmt.Errorf("read the log of a backup: %w", err)
 					runs = append(runs, newBackupRun(t, ""))

@@ -129,7 +129,7 @@ func (w *TaskWatch) shutDownByBackup(
 		if !final {
 			// If the log cannot be read, the shutdown counts as a stop by a user. If a backup made it after all, the alert rule GuestDown
 			// still sees that the VM runs again.
-			log, err := w.files.Log(b)
+			log, err := w.reader.Log(b)
 			made = pve.BackupShutsDown(log, vmid)
 			logIsComplete := err == nil && !b.End.IsZero()
 			final = made || logIsComplete

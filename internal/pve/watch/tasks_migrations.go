@@ -46,7 +46,7 @@ func (w *TaskWatch) recentMigrations(tasks []NodeTask, boot, now time.Time) []Mi
 		m, isKnown := w.migrations[t.UPID]
 		awaitsTarget := m.Result == MigrationRunning && m.Target == ""
 		if !isKnown || awaitsTarget || !m.End.Equal(t.End) {
-			log, _ := w.files.Log(t) // without its log, a migration lacks the target and the downtime
+			log, _ := w.reader.Log(t) // without its log, a migration lacks the target and the downtime
 			m = newMigration(t, log)
 		}
 

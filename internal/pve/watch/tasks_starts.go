@@ -43,7 +43,7 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 func (w *TaskWatch) startErrorClass(t NodeTask) string {
 	class := pve.ClassOfStartError(t.Status)
 	if class == pve.OtherStartError {
-		log, _ := w.files.Log(t) // if the log cannot be read, the class stays OtherStartError
+		log, _ := w.reader.Log(t) // if the log cannot be read, the class stays OtherStartError
 		class = pve.ClassOfStartError(log)
 	}
 	return class

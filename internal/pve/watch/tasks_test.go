@@ -191,7 +191,7 @@ func TestReplicationRunsAreCountedOnceWhenTheyEnd(t *testing.T) {
 		}
 	}
 	// The tasks that were read before the error still count.
-	w.files.Root.(fstest.MapFS)["var/log/pve/tasks/index"] = &fstest.MapFile{Data: []byte(indexLine(upid(1, 10, "vzdump", ""), 40, "OK"))}
+	w.reader.(*fileReader).Root.(fstest.MapFS)["var/log/pve/tasks/index"] = &fstest.MapFile{Data: []byte(indexLine(upid(1, 10, "vzdump", ""), 40, "OK"))}
 	state.Data = []byte("{")
 	if c, err := w.Tasks(t.Context()); err == nil || c.Total["vzdump"] != 1 {
 		t.Errorf("%v, totals %v", err, c.Total)
@@ -244,8 +244,9 @@ func TestRecordedTaskFilesCountEachMigrationOnce(t *testing.T) {
 	var c TaskCounts
 	seen, failed, downtimes := map[string]bool{}, 0, 0
 	for _, f := range folders {
-		w.files = TaskFiles{os.DirFS(f)}
-		tasks, _, err := new(TaskList).Read(w.files)
+		files := TaskFiles{os.DirFS(f)}
+		w.reader = &fileReader{TaskFiles: files}
+		tasks, _, err := new(TaskList).Read(files)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -254,7 +255,7 @@ func TestRecordedTaskFilesCountEachMigrationOnce(t *testing.T) {
 				seen[task.UPID] = true
 				if task.Status != "OK" {
 					failed++
-				} else if log, _ := w.files.Log(task); strings.Contains(log, " - downtime ") {
+				} else if log, _ := files.Log(task); strings.Contains(log, " - downtime ") {
 					downtimes++
 				}
 				w.now = func() time.Time { return task.End }

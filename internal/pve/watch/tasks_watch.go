@@ -60,7 +60,7 @@ type TaskCounts struct {
 	// example in a crash. The value is the end time of the second start.
 	Restarted map[string]time.Time
 	// Interrupted has the guests that were running when the node failed: they were started before its last boot, and neither a stop task
-	// nor a shutdown of the node followed.
+	// nor a shutdown of the node followed. This list and the next are sorted.
 	Interrupted []string
 	// StoppedBeforeBoot has the guests whose last task has stopped them before the node's last boot.
 	StoppedBeforeBoot []string
@@ -86,9 +86,35 @@ var taskTypes = []pve.TaskType{
 // taskInterval is the time between two reads in the background.
 const taskInterval = 30 * time.Second
 
+// A taskReader reads the tasks of one node, from its files or from the API. A TaskWatch calls only one method at a time.
+type taskReader interface {
+	// list returns all tasks, and whether they differ from the last successful call. The caller must not change them.
+	list() (tasks []NodeTask, changed bool, err error)
+	// Log returns the whole log of a task.
+	Log(NodeTask) (string, error)
+	// backupLog returns at least the lines of a backup task about its command and its guests, or "" if they are not to be had.
+	backupLog(NodeTask) (string, error)
+	// bootTime returns when the node booted, or the zero time if that is unknown.
+	bootTime(now time.Time) time.Time
+	// replicationState returns the file with the last run of each replication job, or nothing.
+	replicationState() ([]byte, error)
+}
+
+// A fileReader is the taskReader of the local node.
+type fileReader struct {
+	TaskFiles
+	parsed TaskList
+}
+
+func (f *fileReader) list() ([]NodeTask, bool, error) { return f.parsed.Read(f.TaskFiles) }
+
+func (f *fileReader) replicationState() ([]byte, error) {
+	return pve.ReadFileIfExists(f.Root, "var/lib/pve-manager/pve-replication-state.json")
+}
+
 // A TaskWatch counts the tasks of a node. It is safe for concurrent use.
 type TaskWatch struct {
-	files  TaskFiles
+	reader taskReader
 	now    func() time.Time
 	log    *slog.Logger
 	flight *source.Flight[TaskCounts]
@@ -99,7 +125,6 @@ type TaskWatch struct {
 	runsVersion atomic.Uint64 // is incremented each time that runs is stored
 
 	// These fields need no lock, because only one read runs at a time.
-	list       TaskList
 	evaluated  bool           // evaluate has processed the current task lists, and need not run again
 	usedGuests *clusterGuests // the value of guests for evaluate
 	ended      *EndedTasks
@@ -111,8 +136,12 @@ type TaskWatch struct {
 
 // NewTaskWatch returns a TaskWatch for the tasks of node that end from now on.
 func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *source.Stats, log *slog.Logger) *TaskWatch {
+	return newWatchOf(node, &fileReader{TaskFiles: files}, now, stats, log)
+}
+
+func newWatchOf(node string, reader taskReader, now func() time.Time, stats *source.Stats, log *slog.Logger) *TaskWatch {
 	w := &TaskWatch{
-		files:      files,
+		reader:     reader,
 		now:        now,
 		log:        log,
 		flight:     source.NewFlight[TaskCounts](stats, 0),
@@ -161,7 +190,7 @@ func (w *TaskWatch) Tasks(ctx context.Context) (TaskCounts, error) {
 
 // read reads the task lists, counts the tasks that have ended since the last read, and stores the result in w.last.
 func (w *TaskWatch) read() (TaskCounts, error) {
-	tasks, changed, err := w.list.Read(w.files)
+	tasks, changed, err := w.reader.list()
 	if err != nil {
 		return TaskCounts{}, err
 	}
@@ -189,7 +218,7 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 		w.count(&c, t)
 	}
 
-	boot := w.files.bootTime(now)
+	boot := w.reader.bootTime(now)
 	clockWasSet := boot.Sub(c.Boot).Abs() > bootAccuracy
 	if !w.evaluated || clockWasSet {
 		w.evaluated, err = w.evaluate(&c, tasks, boot)
@@ -239,7 +268,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		if d := t.End.Sub(t.Start); d >= 0 {
 			c.Durations = append(c.Durations, d)
 		}
-		log, err := w.files.Log(t)
+		log, err := w.reader.Log(t)
 		if err != nil { // the log may have been removed; the migration then counts without a downtime
 			w.log.Warn("cannot read the downtime of a migration", "task", t.UPID, "err", err)
 		}
@@ -255,7 +284,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 
 // addFailedMigration notes a migration that has ended with an error, unless a user has stopped it.
 func (w *TaskWatch) addFailedMigration(c *TaskCounts, t NodeTask) {
-	log, err := w.files.Log(t)
+	log, err := w.reader.Log(t)
 	if err != nil {
 		w.log.Warn("cannot read the target of a migration", "task", t.UPID, "err", err)
 	}
@@ -279,7 +308,7 @@ func (c *TaskCounts) add(kind string, ok bool) {
 // countReplications counts the finished runs of the replication jobs whose source is this node. The state file has only the last run of
 // each job, so of several runs between two reads only one counts.
 func (w *TaskWatch) countReplications(c *TaskCounts) error {
-	b, err := pve.ReadFileIfExists(w.files.Root, "var/lib/pve-manager/pve-replication-state.json")
+	b, err := w.reader.replicationState()
 	if err != nil || len(bytes.TrimSpace(b)) == 0 {
 		return err
 	}

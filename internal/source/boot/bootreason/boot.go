@@ -16,6 +16,7 @@ const (
 	JournalRead       JournalState = "read"
 	JournalMissing    JournalState = "missing" // the journal is not persistent, or this is the first boot
 	JournalUnreadable JournalState = "unreadable"
+	OnlyTasks         JournalState = "tasks" // the exporter is not on the node; the task list shows whether the node was shut down
 )
 
 // A Summary says why a node booted. It contains no text from the journal, only values from fixed sets, so metrics and pages can show it
@@ -95,20 +96,28 @@ func (s Summary) Valid() bool {
 	case JournalRead:
 		isValidFault := s.Before == "" || slices.Contains(Faults(), s.Before)
 		return slices.Contains(Codes(), s.Reason) && isValidFault
+	case OnlyTasks:
+		return (s.Reason == Orderly || s.Reason == Unknown) && s.Before == ""
 	case JournalMissing, JournalUnreadable:
 		return s.Reason == Unknown && s.Before == ""
 	}
 	return false
 }
 
-// Unexpected reports whether the journal was read and shows no orderly shutdown.
-func (s Summary) Unexpected() bool { return s.Journal == JournalRead && s.Reason != Orderly }
+// Unexpected reports whether the journal or the task list was read, and shows no orderly shutdown.
+func (s Summary) Unexpected() bool {
+	wasRead := s.Journal == JournalRead || s.Journal == OnlyTasks
+	return wasRead && s.Reason != Orderly
+}
 
 // Sentence returns the reason, and the fault before it, as a text for messages.
 func (s Summary) Sentence() string {
 	switch {
 	case s.Journal == JournalMissing:
 		return "reason unknown (the earlier journal is missing)"
+	case s.Journal == OnlyTasks && s.Reason != Orderly:
+		return "unknown: its tasks show no shutdown (power loss, reset or freeze)"
+	case s.Journal == OnlyTasks:
 	case s.Journal != JournalRead:
 		return "reason unknown (the journal cannot be read)"
 	case s.Before.Sentence() != "":

@@ -1,0 +1,139 @@
+package remote
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
+)
+
+const (
+	// checkTick is how often Run looks for URLs that are due.
+	checkTick = 5 * time.Second
+	// checkInterval is the time between two checks of a URL that does not work. Of the others, one is checked in this time.
+	checkInterval = time.Minute
+	// lastingFailures is the number of failed reads in a row from which a URL is reported.
+	lastingFailures = 2
+)
+
+// A urlState is what the reads of one URL have shown.
+type urlState struct {
+	node     string // that last answered there
+	readAt   time.Time
+	err      error
+	failures int // in a row, without those that an offline node explains
+	// outsideSince is since when the node has answered each read without quorum.
+	outsideSince time.Time
+}
+
+// noteURL records a read of a URL.
+func (c *Cluster) noteURL(v View) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	u := &c.endpoints[v.index].url
+	u.readAt = time.Now()
+	u.err = v.Err
+	if v.Err != nil || v.Quorate {
+		u.outsideSince = time.Time{}
+	} else if u.outsideSince.IsZero() {
+		u.outsideSince = u.readAt
+	}
+
+	switch {
+	case v.Err == nil:
+		u.node = v.Members.Node
+		u.failures = 0
+	case c.isExplained(*u):
+		u.failures = 0
+	default:
+		u.failures++
+	}
+
+	if v.Quorate {
+		c.members = v.Members
+	}
+}
+
+// isExplained reports whether a URL may fail because its node is offline. c.mu must be locked.
+func (c *Cluster) isExplained(u urlState) bool {
+	_, isUntrusted := errors.AsType[*pve.UntrustedError](u.err)
+	switch {
+	case c.members.Nodes == nil:
+		return true
+	case isUntrusted: // a server runs there
+		return false
+	case u.node != "":
+		listed, online := c.members.Has(u.node)
+		return listed && !online
+	}
+
+	// The URL has never answered, so it can be that of any offline node that has no other.
+	return slices.ContainsFunc(c.members.Nodes, func(n pve.Member) bool {
+		return !n.Online.V && !slices.ContainsFunc(c.endpoints, func(e *endpoint) bool { return e.url.node == n.Name })
+	})
+}
+
+// dueURLs returns the indexes of the URLs to check now. inTurn adds the working one that was checked longest ago.
+func (c *Cluster) dueURLs(inTurn bool) (due []int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	oldest := -1
+	for i, e := range c.endpoints {
+		u := e.url
+		_, online := c.members.Has(u.node)
+		isInDoubt := u.err != nil && u.failures < lastingFailures && !c.isExplained(u)
+		isWatched := u.err != nil || !online || !u.outsideSince.IsZero() || c.votes.device != nil
+
+		switch {
+		case e.checkedAt.IsZero(), isInDoubt, isWatched && time.Since(e.checkedAt) >= checkInterval:
+			due = append(due, i)
+		case oldest < 0 || e.checkedAt.Before(c.endpoints[oldest].checkedAt):
+			oldest = i
+		}
+	}
+
+	if inTurn && oldest >= 0 {
+		due = append(due, oldest)
+	}
+	for _, i := range due {
+		c.endpoints[i].checkedAt = time.Now()
+	}
+	return due
+}
+
+// BadURLs returns a *Failure for each URL that does not work although its node is online. Such a URL is missed only when the others fail.
+func (c *Cluster) BadURLs() (all []error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.endpoints {
+		if e.url.failures >= lastingFailures && !c.isExplained(e.url) && e.foreign == nil {
+			all = append(all, e.url.err)
+		}
+	}
+	return all
+}
+
+// URLStatus returns the state of the source pve_urls. It exists only while a node with quorum answers, which lists the online nodes.
+func (c *Cluster) URLStatus() source.Status {
+	isUp := c.BadURLs() == nil
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return source.Status{Name: "pve_urls", Configured: c.lastErr == nil && c.last.Quorate, Up: isUp}
+}
+
+// Outside returns the nodes that have answered without quorum at two checks in a row. A node that boots joins within seconds.
+func (c *Cluster) Outside() (nodes []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.endpoints {
+		if u := e.url; !u.outsideSince.IsZero() && u.readAt.Sub(u.outsideSince) >= checkInterval-checkTick {
+			nodes = append(nodes, u.node)
+		}
+	}
+	return nodes
+}

@@ -1,0 +1,118 @@
+package remote
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync/nodelist"
+)
+
+const (
+	// devicePause is how long a node is not asked for its quorum device after two timeouts. If corosync-qdevice hangs, each request blocks
+	// one of the three workers of pvedaemon.
+	devicePause = 15 * time.Minute
+	// deviceRemovalTime is the time after a change of corosync.conf in which `pvecm qdevice remove` has stopped the device on all nodes.
+	deviceRemovalTime = 5 * time.Minute
+)
+
+// A voteState is what the API shows of the votes. It does not show whether a quorum device is configured: a node whose corosync-qdevice
+// is dead answers like one without a device. So each node is asked, and a device that was seen is remembered.
+type voteState struct {
+	ring      map[string]nodelist.Node // nil until it was read
+	version   pve.Int                  // of corosync.conf, when ring was read
+	changedAt time.Time                // when a new version was last seen
+	device    pve.Settings             // the last answer of a node that has one; nil if the cluster has no device
+}
+
+// A deviceAnswer is the last answer of one node about its quorum device.
+type deviceAnswer struct {
+	settings pve.Settings // nil if it is unknown; empty if the node has none
+	timeouts int          // in a row
+	askedAt  time.Time
+}
+
+// hangs reports whether corosync-qdevice does not answer on a node whose API does. It does not vote then.
+func (a deviceAnswer) hangs() bool { return a.timeouts >= lastingFailures }
+
+// readDevice asks the node of a view for its quorum device.
+func (c *Cluster) readDevice(ctx context.Context, v View) {
+	e := c.endpoints[v.index]
+	c.mu.Lock()
+	answer := e.device
+	c.mu.Unlock()
+
+	switch {
+	case !v.isQuorateMember():
+		answer = deviceAnswer{}
+	case !answer.hangs() || time.Since(answer.askedAt) >= devicePause:
+		ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+		defer cancel()
+		settings, err := pve.ReadQDevice(ctx, v.Client)
+		if err == nil {
+			answer = deviceAnswer{settings: settings}
+		} else if pve.IsKind(err, pve.Timeout) {
+			answer.timeouts++
+		}
+		answer.askedAt = time.Now()
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e.device = answer
+	if len(answer.settings) > 0 {
+		c.votes.device = answer.settings
+	}
+}
+
+// readRing reads the nodes of corosync.conf, if that file has changed. It also forgets a quorum device that was removed with the change.
+func (c *Cluster) readRing(ctx context.Context, v View) {
+	c.mu.Lock()
+	state := c.votes
+	c.mu.Unlock()
+
+	if state.ring == nil || state.version != v.Members.Version {
+		ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+		defer cancel()
+		ring, err := pve.ReadRing(ctx, v.Client)
+		if err != nil {
+			return // Votes has no result for the new version, and the next check tries again
+		}
+
+		if state.ring != nil {
+			state.changedAt = time.Now()
+		}
+		state.ring = ring
+		state.version = v.Members.Version
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	hasDevice := func(e *endpoint) bool { return len(e.device.settings) > 0 }
+	if time.Since(state.changedAt) < deviceRemovalTime && !slices.ContainsFunc(c.endpoints, hasDevice) {
+		state.device = nil
+	}
+	c.votes = state
+}
+
+// Votes estimates the votes of members with quorum. It returns nil for a standalone node, and until the first check has read them.
+func (c *Cluster) Votes(members pve.Members) *pve.Votes {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.votes.ring) == 0 || c.votes.version != members.Version {
+		return nil
+	}
+
+	getsVote := map[string]bool{}
+	for _, e := range c.endpoints {
+		if _, online := members.Has(e.url.node); online && (e.device.settings != nil || e.device.hangs()) {
+			getsVote[e.url.node] = pve.HasDeviceVote(e.device.settings) && !e.device.hangs()
+		}
+	}
+	if len(getsVote) == 0 {
+		return nil
+	}
+
+	return new(pve.VotesOf(members, c.votes.ring, c.votes.device, getsVote))
+}

@@ -1,0 +1,211 @@
+package watch
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+const (
+	// clusterTasksTimeout limits the read of /cluster/tasks, so that the rest of a scrape arrives in time.
+	clusterTasksTimeout = 3 * time.Second
+	// nodeWait is how long a scrape waits for a node that is asked for its tasks or a log. The read continues after that.
+	nodeWait = time.Second
+	// roundInterval is the time between two rounds of requests in the background.
+	roundInterval = 5 * time.Second
+	// idleAfter is the time without a scrape after which the rounds pause, because they do not know which nodes are online.
+	idleAfter = 2 * time.Minute
+	// lastingFailure is the time after which failed reads are more than one bad answer.
+	lastingFailure = time.Minute
+)
+
+// A ClusterWatch reads through the API what the exporters on the nodes read from their files: tasks, boots, failed backups, and the
+// configurations of the guests. It has a TaskWatch and a BackupTracker for each node. It is safe for concurrent use.
+type ClusterWatch struct {
+	api     pve.API
+	now     func() time.Time
+	log     *slog.Logger
+	stats   *source.Stats
+	changes *source.ChangeLog
+	configs guestConfigs
+
+	mu        sync.Mutex
+	nodes     map[string]*nodeWatch
+	members   pve.Members
+	resources []pve.Resource
+	readAt    time.Time
+	listings  uint64    // the number of calls of Read
+	failsAt   time.Time // since when each read has had an error; zero if the last had none
+}
+
+// A ClusterView is the result of ClusterWatch.Read.
+type ClusterView struct {
+	Nodes map[string]NodeView
+	// Guests has the configurations that were read. The caller must not change it.
+	Guests map[pve.GuestID]pve.GuestUse
+	// Err says what cannot be read. It is set only if reads have failed for a minute.
+	Err error
+}
+
+// NewClusterWatch returns a ClusterWatch. It reads nothing yet.
+func NewClusterWatch(api pve.API, now func() time.Time, log *slog.Logger) *ClusterWatch {
+	return &ClusterWatch{
+		api:     api,
+		now:     now,
+		log:     log,
+		stats:   source.NewStats("tasks", now),
+		changes: source.NewChangeLog(log, "cannot read the tasks or the guests of a node", "the tasks and the guests of all nodes are read again"),
+		configs: guestConfigs{byID: map[pve.GuestID]guestConfig{}},
+		nodes:   map[string]*nodeWatch{},
+	}
+}
+
+// Status returns the state of the source tasks. It is down if the last read has failed for an online node, and absent after Skip.
+func (c *ClusterWatch) Status() source.Status { return c.stats.Status() }
+
+// Read reads the tasks of the cluster. members and resources must be complete, and from a node with quorum. They must have been read
+// before, so that the task of each guest that they show as stopped has at least begun.
+func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources []pve.Resource) ClusterView {
+	limited, cancel := context.WithTimeout(ctx, clusterTasksTimeout)
+	tasks, err := readNodeTasks(limited, c.api, "/cluster/tasks")
+	cancel()
+
+	listings := c.follow(members, resources, tasks, err == nil)
+	if err != nil {
+		view := c.last()
+		view.Err = c.noteResult(fmt.Errorf("read the tasks of the cluster: %w", err))
+		return view
+	}
+
+	ctx, cancel = context.WithTimeout(ctx, nodeWait)
+	defer cancel()
+	nodes := slices.SortedFunc(maps.Keys(listings), func(a, b *nodeWatch) int { return strings.Compare(a.name, b.name) })
+	views, err := parallel.Map(nodes, func(n *nodeWatch) (NodeView, error) {
+		view, err := n.readTasks(ctx, listings[n])
+		if err != nil {
+			err = fmt.Errorf("node %s: %w", n.name, err)
+		}
+		return view, err
+	})
+
+	view := ClusterView{Nodes: map[string]NodeView{}, Guests: c.configs.all(), Err: c.noteResult(err)}
+	for i, n := range nodes {
+		view.Nodes[n.name] = views[i]
+	}
+	return view
+}
+
+// Skip replaces Read in a scrape that lacks quorum or the resources. It returns what is known from earlier reads.
+func (c *ClusterWatch) Skip() ClusterView {
+	c.stats.SetConfigured(false)
+	return c.last()
+}
+
+// last returns a view in which no node has all its tasks.
+func (c *ClusterWatch) last() ClusterView {
+	view := ClusterView{Nodes: map[string]NodeView{}, Guests: c.configs.all()}
+	for _, n := range c.nodeWatches() {
+		view.Nodes[n.name] = n.lastView()
+	}
+	return view
+}
+
+// follow passes the lists of the cluster to the watches, and returns the listing of each. A watch begins with the first list of tasks.
+func (c *ClusterWatch) follow(members pve.Members, resources []pve.Resource, tasks []NodeTask, hasTasks bool) map[*nodeWatch]*nodeListing {
+	rows := map[string][]*pve.Resource{}
+	for i := range resources {
+		rows[resources[i].Node] = append(rows[resources[i].Node], &resources[i])
+	}
+	listed := map[string][]NodeTask{}
+	for _, t := range tasks {
+		listed[t.Node] = append(listed[t.Node], t)
+	}
+	c.configs.follow(pve.Guests(resources))
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members = members
+	c.resources = resources
+	c.readAt = c.now()
+	c.listings++
+
+	nodes := map[string]*nodeWatch{}
+	listings := map[*nodeWatch]*nodeListing{}
+	for _, m := range members.Nodes {
+		n := c.nodes[m.Name]
+		if n == nil && !hasTasks {
+			continue
+		}
+		if n == nil {
+			n = newNodeWatch(c, m.Name, listed[m.Name])
+		}
+
+		nodes[m.Name] = n
+		boot := n.follow(m.Online.V, rows[m.Name], c.readAt)
+		listings[n] = &nodeListing{number: c.listings, tasks: listed[m.Name], online: m.Online.V, boot: boot}
+	}
+	c.nodes = nodes
+	return listings
+}
+
+// noteResult records the error of a read, and returns it if reads have failed for long enough.
+func (c *ClusterWatch) noteResult(err error) error {
+	c.stats.SetConfigured(true)
+	c.stats.Record(err)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case err == nil:
+		c.failsAt = time.Time{}
+	case c.failsAt.IsZero():
+		c.failsAt = c.now()
+		return nil
+	case c.now().Sub(c.failsAt) < lastingFailure:
+		return nil
+	}
+
+	c.changes.Report(err)
+	return err
+}
+
+func (c *ClusterWatch) nodeWatches() []*nodeWatch {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Collect(maps.Values(c.nodes))
+}
+
+// Run makes the requests that no scrape waits for, until ctx ends. Each node has its own rounds, so one that hangs delays no other.
+func (c *ClusterWatch) Run(ctx context.Context) error {
+	var rounds sync.WaitGroup
+	defer rounds.Wait()
+
+	for wait.Sleep(ctx, roundInterval) == nil {
+		c.mu.Lock()
+		isIdle := c.now().Sub(c.readAt) > idleAfter
+		c.mu.Unlock()
+		if isIdle {
+			continue
+		}
+
+		for _, n := range c.nodeWatches() {
+			if n.isBusy.CompareAndSwap(false, true) {
+				rounds.Go(func() {
+					defer n.isBusy.Store(false)
+					n.runRound(ctx)
+				})
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,238 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
+)
+
+// processInterval is the time between two reads of the guests of a node whose pvestatd reports nothing. A result counts twice as long.
+const processInterval = 30 * time.Second
+
+// A NodeView is what a ClusterWatch knows about one node.
+type NodeView struct {
+	// Tasks is current only if HasAllTasks is set. Otherwise, only its counters and its past events are valid.
+	Tasks       TaskCounts
+	HasAllTasks bool
+
+	Signs         pve.ShutdownSigns
+	Boot          time.Time      // zero if it is unknown
+	WasShutDown   pve.Bool       // before Boot
+	FailedBackups *FailedBackups // nil while they are unknown
+
+	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
+	Processes map[pve.GuestID]bool
+}
+
+// A nodeWatch follows one node through the API.
+type nodeWatch struct {
+	name    string
+	cluster *ClusterWatch
+	reader  *apiTasks
+	tasks   *TaskWatch
+	backups *BackupTracker
+
+	// The fields up to mu belong to the round that has set isBusy.
+	isBusy      atomic.Bool
+	refreshedAt time.Time // of a configuration
+	backupLog   *source.ChangeLog
+
+	mu           sync.Mutex
+	online       bool
+	clock        bootClock
+	guests       []pve.Guest // without templates
+	lostStorages []string
+	lostAt       time.Time
+	processes    map[pve.GuestID]bool
+	processesAt  time.Time
+	listHangs    bool // the node has not answered a request for its guests since its pvestatd fell silent
+}
+
+// newNodeWatch returns the watch of a node whose part of /cluster/tasks is listed.
+func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
+	log := c.log.With("node", name)
+	n := &nodeWatch{name: name, cluster: c, reader: newAPITasks(name, c.api, c.now)}
+	n.backupLog = source.NewChangeLog(log, "cannot check for failed backups", "failed backups are checked again")
+
+	// A failed read of a log is in the error of the node, so the TaskWatch need not log it.
+	n.tasks = newWatchOf(name, n.reader, c.now, source.NewStats(name, c.now), slog.New(slog.DiscardHandler))
+	n.tasks.ended.skip(listed) // an earlier exporter may have counted them, and our clock cannot tell that
+
+	n.backups, _ = NewBackupTracker(BackupSources{Runs: n.tasks.BackupRuns, Setup: n.readBackupSetup, API: c.api}, nil) // nothing to parse
+	n.backups.memory.Since = c.now().Add(-apiLookBack)
+	return n
+}
+
+// follow takes the rows of the node in /cluster/resources, and returns the time of its boot.
+func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) (boot time.Time) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	var uptime pve.Int
+	var lost []string
+	n.guests = nil
+	for _, r := range rows {
+		hasDisks := strings.Contains(string(r.Content), "images") || strings.Contains(string(r.Content), "rootdir")
+		switch {
+		case r.Type == "node":
+			uptime = r.Uptime
+		case r.Type == "storage" && hasDisks && r.Status != "available":
+			lost = append(lost, string(r.Storage))
+		case r.VMID.Known && !r.Template.V:
+			n.guests = append(n.guests, r.Guest())
+		}
+	}
+
+	n.online = online
+	if !online {
+		n.clock.observeOffline()
+		n.processes = nil
+		return n.clock.boot
+	}
+
+	n.clock.observe(uptime, now)
+	if !n.clock.isStale() {
+		n.processes = nil
+		n.listHangs = false
+	}
+
+	// Without pvestatd, no storage has a status.
+	if uptime.Known {
+		if slices.ContainsFunc(lost, func(name string) bool { return !slices.Contains(n.lostStorages, name) }) {
+			n.lostAt = now
+		}
+		n.lostStorages = lost
+	}
+	return n.clock.boot
+}
+
+// readTasks evaluates a listing. Its error is that of the node's tasks or configurations, and nil for a node that is offline.
+func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeView, error) {
+	n.reader.listing.Store(listing)
+	counts, err := n.tasks.Tasks(ctx)
+	if err == nil && n.reader.summary.Load().number < listing.number { // it has joined the read of an earlier listing
+		counts, err = n.tasks.Tasks(ctx)
+	}
+
+	v := n.lastView()
+	v.Tasks = counts
+	// An unreadable log of a backup is an error too, but all tasks have been evaluated then.
+	hasEvaluated := err == nil || source.Reason(err) != "timeout" && source.Reason(err) != "stuck"
+	summary := n.reader.summary.Load()
+	v.HasAllTasks = listing.online && summary.complete && summary.number >= listing.number && hasEvaluated
+	if !listing.online {
+		return v, nil
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return v, cmp.Or(err, n.cluster.configs.lastingError(n.guests))
+}
+
+// lastView returns what is known without a current list of tasks.
+func (n *nodeWatch) lastView() NodeView {
+	summary := n.reader.summary.Load()
+	v := NodeView{Tasks: *n.tasks.last.Load(), Signs: summary.signs, FailedBackups: n.backups.Failed()}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	v.Boot = n.clock.boot
+	if summary.boot.Equal(v.Boot) {
+		v.WasShutDown = summary.wasShutDown
+	}
+
+	// A guest that has arrived since the read would seem to be off.
+	isUnlisted := func(g pve.Guest) bool { _, listed := n.processes[g.ID()]; return !listed }
+	if n.cluster.now().Sub(n.processesAt) < 2*processInterval && !slices.ContainsFunc(n.guests, isUnlisted) {
+		v.Processes = n.processes
+	}
+	return v
+}
+
+// runRound makes the requests that no scrape waits for.
+func (n *nodeWatch) runRound(ctx context.Context) {
+	if n.tasks.runs.Load() != nil {
+		if err := n.backups.Update(ctx, n.cluster.now()); ctx.Err() == nil {
+			n.backupLog.Report(err)
+		}
+	}
+
+	n.mu.Lock()
+	online := n.online
+	n.mu.Unlock()
+	if online {
+		n.readProcesses(ctx)
+		n.readConfigs(ctx)
+	}
+}
+
+func (n *nodeWatch) readBackupSetup(ctx context.Context) (BackupSetup, error) {
+	c := n.cluster
+	c.mu.Lock()
+	members, resources := c.members, c.resources
+	c.mu.Unlock()
+
+	members.Node = n.name
+	return readAPIBackupSetup(ctx, c.api, members, resources, c.now())
+}
+
+// readProcesses asks the node which guests run, if its pvestatd does not say. What hangs pvestatd can hang this request too, and with it
+// one of the three workers of pvedaemon. So it is not repeated after a timeout.
+func (n *nodeWatch) readProcesses(ctx context.Context) {
+	now := n.cluster.now()
+	n.mu.Lock()
+	isDue := n.clock.isStale() && !n.listHangs && now.Sub(n.processesAt) >= processInterval
+	n.mu.Unlock()
+	if !isDue {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
+	defer cancel()
+	guests, err := pve.ReadNodeGuests(ctx, n.cluster.api, n.name)
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.processesAt = now
+	n.processes = nil
+	n.listHangs = ctx.Err() != nil || pve.IsKind(err, pve.Timeout)
+	if err != nil {
+		return // the alert about pvestatd says that data is missing
+	}
+
+	n.processes = make(map[pve.GuestID]bool, len(guests))
+	for _, g := range guests {
+		n.processes[g.ID()] = g.IsOn()
+	}
+}
+
+func (n *nodeWatch) readConfigs(ctx context.Context) {
+	c := n.cluster
+	n.mu.Lock()
+	round := configRound{guests: slices.Clone(n.guests), lostStorages: n.lostStorages, lostAt: n.lostAt, now: c.now()}
+	for i, g := range round.guests {
+		if runs, listed := n.processes[g.ID()]; listed && !runs {
+			round.guests[i].Status = pve.StatusStopped
+		}
+	}
+	n.mu.Unlock()
+
+	mayRefresh := round.now.Sub(n.refreshedAt) >= configRetry
+	if mayRefresh {
+		n.refreshedAt = round.now
+	}
+
+	for _, g := range c.configs.next(round, mayRefresh) {
+		if c.configs.read(ctx, c.api, g, round.now) != nil {
+			return // the node may hang
+		}
+	}
+}

@@ -1,0 +1,293 @@
+package watch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+const (
+	// nodeRequestTimeout limits a request that goes to one node.
+	nodeRequestTimeout = 10 * time.Second
+	// maxNodeTasks is about the number of tasks that a node keeps in its files.
+	maxNodeTasks = 2000
+	// listedTasks is the number of tasks from which /cluster/tasks leaves out the oldest ended ones of a node (pve-common,
+	// RESTEnvironment.pm, active_workers).
+	listedTasks = 25
+	// apiLookBack is how far back failed backups count when the exporter starts. It covers a weekly job, because an exporter with only a
+	// token saves no list of them.
+	apiLookBack = 8 * 24 * time.Hour
+)
+
+var errNodeOffline = errors.New("the node is offline")
+
+// A nodeListing is what one scrape has read about a node from the lists of the cluster.
+type nodeListing struct {
+	number uint64     // rises with each scrape
+	tasks  []NodeTask // the node's part of /cluster/tasks
+	online bool
+	boot   time.Time
+}
+
+// A taskSummary is what apiTasks knows after a listing.
+type taskSummary struct {
+	number      uint64    // of the listing
+	boot        time.Time // of the listing
+	complete    bool      // no task is missing
+	signs       pve.ShutdownSigns
+	wasShutDown pve.Bool // before the last boot
+}
+
+// apiTasks is the taskReader of a node for an exporter with only a token. It follows /cluster/tasks, which has only the running and the
+// newest tasks. It asks the node itself at the start, and whenever that list may have dropped a task.
+type apiTasks struct {
+	node string
+	api  pve.API
+	now  func() time.Time
+
+	listing atomic.Pointer[nodeListing] // the input of the next call of list
+	summary atomic.Pointer[taskSummary]
+
+	// These fields need no lock, because only one read runs at a time.
+	current  nodeListing
+	byUPID   map[string]NodeTask
+	sorted   []NodeTask        // the values of byUPID, by their start
+	changed  bool              // sorted has changed since list last returned it
+	complete bool              // no task is missing
+	gapStart time.Time         // missing tasks have begun at this time or later, by the clock of the node
+	logs     map[string]string // those that the current read has needed, by UPID
+	logErr   error             // why the node has not answered in the current read; it is not asked again in that read
+	// readsBackups is the time from which the logs of backups are read. It is zero until a backup has failed.
+	readsBackups time.Time
+}
+
+func newAPITasks(node string, api pve.API, now func() time.Time) *apiTasks {
+	a := &apiTasks{node: node, api: api, now: now, byUPID: map[string]NodeTask{}}
+	a.listing.Store(&nodeListing{})
+	a.summary.Store(&taskSummary{})
+	return a
+}
+
+// readNodeTasks reads a task list of the API.
+func readNodeTasks(ctx context.Context, api pve.API, path string) ([]NodeTask, error) {
+	rows, err := pve.Read[[]pve.Task](ctx, api, path)
+	if err != nil {
+		return nil, err
+	}
+
+	tasks := make([]NodeTask, len(rows))
+	for i, row := range rows {
+		id, err := pve.ParseUPID(row.UPID)
+		if err != nil {
+			return nil, fmt.Errorf("read %s: %w", path, err)
+		}
+
+		tasks[i] = NodeTask{UPID: row.UPID, Node: id.Node, Type: id.Type, ID: id.ID, Start: id.Start}
+		if !row.Runs() {
+			tasks[i].End = row.End()
+			tasks[i].Status = string(row.Status)
+		}
+	}
+	return tasks, nil
+}
+
+func (a *apiTasks) list() ([]NodeTask, bool, error) {
+	before := a.current
+	a.current = *a.listing.Load()
+	a.logs = map[string]string{}
+	a.logErr = nil
+
+	if a.complete && a.mayHaveDropped(before.tasks, a.current.tasks) {
+		a.complete = false
+		a.gapStart = a.firstUnsettledStart()
+	}
+	a.merge(a.current.tasks)
+	if !a.complete {
+		a.summarize() // the node can take long to answer, or be on its way down
+		if err := a.askNode(); err != nil {
+			return nil, false, err
+		}
+	}
+
+	a.summarize()
+	changed := a.changed
+	a.changed = false
+	return a.sorted, changed, nil
+}
+
+// mayHaveDropped reports whether the cluster's list may have dropped a task, or the end of one, since the last list. Proxmox VE drops the
+// ended task with the oldest start first. So no new task is missing while the list still has one that had ended before.
+func (a *apiTasks) mayHaveDropped(before, now []NodeTask) bool {
+	listed := make(map[string]bool, len(now))
+	overlaps := false
+	for _, t := range now {
+		listed[t.UPID] = true
+		overlaps = overlaps || !t.End.IsZero() && !a.byUPID[t.UPID].End.IsZero()
+	}
+
+	hasVanished := func(t NodeTask) bool { return a.byUPID[t.UPID].End.IsZero() && !listed[t.UPID] }
+	if slices.ContainsFunc(before, hasVanished) {
+		return true
+	}
+	return !overlaps && len(before)+len(now) > 0
+}
+
+// firstUnsettledStart returns the start of the oldest running task, or else that of the newest task. It is from the clock of the node.
+func (a *apiTasks) firstUnsettledStart() time.Time {
+	if len(a.sorted) == 0 {
+		return time.Time{}
+	}
+
+	first := a.sorted[len(a.sorted)-1]
+	if i := slices.IndexFunc(a.sorted, func(t NodeTask) bool { return t.End.IsZero() }); i >= 0 {
+		first = a.sorted[i]
+	}
+	id, _ := pve.ParseUPID(first.UPID) // readNodeTasks has checked it
+	return id.Start
+}
+
+// askNode reads the missing tasks from the node.
+func (a *apiTasks) askNode() error {
+	if !a.current.online {
+		return errNodeOffline
+	}
+
+	query := fmt.Sprintf("tasks?source=all&limit=%d", maxNodeTasks)
+	if !a.gapStart.IsZero() {
+		// The margin is for a clock that was set back, or a task in the future would hide all others.
+		query += fmt.Sprint("&since=", min(a.gapStart.Unix(), a.now().Unix())-int64(clockTolerance.Seconds()))
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
+	defer cancel()
+	tasks, err := readNodeTasks(ctx, a.api, pve.NodePath(a.node, query))
+	if err != nil {
+		return err
+	}
+
+	// The node lists each task that runs. So it has lost any other that is still noted as running, as a crash can do.
+	for upid, t := range a.byUPID {
+		if t.End.IsZero() && !slices.ContainsFunc(tasks, func(own NodeTask) bool { return own.UPID == upid }) {
+			delete(a.byUPID, upid)
+		}
+	}
+	a.merge(tasks)
+	a.sort()
+	a.complete = true
+	return nil
+}
+
+// merge adds the tasks that are new, or have ended. If the clock of the node is ahead, it moves their times back so that the last one is
+// now. Otherwise a stop would not count until our clock has reached it, and its guest would seem to have crashed.
+func (a *apiTasks) merge(tasks []NodeTask) {
+	var news []NodeTask
+	var ahead time.Duration
+	for _, t := range tasks {
+		if known, is := a.byUPID[t.UPID]; !is || known.End.IsZero() && !t.End.IsZero() {
+			news = append(news, t)
+			ahead = max(ahead, later(t.Start, t.End).Sub(a.now()))
+		}
+	}
+	if news == nil {
+		return
+	}
+	if ahead <= clockTolerance {
+		ahead = 0
+	}
+
+	for _, t := range news {
+		t.Start = t.Start.Add(-ahead)
+		if !t.End.IsZero() {
+			t.End = t.End.Add(-ahead)
+		}
+		a.byUPID[t.UPID] = t
+	}
+	a.sort()
+}
+
+// sort sets a.sorted, and forgets the oldest ended tasks beyond maxNodeTasks.
+func (a *apiTasks) sort() {
+	a.sorted = sortedByStart(a.byUPID)
+	a.changed = true
+	if len(a.sorted) <= maxNodeTasks {
+		return
+	}
+
+	oldest := a.sorted[len(a.sorted)-maxNodeTasks].Start
+	maps.DeleteFunc(a.byUPID, func(_ string, t NodeTask) bool { return !t.End.IsZero() && t.End.Before(oldest) })
+	a.sorted = sortedByStart(a.byUPID)
+}
+
+// summarize stores the summary for the current listing.
+func (a *apiTasks) summarize() {
+	s := *a.summary.Load()
+	isSame := !a.changed && s.complete && a.complete && s.boot.Equal(a.current.boot)
+	if !isSame {
+		s = taskSummary{complete: a.complete, boot: a.current.boot, signs: shutdownSigns(a.sorted)}
+	}
+
+	switch {
+	case isSame:
+	case a.complete:
+		s.wasShutDown = wasShutDownBefore(a.current.boot, a.sorted)
+	default:
+		s.signs.AskedToStop = nil
+		if isBurstOfStops(a.current.tasks) {
+			s.signs.StoppedAll = s.signs.LastTask
+		}
+	}
+
+	s.number = a.current.number
+	a.summary.Store(&s)
+}
+
+// isBurstOfStops reports whether the list of a node is full of stops. The shutdown of many guests pushes its own task stopall out of it.
+func isBurstOfStops(tasks []NodeTask) bool {
+	return len(tasks) >= listedTasks && !slices.ContainsFunc(tasks, func(t NodeTask) bool { return !t.Type.PowersOff() })
+}
+
+// Log reads the log of a task, at most once in each read of the tasks.
+func (a *apiTasks) Log(t NodeTask) (string, error) {
+	if log, read := a.logs[t.UPID]; read {
+		return log, nil
+	}
+	if !a.current.online {
+		return "", errNodeOffline
+	}
+	if a.logErr != nil {
+		return "", a.logErr
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
+	defer cancel()
+	log, err := pve.ReadTaskLog(ctx, a.api, a.node, t.UPID)
+	switch {
+	case err == nil:
+		a.logs[t.UPID] = log
+	case !pve.IsKind(err, pve.Server):
+		a.logErr = err
+	}
+	return log, err
+}
+
+// backupLog reads only the logs that can show a failed backup or its repair: those from the first failure within apiLookBack on. It
+// relies on being called in the order in which the tasks have ended.
+func (a *apiTasks) backupLog(t NodeTask) (string, error) {
+	if a.readsBackups.IsZero() && !t.OK() && a.now().Sub(t.End) <= apiLookBack {
+		a.readsBackups = t.End
+	}
+	if a.readsBackups.IsZero() || t.End.Before(a.readsBackups) {
+		return "", nil
+	}
+	return a.Log(t)
+}
+
+func (a *apiTasks) bootTime(time.Time) time.Time { return a.current.boot }
+
+func (a *apiTasks) replicationState() ([]byte, error) { return nil, nil }
