@@ -179,6 +179,7 @@ func (f *PVEConfig) clientConfig(ctx context.Context, root *privsep.Client, log 
 		Endpoints: f.Endpoints(),
 		Auth:      pve.Auth{ReadToken: func(ctx context.Context) (string, error) { return call[string](ctx, root, readToken) }},
 		TLS:       pve.TLSConfig{ReadTrusted: trusted.Read, Fingerprints: pins},
+		ReadOnly:  true,
 		Log:       log,
 	}, nil
 }

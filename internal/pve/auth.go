@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 	"time"
 
@@ -153,16 +152,4 @@ func (a *auth) logInWith(ctx context.Context, password Secret) (credential, erro
 		return a.have, nil
 	}
 	return credential{}, e
-}
-
-// redact masks the client's own secrets in a text, because the error message of a server may quote them.
-func (a *auth) redact(s string) string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, secret := range []string{a.TokenSecret.Reveal(), a.Password.Reveal(), a.have.ticket, a.have.csrf} {
-		if secret != "" {
-			s = strings.ReplaceAll(s, secret, secretMask)
-		}
-	}
-	return s
 }

@@ -31,6 +31,9 @@ type Config struct {
 	// Dial connects to an endpoint. With nil, the connection is direct.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
+	// ReadOnly states that no reply is written back. The secret of the token is then masked in successful replies too, not only in errors.
+	ReadOnly bool
+
 	Timeout  time.Duration    // of a request whose context has no earlier deadline; 0 means DefaultTimeout
 	MaxReply int64            // bytes; 0 means DefaultMaxReply
 	Log      *slog.Logger     // nil means no log

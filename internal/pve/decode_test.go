@@ -132,7 +132,7 @@ func FuzzRefusalText(f *testing.F) {
 	f.Add("500 cluster not ready - no quorum?", []byte(`{"message":"cluster not ready - no quorum?\n","data":null}`))
 	f.Add("400 Parameter verification failed.", []byte(`{"errors":{"vmid":"x","a":{}},"data":null}`))
 	f.Fuzz(func(t *testing.T, line string, body []byte) {
-		s := refusalText(line, body)
+		s := refusalText(line, body, func(text string) string { return text })
 		if utf8.RuneCountInString(s) > 1000 || strings.ContainsAny(s, "\n\r\x00") {
 			t.Fatalf("not one short line: %q", s)
 		}

@@ -239,7 +239,7 @@ func requestError(method, path string, err error) error {
 // refusal converts a reply with an HTTP status of 300 or more to an Error.
 func (t *transport) refusal(r request, endpoint *url.URL, res *http.Response) *Error {
 	body, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // if the body cannot be read, the status line is enough
-	text := refusalText(res.Status, body)
+	text := refusalText(res.Status, body, func(text string) string { return t.auth.redact(text, r.credential) })
 	if res.StatusCode < 400 {
 		text = "the server redirects: check that the address is a Proxmox VE API"
 	}
@@ -247,8 +247,8 @@ func (t *transport) refusal(r request, endpoint *url.URL, res *http.Response) *E
 }
 
 // refusalText returns an error reply as one line: the reason phrase of the HTTP status, and from the body the message and the parameters
-// that the API has rejected.
-func refusalText(status string, body []byte) string {
+// that the API has rejected. It calls redact before it shortens the line, because the half of a secret would not be found.
+func refusalText(status string, body []byte, redact func(string) string) string {
 	_, reason, _ := strings.Cut(status, " ")
 	var reply struct {
 		Message string          `json:"message"`
@@ -268,6 +268,6 @@ func refusalText(status string, body []byte) string {
 
 	isControl := func(r rune) bool { return r < ' ' || r == 0x7f }
 	lines := strings.FieldsFunc(strings.Trim(text, "; \n"), isControl)
-	text = strings.Join(lines, " ")
+	text = redact(strings.Join(lines, " "))
 	return fmt.Sprintf("%.1000s", cmp.Or(text, "no reason given"))
 }

@@ -26,6 +26,7 @@ type transport struct {
 	http      *http.Transport
 	auth      *auth
 	maxReply  int64
+	readOnly  bool
 	log       *slog.Logger
 	current   atomic.Int32 // the index of the endpoint that the next request tries first
 }
@@ -37,7 +38,7 @@ func newTransport(c Config) (*transport, error) {
 	if len(c.Endpoints) == 0 {
 		return nil, errors.New("no address of the Proxmox VE API given: write https://HOST:8006 for each node")
 	}
-	t := &transport{timeout: c.Timeout, maxReply: c.MaxReply, log: c.Log}
+	t := &transport{timeout: c.Timeout, maxReply: c.MaxReply, readOnly: c.ReadOnly, log: c.Log}
 	for _, s := range c.Endpoints {
 		u, err := parseEndpoint(s, c.TLS.Insecure)
 		if err != nil {
@@ -243,6 +244,9 @@ func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res 
 		return t.failure(r, endpoint, TooLarge, fmt.Sprintf("the reply is larger than %d bytes: check that this is a Proxmox VE API", t.maxReply), nil)
 	}
 
+	if t.readOnly {
+		body = r.credential.redactReply(body)
+	}
 	res.Body = replyBody{bytes.NewBuffer(body)}
 	res.ContentLength = int64(len(body))
 	return nil
@@ -266,7 +270,7 @@ func readBody(res *http.Response, limit int64) ([]byte, error) {
 // failure returns an Error about r. endpoint is nil if the request was not sent.
 func (t *transport) failure(r request, endpoint *url.URL, kind Kind, text string, cause error) *Error {
 	path := strings.TrimPrefix(r.URL.Path, apiPrefix)
-	e := &Error{Kind: kind, Text: t.auth.redact(text), err: cause, Method: r.Method, Path: path, Node: nodeOf(path)}
+	e := &Error{Kind: kind, Text: t.auth.redact(text, r.credential), err: cause, Method: r.Method, Path: path, Node: nodeOf(path)}
 	if endpoint != nil {
 		e.Endpoint = endpoint.Host
 	}

@@ -93,6 +93,7 @@ func (h *Page) open(l login) (*pve.Client, error) {
 		Endpoints: []string{"https://" + l.target.String()},
 		Auth:      m.Auth,
 		TLS:       tls,
+		ReadOnly:  true,
 		Timeout:   m.Timeout,
 		MaxReply:  maxReply,
 		Log:       h.cfg.Log.With("target", l.target.String()),
