@@ -97,7 +97,7 @@ func (s *scenario) runsElsewhere(r recovery) (runs int64) {
 	return runs
 }
 
-// failures returns when each failed failover is first seen, as pve.HACounts.Failed defines it: a guest comes to error, is for
+// failures returns when each failed failover is first seen, as pve.HACounts.Failed defines it: a guest of a lost node comes to error, is for
 // more than 60 s in recovery, for more than 180 s in fence, or for more than 180 s on a node that is unknown and had no order
 // to go.
 func (s *scenario) failures() (all []int64) {
@@ -118,7 +118,7 @@ func (s *scenario) failures() (all []int64) {
 		longer(180, s.deserted(sid, pve.HANodeUnknown))
 		before := ""
 		for _, i := range states {
-			if i.Value == string(pve.HAServiceError) && before != string(pve.HAServiceError) {
+			if i.Value == string(pve.HAServiceError) && before != string(pve.HAServiceError) && s.awaitsFailover(sid, i.From) {
 				all = append(all, i.From)
 			}
 			if i.Value != string(pve.HAServiceFreeze) { // a frozen guest in error is still in error
@@ -127,6 +127,14 @@ func (s *scenario) failures() (all []int64) {
 		}
 	}
 	return all
+}
+
+// awaitsFailover reports whether a guest was recovered from a lost node before t, and has not run since.
+func (s *scenario) awaitsFailover(sid string, t int64) bool {
+	return slices.ContainsFunc(s.Recoveries, func(r recovery) bool {
+		runs := s.runsElsewhere(r)
+		return r.SID == sid && r.Recovered <= t && (runs == 0 || runs > t)
+	})
 }
 
 func (c *haCounts) compare(t int64, now watch.HACounts, differ func(string, ...any)) {

@@ -42,7 +42,7 @@ func TestAScenarioThatWentOtherwiseDiffers(t *testing.T) {
 		"fences of node3: 1, want 0":                                     func(s *scenario) { s.Fenced = nil },
 		"failovers from node3: 1, want 0 to 0":                           func(s *scenario) { s.Recoveries = nil },
 		"took 138 s, want 60":                                            func(s *scenario) { fast := int64(60); s.Recoveries[0].Seconds = &fast },
-		"failed failovers: 0, want 1":                                    func(s *scenario) { s.Services["vm:102"] = []interval{{Value: "error", From: 300, To: 720}} },
+		"failed failovers: 0, want 1":                                    func(s *scenario) { s.Recovering = map[string][]interval{"vm:102": {{From: 300, To: 720}}} },
 		`pve_ha_manager_info{node="node1"} is 1, want none`:              func(s *scenario) { s.Masters = []interval{{Value: "node2", From: 40, To: 720}} },
 		`pve_ha_state{id="node/node1",state="maintenance"} is 0, want 1`: func(s *scenario) { s.Nodes["node1"] = []interval{{Value: "maintenance", From: 40, To: 720}} },
 		"pve_ha_armed is 1, want 0":                                      func(s *scenario) { s.Armed = []interval{{Value: "disarmed", From: 40, To: 720}} },

@@ -39,8 +39,9 @@ var (
 	haFailovers = newCounter(metricname.PVEHAFailoverTotal,
 		"HA guests that were recovered on another node after this node was lost, since the exporter started.", "node")
 	haFailoversFailed = newCounter(metricname.PVEHAFailoverFailedTotal,
-		"Failovers from this node that failed or were late, since the exporter started. The guest got the HA state error, stayed in recovery for more than 60 s, "+
-			"or stayed on the lost node for more than 180 s. If the guest is recovered later, pve_ha_failover_total counts it too.", "node")
+		"Failovers that failed or were late after this node was lost, since the exporter started. The guest got the HA state error before it ran again, "+
+			"stayed in recovery for more than 60 s, or stayed on the lost node for more than 180 s. If the guest is recovered later, pve_ha_failover_total "+
+			"counts it too. The state error without a lost node does not count.", "node")
 	haFailoverDuration = newHistogram("pve_ha_failover_duration_seconds",
 		"Time from the last status update by the LRM of the lost node to the first update by another node's LRM that reports the guest as started.")
 	haInProgress = NewGauge("pve_ha_failover_in_progress_seconds",

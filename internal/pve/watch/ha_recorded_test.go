@@ -50,7 +50,7 @@ func TestHARecordedTimelinesOfARealCluster(t *testing.T) {
 		node                      string
 	}{
 		"node3-power-loss.jsonl":             {1, 1, 0, "pve3"},
-		"start-failure-to-error.jsonl":       {0, 0, 1, "pve2"}, // where it stays in error
+		"start-failure-to-error.jsonl":       {0, 0, 0, "pve2"}, // no node was lost
 		"ha-migrate-and-failing-start.jsonl": {0, 0, 0, "pve1"},
 		"quorum-loss-viewer-survivor.jsonl":  {0, 0, 0, "pve1"},
 	} {

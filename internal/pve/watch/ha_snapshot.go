@@ -75,11 +75,11 @@ func (s haSnapshot) observeServices() {
 		seen[current.SID] = true
 		tracked := s.services[current.SID]
 		if tracked == nil {
-			tracked = &haService{errored: !s.begun && current.State == pve.HAServiceError}
+			tracked = &haService{failed: !s.begun && current.State == pve.HAServiceError}
 			s.services[current.SID] = tracked
 		}
 		if !current.Known { // the manager does not know a service that is ignored, or was only just configured
-			*tracked = haService{errored: tracked.errored}
+			*tracked = haService{failed: tracked.failed}
 			continue
 		}
 
@@ -112,6 +112,9 @@ func (s haSnapshot) observeService(tracked *haService, current pve.HAService) {
 	tracksThisNode := tracked.failover != nil && tracked.failover.node == current.Node
 	if s.needsFailover(current) && !tracksThisNode {
 		tracked.failover = s.newFailover(tracked.failover, current)
+		if current.State != pve.HAServiceFreeze { // a frozen service may still be in the state "error"
+			tracked.failed = false
+		}
 	}
 
 	if tracked.failover != nil {
@@ -299,7 +302,7 @@ func (s haSnapshot) observeFailover(tracked *haService, current pve.HAService) {
 	case current.State == pve.HAServiceStopped, moved && current.State == pve.HAServiceRequestStop:
 		tracked.failover = nil // a user has stopped the service
 	case limit > 0 && !f.phaseStartUnseen && s.ha.At.Sub(f.since) > limit:
-		s.countFailure(f)
+		s.countFailure(tracked, f)
 	}
 }
 
@@ -363,28 +366,44 @@ func (s haSnapshot) countFailover(f *haFailover, current pve.HAService) {
 }
 
 // countFailure counts a failed failover once.
-func (s haSnapshot) countFailure(f *haFailover) {
+func (s haSnapshot) countFailure(tracked *haService, f *haFailover) {
 	if !f.failed {
 		f.failed = true
 		s.addNode(f.node)
 		s.counts.Failed[f.node]++
 	}
+	tracked.failed = true
 }
 
-// countError counts a service as failed when it enters the state "error". The manager ignores such a service until a user disables it. A
-// further error of the service is counted only after the service has been stopped or has started in between.
+// countError counts a failed failover when a service of a lost node enters the state "error". The manager ignores such a service until a
+// user disables it. A service that cannot start for another reason has had no failover.
 func (s haSnapshot) countError(tracked *haService, current pve.HAService) {
 	switch {
-	case current.State == pve.HAServiceStopped, hasStarted(current):
-		tracked.errored = false
+	case hasStarted(current):
+		tracked.failed = false
 	case current.State == pve.HAServiceError:
-		if tracked.failover == nil { // an error outside of a failover counts for the node that has the service
-			tracked.failover = &haFailover{node: current.Node}
+		if f := s.failoverBeforeError(tracked, current); f != nil {
+			s.countFailure(tracked, f)
 		}
-		if !tracked.errored {
-			s.countFailure(tracked.failover)
-		}
-		tracked.errored = true
+		tracked.failed = true
 		tracked.failover = nil
 	}
+}
+
+// failoverBeforeError returns the failover that has ended in the state "error", or nil if there is none or it may be counted already.
+func (s haSnapshot) failoverBeforeError(tracked *haService, current pve.HAService) *haFailover {
+	if tracked.failed {
+		return nil
+	}
+	if tracked.failover != nil {
+		return tracked.failover
+	}
+
+	// The service may have left the lost node before the tracker started, or between two snapshots.
+	n := s.nodes[current.Node]
+	origin := s.conditions.nextOrigin(s, current, n != nil && pve.IsLostForHA(n.state))
+	if origin.lostWith == "" {
+		return nil
+	}
+	return &haFailover{node: origin.lostWith}
 }

@@ -13,7 +13,7 @@ type HACounts struct {
 	// These counters are by node, and start at 0 for each known node. A failover that succeeds too late counts in Failovers and in Failed.
 	Fences    map[string]uint64 // confirmed fencings of the node
 	Failovers map[string]uint64 // services that were restarted elsewhere after the node was lost
-	Failed    map[string]uint64 // services that were not recovered from the node in time, or entered the state "error" on it
+	Failed    map[string]uint64 // services that were not recovered from the lost node in time, or then entered the state "error"
 
 	// Durations has the duration of each failover, oldest first. A failover lasts from the last status of the lost node's LRM to the first
 	// status of the new node's LRM that shows the service running. An LRM writes its status every 5 s. The slice only grows.
@@ -64,7 +64,7 @@ type haNode struct {
 type haService struct {
 	node, target string
 	state        pve.HAState
-	errored      bool        // the state "error" was counted already, or began before the tracker started
+	failed       bool        // a failure was counted, or the state "error" was seen, since the service last ran or lost its node
 	failover     *haFailover // nil if there is none
 }
 

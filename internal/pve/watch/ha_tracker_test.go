@@ -153,19 +153,37 @@ func TestHAWhatCountsAndWhatDoesNot(t *testing.T) {
 			s.lossToFence().see(round, both(node3("unknown"), guest("started", "pve1"))).see(round, guest("relocate", "pve1")).
 				see(round, guest("started", "pve2")).see(round, running)
 		}, 1, 1, 0},
-		"error without a loss counts for the node it is on": {func(s *haStory) {
+		"error without a loss is no failover": {func(s *haStory) {
 			s.see(round, guest("error", "pve3")).hold(time.Hour)
+		}, 0, 0, 0},
+		"error after a relocation is no failover": {func(s *haStory) {
+			s.see(round, guest("relocate", "pve3")).see(round, guest("started", "pve2")).see(round, guest("error", "pve2"))
+		}, 0, 0, 0},
+		"error after a failover that has succeeded": {func(s *haStory) {
+			s.recovered().see(round, running).hold(time.Minute).see(round, guest("error", "pve1"))
+		}, 1, 1, 0},
+		"failover and error between two looks": {func(s *haStory) {
+			s.see(5*time.Minute, both(node3("unknown"), guest("error", "pve2"))).hold(time.Minute)
 		}, 0, 0, 1},
 		"error, frozen, error again is one failure": {func(s *haStory) {
-			s.see(round, guest("error", "pve3")).see(round, guest("freeze", "pve3")).see(round, guest("error", "pve3"))
-		}, 0, 0, 1},
+			s.recovered().see(round, guest("error", "pve1")).see(round, guest("freeze", "pve1")).see(round, guest("error", "pve1"))
+		}, 1, 0, 1},
 		"error, ignored, error again is one failure": {func(s *haStory) {
-			s.see(round, guest("error", "pve3")).see(round, func(h *pve.HA) { h.Services[0].Known = false }).
+			s.recovered().see(round, guest("error", "pve1")).see(round, func(h *pve.HA) { h.Services[0].Known = false }).
 				see(round, func(h *pve.HA) { h.Services[0].Known = true }).hold(time.Minute)
-		}, 0, 0, 1},
-		"error, repaired, error again is two": {func(s *haStory) {
-			s.see(round, guest("error", "pve3")).see(round, guest("stopped", "pve3")).see(round, guest("error", "pve3"))
-		}, 0, 0, 2},
+		}, 1, 0, 1},
+		"error, disabled, error again is one failure": {func(s *haStory) {
+			s.recovered().see(round, guest("error", "pve1")).see(round, guest("stopped", "pve1")).
+				see(round, guest("started", "pve1")).see(round, guest("error", "pve1"))
+		}, 1, 0, 1},
+		"error, started on a node that is then lost, error again is a failure": {func(s *haStory) {
+			s.see(round, guest("error", "pve3")).see(round, guest("stopped", "pve3")).see(round, guest("started", "pve3")).
+				recovered().see(round, guest("error", "pve1"))
+		}, 1, 0, 1},
+		"late, then error on the node that is back, is one failure": {func(s *haStory) {
+			s.lossToFence().see(round, both(node3("unknown"), guest("recovery", "pve3"))).hold(90*time.Second).
+				see(round, both(node3("online"), guest("started", "pve3"))).see(round, guest("error", "pve3"))
+		}, 1, 0, 1},
 		"migration": {func(s *haStory) {
 			s.see(round, both(guest("migrate", "pve3"), func(h *pve.HA) { h.Services[0].Target = "pve1" })).
 				see(round, guest("started", "pve1")).see(round, running)
@@ -258,6 +276,12 @@ func TestHAWhatCountsAndWhatDoesNot(t *testing.T) {
 	}
 }
 
+func TestHAAnErrorCountsForANodeThatWasLostBeforeTheTrackerStarted(t *testing.T) {
+	s := newHAStory(t).recovered().restartExporter()
+	s.hold(20*time.Second).see(10*time.Second, guest("error", "pve1")).hold(time.Minute)
+	s.counted(0, 0, 1)
+}
+
 func TestHADurationIsLeftOutWhenNobodyLooked(t *testing.T) {
 	s := newHAStory(t).lossToFence().see(10*time.Minute, both(node3("unknown"), guest("started", "pve1"), running))
 	s.counted(1, 1, 0)
@@ -279,7 +303,7 @@ func TestHARestartInTheMiddleCountsNothingTwice(t *testing.T) {
 		"stuck recovery": func(s *haStory) {
 			s.lossToFence().see(10*time.Second, both(node3("unknown"), guest("recovery", "pve3"))).hold(5 * time.Minute)
 		},
-		"error": func(s *haStory) { s.hold(time.Minute).see(10*time.Second, guest("error", "pve3")).hold(time.Minute) },
+		"error": func(s *haStory) { s.recovered().see(10*time.Second, guest("error", "pve1")).hold(time.Minute) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newHAStory(t).see(0, nil)
