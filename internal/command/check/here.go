@@ -133,14 +133,12 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 		return nil
 	}
 
-	if missing, err := api.MissingRights(ctx); err == nil {
-		i := Item{"rights of the token", OK, "complete", ""}
-		if len(missing) > 0 {
-			i.State = Failed
-			i.Found = missing[len(missing)-1].String()
-			i.Repair = "quorate setup"
-		}
-		items = append(items, i)
+	switch missing, err := api.MissingRights(ctx); {
+	case err != nil:
+	case len(missing) > 0:
+		items = append(items, Item{rightsItem, Failed, missing[len(missing)-1].String(), "quorate setup"})
+	default:
+		items = append(items, checkHiddenPaths(ctx, api))
 	}
 
 	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {

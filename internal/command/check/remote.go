@@ -42,9 +42,9 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 
 	api := views[choice].Client
 	if err := remote.CheckRights(ctx, api); err != nil {
-		return append(items, remoteFailure("rights of the token", err))
+		return append(items, remoteFailure(rightsItem, err))
 	}
-	items = append(items, Item{"rights of the token", OK, "complete", ""})
+	items = append(items, checkHiddenPaths(ctx, api))
 	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {
 		items = append(items, expiry("API token", until, "pveum user token modify USER NAME --expire 0   # on a node"))
 	}

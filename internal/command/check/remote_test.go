@@ -26,6 +26,13 @@ import (
 // remoteProgram returns the settings of an exporter that reads a simulated node with a token. The certificate of the API ends at notAfter.
 func remoteProgram(t *testing.T, notAfter time.Time, listen string) exporter.Program {
 	t.Helper()
+	_, p := simulateRemote(t, notAfter, listen)
+	return p
+}
+
+// simulateRemote is remoteProgram, and also returns the simulated node.
+func simulateRemote(t *testing.T, notAfter time.Time, listen string) (*pvesim.Cluster, exporter.Program) {
+	t.Helper()
 	sim, err := pvesim.New(pvesim.Options{Nodes: 1, Standalone: true})
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +58,7 @@ func remoteProgram(t *testing.T, notAfter time.Time, listen string) exporter.Pro
 	for _, c := range collector.Specs() {
 		switches[c.Name] = &exporter.Switch{On: c.Name == "pve", Asked: c.Name == "ceph"}
 	}
-	return exporter.Program{
+	return sim, exporter.Program{
 		Sources:    exporter.Config{PVE: exporter.PVEConfig{URLs: []string{api.URL}, Token: pve.NewSecret(token), CAFile: caFile}},
 		Collectors: switches,
 		Clusters:   collector.ScopeAll,
@@ -101,5 +108,42 @@ func TestOffTheNodesARunningExporterThatDoesNotReadTheClusterFails(t *testing.T)
 
 			wantFailedItems(t, remoteProgram(t, time.Now().AddDate(1, 0, 0), running.Listener.Addr().String()), tt.failed...)
 		})
+	}
+}
+
+func TestOffTheNodesNoAccessIsAWarningWithItsRepair(t *testing.T) {
+	sim, p := simulateRemote(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
+	sim.AddUser("other@pve", "")
+	err := errors.Join(
+		sim.Grant("/vms/102", "monitor@pve", "NoAccess"),
+		sim.Grant("/vms/102", "monitor@pve", "PVEAuditor"), // NoAccess cancels it
+		sim.Grant("/storage/local", "monitor@pve", "NoAccess"),
+		sim.Grant("/vms/103", "monitor@pve!quorate", "NoAccess"), // has no effect without privilege separation
+		sim.Grant("/vms/104", "other@pve", "NoAccess"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	r, err := Here(t.Context(), p)
+	want := Item{
+		Name: "rights of the token", State: Warning,
+		Found: "the ACL hides /storage/local, /vms/102 from the token, so metrics and alerts are missing",
+		Repair: "pveum acl delete /storage/local --roles NoAccess --users monitor@pve; " +
+			"pveum acl delete /vms/102 --roles NoAccess --users monitor@pve   # on a node",
+	}
+	if err != nil || !slices.Contains(r.Items, want) {
+		t.Errorf("got %v:\n%s", err, r.Text())
+	}
+	wantFailedItems(t, p)
+}
+
+func TestOffTheNodesRightsAreNotCompleteIfTheACLCannotBeRead(t *testing.T) {
+	sim, p := simulateRemote(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
+	sim.Inject(pvesim.Rule{Path: "/access/acl", Status: 500})
+
+	r, err := Here(t.Context(), p)
+	isWarning := func(i Item) bool { return i.Name == "rights of the token" && i.State == Warning }
+	if err != nil || !slices.ContainsFunc(r.Items, isWarning) {
+		t.Errorf("got %v:\n%s", err, r.Text())
 	}
 }

@@ -19,6 +19,7 @@ import (
 const (
 	ticketLifetime = 2 * time.Hour
 	rootUser       = "root@pam"
+	noAccess       = "NoAccess" // the role that cancels the other roles on its path
 )
 
 // identity is who sends a request: a user with a ticket, or a token of the user.
@@ -247,6 +248,7 @@ func newRoles() []*object {
 	return []*object{
 		{id: "Administrator", set: map[string]string{"privs": privileges}},
 		{id: "PVEAuditor", set: map[string]string{"privs": strings.Join(auditor, ",")}},
+		{id: noAccess, set: map[string]string{"privs": ""}},
 	}
 }
 
@@ -265,7 +267,9 @@ func (i identity) rights(path string) map[string]int {
 // rightsOf follows the entries for a user or token. Those nearest to the path win.
 func (f *cfs) rightsOf(who, path string) map[string]int {
 	out, nearest := map[string]int{}, ""
+	isDenied := false
 	grant := func(role string, propagate bool) {
+		isDenied = isDenied || role == noAccess
 		for _, p := range f.find(roles, role).list("privs") {
 			out[p] = bit(propagate)
 		}
@@ -282,9 +286,13 @@ func (f *cfs) rightsOf(who, path string) map[string]int {
 		}
 		if at != nearest {
 			clear(out)
+			isDenied = false
 		}
 		nearest = at
 		grant(e.set["roleid"], e.on("propagate"))
+	}
+	if isDenied {
+		clear(out)
 	}
 	return out
 }
