@@ -109,11 +109,17 @@ func TestWrongValueInTheInventory(t *testing.T) {
 			path: "/nodes/pve1/disks/list?include-partitions=1", read: ofNode(pve.Read[[]pve.Disk], ""),
 			optional: "wearout", nullable: "osdid-list used model serial wwn by_id_link health",
 		},
-		{path: "/nodes/pve1/ceph/status", read: ofNode(pve.ReadCephStatus, "pve1"), optional: "degraded_objects misplaced_objects"},
+		{
+			path: "/nodes/pve1/ceph/status", read: ofNode(pve.ReadCephStatus, "pve1"),
+			optional: "degraded_objects misplaced_objects bytes_total bytes_used epoch osd_up_since osd_in_since",
+		},
 		{path: "/nodes/pve1/ceph/osd", read: ofNode(pve.ReadOSDs, "pve1"), nullable: "device_class"},
 		{path: "/nodes/pve1/ceph/mon", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
 		{path: "/nodes/pve1/ceph/mgr", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
-		{path: "/nodes/pve1/ceph/pool", read: pools, nullable: "application_metadata crush_rule_name pg_autoscale_mode"},
+		{
+			path: "/nodes/pve1/ceph/pool", read: pools,
+			optional: "bytes_used percent_used", nullable: "application_metadata crush_rule_name pg_autoscale_mode",
+		},
 		{path: "/nodes/pve1/ceph/cfg/db", read: ofNode(pve.Read[[]pve.CephSetting], "")},
 	} {
 		read := func(answer []byte) (any, error) { return tt.read(t.Context(), sameAnswer(answer)) }

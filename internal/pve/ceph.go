@@ -3,7 +3,6 @@ package pve
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -13,7 +12,6 @@ import (
 	proxmox "github.com/luthermonson/go-proxmox"
 
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
-	"github.com/quorate/quorate/internal/text/measured"
 )
 
 // noCephTexts are parts of the errors with which a node answers while Ceph is not installed or not configured (PVE::Ceph::Tools).
@@ -53,111 +51,6 @@ func ReadCeph[T any](ctx context.Context, api API, node, what string) (T, error)
 	return out, err
 }
 
-// CephStatus has the fields of `ceph status` that this program uses.
-type CephStatus struct {
-	Health struct {
-		Status string               `json:"status"`
-		Checks map[string]CephCheck `json:"checks"`
-	} `json:"health"`
-	Quorum []string `json:"quorum_names"`
-	MonMap struct {
-		Num  int        `json:"num_mons"` // set if the monmap is that of `ceph status`
-		Mons []struct{} `json:"mons"`     // set if Proxmox VE has replaced the monmap by that of `ceph mon dump`
-
-		Ciphers []struct {
-			Name cephconf.KeyType `json:"name"`
-		} `json:"auth_allowed_ciphers"` // only in `ceph mon dump`, from Ceph 19.2.6 and 20.2.4 on
-	} `json:"monmap"`
-	OSDMap struct {
-		Num int `json:"num_osds"`
-		Up  int `json:"num_up_osds"`
-		In  int `json:"num_in_osds"`
-	} `json:"osdmap"`
-	PGMap struct {
-		Num          int             `json:"num_pgs"`
-		Degraded     measured.Number `json:"degraded_objects"`
-		Misplaced    measured.Number `json:"misplaced_objects"`
-		RecoveryRate measured.Number `json:"recovering_objects_per_sec"`
-		States       []struct {
-			Name  string `json:"state_name"`
-			Count int    `json:"count"`
-		} `json:"pgs_by_state"`
-	} `json:"pgmap"`
-}
-
-// A CephCheck is an active health check of Ceph. A muted one does not affect the status.
-type CephCheck struct {
-	Severity string `json:"severity"` // HEALTH_WARN or HEALTH_ERR
-	Muted    Bool   `json:"muted"`
-	Summary  struct {
-		Message string `json:"message"`
-	} `json:"summary"`
-	Details []struct {
-		Message string `json:"message"`
-	} `json:"detail"`
-}
-
-// ReadCephStatus reads the status of Ceph through a node. Without Ceph, it returns an error for which CephAbsent is true.
-func ReadCephStatus(ctx context.Context, api API, node string) (CephStatus, error) {
-	return ReadStrict[CephStatus](ctx, api, "/nodes/"+node+"/ceph/status")
-}
-
-// Monitors returns the number of monitors in the monitor map, with or without quorum.
-func (s CephStatus) Monitors() int { return max(s.MonMap.Num, len(s.MonMap.Mons)) }
-
-// cleanPGStates are the healthy states of placement groups.
-var cleanPGStates = []string{
-	"active+clean", "active+clean+scrubbing", "active+clean+scrubbing+deep", "active+clean+snaptrim", "active+clean+snaptrim_wait",
-}
-
-// Dirty returns the number of placement groups (PGs) that are not both active and clean. states has one text for each state of these PGs,
-// such as "3 active+degraded". PGs for which Ceph reports no state count as "unknown".
-func (s CephStatus) Dirty() (n int, states []string) {
-	sum := 0
-	for _, g := range s.PGMap.States {
-		sum += g.Count
-		if !slices.Contains(cleanPGStates, g.Name) {
-			n += g.Count
-			states = append(states, fmt.Sprintf("%d %s", g.Count, g.Name))
-		}
-	}
-	if missing := s.PGMap.Num - sum; missing > 0 {
-		n += missing
-		states = append(states, fmt.Sprintf("%d unknown", missing))
-	}
-	return n, states
-}
-
-// DataMoves returns whether the PGs that are not clean are all active, and have no other problem than a recovery or a backfill. states is
-// the second result of CephStatus.Dirty.
-func DataMoves(states []string) bool {
-	for _, counted := range states {
-		_, state, _ := strings.Cut(counted, " ") // without the number
-		if !isActiveAndMoving(state) {
-			return false
-		}
-	}
-	return true
-}
-
-// isActiveAndMoving reports whether a PG in a state such as active+remapped+backfilling serves clients, is in recovery or backfill,
-// and has no other problem.
-func isActiveAndMoving(state string) bool {
-	var active, moving bool
-	for word := range strings.SplitSeq(state, "+") {
-		switch word {
-		case "active":
-			active = true
-		case "backfilling", "backfill_wait", "recovering", "recovery_wait":
-			moving = true
-		case "remapped", "degraded", "undersized", "forced_backfill", "forced_recovery": // usual while data moves
-		default:
-			return false
-		}
-	}
-	return active && moving
-}
-
 // A CephDaemon is a monitor, a manager or a metadata server.
 type CephDaemon struct {
 	Name    string `json:"name"`
@@ -191,98 +84,6 @@ func ReadCephDaemons(ctx context.Context, api API, node, kind string) ([]CephDae
 	return all, err
 }
 
-// An OSD is an OSD of the CRUSH tree, with its node and its state.
-type OSD struct {
-	ID     int
-	Node   string
-	Class  string // the device class, such as ssd; "" if it has none
-	Up, In bool
-}
-
-// A crushNode is a bucket or an OSD in the CRUSH tree that the API returns. Buckets have negative IDs.
-type crushNode struct {
-	ID       Int         `json:"id" allow:"negative"`
-	Name     string      `json:"name" allow:"null"`
-	Type     string      `json:"type"`
-	Host     string      `json:"host"`
-	Status   string      `json:"status"`
-	In       Bool        `json:"in"`
-	Class    string      `json:"device_class" allow:"null"`
-	Children []crushNode `json:"children"`
-}
-
-// appendOSDs appends the OSDs at or below n to all.
-func (n crushNode) appendOSDs(all []OSD) []OSD {
-	if n.Type == "osd" {
-		return append(all, OSD{ID: int(n.ID.V), Node: n.Host, Class: n.Class, Up: n.Status == "up", In: n.In.V})
-	}
-	for _, child := range n.Children {
-		all = child.appendOSDs(all)
-	}
-	return all
-}
-
-// addRacks walks the CRUSH tree from n down, and stores the rack of each host in byHost. rack is the rack that contains n, or "".
-func (n crushNode) addRacks(rack string, byHost map[string]string) {
-	if n.Type == "rack" {
-		rack = n.Name
-	} else if n.Type == "host" && rack != "" {
-		byHost[n.Name] = rack
-	}
-	for _, child := range n.Children {
-		child.addRacks(rack, byHost)
-	}
-}
-
-func readCrushTree(ctx context.Context, api API, node string) (root crushNode, err error) {
-	tree, err := ReadCeph[struct {
-		Root json.RawMessage `json:"root"`
-	}](ctx, api, node, "osd")
-	if err != nil || len(tree.Root) == 0 { // no OSDs yet
-		return root, err
-	}
-	if err := UnmarshalStrict(tree.Root, &root); err != nil {
-		return root, fmt.Errorf("%s: OSD tree: %w", node, err)
-	}
-	return root, nil
-}
-
-// appendClasses appends the device classes of the OSDs at or below n, each class once.
-func (n crushNode) appendClasses(all []string) []string {
-	if class := cmp.Or(n.Class, "none"); n.Type == "osd" && !slices.Contains(all, class) {
-		return append(all, class)
-	}
-	for _, child := range n.Children {
-		all = child.appendClasses(all)
-	}
-	return all
-}
-
-// ReadDeviceClasses returns the device classes that the OSDs have. An OSD without a class counts as "none".
-func ReadDeviceClasses(ctx context.Context, api API, node string) ([]string, error) {
-	root, err := readCrushTree(ctx, api, node)
-	return root.appendClasses(nil), err
-}
-
-// ReadRacks returns the racks of the CRUSH map, by host.
-func ReadRacks(ctx context.Context, api API, node string) (map[string]string, error) {
-	root, err := readCrushTree(ctx, api, node)
-	byHost := map[string]string{}
-	root.addRacks("", byHost)
-	return byHost, err
-}
-
-// ReadOSDs lists the OSDs, ordered by ID.
-func ReadOSDs(ctx context.Context, api API, node string) ([]OSD, error) {
-	root, err := readCrushTree(ctx, api, node)
-	if err != nil {
-		return nil, err
-	}
-	all := root.appendOSDs(nil)
-	slices.SortFunc(all, func(a, b OSD) int { return a.ID - b.ID })
-	return all, nil
-}
-
 // A Pool is a Ceph pool.
 type Pool struct {
 	Name         string         `json:"pool_name"`
@@ -293,6 +94,10 @@ type Pool struct {
 	Autoscale    string         `json:"pg_autoscale_mode" allow:"null"`
 	Rule         string         `json:"crush_rule_name" allow:"null"`
 	Applications map[string]any `json:"application_metadata" allow:"null"` // by name
+
+	ID        Int      `json:"pool"` // a string in Proxmox VE 8
+	Used      Measured `json:"bytes_used" allow:"wrong"`
+	UsedShare Measured `json:"percent_used" allow:"wrong"` // from 0 to 1
 }
 
 // UnmarshalJSON refuses wrong values.

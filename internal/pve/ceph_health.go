@@ -75,7 +75,7 @@ func ReadGroupFlags(ctx context.Context, api API, node string, status CephStatus
 	if !raised {
 		return nil, true, nil
 	}
-	root, err := readCrushTree(ctx, api, node)
+	tree, err := readOSDTree(ctx, api, node)
 	if err != nil {
 		return nil, false, err
 	}
@@ -87,22 +87,22 @@ func ReadGroupFlags(ctx context.Context, api API, node string, status CephStatus
 			complete = false
 		}
 		for _, name := range flags {
-			all = append(all, cephhealth.GroupFlag{Name: name, Group: group, OSDs: root.osdsOf(group, isClass)})
+			all = append(all, cephhealth.GroupFlag{Name: name, Group: group, OSDs: tree.root.osdsOf(group, isClass)})
 		}
 	}
 	return all, complete, nil
 }
 
-// osdsOf returns the IDs of the OSDs below n that belong to a group. group is a device class if isClass is set, and else the name of a
-// bucket or of one OSD.
+// osdsOf returns the sorted IDs of the OSDs below n that belong to a group, each once. group is a device class if isClass is set, and else
+// the name of a bucket or of one OSD.
 func (n crushNode) osdsOf(group string, isClass bool) (ids []int) {
 	name := n.Name
 	if isClass {
-		name = n.Class
+		name = string(n.Class)
 	}
 	if name == group {
-		for _, o := range n.appendOSDs(nil) {
-			ids = append(ids, o.ID)
+		for _, o := range n.osds() {
+			ids = append(ids, int(o.ID.V))
 		}
 		return ids
 	}
@@ -110,5 +110,6 @@ func (n crushNode) osdsOf(group string, isClass bool) (ids []int) {
 	for _, child := range n.Children {
 		ids = append(ids, child.osdsOf(group, isClass)...)
 	}
-	return ids
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }

@@ -7,6 +7,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/measured"
 )
 
 // Perl has one type for numbers, strings and truth values. How it writes a value in JSON depends on how the value was used last. So the
@@ -23,6 +25,9 @@ type Float struct {
 	V     float64
 	Known bool
 }
+
+// A Measured is a size, a count or a rate. Unlike a measured.Number, it is also unknown if the JSON omits it.
+type Measured Float
 
 // A Bool is a truth value, or not known.
 type Bool struct {
@@ -68,6 +73,14 @@ func (f *Float) UnmarshalJSON(b []byte) error {
 	}
 	*f = Float{n, true}
 	return nil
+}
+
+// UnmarshalJSON reads what measured.Number reads.
+func (m *Measured) UnmarshalJSON(b []byte) error {
+	var n measured.Number
+	err := n.UnmarshalJSON(b)
+	*m = Measured{V: n.Or(0), Known: n.Known()}
+	return err
 }
 
 // UnmarshalJSON reads 0, 1, "0", "1", true, false and null. "" is false in Perl.

@@ -151,7 +151,7 @@ func (c *APIClient) readStatus(api API, members pve.Members) (apiStatus, error) 
 		status, err := readAPIStatus(ctx, api, node)
 		if err == nil {
 			c.exists.Store(true)
-			status.cleared = c.checks.updateCleared(status.Health)
+			status.cleared = c.checks.updateCleared(status.health())
 			return status, nil
 		}
 		c.failedAt[node] = time.Now()

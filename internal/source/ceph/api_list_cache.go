@@ -54,5 +54,5 @@ func (c *apiListCache) get(ctx context.Context, api API, status apiStatus) (*api
 
 // fits reports whether r has lists that are younger than maxAge, and in which each OSD has its current state. r may be nil.
 func (r *apiListResult) fits(status apiStatus, maxAge time.Duration) bool {
-	return r != nil && r.err == nil && time.Since(r.began) < maxAge && r.status.OSDMap.osdCounts == status.OSDMap.osdCounts
+	return r != nil && r.err == nil && time.Since(r.began) < maxAge && r.status.hasSameOSDStates(status)
 }

@@ -127,13 +127,16 @@ type MgrMap struct {
 	Available        bool
 	Active           string `json:"active_name"` // "" if there is none
 	Standbys         []struct{ Name string }
-	Modules          []string // the modules that are enabled
-	AvailableModules []struct {
-		Name   string
-		CanRun bool `json:"can_run"`
-	} `json:"available_modules"`
-	AlwaysOn map[string][]string `json:"always_on_modules"` // by name of the release
-	Daemons  map[string]Daemon   `json:"-"`                 // by name
+	Modules          []string            // the modules that are enabled
+	AvailableModules []MgrModule         `json:"available_modules"`
+	AlwaysOn         map[string][]string `json:"always_on_modules"` // by name of the release
+	Daemons          map[string]Daemon   `json:"-"`                 // by name
+}
+
+// A MgrModule is a module in the MgrMap.
+type MgrModule struct {
+	Name   string
+	CanRun bool `json:"can_run"`
 }
 
 // FSMap is the answer to `fs dump`.
