@@ -135,7 +135,6 @@ func TestCephFromTheAPIIsFoundOnAnyNode(t *testing.T) {
 			return recordedAnswer(t, cephAPIData+tt.others+"/"+what)
 		}).client()
 
-		_, _ = c.Ceph(t.Context()) // a node without an answer of Ceph costs one scrape
 		s, err := c.Ceph(t.Context())
 		status := c.Stats()[0].Status()
 		if status.Configured != tt.exists || status.Up != tt.up || s.HasMgr != tt.up || errors.Is(err, ceph.ErrNotConfigured) == tt.exists {

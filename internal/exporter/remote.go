@@ -126,8 +126,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 
 	if on("ceph") && s.Ceph == nil {
 		client := ceph.NewAPIClient(func(ctx context.Context) (ceph.API, pve.Members, error) {
-			choice, err := cluster.Choose(ctx)
-			return choice.Client, choice.Members, err
+			return cluster.CephAPI(ctx)
 		})
 		s.Ceph = client.Ceph
 		for _, stats := range client.Stats() {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -28,9 +29,12 @@ var noCephTexts = []string{
 // CephAbsent returns whether err means that there is no Ceph yet.
 func CephAbsent(err error) bool { return Says(err, noCephTexts...) }
 
-// CephSilent returns whether err means that Ceph is configured, but Proxmox VE got no answer from a monitor with quorum.
+// CephSilent returns whether err means that Ceph is configured, but Proxmox VE got no answer from a monitor with quorum. A timeout of
+// pveproxy or of another proxy can have the same text, but has another HTTP status.
 func CephSilent(err error) bool {
-	return !CephAbsent(err) && Says(err, "got timeout", "rados_connect failed", "Connection timed out")
+	e, ok := errors.AsType[*Error](err)
+	isFromHandler := ok && e.Status == http.StatusInternalServerError
+	return isFromHandler && !CephAbsent(err) && Says(err, "got timeout", "rados_connect failed", "Connection timed out")
 }
 
 // Says returns whether err is an error reply of the API that contains one of the texts. Errors have to be recognized by their text, because

@@ -21,6 +21,11 @@ const (
 	apiTimeout = 30 * time.Second
 	// absenceLifetime is how long a cluster without Ceph is not asked again.
 	absenceLifetime = 2 * time.Minute
+	// maxAbsenceAge is how long a cluster counts as one without Ceph while no node confirms that.
+	maxAbsenceAge = 2 * absenceLifetime
+	// silenceLifetime is how long errors of the API do not end a silence of the monitors. It covers one scrape, and is below the minute
+	// for which CephMonitorsUnreachable waits.
+	silenceLifetime = 30 * time.Second
 )
 
 // An API is the API of a Proxmox VE node, as pve.Client implements it.
@@ -46,8 +51,11 @@ func readFromAPI[T any](ctx context.Context, api API, node, what string) (T, err
 
 // An APIClient reads Ceph through the API of Proxmox VE, for a machine that has no key of Ceph. It is safe for concurrent use.
 //
-// Each request occupies one of the three workers of a node's pvedaemon, for 5 s if Ceph hangs. So a scrape asks only one node. If that
-// node gets no answer from Ceph, the next scrape asks another one.
+// The source "ceph" is down only if Proxmox VE shows that the monitors do not answer. After any other error their state is unknown: that
+// source is absent then, and "ceph_mgr" is down, which gives a warning and no critical alert.
+//
+// Each request occupies one of the three workers of a node's pvedaemon, for 5 s if Ceph hangs. So while the monitors are silent, each
+// scrape asks only one node, and the next scrape another one.
 type APIClient struct {
 	choose func(context.Context) (API, pve.Members, error)
 
@@ -57,10 +65,17 @@ type APIClient struct {
 
 	exists   atomic.Bool               // a node has shown that the cluster has Ceph
 	absentAt atomic.Pointer[time.Time] // when the nodes last showed that it has none
+	silence  atomic.Pointer[silence]   // nil unless the monitors count as silent
 
 	// Only the call of the Flight uses the next fields.
 	failedAt map[string]time.Time // by node
 	checks   monReader
+}
+
+// A silence is the last evidence that the monitors do not answer. It can arrive after its scrape has ended.
+type silence struct {
+	at  time.Time
+	err error
 }
 
 // NewAPIClient returns an APIClient. choose returns the API of a node, and the members as that node reports them.
@@ -71,7 +86,7 @@ func NewAPIClient(choose func(context.Context) (API, pve.Members, error)) *APICl
 		mgr:      source.NewStats("ceph_mgr", nil),
 		failedAt: map[string]time.Time{},
 	}
-	c.calls = source.NewFlight[apiStatus](c.mon, apiStuckAfter)
+	c.calls = source.NewFlight[apiStatus](source.NewStats("the API", nil), apiStuckAfter)
 	c.lists.calls = source.NewFlight[*apiLists](source.NewStats("the list of OSDs", nil), 0)
 	c.setConfigured(false)
 	return c
@@ -87,36 +102,60 @@ func (c *APIClient) setConfigured(yes bool) {
 
 // Ceph returns the state of the cluster, as Client.Ceph does.
 func (c *APIClient) Ceph(ctx context.Context) (Snapshot, error) {
-	if at := c.absentAt.Load(); at != nil && time.Since(*at) < absenceLifetime {
+	if c.wasAbsentWithin(absenceLifetime) {
 		return Snapshot{}, ErrNotConfigured
 	}
 	api, members, err := c.choose(ctx)
 	if err != nil {
+		c.expireSilence()
 		c.setConfigured(false) // a silent API says nothing about the monitors
 		return Snapshot{}, err
 	}
 
 	status, err := c.calls.Do(ctx, func() (apiStatus, error) { return c.readStatus(api, members) })
-	exists := c.exists.Load()
-	if !exists && c.absentAt.Load() != nil {
+	if !c.exists.Load() && c.wasAbsentWithin(maxAbsenceAge) {
 		c.setConfigured(false)
 		return Snapshot{}, ErrNotConfigured
 	}
 
-	// If it is unknown whether the cluster has Ceph, only the manager counts as down. That gives a warning, and no critical alert.
-	c.mon.SetConfigured(exists)
-	c.mgr.SetConfigured(true)
 	if err != nil {
-		if ctx.Err() != nil {
-			c.mon.Fail(err)
-		}
-		c.mgr.Fail(err)
-		return Snapshot{}, fmt.Errorf("read monitors: %w", err)
+		return Snapshot{}, c.recordFailure(err)
 	}
 
+	c.mon.Record(nil)
+	c.setConfigured(true)
 	s, err := c.complete(ctx, api, status)
 	c.mgr.Record(err)
 	return s, err
+}
+
+// recordFailure updates the sources after the status could not be read, and returns the error to report.
+func (c *APIClient) recordFailure(err error) error {
+	c.mgr.Fail(err)
+	c.mgr.SetConfigured(true)
+
+	silent := c.silence.Load()
+	if silent == nil {
+		c.mon.SetConfigured(false)
+		return fmt.Errorf("read status: %w", err)
+	}
+
+	c.mon.Record(silent.err)
+	c.mon.SetConfigured(true)
+	return fmt.Errorf("read monitors: %w", silent.err)
+}
+
+// noteSilence stores that the monitors do not answer, and reports whether that was known before.
+func (c *APIClient) noteSilence(err error) (wasKnown bool) {
+	c.exists.Store(true)
+	return c.silence.Swap(&silence{at: time.Now(), err: err}) != nil
+}
+
+// expireSilence ends a silence that no recent answer has confirmed.
+func (c *APIClient) expireSilence() {
+	if s := c.silence.Load(); s != nil && time.Since(s.at) >= silenceLifetime {
+		c.silence.CompareAndSwap(s, nil)
+	}
 }
 
 // complete returns the snapshot of a status, with the OSDs and pools. The API needs the manager for both.
@@ -144,15 +183,20 @@ func (c *APIClient) complete(ctx context.Context, api API, status apiStatus) (Sn
 func (c *APIClient) readStatus(api API, members pve.Members) (apiStatus, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), apiTimeout)
 	defer cancel()
+	defer c.expireSilence()
 
 	var failure error
 	lacking := 0 // nodes without Ceph
-	for _, node := range c.candidates(members) {
+	online := c.candidates(members)
+	for _, node := range online {
+		if ctx.Err() != nil { // the next read begins with the nodes that were not asked
+			failure = cmp.Or(failure, ctx.Err())
+			break
+		}
+
 		status, err := readAPIStatus(ctx, api, node)
 		if err == nil {
-			c.exists.Store(true)
-			status.cleared = c.checks.updateCleared(status.health())
-			return status, nil
+			return c.noteStatus(status, members), nil
 		}
 		c.failedAt[node] = time.Now()
 
@@ -162,25 +206,67 @@ func (c *APIClient) readStatus(api API, members pve.Members) (apiStatus, error) 
 		case pve.CephAbsent(err):
 			lacking++
 		case pve.CephSilent(err), errors.Is(err, ErrNoQuorum):
-			c.exists.Store(true)
-			return apiStatus{}, err
+			// The first such answer may come from an election, or from a node that has lost its network to Ceph. So ask one more node.
+			if wasKnown := c.noteSilence(err); wasKnown {
+				return apiStatus{}, err
+			}
+			failure = err
 		default:
 			failure = cmp.Or(failure, err)
 		}
 	}
+	return apiStatus{}, c.noteNoStatus(members, len(online), lacking, failure)
+}
+
+// noteStatus stores that the monitors have answered, and completes their status.
+func (c *APIClient) noteStatus(status apiStatus, members pve.Members) apiStatus {
+	c.exists.Store(true)
+	c.silence.Store(nil)
+	status.cleared = c.checks.updateCleared(status.health())
+
+	for _, node := range c.candidates(members) {
+		if node != status.node {
+			status.spare = node
+			break
+		}
+	}
+	return status
+}
+
+// noteNoStatus decides what it means that no node has given a status, and returns that as an error. online counts the nodes that are
+// online, and lacking those of them without Ceph. failure is the error of one of the others, or nil.
+func (c *APIClient) noteNoStatus(members pve.Members, online, lacking int, failure error) error {
+	// Ceph hardly ever runs on only one node of a cluster, so one node need not answer. If the cluster had no Ceph before, several need not.
+	mayIgnoreUnread := online-lacking == 1 || c.wasAbsentWithin(maxAbsenceAge)
+	seemsAbsent := lacking > 0 && mayIgnoreUnread && !errors.Is(failure, ErrAnswer)
+	exists := c.exists.Load()
 
 	switch {
 	case lacking == len(members.Nodes):
-	case c.exists.Load():
-		return apiStatus{}, cmp.Or[error](failure, newError(ErrNotConnected, nil, "no node with Ceph is online"))
-	case failure != nil && c.absentAt.Load() == nil:
-		return apiStatus{}, failure
+		return c.noteAbsence()
+	case exists && failure != nil:
+		return failure
+	case exists:
+		err := newError(ErrNotConnected, nil, "no node with Ceph is online")
+		if members.Quorate { // a node without quorum does not know which others run
+			c.noteSilence(err)
+		}
+		return err
+	case failure == nil, seemsAbsent:
+		return c.noteAbsence()
 	}
-	return apiStatus{}, c.noteAbsence()
+	return failure
+}
+
+// wasAbsentWithin reports whether the nodes have shown, less than age ago, that the cluster has no Ceph.
+func (c *APIClient) wasAbsentWithin(age time.Duration) bool {
+	at := c.absentAt.Load()
+	return at != nil && time.Since(*at) < age
 }
 
 func (c *APIClient) noteAbsence() error {
 	c.exists.Store(false)
+	c.silence.Store(nil)
 	c.absentAt.Store(new(time.Now()))
 	return ErrNotConfigured
 }

@@ -34,7 +34,7 @@ func (c *apiListCache) get(ctx context.Context, api API, status apiStatus) (*api
 		defer cancel()
 
 		r := &apiListResult{began: time.Now(), status: status}
-		r.lists, r.err = readAPILists(ctx, api, status.node)
+		r.lists, r.err = readAPILists(ctx, api, status)
 		c.last.Store(r)
 		return r.lists, r.err
 	})

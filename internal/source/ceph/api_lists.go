@@ -14,8 +14,22 @@ type apiLists struct {
 	poolsErr error // why there are no pools
 }
 
-func readAPILists(ctx context.Context, api API, node string) (*apiLists, error) {
-	tree, err := readFromAPI[pve.OSDTree](ctx, api, node, "osd")
+// readList reads /nodes/NODE/ceph/WHAT from the node of a status. After an error, it asks the spare node, unless the manager hangs.
+func readList[T any](ctx context.Context, api API, status apiStatus, what string) (T, error) {
+	list, err := readFromAPI[T](ctx, api, status.node, what)
+	if err == nil || pve.CephSilent(err) || status.spare == "" {
+		return list, err
+	}
+
+	second, secondErr := readFromAPI[T](ctx, api, status.spare, what)
+	if secondErr != nil { // the first error says more, because the spare node may have no Ceph
+		return list, err
+	}
+	return second, nil
+}
+
+func readAPILists(ctx context.Context, api API, status apiStatus) (*apiLists, error) {
+	tree, err := readList[pve.OSDTree](ctx, api, status, "osd")
 	if err != nil {
 		return nil, err
 	}
@@ -24,12 +38,12 @@ func readAPILists(ctx context.Context, api API, node string) (*apiLists, error) 
 	}
 
 	l := &apiLists{tree: tree}
-	l.pools, l.poolsErr = readAPIPools(ctx, api, node)
+	l.pools, l.poolsErr = readAPIPools(ctx, api, status)
 	return l, nil
 }
 
-func readAPIPools(ctx context.Context, api API, node string) ([]pve.Pool, error) {
-	pools, err := readFromAPI[[]pve.Pool](ctx, api, node, "pool")
+func readAPIPools(ctx context.Context, api API, status apiStatus) ([]pve.Pool, error) {
+	pools, err := readList[[]pve.Pool](ctx, api, status, "pool")
 	if err != nil {
 		return nil, err
 	}

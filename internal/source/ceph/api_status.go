@@ -17,6 +17,7 @@ type apiStatus struct {
 	pve.CephStatus
 
 	node    string // that has answered
+	spare   string // another node that is online, or ""
 	cleared map[string]string
 }
 
