@@ -414,7 +414,7 @@ func (r *stateReader) readCeph() {
 	case has && r.isDown("ceph"):
 		r.Ceph = &cluster.Ceph{Silent: true}
 		return
-	case has || r.isDown("pmxcfs"):
+	case has || r.isDown("ceph_mgr") || r.isDown("pmxcfs"):
 		// Either Ceph's health is missing, or pmxcfs is down. Without pmxcfs, ceph.conf cannot be read, so it is unknown whether the
 		// cluster has Ceph.
 		r.Unread[cluster.PartCeph] = errors.New("its state cannot be read on this node")

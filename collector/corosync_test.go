@@ -97,7 +97,9 @@ corosync_token_lost_total 0
 corosync_token_timeout_seconds 3.65
 corosync_total_votes 3
 corosync_wait_for_all 0
-pve_cluster_quorum 1`
+pve_cluster_quorum 1
+quorate_qdevice_lost 0
+quorate_quorum_at_risk 0`
 
 func TestHealthyCorosync(t *testing.T) {
 	got := corosyncScrape(t, healthyCorosync(), nil).lines()
@@ -131,7 +133,9 @@ func TestCorosyncStates(t *testing.T) {
 -corosync_quorum_votes 2
 +corosync_quorum_votes 1
 -corosync_total_votes 3
-+corosync_total_votes 1`,
++corosync_total_votes 1
+-quorate_quorum_at_risk 0
++quorate_quorum_at_risk 1`,
 		},
 		"wait_for_all holds back quorum though the votes suffice": {
 			func(s *corosync.Snapshot) {
@@ -147,7 +151,9 @@ func TestCorosyncStates(t *testing.T) {
 -corosync_wait_for_all 0
 +corosync_wait_for_all 1
 -pve_cluster_quorum 1
-+pve_cluster_quorum 0`,
++pve_cluster_quorum 0
+-quorate_qdevice_lost 0
+-quorate_quorum_at_risk 0`,
 		},
 		"the quorum device lost its server": {
 			func(s *corosync.Snapshot) {
@@ -166,7 +172,9 @@ func TestCorosyncStates(t *testing.T) {
 -corosync_qdevice_configured 0
 +corosync_qdevice_configured 1
 -corosync_qdevice_registered 0
-+corosync_qdevice_registered 1`,
++corosync_qdevice_registered 1
+-quorate_qdevice_lost 0
++quorate_qdevice_lost 1`,
 		},
 		"cut off from the others": {
 			func(s *corosync.Snapshot) {
@@ -193,7 +201,9 @@ func TestCorosyncStates(t *testing.T) {
 -corosync_total_votes 3
 +corosync_total_votes 1
 -pve_cluster_quorum 1
-+pve_cluster_quorum 0`,
++pve_cluster_quorum 0
+-quorate_qdevice_lost 0
+-quorate_quorum_at_risk 0`,
 		},
 		"a link is down": {
 			func(s *corosync.Snapshot) {

@@ -30,7 +30,7 @@ type sixNodes struct {
 }
 
 func (c *sixNodes) ClusterStatus(context.Context) (pve.Members, error) {
-	return pve.Members{Name: "home", Quorate: !c.noQuorum, Nodes: []pve.Member{{Name: "pve1"}}}, nil
+	return pve.Members{Name: "home", Quorate: !c.noQuorum, Nodes: []pve.Member{{Name: "pve1", Online: pve.Bool{V: true, Known: true}}}}, nil
 }
 
 func (c *sixNodes) Resources(context.Context) (all []pve.Resource, _ error) {

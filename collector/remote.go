@@ -48,8 +48,9 @@ func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
 	if err := s.Errors["ha"]; err != nil {
 		state.Unread[cluster.PartHA] = firstLine(err)
 	}
-	if err := s.Errors["ceph"]; err != nil && state.Ceph != nil && state.Ceph.Absent {
+	if err := s.Errors["ceph"]; err != nil && (state.Ceph == nil || state.Ceph.Absent) {
 		state.Ceph = nil
+		delete(state.Unread, cluster.PartCeph)
 		if answers {
 			state.Unread[cluster.PartCeph] = firstLine(err)
 		}

@@ -15,6 +15,8 @@ import (
 const (
 	// nodeRequestTimeout limits a request that goes to one node.
 	nodeRequestTimeout = 10 * time.Second
+	// clockInterval is the time between two comparisons of the clock of a node with ours.
+	clockInterval = time.Hour
 	// maxNodeTasks is about the number of tasks that a node keeps in its files.
 	maxNodeTasks = 2000
 	// listedTasks is the number of tasks from which /cluster/tasks leaves out the oldest ended ones of a node (pve-common,
@@ -63,6 +65,9 @@ type apiTasks struct {
 	gapStart time.Time         // missing tasks have begun at this time or later, by the clock of the node
 	logs     map[string]string // those that the current read has needed, by UPID
 	logErr   error             // why the node has not answered in the current read; it is not asked again in that read
+	// ahead is how far the clock of the node is ahead of ours. All times in byUPID are from our clock.
+	ahead        time.Duration
+	clockAskedAt time.Time
 	// readsBackups is the time from which the logs of backups are read. It is zero until a backup has failed.
 	readsBackups time.Time
 }
@@ -107,6 +112,7 @@ func (a *apiTasks) list() ([]NodeTask, bool, error) {
 		a.complete = false
 		a.gapStart = a.firstUnsettledStart()
 	}
+	a.readClock()
 	a.merge(a.current.tasks)
 	if !a.complete {
 		a.summarize() // the node can take long to answer, or be on its way down
@@ -161,7 +167,7 @@ func (a *apiTasks) askNode() error {
 	query := fmt.Sprintf("tasks?source=all&limit=%d", maxNodeTasks)
 	if !a.gapStart.IsZero() {
 		// The margin is for a clock that was set back, or a task in the future would hide all others.
-		query += fmt.Sprint("&since=", min(a.gapStart.Unix(), a.now().Unix())-int64(clockTolerance.Seconds()))
+		query += fmt.Sprint("&since=", min(a.gapStart.Unix(), a.now().Add(a.ahead).Unix())-int64(clockTolerance.Seconds()))
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
@@ -183,11 +189,32 @@ func (a *apiTasks) askNode() error {
 	return nil
 }
 
-// merge adds the tasks that are new, or have ended. If the clock of the node is ahead, it moves their times back so that the last one is
-// now. Otherwise a stop would not count until our clock has reached it, and its guest would seem to have crashed.
+// readClock compares the clock of the node with ours, if that is due. The order of its tasks and its boot depends on that, because we
+// calculate the boot from an uptime. After an error, the last result stays.
+func (a *apiTasks) readClock() {
+	if !a.current.online || a.now().Sub(a.clockAskedAt) < clockInterval {
+		return
+	}
+	a.clockAskedAt = a.now()
+
+	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
+	defer cancel()
+	clock, err := pve.Read[struct{ Time pve.Int }](ctx, a.api, pve.NodePath(a.node, "time"))
+	if err != nil || !clock.Time.Known {
+		return
+	}
+
+	a.ahead = pve.UnixTime(clock.Time).Sub(a.now()).Round(time.Second)
+	if a.ahead.Abs() <= nodeRequestTimeout { // the request can have taken that long
+		a.ahead = 0
+	}
+}
+
+// merge adds the tasks that are new, or have ended. If their times are still in the future after the correction by a.ahead, it moves them
+// back so that the last one is now. Otherwise a stop would not count until our clock has reached it, and look like a crash.
 func (a *apiTasks) merge(tasks []NodeTask) {
 	var news []NodeTask
-	var ahead time.Duration
+	ahead := a.ahead
 	for _, t := range tasks {
 		if known, is := a.byUPID[t.UPID]; !is || known.End.IsZero() && !t.End.IsZero() {
 			news = append(news, t)
@@ -197,8 +224,8 @@ func (a *apiTasks) merge(tasks []NodeTask) {
 	if news == nil {
 		return
 	}
-	if ahead <= clockTolerance {
-		ahead = 0
+	if ahead <= a.ahead+clockTolerance {
+		ahead = a.ahead
 	}
 
 	for _, t := range news {
