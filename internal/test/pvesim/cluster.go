@@ -37,6 +37,7 @@ type Cluster struct {
 	running         map[int]*process // guests by VMID
 	ceph            *cephState       // nil: none
 	spaces          map[string]space // how full storages are, by name
+	lostStorages    map[string]bool  // by name
 	wantsHA         bool
 	detached        bool                  // the command that runs now does not wait for its task
 	failing         map[string]bool       // services whose start fails, by sid
@@ -71,7 +72,7 @@ func New(opt Options) (*Cluster, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Cluster{
 		opt: opt, ctx: ctx, cancel: cancel, nextPID: 4100, running: map[int]*process{}, held: map[string]bool{}, failing: map[string]bool{}, deaf: map[int]bool{},
-		spaces: map[string]space{}, slow: map[int]time.Duration{},
+		spaces: map[string]space{}, lostStorages: map[string]bool{}, slow: map[int]time.Duration{},
 	}
 	if err := c.attempt(c.build); err != nil {
 		c.Close()

@@ -55,7 +55,13 @@ type sample struct {
 	at     time.Time
 	node   obj
 	guests map[int]guestSample
-	spaces map[string]space // by storage
+	spaces map[string]spaceSample // by storage
+}
+
+// spaceSample is the last report of a node about a storage. pvestatd sends none for a storage that is not active.
+type spaceSample struct {
+	at time.Time
+	space
 }
 
 // guestSample is the last report of a node about a guest. pmxcfs keeps it after the guest has left the node, until it expires.
@@ -72,10 +78,12 @@ func (c *Cluster) sampleNode(n *node) {
 	if n.halted["pvestatd"] {
 		return
 	}
-	s := &sample{at: c.now, node: n.numbers(), guests: map[int]guestSample{}, spaces: map[string]space{}}
+	s := &sample{at: c.now, node: n.numbers(), guests: map[int]guestSample{}, spaces: map[string]spaceSample{}}
 	if n.stats != nil {
 		maps.Copy(s.guests, n.stats.guests)
 		maps.DeleteFunc(s.guests, func(_ int, g guestSample) bool { return c.since(g.at) > sampleLifetime })
+		maps.Copy(s.spaces, n.stats.spaces)
+		maps.DeleteFunc(s.spaces, func(_ string, u spaceSample) bool { return c.since(u.at) > sampleLifetime })
 	}
 
 	for _, g := range n.view().guests {
@@ -86,7 +94,9 @@ func (c *Cluster) sampleNode(n *node) {
 		}
 	}
 	for _, o := range n.view().objects[storages] {
-		s.spaces[o.id] = c.space(o)
+		if !c.lostStorages[o.id] {
+			s.spaces[o.id] = spaceSample{c.now, c.space(o)}
+		}
 	}
 	n.stats, n.seen[n.id] = s, s
 }

@@ -101,7 +101,8 @@ func commands() []command {
 		}},
 		{`systemctl poweroff`, do(func(s *shell) {
 			s.stopping = true
-			if s.followShutdownPolicy() {
+			s.stopAll()
+			if s.followShutdownPolicy(false) {
 				return
 			}
 			s.stopIdleLRM("shutdown")
@@ -114,6 +115,10 @@ func commands() []command {
 		}},
 		{`(?:qm|pct) stop (\d+) --skiplock 1`, do(func(s *shell) { delete(s.c.running, numberOr(s.args[1], 0)) })},
 		{`systemctl reboot`, do(func(s *shell) {
+			s.stopAll()
+			if s.followShutdownPolicy(true) {
+				return
+			}
 			s.stopIdleLRM("restart")
 			s.c.later(3*time.Second, func() { s.endShutdown(true) })
 		})},

@@ -285,7 +285,11 @@ func haCurrent(q *call) any {
 		l := h.lrm[name]
 		state := q.c.ageOr(l.timestamp, choose(l.mode == "active", l.state, l.mode+" mode"))
 		if watchdogs {
-			state += ", watchdog " + choose(l.state == "active", "active", "standby")
+			if l.mode == "maintenance" || l.mode == "disarm" { // also with an old timestamp
+				state = l.mode + " mode"
+			}
+			isArmed := q.c.ageOr(l.timestamp, "") == "" && (l.state == "active" || l.state == "maintenance")
+			state += ", watchdog " + choose(isArmed, "active", choose(l.mode == "disarm", "released", "standby"))
 		}
 		rows = append(rows, row("lrm", "lrm:"+name, name, fmt.Sprintf("%s (%s, %s)", name, state, ctime(l.timestamp)), obj{"timestamp": l.timestamp}))
 	}

@@ -1,15 +1,35 @@
 package pvesim
 
-import (
-	"maps"
-	"time"
-)
+import "time"
 
 // guestShutdownTime is how long the LRM needs to stop its guests. It includes a round of the HA manager, which may have to freeze them.
 const guestShutdownTime = 12 * time.Second
 
-// followShutdownPolicy powers off a node on which HA guests run, as shutdown_request in LRM.pm does. It reports false for any other node.
-func (n *node) followShutdownPolicy() bool {
+// stopAll begins the shutdown of a node, as pve-guests.service does: the task stopall shuts down each guest that HA does not manage.
+func (n *node) stopAll() {
+	all := n.startTask("stopall", "", "root@pam", 0, func(*task) {})
+	n.shutDownGuests(func(g *guestConf) bool { return n.view().find(haResources, g.sid()) == nil })
+	n.c.endTask(all, "")
+}
+
+// shutDownGuests shuts down some of the guests that run on a node, each with a task. A real process ends with its machine.
+func (n *node) shutDownGuests(selects func(*guestConf) bool) {
+	for _, g := range n.view().sortedGuests() {
+		if !n.c.runsOn(g, n) || !selects(g) {
+			continue
+		}
+
+		n.c.endTask(n.startTask(g.taskPrefix()+"shutdown", g.vmid, "root@pam", 0, func(*task) {}), "")
+		if !n.c.running[g.vmid].real {
+			delete(n.c.running, g.vmid)
+		}
+	}
+}
+
+func everyGuest(*guestConf) bool { return true }
+
+// followShutdownPolicy powers off or reboots a node on which HA guests run, as shutdown_request in LRM.pm does. It reports false for any other node.
+func (n *node) followShutdownPolicy(reboot bool) bool {
 	c := n.c
 	if n.leaving != "" {
 		return true
@@ -22,10 +42,12 @@ func (n *node) followShutdownPolicy() bool {
 		n.leaving = "maintenance"
 	case "freeze":
 		n.leaving = "restart"
-	default: // failover, and conditional without a reboot
+	case "failover":
 		n.leaving = "shutdown"
+	default: // conditional
+		n.leaving = choose(reboot, "restart", "shutdown")
 	}
-	c.later(guestShutdownTime, n.stopLRM)
+	c.later(guestShutdownTime, func() { n.stopLRM(reboot) })
 	return true
 }
 
@@ -40,19 +62,19 @@ func (n *node) runsHAGuests() bool {
 }
 
 // stopLRM waits without a time limit until the services have moved or are frozen. Then the LRM releases its lock, and the node goes off.
-func (n *node) stopLRM() {
+func (n *node) stopLRM(reboot bool) {
 	if !n.up || n.leaving == "" {
 		return
 	}
 	if n.leaving != "shutdown" && n.runsHAGuests() {
-		n.c.later(time.Second, n.stopLRM)
+		n.c.later(time.Second, func() { n.stopLRM(reboot) })
 		return
 	}
-	maps.DeleteFunc(n.c.running, func(_ int, p *process) bool { return p.node == n && !p.real })
+	n.shutDownGuests(everyGuest)
 	n.halt("pve-ha-lrm")
 	n.c.live.ha.lrm[n.name].state = "wait_for_agent_lock"
 	n.released = true
-	n.c.later(5*time.Second, func() { n.endShutdown(false) })
+	n.c.later(5*time.Second, func() { n.endShutdown(reboot) })
 }
 
 // stopIdleLRM ends an LRM that has no service to stop. Its last status has the mode of the shutdown.

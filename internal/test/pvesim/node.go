@@ -209,6 +209,8 @@ func (n *node) powerOn() {
 	if _, changed := n.files[guestsDropIn]; changed { // pve-guests.service runs another command
 		return
 	}
+
+	n.startTask("startall", "", "root@pam", time.Second, func(*task) {})
 	for _, g := range n.view().guests {
 		if g.node == n && g.conf["onboot"] == "1" && n.view().find(haResources, g.sid()) == nil {
 			n.startTask(g.taskPrefix()+"start", g.vmid, "root@pam", time.Second, func(*task) { c.startGuest(g, n) })

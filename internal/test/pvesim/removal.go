@@ -186,6 +186,8 @@ func (s *cephState) editConf(text string) {
 func (c *Cluster) FreezeAndPowerOff(i int) {
 	c.update(func() {
 		n := c.node(i)
+		n.stopAll()
+		n.shutDownGuests(everyGuest)
 		c.live.ha.lrm[n.name].mode = "restart"
 		for _, s := range c.live.ha.services {
 			if s.node == n.name && slices.Contains([]string{"started", "stopped", "request_stop"}, s.state) {

@@ -125,6 +125,9 @@ func (c *Cluster) AddStorage(id, typ string, total, used int64) error {
 	})
 }
 
+// LoseStorage takes a storage away from all nodes, as the failure of a NAS does, or gives it back.
+func (c *Cluster) LoseStorage(id string, lost bool) { c.update(func() { c.lostStorages[id] = lost }) }
+
 // GrowStorage makes the last month of a storage one in which it grew every day by so many bytes.
 func (c *Cluster) GrowStorage(id string, daily int64) {
 	c.update(func() {
@@ -142,7 +145,7 @@ func (n *node) enables(s *object) bool {
 func (n *node) usable(s *object) bool {
 	ceph := n.c.ceph
 	switch {
-	case !n.enables(s):
+	case !n.enables(s), n.c.lostStorages[s.id]:
 		return false
 	case s.kind == "rbd" && s.set["monhost"] == "" && n.c.spaces[s.id] == space{}:
 		return ceph != nil && ceph.pool(poolOf(s)) != nil

@@ -203,12 +203,22 @@ func (t *task) row() obj {
 	return row
 }
 
+// broadcastRow is the row of a task in /cluster/tasks (pve-common, RESTEnvironment.pm, active_workers).
+func (t *task) broadcastRow() obj {
+	row := with(t.row(), obj{"saved": bit(!t.running())})
+	delete(row, "pstart")
+	if !t.running() {
+		delete(row, "pid")
+	}
+	return row
+}
+
 func clusterTasks(q *call) any {
 	rows := list{}
 	for _, n := range q.n.mates() {
 		for _, t := range n.broadcast() {
 			if q.maySee(t) {
-				rows = append(rows, t.row())
+				rows = append(rows, t.broadcastRow())
 			}
 		}
 	}
