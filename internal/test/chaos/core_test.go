@@ -21,7 +21,7 @@ func (r *rowResult) checkCore(t *testing.T) {
 	}
 }
 
-// No row of the table of single faults makes a guest hang. These faults of storages do.
+// These faults of storages make guests hang.
 func TestTheCoreReportsGuestsThatHang(t *testing.T) {
 	lab.Soak(t)
 	b := testBundle(t)

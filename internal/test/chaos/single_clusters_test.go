@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
 )
 
 // A rowCluster is the cluster of a single fault. The zero value has three nodes, HA with its master on pve1, and no Ceph.
@@ -19,6 +20,8 @@ type rowCluster struct {
 	replicates bool // srv-ab has a replication job
 	quickBoot  bool // 45 s, as on a mini PC
 	large      bool // with seven nodes
+	withoutHA  bool // the cluster has never had HA, so all its guests have "Start at boot"
+	backsUp    bool // the exporter of pve2 tracks failed backups
 }
 
 const (
@@ -31,7 +34,7 @@ func (w *world) haGuest() *guest    { return w.guests[0] }
 func (w *world) plainGuest() *guest { return w.guests[1] }
 
 func (c rowCluster) shape(s setup) shape {
-	made := shape{nodes: 3, links: 1, ha: true, qdevice: c.qdevice, bootTime: 2 * time.Minute, setup: s}
+	made := shape{nodes: 3, links: 1, ha: !c.withoutHA, qdevice: c.qdevice, bootTime: 2 * time.Minute, setup: s}
 	if c.qdevice {
 		made.nodes = 2
 	}
@@ -57,9 +60,11 @@ func (c rowCluster) populate(w *world) {
 	c.addGuest(w, w.faultyNode(), false)
 	c.addGuest(w, w.nodes[0], true)
 
-	w.master = w.nodes[0]
-	if c.master {
+	switch {
+	case c.master:
 		w.master = w.faultyNode()
+	case !c.withoutHA:
+		w.master = w.nodes[0]
 	}
 	if c.ceph {
 		w.ceph.mgr = w.ceph.mgrs[1]
@@ -73,6 +78,7 @@ func (c rowCluster) populate(w *world) {
 }
 
 func (c rowCluster) addGuest(w *world, n *node, ha bool) {
+	ha = ha && !c.withoutHA
 	kind := "qemu"
 	if c.containers {
 		kind = "lxc"
@@ -95,7 +101,20 @@ func (c rowCluster) equip(e *exporter, all *collector.Sources) error {
 	if c.replicates && e.self == e.faultyNode() {
 		all.PVENode.API = replicationAPI{exporterAPI{viewpoint: e.viewpoint}}
 	}
+	if c.backsUp {
+		return trackBackups(e, all, e.backupSetup)
+	}
 	return nil
+}
+
+// backupSetup returns the guests of a cluster without backup jobs.
+func (v viewpoint) backupSetup(ctx context.Context) (s watch.BackupSetup, err error) {
+	s.Guests = map[int]pve.PlacedGuest{}
+	for _, g := range v.guests {
+		s.Guests[g.vmid] = pve.PlacedGuest{ID: g.id(), Node: g.node.name}
+	}
+	s.Members, err = v.membersFile(ctx)
+	return s, err
 }
 
 // replicationAPI has one job, which pvescheduler runs each minute.

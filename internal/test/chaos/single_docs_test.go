@@ -31,9 +31,9 @@ func TestSingleFaultsDocIsCurrent(t *testing.T) {
 
 // shortTable returns the rows as Markdown. A daemon that is dead and one that hangs share a line if the result is the same.
 func shortTable(rows []singleFault) string {
-	lines := []string{"| fault | guests | alert and delay |", "| --- | --- | --- |"}
+	lines := []string{"| fault | guests | package and full set | token and core |", "| --- | --- | --- | --- |"}
 	for _, row := range rows {
-		line := fmt.Sprintf("| %s | %s | %s |", row.name(), row.guestsCell(), row.alertsCell())
+		line := fmt.Sprintf("| %s | %s | %s | %s |", row.name(), row.guestsCell(), alertsCell(row.alerts), row.tokenCell())
 		if i := slices.Index(lines, strings.Replace(line, string(unitHangs), string(unitDead), 1)); i >= 0 {
 			lines[i] = strings.Replace(line, string(unitHangs), "is dead or hangs", 1)
 		} else {
@@ -50,13 +50,21 @@ func (f singleFault) guestsCell() string {
 	return fmt.Sprintf("HA guest %s, other %s", f.ha, f.plain)
 }
 
-func (f singleFault) alertsCell() string {
-	if f.alerts == nil {
+func (f singleFault) tokenCell() string {
+	result := f.withToken()
+	if result.limit == "" {
+		return alertsCell(result.alerts)
+	}
+	return alertsCell(result.alerts) + ": " + result.limit
+}
+
+func alertsCell(alerts []wantedAlert) string {
+	if alerts == nil {
 		return "none"
 	}
 
 	var all []string
-	for _, a := range f.alerts {
+	for _, a := range alerts {
 		name := a.name
 		if a.severity == "critical" {
 			name = "**" + name + "**"

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -41,6 +42,37 @@ func (c rowCluster) breaksAfterPowerLoss(u unit) singleFault {
 func (c rowCluster) resets() singleFault {
 	fault := fmt.Sprintf("resets, and boots in %.0f s", c.shape(outsidePlain).bootTime.Seconds())
 	return singleFault{part: "node", fault: fault, cluster: c, begin: func(w *world) { w.cutPower(w.faultyNode(), tick) }}
+}
+
+func (c rowCluster) reboots() singleFault {
+	f := singleFault{part: "node", fault: "is rebooted", cluster: c, isPlanned: true, begin: (*world).rebootFaultyNode}
+	switch {
+	case c.withoutHA:
+		f.fault += " in a cluster that never had HA"
+	case c.ceph:
+		f.fault += " in a cluster with Ceph"
+	}
+	return f
+}
+
+// rebootsInMaintenance lets HA move its guest away first. The other guest stays.
+func (c rowCluster) rebootsInMaintenance() singleFault {
+	const emptying = 2 * time.Minute
+	f := singleFault{part: "node", fault: "is rebooted in maintenance mode", cluster: c, isPlanned: true, onset: emptying}
+	f.begin = func(w *world) {
+		n := w.faultyNode()
+		w.setMaintenance(n, true)
+		w.after(emptying, func() { w.powerDown(n, func() { w.bootLater(n) }) })
+		w.after(emptying+rebootTime+2*time.Minute, func() { w.setMaintenance(n, false) })
+	}
+	return f
+}
+
+// holdUntilRepair begins a condition of the whole cluster that repairRow ends.
+func (w *world) holdUntilRepair(k kind) {
+	w.note("%s", k)
+	w.conditions = append(w.conditions, subject{kind: k})
+	w.changes++
 }
 
 // withFailedStart makes "Start all" fail for the guest without HA.
@@ -126,6 +158,33 @@ func (r rowGuest) doesNotStart() singleFault {
 	return f
 }
 
+func (r rowGuest) isHalted() singleFault {
+	return r.row("is halted by an I/O error", func(w *world, g *guest) { w.halt(event{lasts: never}, g, "io-error") })
+}
+
+func (r rowGuest) isNotSaved() singleFault {
+	r.cluster.backsUp = true
+	return r.row("has a backup that fails", func(w *world, g *guest) { w.endBackup(g, "job errors") })
+}
+
+func (r rowGuest) isNotMoved() singleFault {
+	return r.row("has a migration that fails", func(w *world, g *guest) { w.migrateWith(g, &g.cannotMove, func(bool) {}) })
+}
+
+// endBackup adds the backup task of one guest.
+func (w *world) endBackup(g *guest, status string) {
+	w.note("the backup of %s ends: %s", g.id(), status)
+	log := fmt.Sprintf("INFO: starting new backup job: vzdump %d --storage local\nINFO: Starting Backup of VM %[1]d (%s)\n", g.vmid, g.kind)
+	if status == "OK" {
+		log += fmt.Sprintf("INFO: Finished Backup of VM %d (00:00:05)\n", g.vmid)
+	} else {
+		log += fmt.Sprintf("ERROR: Backup of VM %d failed - job failed with err -5 - Input/output error\n", g.vmid)
+	}
+
+	w.endTask(g.node, "vzdump", g, status)
+	g.node.tasks[len(g.node.tasks)-1].log = log
+}
+
 func (w *world) endProcess(g *guest, killed bool) {
 	w.note("%s %s crashes", g.id(), g.name)
 	g.alwaysKilled = killed
@@ -138,8 +197,16 @@ func (w *world) endProcess(g *guest, killed bool) {
 // repairRow does what a person does after the message.
 func (w *world) repairRow() {
 	w.repairUnit(w.faultyNode())
+	w.qdeviceOff = false
+	w.conditions = slices.DeleteFunc(w.conditions, func(s subject) bool { return s.kind == storageAway })
+	w.changes++
+
+	if slices.ContainsFunc(w.faultyNode().tasks, func(t task) bool { return t.kind == "vzdump" }) {
+		w.endBackup(w.plainGuest(), "OK")
+	}
 	for _, g := range w.guests {
 		g.broken = false
+		g.halted = ""
 		w.startByHand(g)
 	}
 }

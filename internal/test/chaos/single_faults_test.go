@@ -11,6 +11,7 @@ type singleFault struct {
 	cluster     rowCluster
 	begin       func(*world)
 	onset       time.Duration // from begin to the fault, from which the delays count
+	isPlanned   bool          // it is normal work, and no fault
 
 	ha, plain fate          // of the guests with and without HA
 	alerts    []wantedAlert // all that are sent, except the warning about an unexpected boot
@@ -23,6 +24,7 @@ const (
 	keepsRunning fate = "keeps running"
 	startsAgain  fate = "starts again"
 	remainsOff   fate = "stays off"
+	hangs        fate = "hangs"
 )
 
 // A wantedAlert is an alert that must be sent.
@@ -42,7 +44,10 @@ func warns(name string, minutes time.Duration, names ...string) wantedAlert {
 
 func (f singleFault) name() string { return f.part + " " + f.fault }
 
-func (f singleFault) leavesGuestOff() bool { return f.ha == remainsOff || f.plain == remainsOff }
+func (f singleFault) leavesGuestOff() bool {
+	isOff := func(f fate) bool { return f == remainsOff || f == hangs }
+	return isOff(f.ha) || isOff(f.plain)
+}
 
 // gives completes a row.
 func (f singleFault) gives(ha, plain fate, alerts ...wantedAlert) singleFault {
@@ -54,7 +59,37 @@ func (f singleFault) gives(ha, plain fate, alerts ...wantedAlert) singleFault {
 
 // singleFaults returns the table.
 func singleFaults() []singleFault {
-	return slices.Concat(bootRows(), corosyncRows(), pmxcfsRows(), pvestatdRows(), serviceRows(), haRows(), cephRows(), guestRows(false), guestRows(true))
+	return slices.Concat(bootRows(), corosyncRows(), pmxcfsRows(), pvestatdRows(), serviceRows(), haRows(), cephRows(), guestRows(false), guestRows(true),
+		outsideRows(), taskRows(), plannedRows())
+}
+
+// The NAS and the server of the quorum device are machines outside of the cluster.
+func outsideRows() []singleFault {
+	nas := singleFault{part: "NAS", fault: "with the disks of all guests is lost", begin: func(w *world) { w.holdUntilRepair(storageAway) }}
+	device := singleFault{part: "server of the quorum device", fault: string(unitDead), cluster: rowCluster{qdevice: true}}
+	device.begin = func(w *world) { w.qdeviceOff = true }
+	return []singleFault{
+		nas.gives(hangs, hangs, pages("GuestStorageLost", 6, plainGuestName)),
+		device.gives(keepsRunning, keepsRunning, warns("CorosyncQdeviceLost", 7, "quorum device")),
+	}
+}
+
+func taskRows() []singleFault {
+	vm := rowGuest{}
+	return []singleFault{
+		vm.isHalted().gives(keepsRunning, hangs, pages("VMStoppedByError", 3, plainGuestName)),
+		vm.isNotSaved().gives(keepsRunning, keepsRunning, warns("BackupFailed", 3, "pve2")),
+		vm.isNotMoved().gives(keepsRunning, keepsRunning, warns("HAMigrationFailed", 3, "pve2")),
+	}
+}
+
+func plannedRows() []singleFault {
+	return []singleFault{
+		rowCluster{}.reboots().gives(startsAgain, startsAgain),
+		rowCluster{ceph: true}.reboots().gives(startsAgain, startsAgain),
+		rowCluster{withoutHA: true}.reboots().gives(startsAgain, startsAgain),
+		rowCluster{}.rebootsInMaintenance().gives(keepsRunning, startsAgain),
+	}
 }
 
 // A small machine can be back before HA has moved its guests.

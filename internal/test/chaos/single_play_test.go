@@ -99,8 +99,8 @@ func (r *rowResult) step(ctx context.Context) (err error) {
 	case r.row.repairAt() - problemLasts:
 		r.earlier, err = r.readProblems(ctx)
 	case r.row.repairAt():
-		r.haFate = fateOf(w.haGuest())
-		r.plainFate = fateOf(w.plainGuest())
+		r.haFate = w.fateOf(w.haGuest())
+		r.plainFate = w.fateOf(w.plainGuest())
 		for _, n := range r.reader.standing {
 			if isCritical(n.labels) {
 				r.paging = append(r.paging, cluster.Code(n.labels["alertname"]))
@@ -125,10 +125,12 @@ func (r *rowResult) readProblems(ctx context.Context) ([]cluster.Problem, error)
 	return status.Details, nil
 }
 
-func fateOf(g *guest) fate {
+func (w *world) fateOf(g *guest) fate {
 	switch {
-	case !g.works():
+	case !g.running:
 		return remainsOff
+	case !g.works(), !w.disksWork(g.node):
+		return hangs
 	case g.runs != nil:
 		return startsAgain
 	}

@@ -53,21 +53,18 @@ func (k *week) addSources(e *exporter, all *collector.Sources) error {
 	all.Disks = s.readDisks
 	all.Sensors = s.readSensors
 	all.Pools = e.localPools
-	return s.trackBackups(all)
+	return trackBackups(e, all, func(context.Context) (watch.BackupSetup, error) {
+		return watch.ReadBackupSetup(s.files(), s.clock(s.now))
+	})
 }
 
 // trackBackups updates a tracker of failed backups with each read of the tasks. It does not ask other nodes.
-func (s siteSources) trackBackups(all *collector.Sources) error {
-	tracker, err := watch.NewBackupTracker(watch.BackupSources{
-		Runs: s.exporter.tasks.BackupRuns,
-		Setup: func(context.Context) (watch.BackupSetup, error) {
-			return watch.ReadBackupSetup(s.files(), s.clock(s.now))
-		},
-	}, nil)
+func trackBackups(e *exporter, all *collector.Sources, setup func(context.Context) (watch.BackupSetup, error)) error {
+	tracker, err := watch.NewBackupTracker(watch.BackupSources{Runs: e.tasks.BackupRuns, Setup: setup}, nil)
 	all.FailedBackups = tracker.Failed
 	all.Tasks = func(ctx context.Context) (watch.TaskCounts, error) {
-		counts, err := s.exporter.tasks.Tasks(ctx)
-		return counts, errors.Join(err, tracker.Update(ctx, s.clock(s.now)))
+		counts, err := e.tasks.Tasks(ctx)
+		return counts, errors.Join(err, tracker.Update(ctx, e.clock(e.now)))
 	}
 	return err
 }

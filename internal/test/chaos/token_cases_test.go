@@ -1,0 +1,259 @@
+package chaos
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// A tokenCase is a situation that only an exporter with a token can get wrong. It is played in the cluster of the single faults.
+type tokenCase struct {
+	name       string
+	cluster    rowCluster
+	clockAhead time.Duration // of the exporter
+	begin      func(*tokenRun)
+	look       func(*tokenRun) // after each scrape; it can be nil
+	want       []string        // each alert that fires, in alphabetical order
+}
+
+// tokenCaseLasts is too short for the alerts that wait 15 minutes.
+const tokenCaseLasts = 14 * time.Minute
+
+func (c tokenCase) play(t *testing.T, b *bundle) {
+	time.Sleep(time.Until(epoch()))
+	s := c.cluster.shape(outsidePlain)
+	s.clockAhead = c.clockAhead
+	w := newWorld(s, 2)
+	c.cluster.populate(w)
+
+	r := startTokenRun(t, b, w, nil)
+	w.after(warmUp, func() { c.begin(r) })
+	step := func() {
+		w.step()
+		w.stepJournals(2)
+	}
+	r.play(warmUp+tokenCaseLasts, step, func() {
+		if c.look != nil {
+			c.look(r)
+		}
+	})
+
+	var got []string
+	for _, a := range r.fired {
+		got = append(got, a.subject())
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, c.want) {
+		t.Errorf("the core fires %q, want %q\n%s", got, c.want, r.story())
+	}
+}
+
+func playTokenCases(t *testing.T, cases []tokenCase) {
+	testkit.Slow(t)
+	b := coreAloneBundle(t)
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { c.play(t, b) }) })
+	}
+}
+
+const (
+	nodeIsDown   = "NodeDown pve2"
+	guestIsDown  = "GuestDown qemu/101 srv-ab"
+	nodeWasReset = "NodeRebootedUnexpectedly pve2 unknown"
+	backupFailed = "BackupFailed pve2"
+	notMoved     = "HAMigrationFailed qemu/101 pve2"
+)
+
+// floodTasks pushes all ended tasks of the faulty node out of /cluster/tasks before the next scrape.
+func (w *world) floodTasks() {
+	w.after(tick, func() {
+		for i := range 2 * listedTasks {
+			w.faultyNode().tasks = append(w.faultyNode().tasks, task{kind: "vncproxy", vmid: 1000 + i, status: "OK", start: w.now, end: w.now})
+		}
+	})
+}
+
+// soonAfterScrape lets a change and floodTasks happen between two scrapes.
+func (w *world) soonAfterScrape(change func()) { w.after(tick, change) }
+
+func (w *world) stopByHand(g *guest) {
+	g.wanted = false
+	w.shutDown(g)
+}
+
+// failRequests lets each request whose path has a prefix fail, from now on.
+func (r *tokenRun) failRequests(prefix string, err error) {
+	r.api.fault = func(_ *node, path string) error {
+		if strings.HasPrefix(path, prefix) {
+			return err
+		}
+		return nil
+	}
+}
+
+func restartAt(since time.Duration) func(*tokenRun) {
+	return func(r *tokenRun) {
+		if r.now == warmUp+since {
+			r.restartExporter()
+		}
+	}
+}
+
+func TestATokenTellsAShutdownFromAFailure(t *testing.T) {
+	dies := func(r *tokenRun) { r.cutPower(r.faultyNode(), never) }
+	reboots := func(r *tokenRun) { r.rebootFaultyNode() }
+	resets := func(r *tokenRun) { r.cutPower(r.faultyNode(), tick) }
+	quick, noHA := rowCluster{quickBoot: true}, rowCluster{withoutHA: true}
+
+	playTokenCases(t, []tokenCase{
+		{name: "it dies soon after a reboot", want: []string{nodeIsDown}, begin: func(r *tokenRun) {
+			reboots(r)
+			r.after(4*time.Minute, func() { dies(r) })
+		}},
+		{name: "it dies soon after a reboot, without HA", cluster: noHA, want: []string{nodeIsDown}, begin: func(r *tokenRun) {
+			reboots(r)
+			r.after(4*time.Minute, func() { dies(r) })
+		}},
+		{name: "it dies long after a bulk shutdown of its guests", cluster: noHA, want: []string{nodeIsDown}, begin: func(r *tokenRun) {
+			for _, g := range r.guestsOn(r.faultyNode()) {
+				r.stopByHand(g)
+			}
+			r.endTask(r.faultyNode(), "stopall", &guest{}, "OK")
+			r.after(7*time.Minute, func() { dies(r) })
+		}},
+		{name: "it dies right after a bulk shutdown of one guest", cluster: noHA, want: []string{nodeIsDown}, begin: func(r *tokenRun) {
+			r.stopByHand(r.plainGuest())
+			r.endTask(r.faultyNode(), "stopall", &guest{}, "OK")
+			r.after(time.Minute, func() { dies(r) })
+		}},
+		{name: "it dies in maintenance mode with a running guest", want: []string{nodeIsDown}, begin: func(r *tokenRun) {
+			r.setMaintenance(r.faultyNode(), true)
+			r.after(3*time.Minute, func() { dies(r) })
+		}},
+		{name: "the exporter restarts during a reboot", begin: reboots, look: restartAt(90 * time.Second)},
+		{name: "the exporter restarts during a reboot, without HA", cluster: noHA, begin: reboots, look: restartAt(90 * time.Second)},
+		{name: "the exporter restarts after its death", begin: dies, look: restartAt(7 * time.Minute), want: []string{nodeIsDown}},
+		{name: "it reboots with a slow clock", cluster: noHA, clockAhead: 10 * time.Minute, begin: reboots},
+		{name: "it reboots with a fast clock", cluster: noHA, clockAhead: -10 * time.Minute, begin: reboots},
+		{name: "it resets with a slow clock", cluster: quick, clockAhead: 10 * time.Minute, begin: resets, want: []string{nodeWasReset}},
+		{name: "it resets with a fast clock", cluster: quick, clockAhead: -10 * time.Minute, begin: resets, want: []string{nodeWasReset}},
+	})
+}
+
+func TestATokenMissesNoTask(t *testing.T) {
+	failsToMove := func(r *tokenRun) { r.migrateWith(r.plainGuest(), &r.plainGuest().cannotMove, func(bool) {}) }
+	stopsInBurst := func(r *tokenRun) {
+		r.soonAfterScrape(func() {
+			r.stopByHand(r.plainGuest())
+			r.floodTasks()
+		})
+	}
+
+	playTokenCases(t, []tokenCase{
+		{name: "a burst hides a stop", begin: stopsInBurst},
+		{name: "a burst hides a failed backup", want: []string{backupFailed}, begin: func(r *tokenRun) {
+			r.soonAfterScrape(func() {
+				r.endBackup(r.plainGuest(), "job errors")
+				r.floodTasks()
+			})
+		}},
+		{name: "a burst hides a stop, and the node does not list its tasks", want: []string{"QuorateSourceDown tasks"}, begin: func(r *tokenRun) {
+			r.failRequests("/nodes/pve2/tasks", errHangs)
+			stopsInBurst(r)
+		}},
+		{name: "the cluster lists no tasks during a stop", begin: func(r *tokenRun) {
+			r.failRequests("/cluster/tasks", refusal(http.StatusInternalServerError, "ipcc_send_rec failed"))
+			stopsInBurst(r)
+			r.after(4*time.Minute, func() { r.api.fault = nil })
+		}},
+		{name: "a failed backup outlasts a restart", look: restartAt(4 * time.Minute), want: []string{backupFailed}, begin: func(r *tokenRun) {
+			r.endBackup(r.plainGuest(), "job errors")
+		}},
+		{name: "a crash outlasts a restart", look: restartAt(6 * time.Minute), want: []string{guestIsDown}, begin: func(r *tokenRun) {
+			r.endProcess(r.plainGuest(), false)
+		}},
+		{name: "a restart counts no failed migration again", begin: failsToMove, look: restartAt(12 * time.Minute), want: []string{notMoved}},
+	})
+}
+
+func TestATokenReportsItsOwnFaults(t *testing.T) {
+	playTokenCases(t, []tokenCase{
+		{name: "a node rejects the token", want: []string{"QuorateSourceDown pve_urls"}, begin: func(r *tokenRun) {
+			r.api.fault = func(via *node, _ string) error {
+				if via.name == "pve3" {
+					return refusal(http.StatusUnauthorized, "invalid token value!")
+				}
+				return nil
+			}
+		}},
+		{name: "a node that hangs hides no crash on another", want: []string{guestIsDown, "QuorateSourceDown tasks"}, look: restartAt(0), begin: func(r *tokenRun) {
+			r.failRequests("/nodes/pve3/", errHangs)
+			r.after(time.Minute, func() { r.endProcess(r.plainGuest(), false) })
+		}},
+		{name: "the token expires in three days", want: []string{"QuorateTokenExpires"}, look: restartAt(0), begin: func(r *tokenRun) {
+			r.api.tokenExpiry = time.Now().Add(3 * day)
+		}},
+		{name: "the token expires in a month", look: restartAt(0), begin: func(r *tokenRun) { r.api.tokenExpiry = time.Now().Add(30 * day) }},
+	})
+}
+
+func TestOneBadAnswerToATokenEndsNoFault(t *testing.T) {
+	var cases []tokenCase
+	for _, path := range []string{"/cluster/resources", "/cluster/status", "/cluster/tasks", "/cluster/ha/"} {
+		cases = append(cases, tokenCase{name: path, want: []string{"GuestDown qemu/102 srv-ac", nodeIsDown}, cluster: rowCluster{withoutHA: true}, begin: func(r *tokenRun) {
+			r.cutPower(r.faultyNode(), never)
+			r.endProcess(r.guests[2], false)
+			r.after(8*time.Minute, func() { r.failRequests(path, refusal(http.StatusInternalServerError, "ipcc_send_rec failed")) })
+			r.after(8*time.Minute+usualInterval, func() { r.api.fault = nil })
+		}, look: func(r *tokenRun) {
+			if r.now > warmUp+7*time.Minute && len(r.firing()) != 2 {
+				r.t.Errorf("at %s, %d alerts fire, want 2", r.now, len(r.firing()))
+			}
+		}})
+	}
+	playTokenCases(t, cases)
+}
+
+func TestATokenAsksNoOfflineNode(t *testing.T) {
+	playTokenCases(t, []tokenCase{{name: "a node with Ceph dies", cluster: rowCluster{ceph: true}, want: []string{nodeIsDown}, begin: func(r *tokenRun) {
+		r.cutPower(r.faultyNode(), never)
+		r.api.fault = func(_ *node, path string) error {
+			if r.now > warmUp+time.Minute && strings.HasPrefix(path, "/nodes/pve2/") {
+				r.t.Errorf("at %s, the exporter asks for %s", r.now, path)
+			}
+			return nil
+		}
+	}}})
+}
+
+func TestMoreGuestsCostATokenFewRequests(t *testing.T) {
+	const counted = 5 * time.Minute // the last ones of a case
+	var requests [2]atomic.Int64
+	var cases []tokenCase
+	for i, name := range []string{"with 3 guests", "with 300 guests"} {
+		cases = append(cases, tokenCase{name: name, begin: func(r *tokenRun) {
+			for j := range 297 * i {
+				rowCluster{}.addGuest(r.world, r.nodes[j%3], false)
+			}
+			r.api.fault = func(*node, string) error {
+				if r.now > warmUp+tokenCaseLasts-counted {
+					requests[i].Add(1)
+				}
+				return nil
+			}
+		}})
+	}
+	playTokenCases(t, cases)
+
+	// Each node is asked for one old configuration in a minute.
+	few, many := requests[0].Load(), requests[1].Load()
+	if few == 0 || many > few+3*int64(counted/time.Minute) {
+		t.Errorf("%s need %d requests with 3 guests, and %d with 300", counted, few, many)
+	}
+}

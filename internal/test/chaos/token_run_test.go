@@ -1,0 +1,242 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster/faults"
+	serve "github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/remote"
+	"github.com/quorate/quorate/internal/source"
+)
+
+// A tokenRun watches a world as the README says: one exporter with only a token, and a Prometheus with the core. The exporter is the real
+// one, from its HTTP client to its status page. It must run in a bubble of testing/synctest.
+type tokenRun struct {
+	t   *testing.T
+	api *tokenAPI
+	*world
+
+	exporter     *collector.Exporter
+	stopExporter func()
+
+	job    scrapeJob
+	target *target
+	engine *engine
+	core   *coreWatch
+	active map[string]*tokenAlert // pending and firing alerts, by name and labels
+	fired  []*tokenAlert
+}
+
+// A tokenAlert is an alert of the core, from the time at which it is pending.
+type tokenAlert struct {
+	coreAlert             // at is 0 while it is pending
+	pendingAt, lastSeenAt time.Duration
+	endedAt               time.Duration // 0 while it lasts
+}
+
+// startTokenRun starts the exporter, and stops it at the end of the test. k is nil unless the world is that of a site.
+func startTokenRun(t *testing.T, b *bundle, w *world, k *week) *tokenRun {
+	t.Helper()
+	r := &tokenRun{t: t, api: newTokenAPI(w, k), world: w, job: b.plain.jobs[0], active: map[string]*tokenAlert{}}
+	r.job.labelsNode = false
+	r.target = &target{host: &host{viewpoint: viewpoint{w, &node{name: "monitor"}}}, interval: usualInterval, series: map[string]*series{}}
+	r.engine = newEngine(newStore(false), usualInterval)
+
+	var err error
+	if r.core, err = newCoreWatch(r.engine); err != nil {
+		t.Fatal(err)
+	}
+	r.startExporter()
+	t.Cleanup(func() { r.stopExporter() })
+	return r
+}
+
+// startExporter starts one without a saved state, as that of a user without root is.
+func (r *tokenRun) startExporter() {
+	config := pve.Config{Auth: pve.Auth{TokenID: "monitor@pve!quorate", TokenSecret: pve.NewSecret("secret")}, TLS: pve.TLSConfig{Insecure: true}, Dial: r.api.dial}
+	for _, n := range r.nodes {
+		config.Endpoints = append(config.Endpoints, "http://"+n.name+":8006")
+	}
+	cluster, err := remote.New(config)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	log := slog.New(slog.DiscardHandler)
+	sources := &serve.Sources{Statuses: map[string][]func() source.Status{}}
+	sources.ReadThroughAPI(cluster, func(string) bool { return true }, log)
+	if sources.Faults, err = faults.New(nil, time.Now()); err != nil {
+		r.t.Fatal(err)
+	}
+
+	specs := where(collector.Specs(), func(s collector.Spec) bool { return s.Has != nil && s.Has(sources.Sources) })
+	options := collector.Options{Clusters: collector.ScopeAll, Statuses: sources.Statuses, Timeout: 7 * time.Second, Log: log}
+	if r.exporter, err = collector.NewExporter(specs, sources.Sources, options); err != nil {
+		r.t.Fatal(err)
+	}
+
+	ctx, cancel := context.WithCancelCause(context.Background())
+	stopped := sources.Start(ctx, cancel)
+	r.stopExporter = func() {
+		cancel(nil)
+		<-stopped
+		r.api.requests.Wait()
+	}
+}
+
+func (r *tokenRun) restartExporter() {
+	r.stopExporter()
+	r.startExporter()
+}
+
+// play runs until a time. It calls step for each tick of the world, and look after each evaluation of the core.
+func (r *tokenRun) play(end time.Duration, step, look func()) {
+	for now := time.Duration(0); now <= end; now += tick {
+		time.Sleep(time.Until(r.origin.Add(now)))
+		r.api.step(func() {
+			r.now = now
+			step()
+		})
+
+		if now%usualInterval == 0 {
+			r.scrape()
+			r.evaluate()
+			look()
+		}
+	}
+}
+
+func (r *tokenRun) scrape() {
+	ctx := r.t.Context()
+	filter, reduction, err := r.job.request(false)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	families, _ := r.exporter.Scrape(ctx, filter).Reduced(ctx, reduction).Gather() // never fails
+
+	store, at := r.engine.store, r.origin.Add(r.now).UnixMilli()
+	last := r.target.last
+	r.target.last = nil
+	r.target.write(store, at, r.job, "up", nil, 1)
+	for _, f := range families {
+		for _, m := range f.Metric {
+			r.target.write(store, at, r.job, f.GetName(), m.Label, m.GetGauge().GetValue()+m.GetCounter().GetValue()+m.GetUntyped().GetValue())
+		}
+	}
+
+	for _, one := range last {
+		if one.written != at {
+			store.markStale(one, at)
+		}
+	}
+}
+
+// evaluate follows the states of the alerts as Prometheus does, with keep_firing_for.
+func (r *tokenRun) evaluate() {
+	for _, rule := range r.core.rules {
+		result, _, err := r.engine.evaluate(r.t.Context(), rule.query, r.origin.Add(r.now+rulesTime))
+		if err != nil {
+			r.t.Fatalf("at %s, %s fails: %v", r.now, rule.Alert, err)
+		}
+
+		for _, sample := range result {
+			key := rule.Alert + sample.Metric.String()
+			a := r.active[key]
+			if a == nil {
+				a = &tokenAlert{coreAlert: coreAlert{name: rule.Alert, severity: rule.Labels["severity"], labels: sample.Metric}, pendingAt: r.now}
+				r.active[key] = a
+			}
+
+			a.lastSeenAt = r.now
+			if a.at == 0 && r.now-a.pendingAt >= rule.hold {
+				a.at = max(r.now, tick)
+				r.fired = append(r.fired, a)
+			}
+		}
+
+		keep, _ := model.ParseDuration(rule.KeepFiringFor) // 0 without it
+		maps.DeleteFunc(r.active, func(_ string, a *tokenAlert) bool {
+			isKept := a.at > 0 && r.now-a.lastSeenAt <= time.Duration(keep)
+			if a.name != rule.Alert || a.lastSeenAt == r.now || isKept {
+				return false
+			}
+			a.endedAt = r.now
+			return true
+		})
+	}
+}
+
+// firing returns the alerts that fire now.
+func (r *tokenRun) firing() []*tokenAlert {
+	return where(r.fired, func(a *tokenAlert) bool { return a.endedAt == 0 })
+}
+
+func (a *tokenAlert) isCritical() bool { return a.severity == "critical" }
+
+// subject returns the name of the alert with the values of its labels, such as "NodeDown pve2".
+func (a *tokenAlert) subject() string {
+	words := []string{a.name}
+	a.labels.Range(func(l labels.Label) {
+		if l.Name != "cluster" {
+			words = append(words, l.Value)
+		}
+	})
+	return strings.Join(words, " ")
+}
+
+// page returns the headline of the status page, and the text of its head.
+func (r *tokenRun) page() (headline, head string) {
+	pages, err := server.New(server.Config{
+		Scraper: r.exporter, History: &history.Recent{}, DefaultTimeout: 10 * time.Second, MaxRequests: 1, Log: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	answer := httptest.NewRecorder()
+	pages.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(r.t.Context(), http.MethodGet, "/", nil))
+	found := pageHeadline.FindStringSubmatch(answer.Body.String())
+	if found == nil {
+		r.t.Fatalf("at %s, the page has no headline: %.300s", r.now, answer.Body)
+	}
+	return found[1], textOf(pageHead.FindString(answer.Body.String()))
+}
+
+// story returns what has happened, with the alerts.
+func (r *tokenRun) story() string {
+	entries := slices.Clone(r.diary)
+	for _, a := range r.fired {
+		entries = append(entries, entry{a.at, "FIRES " + a.severity + " " + a.subject()})
+		if a.endedAt > 0 {
+			entries = append(entries, entry{a.endedAt, "ENDS " + a.subject()})
+		}
+	}
+	slices.SortStableFunc(entries, func(a, b entry) int { return int(a.at - b.at) })
+
+	text := r.shape.String() + "\n"
+	for _, e := range entries {
+		text += fmt.Sprintf("    %9s  %s\n", e.at, e.text)
+	}
+	return text
+}
+
+// hasValue returns whether a label of the alert has a value.
+func (a *tokenAlert) hasValue(value string) bool {
+	return slices.Contains(slices.Collect(maps.Values(a.labels.Map())), value)
+}

@@ -1,0 +1,102 @@
+package chaos
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+const (
+	tokenSequences = 30
+	// outageLimit is the longest time of an outage without a critical alert. A lost storage needs the longest.
+	outageLimit = 10 * time.Minute
+	// alertLag is the time after the end of a trouble in which its alert can still begin to fire.
+	alertLag = 2 * time.Minute
+)
+
+// isOutage returns whether guests are off or hang because of a trouble.
+func (t *trouble) isOutage() bool {
+	return t.kind.in(allOff, quorumLost, guestLost, guestOff, guestHalted, dataBlocked, monsLost, haError, recoveryStuck, notRecovered,
+		storageAway, cephPaused, osdFull)
+}
+
+// coreReasons returns the troubles that make a critical alert of the core true. The core has one alert where the full set has several.
+func coreReasons(alert string) []kind {
+	more := map[string][]kind{
+		"GuestStorageLost": {dataBlocked, monsLost, cephPaused, cephSwitchDown},
+		"CephHealthError":  {osdFull, poolFull, monDiskFull, pgsDamaged, repairFailed, unfound},
+		"HAFailoverFailed": {haError, recoveryStuck, notRecovered},
+	}
+	return slices.Concat(claims[alert].kinds, more[alert])
+}
+
+// TestRandomFaultsWithAToken plays the sequences of the first seeds as the README sets Quorate up.
+func TestRandomFaultsWithAToken(t *testing.T) {
+	testkit.Slow(t)
+	b := coreAloneBundle(t)
+	for seed := *firstSeed; seed < *firstSeed+tokenSequences; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { playTokenSequence(t, b, newPlan(seed)) })
+		})
+	}
+}
+
+// A tokenSequence is a plan that is played with a token.
+type tokenSequence struct {
+	*tokenRun
+	truth    *truth
+	pagedAt  time.Duration     // the last time at which a critical alert fired
+	reported map[*trouble]bool // silent outages
+}
+
+func playTokenSequence(t *testing.T, b *bundle, p plan) {
+	time.Sleep(time.Until(epoch()))
+	w := newWorld(p.shape, p.seed)
+	s := &tokenSequence{tokenRun: startTokenRun(t, b, w, nil), truth: newTruth(w), reported: map[*trouble]bool{}}
+	defer func() { t.Log(s.story()) }()
+
+	events := p.events
+	step := func() {
+		for ; len(events) > 0 && events[0].at <= w.now; events = events[1:] {
+			w.begin(events[0])
+		}
+		w.step()
+		w.stepJournals(p.seed)
+		s.truth.observe()
+	}
+	s.play(p.end(), step, func() {
+		s.checkOutages()
+		s.checkNewAlerts()
+	})
+}
+
+func (s *tokenSequence) checkOutages() {
+	if slices.ContainsFunc(s.firing(), (*tokenAlert).isCritical) {
+		s.pagedAt = s.now
+	}
+
+	for _, one := range s.truth.open {
+		if one.isOutage() && s.now-max(one.since, s.pagedAt) >= outageLimit && !s.reported[one] {
+			s.reported[one] = true
+			s.t.Errorf("at %s, no critical alert fires for: %s", s.now, one)
+		}
+	}
+}
+
+// checkNewAlerts checks that each critical alert that begins now has a trouble of its kind, on its node or guest.
+func (s *tokenSequence) checkNewAlerts() {
+	for _, a := range where(s.fired, func(a *tokenAlert) bool { return a.at == s.now && a.isCritical() }) {
+		label := claims[a.name].label
+		isReason := func(one *trouble) bool {
+			fits := one.label(label) == "" || !a.labels.Has(label) || one.label(label) == a.labels.Get(label)
+			return fits && one.kind.in(coreReasons(a.name)...) && s.now-one.until <= alertLag
+		}
+		if !slices.ContainsFunc(s.truth.all, isReason) {
+			s.t.Errorf("at %s, %s fires without a reason", s.now, a.subject())
+		}
+	}
+}
