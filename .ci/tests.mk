@@ -169,13 +169,13 @@ release-upgrade:
 	$(SOAK) $(RUNSOME) -count=1 -timeout 20m -run '^TestLabSystemdUpgrade$$/^$(LAST_RELEASE)$$' ./internal/test/acceptance
 
 release-core:
-	$(SOAK) $(RUNSOME) -count=1 -timeout 20m -run '^TestLabTheCoreAlone$$' ./internal/test/acceptance
+	$(SOAK) $(RUNSOME) -count=1 -timeout 40m -run '^TestLabTheCore(Alone|WithAToken)$$' ./internal/test/acceptance
 
 release-grafana:
 	$(SOAK) $(RUNSOME) -count=1 -timeout 15m -run '^TestPanelsInTheLibrariesOfGrafana$$' ./internal/test/chaos
 
 # The stages above have run the first two. Each of the others would take most of the time.
-NOT_FURTHER := ^TestLab(SystemdUpgrade|TheCoreAlone|QuietHour|Chaos|Commands|Incidents|NetworkFaults|MigrationsPause)
+NOT_FURTHER := ^TestLab(SystemdUpgrade|TheCoreAlone|TheCoreWithAToken|QuietHour|Chaos|Commands|Incidents|NetworkFaults|MigrationsPause)
 
 # The minutes count from the start of make.
 MINUTES ?= 89

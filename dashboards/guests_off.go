@@ -37,7 +37,7 @@ const haltedInQEMU = `label_replace(
     unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
 
 func reportedOffTile() Panel {
-	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. With only a token, or while a node does not answer, there can be more.",
+	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
 		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)).
 		steps(fromOne(red, "GuestDown")).needsPackage()
 }
@@ -50,5 +50,5 @@ func reportedOffTable() Panel {
 		Column{Title: "State", Expr: reportedOffStates, Words: []Word{
 			{1, "off", red, "GuestDown"}, {2, "lost", red, "NodeDown"}, {3, "halted", red, "VMStoppedByError"},
 		}},
-	).ascending("Guest").shows(WhileAlerting).needsPackage()
+	).ascending("Guest").shows(WhileAlerting)
 }

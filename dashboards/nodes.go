@@ -34,7 +34,7 @@ func nodeTimeline(title, nodes string) Panel {
 	// In a long step, each exporter can have had a gap, although the cluster had quorum.
 	words := nodeWords()
 	words[4].Text = "no quorum or no data"
-	return timeline(title, "The state of each node, as the nodes with quorum report it. With only a token, a node that was shut down is shown as down.",
+	return timeline(title, "The state of each node, as the nodes with quorum report it.",
 		`2 + max by (cluster, node) (`+failed+withQuorum+`) == 2
 or min by (cluster, node) ((`+members+`
   or `+online+`)

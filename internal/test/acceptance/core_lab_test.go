@@ -103,30 +103,34 @@ func monitorWithTheCore(t *testing.T, w *workstation) {
 // monitorWithTheReleasedCore starts a second Prometheus with the core.yaml of a release, and with the job of its README. Nothing
 // upgrades a user's copy of these. The queries of the returned workstation go to this Prometheus.
 func monitorWithTheReleasedCore(t *testing.T, w *workstation, commit string) *workstation {
-	source := checkOut(t, commit)
+	released := startCorePrometheus(t, w, "released", "localhost:9091", checkOut(t, commit))
+	released.awaitSeries(t, `count(up == 1) == 3`)
+	return released
+}
+
+// startCorePrometheus starts a Prometheus with the core.yaml and the job of the README in a source tree. The queries of the returned
+// workstation go to it.
+func startCorePrometheus(t *testing.T, w *workstation, name, address, source string) *workstation {
 	core, err := os.ReadFile(filepath.Join(source, "alerts", alerts.CoreFile))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	const dir = "/etc/prometheus/released"
+	dir := "/etc/prometheus/" + name
 	w.shell(t, "mkdir "+dir, "")
 	w.write(t, dir+"/core.yaml", withShortWaits(core))
 	w.write(t, dir+"/prometheus.yml", testkit.CoreConfig(t, filepath.Join(source, "README.md")))
 
-	released := &workstation{l: w.l, node: w.node, prometheus: "localhost:9091", began: w.began}
 	argv := []string{
 		"/usr/bin/prometheus",
 		"--config.file=" + dir + "/prometheus.yml",
-		"--storage.tsdb.path=" + w.l.NodeDir(w.node) + "/released-tsdb",
-		"--web.listen-address=" + released.prometheus,
+		"--storage.tsdb.path=" + w.l.NodeDir(w.node) + "/" + name + "-tsdb",
+		"--web.listen-address=" + address,
 	}
-	if err := w.l.StartDaemon(t.Context(), lab.Daemon{Node: w.node, Name: "released-prometheus", Argv: argv}); err != nil {
+	if err := w.l.StartDaemon(t.Context(), lab.Daemon{Node: w.node, Name: name + "-prometheus", Argv: argv}); err != nil {
 		t.Fatal(err)
 	}
-
-	released.awaitSeries(t, `count(up == 1) == 3`)
-	return released
+	return &workstation{l: w.l, node: w.node, prometheus: address, began: w.began}
 }
 
 // keepTSDB copies the data of Prometheus into the new directory QUORATE_KEEP_TSDB, if that is set, with times as the file times.txt.

@@ -9,13 +9,15 @@ import (
 // A tokenResult is what the core fires for a row if the exporter has only a token.
 type tokenResult struct {
 	alerts []wantedAlert // all that fire in tokenRowLasts, except the warning about an unexpected boot
-	limit  string        // why the API shows less than the node does; "" if it shows as much
+	limit  string        // why a fault has no alert, or no critical one
 }
 
-// What the API does not show. GET /nodes/{node}/services has the states of the units, but cannot tell a crash from a stop.
+// The reasons for a missing alert. GET /nodes/{node}/services has the states of the units, but cannot tell a crash from a stop.
 const (
 	unitIsUnseen  = "only the journal shows it"
 	causeIsUnseen = "the API does not say why a process has ended"
+	coreLacksIt   = "the core has no alert for it"
+	isOnlyAReset  = "the node is back too soon, so only the warning about its reset fires"
 	bootIsUnseen  = "without pve-cluster the node has no API, and looks as if it were still off"
 )
 
@@ -48,7 +50,7 @@ func tokenNodeRows() map[string]tokenResult {
 	atRisk := warns("ClusterQuorumAtRisk", 16)
 	down := pages("NodeDown", 2, "pve2")
 	return map[string]tokenResult{
-		"node resets, and boots in 45 s":                          fires(),
+		"node resets, and boots in 45 s":                          fires().because(isOnlyAReset),
 		"node resets, and boots in 45 s, and a VM does not start": fires(pages("GuestDown", 5, plainGuestName)),
 
 		"corosync is dead on a node without HA guests": fires(down, atRisk),
@@ -76,9 +78,9 @@ func tokenNodeRows() map[string]tokenResult {
 
 func tokenServiceRows() map[string]tokenResult {
 	all := map[string]tokenResult{
-		"pvescheduler hangs":                             fires(),
-		"pve-ha-lrm is dead on a node without HA guests": fires(),
-		"pve-ha-lrm hangs on a node without HA guests":   fires(),
+		"pvescheduler hangs":                             fires().because(coreLacksIt),
+		"pve-ha-lrm is dead on a node without HA guests": fires().because(coreLacksIt),
+		"pve-ha-lrm hangs on a node without HA guests":   fires().because(coreLacksIt),
 		"chrony hangs and the clock is 50 ms off":        fires(warns("CephHealthWarning", 16, "MON_CLOCK_SKEW")),
 		"server of the quorum device is dead":            fires(warns("CorosyncQdeviceLost", 7), warns("ClusterQuorumAtRisk", 16)),
 	}
@@ -99,7 +101,7 @@ func tokenCephRows() map[string]tokenResult {
 	all := map[string]tokenResult{}
 	for _, how := range []failureMode{unitDead, unitHangs, failsAtBoot} {
 		all["ceph-mon "+string(how)] = fires(warns("CephMonDown", 16, "mon.pve2"))
-		all["ceph-mgr "+string(how)] = fires()
+		all["ceph-mgr "+string(how)] = fires().because(coreLacksIt)
 		all["ceph-osd "+string(how)] = fires(warns("CephOSDDown", 16, "osd.2"))
 		all["ceph-mds "+string(how)] = fires(warns("CephHealthWarning", 16, "MDS_INSUFFICIENT_STANDBY"))
 	}
@@ -113,7 +115,7 @@ func tokenGuestRows() map[string]tokenResult {
 		"VM is halted by an I/O error":             fires(pages("VMStoppedByError", 3, "101")),
 	}
 	for _, guest := range []string{"VM", "container"} {
-		all["HA "+guest+" crashes twice in a day"] = fires()
+		all["HA "+guest+" crashes twice in a day"] = fires().because(coreLacksIt)
 		all["HA "+guest+" is killed for lack of memory"] = fires().because(causeIsUnseen)
 		all["HA "+guest+" does not start at boot"] = fires(pages("GuestDown", 5, haGuestName))
 		all[guest+" is killed for lack of memory"] = fires(pages("GuestDown", 5, plainGuestName))
@@ -127,6 +129,14 @@ func TestEachDifferenceOfTheTokenIsOfARow(t *testing.T) {
 	for name := range tokenDifferences() {
 		if !slices.ContainsFunc(rows, func(row singleFault) bool { return row.name() == name }) {
 			t.Errorf("no row has the name %q", name)
+		}
+	}
+}
+
+func TestEachFaultThatOnlyThePackageReportsHasAReason(t *testing.T) {
+	for _, row := range singleFaults() {
+		if result := row.withToken(); row.alerts != nil && result.alerts == nil && result.limit == "" {
+			t.Errorf("%s: the table does not say why a token gives no alert", row.name())
 		}
 	}
 }

@@ -1,0 +1,70 @@
+package acceptance
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/quorate/quorate/internal/test/incidents"
+	"github.com/quorate/quorate/internal/test/lab"
+)
+
+// TestLabTheCoreWithAToken follows the README on a machine beside a cluster with real corosync and Ceph. The three main alerts must also
+// fire in a Prometheus that has the files of 0.11.0.
+func TestLabTheCoreWithAToken(t *testing.T) {
+	lab.Soak(t)
+	t.Parallel()
+	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
+	w := startWorkstation(t, l, 4)
+	buildByChapter9(t, w)
+
+	startExporterWithAToken(t, w)
+	both := []*workstation{
+		startCorePrometheus(t, w, "token", "localhost:9091", "../../.."),
+		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, "0241b854")),
+	}
+	for _, p := range both {
+		p.awaitSeries(t, `count(ceph_osd_up == 1) == 9 and on () quorate_remote_up == 1 unless on () ALERTS`)
+	}
+
+	for _, step := range []struct {
+		incident, labels string
+		fault            []string
+	}{
+		{incidents.PGsDegraded, `severity="warning"`, []string{"host-down", "3"}},
+		{incidents.FailoverFailed, `id="qemu/103", node="pve3"`, []string{incidents.FailoverFailed}},
+		{incidents.QuorumLost, `severity="critical"`, []string{"node-down", "2"}},
+	} {
+		alert := incidents.Named(step.incident).Alert
+		for _, p := range both {
+			p.wantNoSeries(t, fmt.Sprintf("max_over_time(%s[1h])", ourAlert(alert)))
+		}
+		if err := l.Inject(t.Context(), step.fault[0], step.fault[1:]...); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, p := range both {
+			p.awaitSeries(t, fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", %s}`, alert, step.labels))
+		}
+	}
+
+	for _, p := range both {
+		p.wantNoSeries(t, `max_over_time(ALERTS{alertname="NodeDown", alertstate="firing", node="pve1"}[1h])`)
+	}
+}
+
+// startExporterWithAToken starts the exporter of the README on the workstation. It takes the read-only token that provisioning has made.
+func startExporterWithAToken(t *testing.T, w *workstation) {
+	argv := []string{
+		program(t), "serve", "--web.listen-address=localhost:9921", "--pve.ca-file", w.l.PVECA(),
+		"--pve.token-file", filepath.Join(w.l.RootHome(), ".local/state/quorate/home/exporter.token"),
+		"--pve.etc=", "--corosync.config=", // in the lab, the workstation has the files of a node
+	}
+	for node := 1; node <= 3; node++ {
+		argv = append(argv, "--pve.url", fmt.Sprintf("https://%s:8006", w.l.Addr(node, 0)))
+	}
+
+	if err := w.l.StartDaemon(t.Context(), lab.Daemon{Node: w.node, Name: "token-exporter", Argv: argv}); err != nil {
+		t.Fatal(err)
+	}
+}
