@@ -133,6 +133,7 @@ func (r *remoteFacts) nodes(guests []pve.Guest) map[string]faults.RemoteNode {
 	for name, n := range r.Nodes {
 		node := all[name]
 		node.Signs = n.Signs
+		node.StartedAll = n.StartedAll
 		if n.HasAllTasks {
 			node.Own = &faults.OwnGuests{Boot: n.Boot, ShutDown: n.Tasks.ShutDown, Tasks: &n.Tasks.Running, Guests: map[pve.GuestID]faults.OwnGuest{}}
 		}

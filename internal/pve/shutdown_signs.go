@@ -14,8 +14,19 @@ type ShutdownSigns struct {
 	LastTask time.Time
 	// StoppedAll is the last time of stopall, or of a stop or migration that followed it. It is zero if guests were started since.
 	StoppedAll time.Time
-	// AskedToStop has the guests whose last start or stop is an attempt to stop them. It is nil if some tasks were not read.
-	AskedToStop map[GuestID]bool
+	// StopAllBegan is the start of the last stopall.
+	StopAllBegan time.Time
+	// Stops has the last time of each task that has tried to stop a guest, or has moved it away, unless a start has followed. It is nil if
+	// the list of tasks was too short for the stops of a shutdown.
+	Stops map[GuestID]time.Time
+}
+
+// AskedToStop reports whether a guest was stopped or moved away as part of a shutdown that has ended at a time. An older stop does not
+// count: it can have failed, and a backup starts its guest again without a task.
+func (s ShutdownSigns) AskedToStop(id GuestID, at time.Time) bool {
+	stop, exists := s.Stops[id]
+	followsStopAll := s.StoppedAllBefore(at) && !stop.Before(s.StopAllBegan)
+	return exists && (followsStopAll || at.Sub(stop) <= ShutdownDelay)
 }
 
 // StoppedAllBefore reports whether the node stopped all its guests shortly before a time.

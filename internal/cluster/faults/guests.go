@@ -344,7 +344,7 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 	o.Due = time.Time{}
 	due := cmp.Or(g.Off.Due, now)
 	isOver := s == running || cause == "" || t.wasStoppedForLock(id, before, s, service, now)
-	isOverdue := hasEnded || now.Sub(due) >= guestStartTimeout
+	isOverdue := hasEnded || now.Sub(due) >= guestStartTimeout && !(cause == StartsAtBoot && r.awaitsStartAll(g))
 
 	switch {
 	case o.isOngoing() && isOver:

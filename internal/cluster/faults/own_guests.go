@@ -152,7 +152,9 @@ func (t *Tracker) intentOf(id pve.GuestID, node string, s status, r Reading) int
 
 	// Apply a reboot of the node.
 	if last := t.lastReadOf(node, r); last.hasBooted {
-		wasShutDown := ofNode.ShutDown.After(latest(i.Since, last.boot))
+		// A bulk shutdown of other guests is the same task as the shutdown of the node, but this guest runs on after it.
+		hasRunOn := ran && last.at.Sub(ofNode.ShutDown) > statusSettleTime
+		wasShutDown := ofNode.ShutDown.After(latest(i.Since, last.boot)) && !hasRunOn
 		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
 		// The guest can have started after the last reading and run until the node failed. Only the tasks show that.
 		ranUnseen := own.Interrupted && unseenStart
@@ -207,6 +209,8 @@ func (t *Tracker) intentBefore(id pve.GuestID, self string, r Reading) intent {
 	wasToRun := before.Ran || before.HA == pve.HARequestStarted
 
 	switch {
+	case !last.exists && r.Nodes[self].StartedAll: // without a task that starts it, it was created or moved here after the boot
+		return intent{SeenOff: true}
 	case !last.exists:
 		return intent{Wish: wishRun}
 	case !known: // the guest was created, cloned or restored

@@ -10,14 +10,19 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// maxReadingGap is the longest time between two readings in which the loss of a node counts as seen.
-const maxReadingGap = 2 * time.Minute
+const (
+	// maxReadingGap is the longest time between two readings in which the loss of a node counts as seen.
+	maxReadingGap = 2 * time.Minute
+	// maxStartAllDelay is the longest time from a boot until the task startall. The option startall-onboot-delay adds up to 5 minutes.
+	maxStartAllDelay = 7 * time.Minute
+)
 
 // A RemoteNode is what an exporter with only a token has read about a node.
 type RemoteNode struct {
-	Own       *OwnGuests // nil if the node is offline, or if some of its tasks were not read
-	Signs     pve.ShutdownSigns
-	IsOutside bool // its API has answered without quorum for a while
+	Own        *OwnGuests // nil if the node is offline, or if some of its tasks were not read
+	Signs      pve.ShutdownSigns
+	StartedAll bool // the task startall of its boot has ended, and the tasks have each start since then
+	IsOutside  bool // its API has answered without quorum for a while
 }
 
 // ownOf returns what a node knows about its guests, or nil if this reading does not have that.
@@ -44,6 +49,12 @@ func (r Reading) knowsEndOf(g guest) bool {
 func (r Reading) wasStartedLongAgo(g guest) bool {
 	own := r.Nodes[g.Node].Own
 	return own != nil && g.Own.Since.After(own.Boot) && r.State.At.Sub(g.Own.Since) >= guestStartTimeout
+}
+
+// awaitsStartAll reports whether the node of a guest has just booted, and has not started its guests yet.
+func (r Reading) awaitsStartAll(g guest) bool {
+	n := r.Nodes[g.Node]
+	return n.Own != nil && !n.StartedAll && r.State.At.Sub(n.Own.Boot) < maxStartAllDelay
 }
 
 // noteRemoteBoots records the boot of each node whose guests were read.
@@ -113,7 +124,7 @@ func (t *Tracker) judgeDeparture(node string, d departure, r Reading) departure 
 		d.How = cluster.Failed
 	case d.How != "" && r.HA == nil: // one failed read changes nothing
 	case d.How == cluster.ShutDown && !d.At.IsZero(): // a later change of its guests is no sign of a failure
-	case t.hasLeftInOrder(node, cmp.Or(d.At, lastSign), agent, remote.Signs, r):
+	case t.hasLeftInOrder(node, d.At, agent, remote.Signs, r):
 		d.How = cluster.ShutDown
 	case hasTasks && !d.At.IsZero(), agent.Mode == pve.LRMModeActive:
 		d.How = cluster.Failed
@@ -127,17 +138,19 @@ func (t *Tracker) judgeDeparture(node string, d departure, r Reading) departure 
 	return d
 }
 
-// hasLeftInOrder reports whether a node that has left at a time was shut down. A shutdown has two signs: the task stopall, and then a new
-// mode of the HA agent (LRM.pm, shutdown_request). The API has the mode only if HA was ever used. A user can also cause either sign
-// alone, so one is enough only if no guest was left running.
-func (t *Tracker) hasLeftInOrder(node string, left time.Time, agent pve.HALRM, signs pve.ShutdownSigns, r Reading) bool {
+// hasLeftInOrder reports whether a node was shut down. seenAt is when it has left, or zero if that was not seen.
+//
+// A shutdown has two signs: the task stopall, and then a new mode of the HA agent (LRM.pm, shutdown_request). The API has the mode only if
+// HA was ever used. A user can also cause either sign alone, so one is enough only if no guest was left running.
+func (t *Tracker) hasLeftInOrder(node string, seenAt time.Time, agent pve.HALRM, signs pve.ShutdownSigns, r Reading) bool {
+	left := cmp.Or(seenAt, latest(agent.Updated, signs.LastTask))
 	hasStoppedAll := signs.StoppedAllBefore(left)
 	mode := agent.Mode
 	if left.Sub(agent.Updated) > pve.ShutdownDelay {
 		mode = ""
 	}
 
-	ran, unseen := t.guestsLeftOn(node, signs, r)
+	ran, unseen := t.guestsLeftOn(node, left, signs, r)
 	switch mode {
 	case pve.LRMModeShutdown:
 		return true
@@ -153,15 +166,19 @@ func (t *Tracker) hasLeftInOrder(node string, left time.Time, agent pve.HALRM, s
 			return false
 		}
 	}
-	return hasStoppedAll && (ran == 0 || signs.AskedToStop == nil)
+
+	if seenAt.IsZero() && mode == "" { // stopall can have been a bulk shutdown long before the loss
+		ran += unseen
+	}
+	return hasStoppedAll && (ran == 0 || signs.Stops == nil)
 }
 
 // guestsLeftOn counts the guests of an offline node that no task has tried to stop: those that ran, and those that were never seen.
 // It includes the guests that HA has recovered from there since.
-func (t *Tracker) guestsLeftOn(node string, signs pve.ShutdownSigns, r Reading) (ran, unseen int) {
+func (t *Tracker) guestsLeftOn(node string, left time.Time, signs pve.ShutdownSigns, r Reading) (ran, unseen int) {
 	for id, g := range t.memory.Guests {
 		wasThere := g.Node == node && g.Ran || g.LostWith == node
-		if wasThere && !signs.AskedToStop[id] {
+		if wasThere && !signs.AskedToStop(id, left) {
 			ran++
 		}
 	}
@@ -169,7 +186,7 @@ func (t *Tracker) guestsLeftOn(node string, signs pve.ShutdownSigns, r Reading) 
 	for _, g := range r.State.Guests {
 		isNew := g.Node == node && t.memory.Guests[g.ID()].Name == ""
 		switch {
-		case !isNew, g.Template, g.IsOff(), signs.AskedToStop[g.ID()]:
+		case !isNew, g.Template, g.IsOff(), signs.AskedToStop(g.ID(), left):
 		case g.IsOn():
 			ran++
 		default:

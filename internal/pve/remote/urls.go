@@ -106,6 +106,7 @@ func (c *Cluster) dueURLs(inTurn bool) (due []int) {
 }
 
 // BadURLs returns a *Failure for each URL that does not work although its node is online. Such a URL is missed only when the others fail.
+// It adds an error if the checks of the URLs cannot read the votes.
 func (c *Cluster) BadURLs() (all []error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,6 +114,10 @@ func (c *Cluster) BadURLs() (all []error) {
 		if e.url.failures >= lastingFailures && !c.isExplained(e.url) && e.foreign == nil {
 			all = append(all, e.url.err)
 		}
+	}
+
+	if c.votes.failures >= lastingFailures {
+		all = append(all, c.votes.err)
 	}
 	return all
 }

@@ -23,6 +23,8 @@ type voteState struct {
 	ring      map[string]nodelist.Node // nil until it was read
 	version   pve.Int                  // of corosync.conf, when ring was read
 	changedAt time.Time                // when a new version was last seen
+	err       error                    // of the last read of ring
+	failures  int                      // of that read, in a row
 	device    pve.Settings             // the last answer of a node that has one; nil if the cluster has no device
 }
 
@@ -30,6 +32,7 @@ type voteState struct {
 type deviceAnswer struct {
 	settings pve.Settings // nil if it is unknown; empty if the node has none
 	timeouts int          // in a row
+	refusals int          // in a row. The API fails if corosync-qdevice is dead, and has left its socket behind.
 	askedAt  time.Time
 }
 
@@ -50,10 +53,17 @@ func (c *Cluster) readDevice(ctx context.Context, v View) {
 		ctx, cancel := context.WithTimeout(ctx, viewTimeout)
 		defer cancel()
 		settings, err := pve.ReadQDevice(ctx, v.Client)
-		if err == nil {
+		switch {
+		case err == nil:
 			answer = deviceAnswer{settings: settings}
-		} else if pve.IsKind(err, pve.Timeout) {
+		case pve.IsKind(err, pve.Timeout):
 			answer.timeouts++
+		default:
+			answer.refusals++
+		}
+
+		if answer.refusals >= lastingFailures {
+			answer.settings = pve.Settings{}
 		}
 		answer.askedAt = time.Now()
 	}
@@ -77,9 +87,11 @@ func (c *Cluster) readRing(ctx context.Context, v View) {
 		defer cancel()
 		ring, err := pve.ReadRing(ctx, v.Client)
 		if err != nil {
-			return // Votes has no result for the new version, and the next check tries again
+			c.noteRingError(explain(ctx, v.Client, err)) // Votes has no result for the new version, and the next check tries again
+			return
 		}
 
+		state.failures = 0
 		if state.ring != nil {
 			state.changedAt = time.Now()
 		}
@@ -94,6 +106,13 @@ func (c *Cluster) readRing(ctx context.Context, v View) {
 		state.device = nil
 	}
 	c.votes = state
+}
+
+func (c *Cluster) noteRingError(err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.votes.err = err
+	c.votes.failures++
 }
 
 // Votes estimates the votes of members with quorum. It returns nil for a standalone node, and until the first check has read them.

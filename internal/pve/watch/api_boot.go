@@ -17,11 +17,12 @@ const (
 
 // A bootClock finds the boots of a node from its uptime in /cluster/resources. That value stands still while pvestatd reports nothing.
 type bootClock struct {
-	boot      time.Time     // zero until an uptime was read; it changes only with a boot, or if it was far too late
-	uptime    time.Duration // the last one
-	changedAt time.Time     // when that uptime was first read
-	readAt    time.Time     // when the node was last read as online
-	staleAt   time.Time     // since when the node is online without a new uptime
+	boot       time.Time     // zero until an uptime was read; it changes only with a boot, or if it was far too late
+	uptime     time.Duration // the last one
+	changedAt  time.Time     // when that uptime was first read
+	readAt     time.Time     // when the node was last read as online
+	seenBefore time.Time     // changedAt of the boot before this one; zero if that was not seen
+	staleAt    time.Time     // since when the node is online without a new uptime
 }
 
 // observe takes the uptime of a node that is online.
@@ -43,6 +44,9 @@ func (c *bootClock) observe(seconds pve.Int, now time.Time) {
 	wasTooLate := c.boot.Sub(boot) > staleAfter // the first uptime was old
 	if c.boot.IsZero() || hasBooted || wasTooLate {
 		c.boot = boot
+	}
+	if hasBooted {
+		c.seenBefore = c.changedAt
 	}
 	c.uptime = uptime
 	c.changedAt = now

@@ -151,8 +151,8 @@ func (c *ClusterWatch) follow(members pve.Members, resources []pve.Resource, tas
 		}
 
 		nodes[m.Name] = n
-		boot := n.follow(m.Online.V, rows[m.Name], c.readAt)
-		listings[n] = &nodeListing{number: c.listings, tasks: listed[m.Name], online: m.Online.V, boot: boot}
+		clock := n.follow(m.Online.V, rows[m.Name], c.readAt)
+		listings[n] = &nodeListing{number: c.listings, tasks: listed[m.Name], online: m.Online.V, boot: clock.boot, seenBeforeBoot: clock.seenBefore}
 	}
 	c.nodes = nodes
 	return listings

@@ -14,8 +14,12 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// processInterval is the time between two reads of the guests of a node whose pvestatd reports nothing. A result counts twice as long.
-const processInterval = 30 * time.Second
+const (
+	// processInterval is the time between two reads of the guests of a node whose pvestatd reports nothing. A result counts twice as long.
+	processInterval = 30 * time.Second
+	// processPause replaces processInterval after two timeouts in a row.
+	processPause = 15 * time.Minute
+)
 
 // A NodeView is what a ClusterWatch knows about one node.
 type NodeView struct {
@@ -26,6 +30,7 @@ type NodeView struct {
 	Signs         pve.ShutdownSigns
 	Boot          time.Time      // zero if it is unknown
 	WasShutDown   pve.Bool       // before Boot
+	StartedAll    bool           // the task startall of Boot has ended, so the tasks have each start since then
 	FailedBackups *FailedBackups // nil while they are unknown
 
 	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
@@ -53,7 +58,7 @@ type nodeWatch struct {
 	lostAt       time.Time
 	processes    map[pve.GuestID]bool
 	processesAt  time.Time
-	listHangs    bool // the node has not answered a request for its guests since its pvestatd fell silent
+	listTimeouts int // of requests for its guests, in a row
 }
 
 // newNodeWatch returns the watch of a node whose part of /cluster/tasks is listed.
@@ -71,8 +76,8 @@ func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 	return n
 }
 
-// follow takes the rows of the node in /cluster/resources, and returns the time of its boot.
-func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) (boot time.Time) {
+// follow takes the rows of the node in /cluster/resources, and returns what they show about its boot.
+func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) bootClock {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -95,13 +100,13 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) (bo
 	if !online {
 		n.clock.observeOffline()
 		n.processes = nil
-		return n.clock.boot
+		return n.clock
 	}
 
 	n.clock.observe(uptime, now)
 	if !n.clock.isStale() {
 		n.processes = nil
-		n.listHangs = false
+		n.listTimeouts = 0
 	}
 
 	// Without pvestatd, no storage has a status.
@@ -111,7 +116,7 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) (bo
 		}
 		n.lostStorages = lost
 	}
-	return n.clock.boot
+	return n.clock
 }
 
 // readTasks evaluates a listing. Its error is that of the node's tasks or configurations, and nil for a node that is offline.
@@ -147,6 +152,7 @@ func (n *nodeWatch) lastView() NodeView {
 	v.Boot = n.clock.boot
 	if summary.boot.Equal(v.Boot) {
 		v.WasShutDown = summary.wasShutDown
+		v.StartedAll = summary.startedAll
 	}
 
 	// A guest that has arrived since the read would seem to be off.
@@ -185,11 +191,15 @@ func (n *nodeWatch) readBackupSetup(ctx context.Context) (BackupSetup, error) {
 }
 
 // readProcesses asks the node which guests run, if its pvestatd does not say. What hangs pvestatd can hang this request too, and with it
-// one of the three workers of pvedaemon. So it is not repeated after a timeout.
+// one of the three workers of pvedaemon. So it pauses after timeouts.
 func (n *nodeWatch) readProcesses(ctx context.Context) {
 	now := n.cluster.now()
 	n.mu.Lock()
-	isDue := n.clock.isStale() && !n.listHangs && now.Sub(n.processesAt) >= processInterval
+	interval := processInterval
+	if n.listTimeouts > 1 {
+		interval = processPause
+	}
+	isDue := n.clock.isStale() && now.Sub(n.processesAt) >= interval
 	n.mu.Unlock()
 	if !isDue {
 		return
@@ -203,7 +213,11 @@ func (n *nodeWatch) readProcesses(ctx context.Context) {
 	defer n.mu.Unlock()
 	n.processesAt = now
 	n.processes = nil
-	n.listHangs = ctx.Err() != nil || pve.IsKind(err, pve.Timeout)
+	if ctx.Err() != nil || pve.IsKind(err, pve.Timeout) {
+		n.listTimeouts++
+	} else {
+		n.listTimeouts = 0
+	}
 	if err != nil {
 		return // the alert about pvestatd says that data is missing
 	}

@@ -35,6 +35,8 @@ type nodeListing struct {
 	tasks  []NodeTask // the node's part of /cluster/tasks
 	online bool
 	boot   time.Time
+	// seenBeforeBoot is when the node last reported an uptime before that boot. It is zero if this exporter has not seen that.
+	seenBeforeBoot time.Time
 }
 
 // A taskSummary is what apiTasks knows after a listing.
@@ -44,6 +46,7 @@ type taskSummary struct {
 	complete    bool      // no task is missing
 	signs       pve.ShutdownSigns
 	wasShutDown pve.Bool // before the last boot
+	startedAll  bool     // the task startall of the last boot has ended
 }
 
 // apiTasks is the taskReader of a node for an exporter with only a token. It follows /cluster/tasks, which has only the running and the
@@ -262,21 +265,23 @@ func (a *apiTasks) summarize() {
 	switch {
 	case isSame:
 	case a.complete:
-		s.wasShutDown = wasShutDownBefore(a.current.boot, a.sorted)
-	default:
-		s.signs.AskedToStop = nil
-		if isBurstOfStops(a.current.tasks) {
-			s.signs.StoppedAll = s.signs.LastTask
-		}
+		s.wasShutDown = wasShutDownBefore(a.current.boot, a.current.seenBeforeBoot, a.sorted)
+		s.startedAll = hasStartedAll(a.current.boot, a.sorted)
+	case isBurstOfStops(a.current.tasks):
+		s.signs.Stops = nil
+		s.signs.StoppedAll = s.signs.LastTask
 	}
 
 	s.number = a.current.number
 	a.summary.Store(&s)
 }
 
-// isBurstOfStops reports whether the list of a node is full of stops. The shutdown of many guests pushes its own task stopall out of it.
+// isBurstOfStops reports whether the list of a node is full, and each ended task in it is a stop. The shutdown of many guests pushes its
+// own task stopall out of the list. Running tasks stay there, such as the shell in which the user has typed "reboot".
 func isBurstOfStops(tasks []NodeTask) bool {
-	return len(tasks) >= listedTasks && !slices.ContainsFunc(tasks, func(t NodeTask) bool { return !t.Type.PowersOff() })
+	isStop := func(t NodeTask) bool { return t.Type.PowersOff() }
+	isOther := func(t NodeTask) bool { return !isStop(t) && !t.End.IsZero() }
+	return len(tasks) >= listedTasks && slices.ContainsFunc(tasks, isStop) && !slices.ContainsFunc(tasks, isOther)
 }
 
 // Log reads the log of a task, at most once in each read of the tasks.

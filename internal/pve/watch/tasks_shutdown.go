@@ -12,13 +12,14 @@ func lastTime(t NodeTask) time.Time { return later(t.Start, savedAt(t)) }
 
 // shutdownSigns returns what tasks, ordered by their start, show about a shutdown of their node.
 func shutdownSigns(tasks []NodeTask) pve.ShutdownSigns {
-	signs := pve.ShutdownSigns{AskedToStop: map[pve.GuestID]bool{}}
+	signs := pve.ShutdownSigns{Stops: map[pve.GuestID]time.Time{}}
 	for _, t := range tasks {
 		followsStopAll := !signs.StoppedAll.IsZero() && t.Start.Sub(signs.StoppedAll) <= pve.ShutdownDelay
 		startsGuests := t.Type == pve.TaskStartAll || t.Type.StartsGuest()
 
 		switch {
 		case t.Type == pve.TaskStopAll:
+			signs.StopAllBegan = t.Start
 			signs.StoppedAll = lastTime(t)
 		case startsGuests && t.Start.After(signs.StoppedAll): // HA can restart a guest while stopall runs
 			signs.StoppedAll = time.Time{}
@@ -26,16 +27,19 @@ func shutdownSigns(tasks []NodeTask) pve.ShutdownSigns {
 			signs.StoppedAll = later(signs.StoppedAll, lastTime(t))
 		}
 
-		if t.Type.StartsGuest() || t.Type.PowersOff() {
-			signs.AskedToStop[guestOfTask(t)] = t.Type.PowersOff()
+		if t.Type.StartsGuest() {
+			delete(signs.Stops, guestOfTask(t))
+		} else if t.Type.PowersOff() || t.Type.MigratesGuest() && t.OK() {
+			signs.Stops[guestOfTask(t)] = lastTime(t)
 		}
 		signs.LastTask = later(signs.LastTask, lastTime(t))
 	}
 	return signs
 }
 
-// wasShutDownBefore reports whether the node was shut down before a boot. tasks are ordered by their start.
-func wasShutDownBefore(boot time.Time, tasks []NodeTask) pve.Bool {
+// wasShutDownBefore reports whether the node was shut down before a boot. seenAt is when it was last seen running before that, and can be
+// zero. tasks are ordered by their start.
+func wasShutDownBefore(boot, seenAt time.Time, tasks []NodeTask) pve.Bool {
 	count, _ := slices.BinarySearchFunc(tasks, boot, func(t NodeTask, boot time.Time) int { return t.Start.Compare(boot) })
 	if count == 0 {
 		return pve.Bool{}
@@ -55,5 +59,16 @@ func wasShutDownBefore(boot time.Time, tasks []NodeTask) pve.Bool {
 	}
 
 	signs := shutdownSigns(before)
-	return pve.Bool{V: signs.StoppedAllBefore(signs.LastTask), Known: true}
+	return pve.Bool{V: signs.StoppedAllBefore(later(signs.LastTask, seenAt)), Known: true}
+}
+
+// startAllWindow is the time after a boot in which its task startall begins. A later one is a bulk start.
+const startAllWindow = 15 * time.Minute
+
+// hasStartedAll reports whether tasks have the ended startall of a boot.
+func hasStartedAll(boot time.Time, tasks []NodeTask) bool {
+	return slices.ContainsFunc(tasks, func(t NodeTask) bool {
+		sinceBoot := t.Start.Sub(boot)
+		return t.Type == pve.TaskStartAll && !t.End.IsZero() && sinceBoot >= -pvestatdInterval && sinceBoot <= startAllWindow
+	})
 }

@@ -24,7 +24,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, "0241b854")),
 	}
 	for _, p := range both {
-		p.awaitSeries(t, `count(ceph_osd_up == 1) == 9 and on () quorate_remote_up == 1 unless on () ALERTS`)
+		p.awaitSeries(t, `count(ceph_osd_up == 1) == 3 and on () quorate_remote_up == 1 unless on () ALERTS`)
 	}
 
 	for _, step := range []struct {

@@ -46,6 +46,13 @@ func newTokenAPI(w *world, k *week) *tokenAPI {
 	a := &tokenAPI{world: w, week: k, broadcast: map[*node][]object{}, startedAll: map[*node]time.Duration{}}
 	for _, n := range w.nodes {
 		a.startedAll[n] = n.bootedAt
+		n.tasks = slices.Insert(n.tasks, 0, task{kind: "startall", status: "OK", start: n.bootedAt, end: n.bootedAt + tick})
+	}
+
+	for _, g := range w.guests {
+		if g.running && !slices.ContainsFunc(g.node.tasks, func(t task) bool { return t.vmid == g.vmid }) {
+			g.node.tasks = append(g.node.tasks, task{kind: g.taskPrefix() + "start", status: "OK", vmid: g.vmid, start: g.startedAt, end: g.startedAt + tick})
+		}
 	}
 	return a
 }
@@ -116,7 +123,11 @@ var errHangs = errors.New("the request hangs")
 
 func (a *tokenAPI) serve(conn net.Conn, n *node) {
 	defer conn.Close()
+
+	// A client that has given up during its dial keeps the connection. pveproxy closes an idle one too.
+	idle := time.AfterFunc(5*time.Second, func() { _ = conn.Close() })
 	request, err := http.ReadRequest(bufio.NewReader(conn))
+	idle.Stop()
 	if err != nil {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -196,6 +197,18 @@ func TestATokenReportsItsOwnFaults(t *testing.T) {
 			r.failRequests("/nodes/pve3/", errHangs)
 			r.after(time.Minute, func() { r.endProcess(r.plainGuest(), false) })
 		}},
+		{name: "a dead quorum device makes the API fail", cluster: rowCluster{qdevice: true}, want: []string{"CorosyncQdeviceLost"}, begin: func(r *tokenRun) {
+			r.failRequests("/cluster/config/qdevice", refusal(http.StatusInternalServerError, "Can't use an undefined value as a symbol reference"))
+		}},
+		{name: "the votes cannot be read", look: restartAt(0), want: []string{"QuorateSourceDown pve_urls"}, begin: func(r *tokenRun) {
+			r.failRequests("/cluster/config/nodes", refusal(http.StatusInternalServerError, "ipcc_send_rec failed"))
+		}},
+		{name: "one timeout hides no crash while pvestatd is dead", want: []string{guestIsDown, "NodeStatusUnknown pve2"}, begin: func(r *tokenRun) {
+			r.breakUnit(r.faultyNode(), unitPvestatd, unitDead)
+			r.after(2*time.Minute, func() { r.failRequests("/nodes/pve2/qemu", errHangs) })
+			r.after(2*time.Minute+30*time.Second, func() { r.api.fault = nil })
+			r.after(5*time.Minute, func() { r.endProcess(r.plainGuest(), false) })
+		}},
 		{name: "the token expires in three days", want: []string{"QuorateTokenExpires"}, look: restartAt(0), begin: func(r *tokenRun) {
 			r.api.tokenExpiry = time.Now().Add(3 * day)
 		}},
@@ -218,6 +231,29 @@ func TestOneBadAnswerToATokenEndsNoFault(t *testing.T) {
 		}})
 	}
 	playTokenCases(t, cases)
+}
+
+// Proxmox VE repeats the last report of a lost node for five minutes.
+func TestATokenShowsNoGuestOfALostNodeAsUp(t *testing.T) {
+	guestsUp := func(r *tokenRun) (ids []string) {
+		families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
+		for s, up := range collector.NewFacts(families).Each("pve_up") {
+			if id := s.Label("id"); up == 1 && strings.HasPrefix(id, "qemu/") {
+				ids = append(ids, id)
+			}
+		}
+		return ids
+	}
+
+	dies := func(r *tokenRun) { r.cutPower(r.faultyNode(), never) }
+	playTokenCases(t, []tokenCase{{name: "after a minute", begin: dies, want: []string{nodeIsDown}, look: func(r *tokenRun) {
+		if r.now != warmUp+time.Minute {
+			return
+		}
+		if got := guestsUp(r); !slices.Equal(got, []string{"qemu/102"}) {
+			r.t.Errorf("pve_up is 1 for %q, want only the guest of pve1", got)
+		}
+	}}})
 }
 
 func TestATokenAsksNoOfflineNode(t *testing.T) {

@@ -63,7 +63,11 @@ func startTokenRun(t *testing.T, b *bundle, w *world, k *week) *tokenRun {
 		t.Fatal(err)
 	}
 	r.startExporter()
-	t.Cleanup(func() { r.stopExporter() })
+	t.Cleanup(func() {
+		r.stopExporter()
+		time.Sleep(time.Minute) // until the reads that outlast their scrape have reached their deadlines
+		r.api.requests.Wait()
+	})
 	return r
 }
 
@@ -96,7 +100,6 @@ func (r *tokenRun) startExporter() {
 	r.stopExporter = func() {
 		cancel(nil)
 		<-stopped
-		r.api.requests.Wait()
 	}
 }
 
