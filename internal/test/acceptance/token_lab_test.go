@@ -3,6 +3,9 @@ package acceptance
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/incidents"
@@ -53,17 +56,19 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 	}
 }
 
-// startExporterWithAToken starts the exporter of the README on the workstation. It takes the read-only token that provisioning has made.
+// startExporterWithAToken starts the exporter of the README on the workstation, with the flags that Quorate prints for the certificates.
+// It takes the read-only token that provisioning has made.
 func startExporterWithAToken(t *testing.T, w *workstation) {
-	argv := []string{
-		program(t), "serve", "--web.listen-address=localhost:9921", "--pve.ca-file", w.l.PVECA(),
-		"--pve.token-file", filepath.Join(w.l.RootHome(), ".local/state/quorate/home/exporter.token"),
-		"--pve.etc=", "--corosync.config=", // in the lab, the workstation has the files of a node
-	}
+	flags := []string{"--pve.token-file", filepath.Join(w.l.RootHome(), ".local/state/quorate/home/exporter.token")}
 	for node := 1; node <= 3; node++ {
-		argv = append(argv, "--pve.url", fmt.Sprintf("https://%s:8006", w.l.Addr(node, 0)))
+		flags = append(flags, "--pve.url", fmt.Sprintf("https://%s:8006", w.l.Addr(node, 0)))
 	}
 
+	const isNoNode = "--pve.etc= --corosync.config=" // in the lab, the workstation has the files of a node
+	advice := w.run(t, "! quorate check "+strings.Join(flags, " ")+" -- "+isNoNode)
+	flags = append(flags, regexp.MustCompile(`--pve.fingerprint=[0-9A-F:]{95}`).FindAllString(advice, -1)...)
+
+	argv := slices.Concat([]string{program(t), "serve", "--web.listen-address=localhost:9921"}, strings.Fields(isNoNode), flags)
 	if err := w.l.StartDaemon(t.Context(), lab.Daemon{Node: w.node, Name: "token-exporter", Argv: argv}); err != nil {
 		t.Fatal(err)
 	}
