@@ -45,7 +45,7 @@ INHIBITIONS := ^TestAlertmanagerTellsTheCause$$
 GENERATED   := ^TestRulesAreCurrent$$
 
 core-rules:
-	$(LAB) $(RUNSOME) -run '$(RULEFILES)|$(INHIBITIONS)|$(GENERATED)' ./alerts ./internal/rulegen
+	$(LAB) $(RUNSOME) -run '$(RULEFILES)|$(INHIBITIONS)|$(GENERATED)' ./internal/test/ruletests ./internal/rulegen
 
 # These two labs prove the main job: build a cluster, install Quorate, lose a node, get the message.
 # Go cannot know that a test depends on a program that it builds, so -count=1 keeps the results of labs out of its cache.

@@ -20,7 +20,7 @@ GENERATE := $(SELECT) -vet=off
 
 rules: ## generate all that follows from alerts/source: alerts/rules, the lists of alerts in the docs, the dashboards
 	$(GENERATE) ./internal/rulegen -run '^Test(Rules|ObjectLabels)AreCurrent$$' -update
-	$(GENERATE) ./alerts -run '^Test(AlertsDoc|RunbookIndex)IsCurrent$$' -update
+	$(GENERATE) ./internal/test/ruletests -run '^Test(AlertsDoc|RunbookIndex)IsCurrent$$' -update
 	@$(MAKE) --no-print-directory dashboards
 
 dashboards: ## generate dashboards/json and the list in docs/reference/dashboards.md
@@ -48,7 +48,7 @@ ALERT_CASES        = ^TestRulesPassTheirTests$$/^($(ALERT_FILES))$$|^TestAlertsE
 
 test-alert: ## test one alert, the conventions of all alerts, and the verdict: make test-alert ALERT=NodeServiceDown
 	@[ -n '$(ALERT_FILES)' ] || { echo 'Set ALERT to an alert that has a case in alerts/tests.'; exit 2; }
-	QUORATE_LAB=required $(SELECT) -vet=off ./alerts -run '$(ALERT_CONVENTIONS)|$(ALERT_CASES)'
+	QUORATE_LAB=required $(SELECT) -vet=off ./internal/test/ruletests -run '$(ALERT_CONVENTIONS)|$(ALERT_CASES)'
 	$(SELECT) -vet=off -short ./internal/cluster/verdict
 	$(SELECT) -vet=off -run '$(ALERT_READERS)' \
 	  ./internal/rulegen ./internal/pager/client ./internal/pager/install/alertconfig ./internal/test/chaos

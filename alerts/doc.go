@@ -1,5 +1,4 @@
-// Package alerts has the alert rules, the code that reads them, and the tests that check that every rule follows the same
-// conventions.
+// Package alerts has the alert rules, and the code that reads them. Their tests are in internal/test/ruletests.
 //
 //	core.yaml                 the core alerts, an alternative to all other rules; testdata/core_cases.yaml has their tests
 //	source/SUBJECT.yaml       the rules, one file for each subject, or several SUBJECT-PART.yaml; see ../docs/dev/alerts.md
@@ -7,7 +6,7 @@
 //	tests/SUBJECT_test.yaml   their cases, also in SUBJECT-WHAT_test.yaml; go test plays them in promtool
 //	../docs/runbooks/NAME.md  one page for each alert
 //
-// The tests of this package require of an alert:
+// The tests require of an alert:
 //   - Labels severity (critical pages, warning can wait for working hours, info is context) and subject, which is
 //     the first word of the file's name. The affected object is in node (for a link: the peer), id (HA services and
 //     guests as qemu/100), vmid (a migration). Labels of targets, such as instance, are dropped.

@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -10,15 +10,17 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
 )
 
-const problemsFile = "rules/problems.yaml"
+const problemsFile = "../../../alerts/rules/problems.yaml"
 
 // The dashboard shows the causes of a fault and not their effects, like the messages. These are the faults and the expectations with
 // which the real Alertmanager is tested.
 func TestProblemsLeaveOutWhatAlertmanagerSuppresses(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")
-	rules := map[string]Rule{}
+	rules := map[string]alerts.Rule{}
 	for _, a := range alertRules(t) {
 		rules[a.Alert] = a.Rule
 	}

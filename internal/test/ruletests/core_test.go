@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -11,13 +11,14 @@ import (
 
 	"github.com/prometheus/prometheus/promql/parser"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-func coreAlerts(t *testing.T) (all []Rule) {
+func coreAlerts(t *testing.T) (all []alerts.Rule) {
 	t.Helper()
-	groups, err := Load(Core())
+	groups, err := alerts.Load(alerts.Core())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ func coreAlerts(t *testing.T) (all []Rule) {
 }
 
 func TestCoreIsShortAndPlain(t *testing.T) {
-	text, err := fs.ReadFile(Core(), CoreFile)
+	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +61,7 @@ func TestCoreIsShortAndPlain(t *testing.T) {
 
 // So a user's routes work with both sets.
 func TestCoreHasTheNamesLabelsAndRunbooksOfTheFullSet(t *testing.T) {
-	describe := func(r Rule) string {
+	describe := func(r alerts.Rule) string {
 		return strings.Join([]string{r.Alert, r.Labels["severity"], r.Labels["subject"], r.Annotations["runbook_url"]}, " ")
 	}
 	var full []string
@@ -118,18 +119,18 @@ func TestCoreReadsDocumentedMetricsOfAnyJobAndKeepsClustersApart(t *testing.T) {
 
 // The README shows the job for an exporter with only a token, and then the targets for the package.
 func TestCoreHasOneJobInAllDocuments(t *testing.T) {
-	readme, err := os.ReadFile("../README.md")
+	readme, err := os.ReadFile("../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	nodes := regexp.MustCompile("change the job's targets to `(.*?)`").FindSubmatch(readme)
-	job, isLocal := strings.CutSuffix(testkit.CoreConfig(t, "../README.md"), "['localhost:9921']\n")
+	job, isLocal := strings.CutSuffix(testkit.CoreConfig(t, "../../../README.md"), "['localhost:9921']\n")
 	if nodes == nil || !isLocal {
 		t.Fatal("the README lacks the targets for a token, or those for the package")
 	}
 
 	want := job + string(nodes[1]) + "\n"
-	for _, file := range []string{CoreFile, "../docs/04-prometheus.md"} {
+	for _, file := range []string{"../../../alerts/core.yaml", "../../../docs/04-prometheus.md"} {
 		if got := testkit.CoreConfig(t, file); got != want {
 			t.Errorf("%s has\n%s\nbut the README has\n%s", file, got, want)
 		}
@@ -138,7 +139,7 @@ func TestCoreHasOneJobInAllDocuments(t *testing.T) {
 
 // With honor_labels, all nodes would write into the same series of such a metric, and Prometheus would count errors.
 func TestCoreJobDropsMetricsWithTheLabelsOfATarget(t *testing.T) {
-	drop := regexp.MustCompile(`regex: '(.*)', action: drop`).FindStringSubmatch(testkit.CoreConfig(t, "../README.md"))
+	drop := regexp.MustCompile(`regex: '(.*)', action: drop`).FindStringSubmatch(testkit.CoreConfig(t, "../../../README.md"))
 	if drop == nil {
 		t.Fatal("the job drops no metric")
 	}

@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"os"
@@ -6,15 +6,17 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/alerts"
 )
 
 // These files are not in tests, because they have series that no exporter has.
 func TestOtherJobsAndLabelsDoNotStopRules(t *testing.T) {
-	runPromtool(t, need(t, "promtool", "prometheus"), "testdata/other-jobs_test.yaml", "testdata/other-hosts_test.yaml", "testdata/relabel_test.yaml")
+	runPromtool(t, need(t, "promtool", "prometheus"), "../../../alerts/testdata/other-jobs_test.yaml", "../../../alerts/testdata/other-hosts_test.yaml", "../../../alerts/testdata/relabel_test.yaml")
 }
 
 func TestTheJobForCephCanHaveAnyName(t *testing.T) {
-	runPromtool(t, need(t, "promtool", "prometheus"), "testdata/ceph-job_test.yaml")
+	runPromtool(t, need(t, "promtool", "prometheus"), "../../../alerts/testdata/ceph-job_test.yaml")
 }
 
 // promtool evaluates each group in each step. A real Prometheus begins with a slow group only minutes after its start.
@@ -30,8 +32,8 @@ func TestRulesWorkBeforeTheSlowGroupsHaveRun(t *testing.T) {
 	withTexts := slices.DeleteFunc(slices.Clone(checked), func(r *ruleNode) bool { return r.Alert != "NodeClusterServiceDown" })
 
 	dir := t.TempDir()
-	writeYAML(t, filepath.Join(dir, "rules.yaml"), map[string][]Group{"groups": groupsOf(neededFor(graph, checked), withTexts, nil)})
-	text, err := os.ReadFile("testdata/pause_test.yaml")
+	writeYAML(t, filepath.Join(dir, "rules.yaml"), map[string][]alerts.Group{"groups": groupsOf(neededFor(graph, checked), withTexts, nil)})
+	text, err := os.ReadFile("../../../alerts/testdata/pause_test.yaml")
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, "test.yaml"), text, 0o600)
 	}

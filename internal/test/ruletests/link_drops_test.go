@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -67,7 +68,7 @@ func (s dropStory) input(end int) (all []inputSeries) {
 func TestALinkThatDropsForHoursGetsOneLastingWarning(t *testing.T) {
 	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
-	rules := Group{Name: "links"}
+	rules := alerts.Group{Name: "links"}
 	for _, r := range ruleGraph(t) {
 		if r.subject() == "links" {
 			rules.Rules = append(rules.Rules, r.Rule)
@@ -109,7 +110,7 @@ func TestALinkThatDropsForHoursGetsOneLastingWarning(t *testing.T) {
 				{firing, 200 * minute, nil},
 			}
 			c := promtoolCase{Name: tt.name, Interval: minute, Input: tt.story.input(200), Checks: checks}
-			runPromtool(t, promtool, writeCase(t, []Group{rules}, minute, c))
+			runPromtool(t, promtool, writeCase(t, []alerts.Group{rules}, minute, c))
 		})
 	}
 }

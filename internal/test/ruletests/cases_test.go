@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"bytes"
@@ -89,7 +89,7 @@ func (c promtoolCase) alertChecks(t *testing.T) []alertCheck {
 func unitTests(t *testing.T) []unitTest {
 	t.Helper()
 	var all []unitTest
-	for _, name := range filesNamed(t, "tests/*_test.yaml") {
+	for _, name := range filesNamed(t, "../../../alerts/tests/*_test.yaml") {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
-package alerts_test
+package ruletests_test
 
 import (
 	"cmp"

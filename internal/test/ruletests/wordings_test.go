@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -48,7 +48,7 @@ func pinsByAlert(t *testing.T) map[string][]pin {
 	t.Helper()
 	all := map[string][]pin{}
 	for _, u := range unitTests(t) {
-		if u.file == "tests/copied_test.yaml" {
+		if u.file == "../../../alerts/tests/copied_test.yaml" {
 			continue
 		}
 

@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"bytes"
@@ -19,10 +19,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-const alertmanagerConfig = "../packaging/alertmanager/alertmanager.yml"
+const alertmanagerConfig = "../../../packaging/alertmanager/alertmanager.yml"
 
 func TestAlertmanagerExamplePassesAmtool(t *testing.T) {
 	amtool := need(t, "amtool", "prometheus-alertmanager")
@@ -33,7 +34,7 @@ func TestAlertmanagerExamplePassesAmtool(t *testing.T) {
 
 func TestPrometheusExamplePassesPromtool(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")
-	out, err := exec.CommandContext(t.Context(), promtool, "check", "config", "../packaging/prometheus/prometheus.yml").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), promtool, "check", "config", "../../../packaging/prometheus/prometheus.yml").CombinedOutput()
 	if err != nil {
 		t.Errorf("promtool check config: %v\n%s", err, out)
 	}
@@ -397,7 +398,7 @@ var faults = []fault{
 // a cluster of its own, so that one run holds all.
 func TestAlertmanagerTellsTheCause(t *testing.T) {
 	api := startAlertmanager(t)
-	rules := map[string]Rule{}
+	rules := map[string]alerts.Rule{}
 	for _, a := range alertRules(t) {
 		rules[a.Alert] = a.Rule
 	}

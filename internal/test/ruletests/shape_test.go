@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -53,7 +53,7 @@ func TestRulesArePlain(t *testing.T) {
 // State that a person writes by hand has been wrong after restarts, and on vmalert.
 func TestOnlyTheGeneratedHoldReadsItself(t *testing.T) {
 	byHand := regexp.MustCompile(`(record|recorded_as): \S+:(lasting|long)\b`)
-	for _, name := range filesNamed(t, "source/*.yaml") {
+	for _, name := range filesNamed(t, "../../../alerts/source/*.yaml") {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

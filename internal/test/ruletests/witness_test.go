@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"os"
@@ -14,7 +14,7 @@ import (
 // witnessStates returns the recording rules of the layer that says whose word counts.
 func witnessStates(t *testing.T) (names []string) {
 	t.Helper()
-	text, err := os.ReadFile("source/witness.yaml")
+	text, err := os.ReadFile("../../../alerts/source/witness.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"cmp"
@@ -15,13 +15,14 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // endsByItself returns the names of the alerts that have the key ends_by_itself in their source.
 func endsByItself(t *testing.T) (names []string) {
 	t.Helper()
-	for _, name := range filesNamed(t, "source/*.yaml") {
+	for _, name := range filesNamed(t, "../../../alerts/source/*.yaml") {
 		var file struct {
 			Groups []struct {
 				Rules []struct {
@@ -99,7 +100,7 @@ const lookback = 5 * time.Minute
 func (f firing) evaluations() int { return int((f.at + noDataFor + removedFor) / f.step) }
 
 // firings returns the first check of each test in which an alert fires, the shortest first.
-func firings(t *testing.T, files []unitTest, alert Rule) []firing {
+func firings(t *testing.T, files []unitTest, alert alerts.Rule) []firing {
 	t.Helper()
 	var all []firing
 	for _, u := range files {

@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -70,8 +70,8 @@ func TestRulesAreLabelledAndAnnotated(t *testing.T) {
 
 // A number that nobody derived is one that nobody dares to change.
 func TestRulesSayWhereForComesFrom(t *testing.T) {
-	for _, name := range filesNamed(t, "source/*.yaml") {
-		if name == "source/pager-ends.yaml" { // it has texts, and no rule
+	for _, name := range filesNamed(t, "../../../alerts/source/*.yaml") {
+		if name == "../../../alerts/source/pager-ends.yaml" { // it has texts, and no rule
 			continue
 		}
 		text, err := os.ReadFile(name)

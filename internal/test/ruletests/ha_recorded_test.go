@@ -1,4 +1,4 @@
-package alerts_test
+package ruletests_test
 
 import (
 	"context"
@@ -24,7 +24,7 @@ import (
 // Scenarios of Proxmox's HA simulator: NAME.jsonl.gz has the answers of the API after each step of 20 s, index.json what
 // happened. testdata/ha-scenarios has more faults in the middle of a failover, and several at once.
 func TestRecordedHAScenariosAreExportedAsTheyHappened(t *testing.T) {
-	testkit.Recorded(t, "ha-scenarios", []string{testkit.Recordings(t, "proxmox/ha-scenarios"), "testdata/ha-scenarios"}, func(t *testing.T, dir string) {
+	testkit.Recorded(t, "ha-scenarios", []string{testkit.Recordings(t, "proxmox/ha-scenarios"), "../../../alerts/testdata/ha-scenarios"}, func(t *testing.T, dir string) {
 		for _, s := range readScenarios(t, dir) {
 			t.Run(s.name, func(t *testing.T) {
 				for _, difference := range s.compare(t) {

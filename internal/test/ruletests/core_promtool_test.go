@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -61,7 +62,7 @@ type coreSample struct {
 
 func readCoreCases(t *testing.T) (all coreCases) {
 	t.Helper()
-	file, err := os.Open("testdata/core_cases.yaml")
+	file, err := os.Open("../../../alerts/testdata/core_cases.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +90,7 @@ func jobOfTheREADME(t *testing.T) coreJob {
 	var config struct {
 		Jobs []coreJob `yaml:"scrape_configs"`
 	}
-	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../README.md")), &config); err != nil {
+	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../../../README.md")), &config); err != nil {
 		t.Fatal(err)
 	}
 	return config.Jobs[0]
@@ -134,7 +135,7 @@ func TestCorePassesItsCases(t *testing.T) {
 
 func (c coreTest) run(t *testing.T) {
 	t.Helper()
-	groups, err := Load(Core())
+	groups, err := alerts.Load(alerts.Core())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"os"
@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -64,7 +65,7 @@ func runPromtool(t *testing.T, promtool string, files ...string) {
 }
 
 // rulesOfCase returns those of the loaded rules on which the checks of a case depend.
-func rulesOfCase(t *testing.T, c promtoolCase, loaded []*ruleNode, order []string) []Group {
+func rulesOfCase(t *testing.T, c promtoolCase, loaded []*ruleNode, order []string) []alerts.Group {
 	t.Helper()
 	var wanted, withTexts []*ruleNode
 	for _, check := range c.alertChecks(t) {
@@ -107,7 +108,7 @@ func inFiles(t *testing.T, graph []*ruleNode, patterns []string) []*ruleNode {
 	t.Helper()
 	var names []string
 	for _, pattern := range patterns {
-		for _, file := range filesNamed(t, filepath.Join("tests", pattern)) {
+		for _, file := range filesNamed(t, filepath.Join("../../../alerts/tests", pattern)) {
 			names = append(names, filepath.Base(file))
 		}
 	}
@@ -130,11 +131,11 @@ func neededFor(loaded, wanted []*ruleNode) []*ruleNode {
 
 // groupsOf returns rules in their groups, in the order of their evaluation. Only the alerts of withTexts keep their annotations.
 // Groups that order does not name come first.
-func groupsOf(rules, withTexts []*ruleNode, order []string) []Group {
-	var groups []Group
+func groupsOf(rules, withTexts []*ruleNode, order []string) []alerts.Group {
+	var groups []alerts.Group
 	for _, r := range rules {
 		if len(groups) == 0 || groups[len(groups)-1].Name != r.group {
-			groups = append(groups, Group{Name: r.group})
+			groups = append(groups, alerts.Group{Name: r.group})
 		}
 		rule := r.Rule
 		if !slices.Contains(withTexts, r) {
@@ -144,12 +145,12 @@ func groupsOf(rules, withTexts []*ruleNode, order []string) []Group {
 		last.Rules = append(last.Rules, rule)
 	}
 
-	slices.SortStableFunc(groups, func(a, b Group) int { return slices.Index(order, a.Name) - slices.Index(order, b.Name) })
+	slices.SortStableFunc(groups, func(a, b alerts.Group) int { return slices.Index(order, a.Name) - slices.Index(order, b.Name) })
 	return groups
 }
 
 // writeCase is writeTest for one case. It leaves out the recording rules that have no input in this case.
-func writeCase(t *testing.T, groups []Group, step model.Duration, c promtoolCase) string {
+func writeCase(t *testing.T, groups []alerts.Group, step model.Duration, c promtoolCase) string {
 	t.Helper()
 	if os.Getenv("QUORATE_SOAK") == "" {
 		groups = withoutIdleRecords(t, groups, c.Input)
@@ -158,7 +159,7 @@ func writeCase(t *testing.T, groups []Group, step model.Duration, c promtoolCase
 }
 
 // writeTest writes the rules and a test file for them, and returns the name of that.
-func writeTest[C yaml.Node | promtoolCase](t *testing.T, groups []Group, step model.Duration, cases ...C) string {
+func writeTest[C yaml.Node | promtoolCase](t *testing.T, groups []alerts.Group, step model.Duration, cases ...C) string {
 	t.Helper()
 	dir := t.TempDir()
 	test := testFile[C]{Rules: []string{"rules.yaml"}, Step: step, Tests: cases}
@@ -166,7 +167,7 @@ func writeTest[C yaml.Node | promtoolCase](t *testing.T, groups []Group, step mo
 		test.Order = append(test.Order, g.Name)
 	}
 
-	writeYAML(t, filepath.Join(dir, "rules.yaml"), map[string][]Group{"groups": groups})
+	writeYAML(t, filepath.Join(dir, "rules.yaml"), map[string][]alerts.Group{"groups": groups})
 	writeYAML(t, filepath.Join(dir, "test.yaml"), test)
 	return filepath.Join(dir, "test.yaml")
 }

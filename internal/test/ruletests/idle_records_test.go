@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"slices"
@@ -7,11 +7,13 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
+
+	"github.com/quorate/quorate/alerts"
 )
 
 // withoutIdleRecords leaves out the recording rules that can have no result with some input, whatever its values are. promtool prints and
 // parses each rule in each step, so a rule without input costs nearly as much as any other.
-func withoutIdleRecords(t *testing.T, groups []Group, input []inputSeries) (kept []Group) {
+func withoutIdleRecords(t *testing.T, groups []alerts.Group, input []inputSeries) (kept []alerts.Group) {
 	t.Helper()
 	possible := possibleSeries{written: map[string]bool{"ALERTS": true, "ALERTS_FOR_STATE": true}}
 	for _, in := range input {
@@ -43,7 +45,7 @@ func withoutIdleRecords(t *testing.T, groups []Group, input []inputSeries) (kept
 	}
 
 	for _, g := range groups {
-		g.Rules = slices.DeleteFunc(slices.Clone(g.Rules), func(r Rule) bool {
+		g.Rules = slices.DeleteFunc(slices.Clone(g.Rules), func(r alerts.Rule) bool {
 			return idle[r.Record] != nil && !possible.mayFailToJoin(idle[r.Record])
 		})
 		kept = append(kept, g)
@@ -113,7 +115,7 @@ func TestOnlyRecordsWithoutInputAreLeftOut(t *testing.T) {
 		`sum(rate(missing[5m])) + 1`:         false,
 		`missing or the:record`:              false,
 	} {
-		groups := []Group{{Rules: []Rule{{Record: "the:record", Expr: query}, {Record: "later:record", Expr: "there"}}}}
+		groups := []alerts.Group{{Rules: []alerts.Rule{{Record: "the:record", Expr: query}, {Record: "later:record", Expr: "there"}}}}
 		kept := withoutIdleRecords(t, groups, []inputSeries{{Series: `there{a="1"}`}})[0].Rules
 		if got := len(kept) == 2; got != isKept {
 			t.Errorf("%s is kept: %t, want %t", query, got, isKept)

@@ -1,4 +1,4 @@
-package alerts_test
+package ruletests_test
 
 import (
 	"encoding/json"
@@ -188,7 +188,7 @@ func judge(lost []lostGuest, pages []page) (differences []string) {
 // haRules writes the critical rules of HA, and what they are made of, to a file. edits are old and new texts in turn.
 func haRules(t *testing.T, edits ...string) string {
 	t.Helper()
-	text, err := os.ReadFile("rules/ha.yaml")
+	text, err := os.ReadFile("../../../alerts/rules/ha.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

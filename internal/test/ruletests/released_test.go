@@ -1,4 +1,4 @@
-package alerts
+package ruletests
 
 import (
 	"os"
@@ -12,7 +12,7 @@ import (
 // promisedRecords returns the recording rules that the docs or dashboards of a release name. Users build their own on these.
 func promisedRecords(t *testing.T) []string {
 	t.Helper()
-	list, err := os.ReadFile("../internal/rulegen/promised.txt")
+	list, err := os.ReadFile("../../../internal/rulegen/promised.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestReleasedRecordingRulesStay(t *testing.T) {
 func TestNamedRecordingRulesArePromised(t *testing.T) {
 	recorded, promised := recordedNames(t), promisedRecords(t)
 	recordName := regexp.MustCompile(`[a-z_]+(:\w+)+`)
-	for _, pattern := range []string{"../docs/*.md", "../docs/reference/*.md", "../docs/runbooks/*.md", "../dashboards/json/*.json"} {
+	for _, pattern := range []string{"../../../docs/*.md", "../../../docs/reference/*.md", "../../../docs/runbooks/*.md", "../../../dashboards/json/*.json"} {
 		for _, file := range filesNamed(t, pattern) {
 			text, err := os.ReadFile(file)
 			if err != nil {
@@ -59,7 +59,7 @@ func TestNamedRecordingRulesArePromised(t *testing.T) {
 }
 
 func TestEachPromisedRecordHasItsMeaning(t *testing.T) {
-	page, err := os.ReadFile("../docs/reference/recording-rules.md")
+	page, err := os.ReadFile("../../../docs/reference/recording-rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
