@@ -58,13 +58,13 @@ groups:
           and on (cluster, node) quorate:network_reports == 1
 
       # 1 if the path to a peer works, else 0. Small packets are enough if the peer has a smaller MTU: TCP adapts to that, but not to
-      # the MTU of a switch.
+      # the MTU of a switch. sgn does not work here: on VictoriaMetrics, it gives 0 for a series that a comparison has removed.
       - record: quorate:ceph_network_path_up
         expr: |
           (
-            sgn(quorate:ceph_network_peer_state < 3)
+            clamp_max(quorate:ceph_network_peer_state < 3, 1)
             or
-            sgn(quorate:ceph_network_peer_state) * on (cluster, node, network) group_left () quorate:ceph_network_mtu
+            clamp_max(quorate:ceph_network_peer_state, 1) * on (cluster, node, network) group_left () quorate:ceph_network_mtu
             > bool on (cluster, network, peer) group_left () label_replace(quorate:ceph_network_mtu, "peer", "$1", "node", "(.+)")
             or 0 * quorate:ceph_network_peer_state
           )
