@@ -1,19 +1,19 @@
-# The tests of core.yaml. Each case plays 25 minutes of a cluster with three nodes in promtool.
+# The tests of core.yaml. Each case plays at least 25 minutes of a cluster with three nodes in promtool.
 #
 # series: "12 SERIES = VALUE" says that the exporters of pve1 and pve2 report a series. It replaces the healthy one.
 #         VALUE is a constant, or has the notation of promtool, with a step of 15 s.
 # gone:   the nodes whose exporters answer only the first scrape.
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
-# lasts:  a time at which each alert that has begun must still fire.
+# lasts:  a time until which no alert that has begun may end.
+# ends:   a time at which no alert is pending or fires any more.
+# brief:  the faults do not last. Without this, "lasts" or "ends", each alert also gets two gaps of a minute in all data.
 # alone:  the case does not run beside a second cluster with the same addresses.
 # remote: the cluster has one exporter with only a token, whose healthy series are those below "remote".
 healthy:
   - 123 up = 1
   - 123 pve_cluster_quorum = 1
   - 123 corosync_quorate = 1
-  - 123 corosync_quorum_at_risk = 0
-  - 123 corosync_total_votes = 3
-  - 123 corosync_configured_votes = 3
+  - 123 quorate_quorum_at_risk = 0
   - 123 corosync_member_up{node="pve1"} = 1
   - 123 corosync_member_up{node="pve2"} = 1
   - 123 corosync_member_up{node="pve3"} = 1
@@ -40,6 +40,9 @@ remote:
   - 1 pve_cluster_quorum = 1
   - 1 pve_cluster_info{id="cluster/lab"} = 1
   - 1 quorate_remote_node_up{node="pve3"} = 1
+  - 1 quorate_source_up{source="ceph"} = 1
+  - 1 ceph_osd_up{ceph_daemon="osd.2"} = 1
+  - 1 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
 
 # In each case, another job has these series of another cluster.
 foreign:
@@ -60,25 +63,25 @@ foreign:
 cases:
   - name: no node has quorum
     series:
-      - 123 pve_cluster_quorum = 1+0x3 0+0x100
-      - 123 corosync_quorate = 1+0x3 0+0x100
-      - 12 corosync_member_up{node="pve3"} = 1+0x3 0+0x100
+      - 123 pve_cluster_quorum = 1+0x3 0+0x240
+      - 123 corosync_quorate = 1+0x3 0+0x240
+      - 12 corosync_member_up{node="pve3"} = 1+0x3 0+0x240
     fires:
       ClusterQuorumLost: 1m
 
   - name: the nodes with quorum have one slow read, while another node has no quorum
     series:
-      - 12 pve_cluster_quorum = 1+0x3 stale 1+0x100
+      - 12 pve_cluster_quorum = 1+0x3 stale 1+0x240
       - 3 pve_cluster_quorum = 0
 
   - name: two nodes fail, and their last quorum does not count
     gone: [1, 2]
     series:
-      - 3 pve_cluster_quorum = 1 0+0x100
+      - 3 pve_cluster_quorum = 1 0+0x240
     fires:
       ClusterQuorumLost: 15s
-      QuorateDown{instance="pve1:9921"}: 15m15s
-      QuorateDown{instance="pve2:9921"}: 15m15s
+      QuorateDown{instance="pve1:9921", node="pve1"}: 15m15s
+      QuorateDown{instance="pve2:9921", node="pve2"}: 15m15s
 
   - name: a node without quorum has old values, and has lost all others
     series:
@@ -99,8 +102,7 @@ cases:
     gone: [3]
     series:
       - 12 corosync_member_up{node="pve3"} = 0
-      - 12 corosync_quorum_at_risk = 1
-      - 12 corosync_total_votes = 2
+      - 12 quorate_quorum_at_risk = 1
       - 12 ceph_mon_quorum_status{ceph_daemon="mon.pve3"} = 0
       - 12 ceph_osd_up{ceph_daemon="osd.2"} = 0
       - 12 ceph_pg_degraded{pool_id="1"} = 128
@@ -109,28 +111,29 @@ cases:
     fires:
       NodeDown{node="pve3"}: 1m
       ClusterQuorumAtRisk: 15m
-      CephMonDown{ceph_daemon="mon.pve3"}: 15m
-      CephOSDDown{ceph_daemon="osd.2"}: 15m
-      QuorateDown{instance="pve3:9921"}: 15m15s
+      CephMonDown{ceph_daemon="mon.pve3", node="pve3"}: 15m
+      CephOSDDown{ceph_daemon="osd.2", node="unknown"}: 5m45s
+      QuorateDown{instance="pve3:9921", node="pve3"}: 15m15s
       CephPGsDegraded: 20m
 
   - name: a node reboots for 5 minutes, and its corosync does not start
     series:
       - 12 corosync_member_up{node="pve3"} = 0
       - 12 quorate_node_failed{node="pve3"} = 0
-      - 3 quorate_source_up{source="corosync"} = _x20 0+0x100
-      - 3 pve_cluster_quorum = _x20 0+0x100
-      - 3 corosync_quorate = _x100
+      - 3 quorate_source_up{source="corosync"} = _x20 0+0x240
+      - 3 pve_cluster_quorum = _x20 0+0x240
+      - 3 corosync_quorate = _x240
     fires:
       NodeDown{node="pve3"}: 6m
       QuorateSourceDown{source="corosync"}: 10m
       NodeNotBack{node="pve3"}: 15m
+    lasts: 25m
 
   - name: an exporter cannot load a library of corosync
     series:
       - 3 quorate_source_up{source="corosync"} = 0
-      - 3 pve_cluster_quorum = _x100
-      - 3 corosync_quorate = _x100
+      - 3 pve_cluster_quorum = _x240
+      - 3 corosync_quorate = _x240
     fires:
       QuorateSourceDown{source="corosync"}: 5m
 
@@ -175,17 +178,17 @@ cases:
 
   - name: the monitors do not answer
     series:
-      - 123 quorate_source_up{source="ceph"} = 0
+      - 123 quorate_source_up{source="ceph"} = 1 1 1 1 0+0x240
     fires:
-      CephMonitorsUnreachable: 1m
-      QuorateSourceDown{source="ceph"}: 5m
+      CephMonitorsUnreachable: 2m
+      QuorateSourceDown{source="ceph"}: 6m
 
   - name: one failover hangs, one ends in an error, and the manager is dead
     series:
-      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x100
-      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/101", node="pve3"} = 15+15x100
-      - 12 quorate_ha_condition_seconds{condition="error", id="qemu/101"} = _x12 1+15x100
-      - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x100
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x240
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/101", node="pve3"} = 15+15x240
+      - 12 quorate_ha_condition_seconds{condition="error", id="qemu/101"} = _x12 1+15x240
+      - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x240
     fires:
       HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
       HAFailoverFailed{id="qemu/101", node="pve3"}: 3m30s
@@ -194,7 +197,7 @@ cases:
   - name: guests are off
     series:
       - 123 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve1", cause="ha"} = 1
-      - 123 quorate_ha_condition_seconds{condition="error", id="qemu/100"} = 1+15x100
+      - 123 quorate_ha_condition_seconds{condition="error", id="qemu/100"} = 1+15x240
       - 1 quorate_guest_off_timestamp_seconds{id="lxc/101", name="dns", node="pve1", cause="oom_kill"} = 1
       - 2 quorate_guest_off_timestamp_seconds{id="qemu/102", name="ci", node="pve2", cause="interrupted"} = 1
       - 2 quorate_guest_tasks_running{node="pve2", kind="other"} = 0
@@ -218,10 +221,10 @@ cases:
       - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="storage"} = 1
       - 2 quorate_guest_affected_info{id="qemu/102", node="pve2", effect="storage"} = 1
       - 1 qemu_vm_halted{vmid="100", status="io-error"} = 1
-      - 1 qemu_vm_silent_seconds{vmid="101"} = 15+15x100
-      - 2 qemu_paused_after_migration_seconds{vmid="102"} = 0+15x100
+      - 1 qemu_vm_silent_seconds{vmid="101"} = 15+15x240
+      - 2 qemu_paused_after_migration_seconds{vmid="102"} = 0+15x240
       - 2 qemu_migration_active{vmid="103"} = 1
-      - 2 qemu_migration_converging{vmid="103"} = 0+0x10 1 0+0x100
+      - 2 qemu_migration_converging{vmid="103"} = 0+0x10 1 0+0x240
     fires:
       GuestStorageLost: 3m
       VMStoppedByError{vmid="100", status="io-error"}: 30s
@@ -237,11 +240,9 @@ cases:
 
   - name: states that need no alert
     series:
-      # A complete cluster is too small to lose a node.
-      - 123 corosync_quorum_at_risk = 1
       # pve-cluster restarts, and PGs peer.
-      - 123 quorate_node_pmxcfs_down{node="pve3"} = 0 1 1 0+0x100
-      - 123 ceph_pg_active{pool_id="1"} = 128 90 90 128+0x100
+      - 123 quorate_node_pmxcfs_down{node="pve3"} = 0 1 1 0+0x240
+      - 123 ceph_pg_active{pool_id="1"} = 128 90 90 128+0x240
       # Health checks are over, muted, or about keys.
       - 123 ceph_health_detail{name="OSD_FULL", severity="HEALTH_ERR"} = 0
       - 123 ceph_health_detail{name="PG_DAMAGED", severity="HEALTH_ERR"} = 1
@@ -250,8 +251,8 @@ cases:
       - 123 quorate_ceph_health_muted{name="RECENT_CRASH"} = 1
       - 123 ceph_health_detail{name="AUTH_INSECURE_SERVICE_TICKETS", severity="HEALTH_ERR"} = 1
       # A failover with a new master succeeds.
-      - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x9 0+0x100
-      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x13 0+0x100
+      - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x9 0+0x240
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x13 0+0x240
       # Guests run again, were shut down from inside, or have the tag.
       - 1 quorate_guest_off_timestamp_seconds{id="qemu/100", cause="ha"} = 0
       - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", cause="ended"} = 1
@@ -261,7 +262,7 @@ cases:
       - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="monitors"} = 1
       # A paused VM has migrated.
       - 1 qemu_migration_source_paused_timestamp_seconds{vmid="103"} = 1+0x40 stale
-      - 2 qemu_paused_after_migration_seconds{vmid="103"} = 0+15x100
+      - 2 qemu_paused_after_migration_seconds{vmid="103"} = 0+15x240
       - 2 qemu_vm_halted{vmid="103", status="paused"} = 1
       # One migration is long, and one makes progress only after 100 s.
       - 1 qemu_migration_active{vmid="104"} = 1
@@ -304,25 +305,26 @@ cases:
       - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
       - 123 ceph_health_detail{name="MGR_MODULE_ERROR", severity="HEALTH_ERR"} = 1
     fires:
-      CephOSDDown{ceph_daemon="osd.2", hostname="pve3"}: 15m
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 3m30s
       CephHealthWarning{name="MGR_MODULE_ERROR"}: 15m
 
   - name: the reset of the last node does not end the alert about the monitors
     series:
       - 123 quorate_source_up{source="ceph"} = 0x7 stale _x2 0x7 1x90
     fires:
-      CephMonitorsUnreachable: 1m
+      CephMonitorsUnreachable: 30s
     lasts: 2m30s
 
   - name: one node was reset, one has rebooted, and one has no journal
     series:
-      - 1 quorate_boot_timestamp_seconds{node="pve1", reason="ha_watchdog", journal="read"} = -3600x3 50x100
+      - 1 quorate_boot_timestamp_seconds{node="pve1", reason="ha_watchdog", journal="read"} = -3600x3 50x240
       - 2 quorate_boot_timestamp_seconds{node="pve2", reason="orderly", journal="read"} = 0
       - 3 quorate_boot_timestamp_seconds{node="pve3", reason="unknown", journal="missing"} = 0
     fires:
       NodeRebootedUnexpectedly{node="pve1", reason="ha_watchdog"}: 1m
 
   - name: a migration that was recorded with QEMU 10, and whose end Proxmox VE forced at 5m20s
+    brief: true
     series:
       - 3 qemu_migration_active{vmid="202"} = 1x21 stale
       - 3 qemu_migration_converging{vmid="202"} = _x3 0 0 0 0 1 0 0 1 1 1 0 0 1 0 0 0 1 1 0 stale
@@ -331,12 +333,13 @@ cases:
       MigrationNotConverging{vmid="202"}: 3m45s
       MigrationLongPause{vmid="202"}: 6m15s
 
-  - name: migrations and a backup fail, one pause is normal, and one VM was paused before
+  - name: migrations and a backup fail, one pause is normal, one is long, and one VM was paused before
     series:
       - 1 quorate_guest_migration_failed_timestamp_seconds{node="pve1", id="qemu/100"} = 1
       - 1 quorate_guest_migration_failed_target_info{node="pve1", id="qemu/100", target="pve2"} = 1
       - 1 quorate_guest_migration_failed_timestamp_seconds{node="pve1", id="lxc/101"} = 1
       - 1 qemu_migration_longest_pause_seconds{vmid="102"} = 1.2
+      - 2 qemu_migration_longest_pause_seconds{vmid="104"} = 8
       - 2 qemu_migration_longest_pause_seconds{vmid="103"} = 20
       - 1 qemu_migration_source_paused_timestamp_seconds{vmid="103"} = 1
       - 1 quorate_node_backup_failed{node="pve1"} = 0
@@ -345,6 +348,7 @@ cases:
       HAMigrationFailed{node="pve1", id="qemu/100", target="pve2"}: 0s
       HAMigrationFailed{node="pve1", id="lxc/101"}: 0s
       BackupFailed{node="pve2"}: 0s
+      MigrationLongPause{vmid="104"}: 30s
 
   - name: a local and a shared storage fill up, and thick LVM is fully assigned
     series:
@@ -371,7 +375,7 @@ cases:
 
   - name: a standalone node is among the targets, while a node of the cluster is not
     series:
-      - 3 pve_cluster_quorum = _x100
+      - 3 pve_cluster_quorum = _x240
       - 4 pve_cluster_quorum = 1
       - 4 up = 1
     fires:
@@ -404,8 +408,8 @@ cases:
   - name: with only a token, a node is lost
     remote: true
     series:
-      - 1 quorate_remote_node_up{node="pve3"} = 1+0x3 0+0x9 stale _ 0+0x100 # two scrapes get no answer
-      - 1 ceph_pg_undersized = 0+0x3 32+0x100
+      - 1 quorate_remote_node_up{node="pve3"} = 1+0x3 0+0x9 stale _ 0+0x240 # two scrapes get no answer
+      - 1 ceph_pg_undersized = 0+0x3 32+0x240
     lasts: 3m45s
     fires:
       NodeDown{node="pve3"}: 2m
@@ -415,7 +419,7 @@ cases:
     remote: true
     series:
       - 1 pve_cluster_quorum = 1+0x3 0+0x3 stale
-      - 1 quorate_remote_up = 1+0x7 0+0x100
+      - 1 quorate_remote_up = 1+0x7 0+0x240
     fires:
       ClusterQuorumLost: 1m
       ClusterUnreachable: 4m
@@ -424,7 +428,7 @@ cases:
   - name: with only a token, no URL has ever worked
     remote: true
     series:
-      - 1 pve_cluster_quorum = _x100
+      - 1 pve_cluster_quorum = _x240
       - 1 quorate_remote_up = 0
     fires:
       ClusterUnreachable: 2m
@@ -444,3 +448,209 @@ cases:
       - 4 pve_cluster_info{id="cluster/lab"} = 1
     fires:
       QuorateClustersMixed: 5m
+
+  - name: the quorum device is lost, and pvestatd of a node reports nothing
+    series:
+      - 123 quorate_qdevice_lost = 1
+      - 123 quorate_quorum_at_risk = 1
+      - 123 quorate_node_status_unknown{node="pve3"} = 1
+      - 1 quorate_storage_unavailable{node="pve1", storage="nas"} = 1
+      - 2 quorate_storage_unavailable{node="pve2", storage="nas"} = 0
+    fires:
+      NodeStatusUnknown{node="pve3"}: 2m
+      CorosyncQdeviceLost: 5m
+      ClusterQuorumAtRisk: 15m
+      StorageUnavailable{storage="nas"}: 15m
+
+  - name: with only a token, the quorum device, a storage and pvestatd fail, and the token expires in a week
+    remote: true
+    series:
+      - 1 quorate_qdevice_lost = 1
+      - 1 quorate_node_status_unknown{node="pve3"} = 1
+      - 1 quorate_storage_unavailable{node="pve1", storage="nas"} = 1
+      - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="storage"} = 1
+      - 1 quorate_pve_token_expiry_timestamp_seconds = 604850
+    fires:
+      QuorateTokenExpires: 1m
+      NodeStatusUnknown{node="pve3"}: 2m
+      GuestStorageLost: 3m
+      CorosyncQdeviceLost: 5m
+      StorageUnavailable{storage="nas"}: 15m
+
+  - name: with only a token, a node was reset, one VM is halted and one is paused
+    remote: true
+    series:
+      - 1 quorate_boot_timestamp_seconds{node="pve1", reason="unknown", journal="tasks"} = 0
+      - 1 quorate_boot_timestamp_seconds{node="pve2", reason="orderly", journal="tasks"} = 0
+      - 1 quorate_guest_status{id="qemu/100", node="pve1", status="io-error"} = 1
+      - 1 quorate_guest_status{id="qemu/101", node="pve1", status="paused"} = 1
+    fires:
+      NodeRebootedUnexpectedly{node="pve1", reason="unknown"}: 0s
+      VMStoppedByError{vmid="100", status="io-error"}: 30s
+
+  - name: with only a token, a node is shut down and stays off
+    remote: true
+    series:
+      - 1 quorate_remote_node_up{node="pve3"} = 1x3 0x240
+      - 1 quorate_node_failed{node="pve3"} = _x4 0x240
+      - 1 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x240
+    fires:
+      NodeNotBack{node="pve3"}: 16m
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 16m
+
+  - name: with only a token, a node reboots for 10 minutes, the exporter restarts, and the OSD starts 2 minutes after the node
+    remote: true
+    series:
+      - 1 up = 1x19 0x3 1x240
+      - 1 quorate_remote_up = 1x19 stale _x3 1x240
+      - 1 pve_cluster_quorum = 1x19 stale _x3 1x240
+      - 1 quorate_source_up{source="ceph"} = 1x19 stale _x3 1x240
+      - 1 quorate_remote_node_up{node="pve3"} = 1x7 0x11 stale _x3 0x23 1x240
+      - 1 quorate_node_failed{node="pve3"} = _x8 0x11 stale _x4 0x22 stale # the first scrape has no tasks yet
+      - 1 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x15 stale _x3 0x31 1x240
+      - 1 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1x19 stale _x3 1x240
+
+  - name: a node reboots, and the last scrape of its exporter has the faults of a shutdown
+    series:
+      - 3 up = 1x4 0x19 1x240
+      - 3 pve_cluster_quorum = 1x3 0 stale _x19 1x240
+      - 3 corosync_quorate = 1x3 stale _x20 1x240
+      - 3 quorate_node_info{node="pve3"} = 1x4 stale _x19 1x240
+      - 3 quorate_node_pmxcfs_down{node="pve3"} = 0x3 1 stale _x19 0x240
+      - 3 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="onboot"} = _x4 1 stale
+      - 12 corosync_member_up{node="pve3"} = 1x3 0x20 1x240
+      - 12 quorate_node_failed{node="pve3"} = _x4 0x20 stale
+      - 12 corosync_link_connected{peer="pve3", link="0"} = 1x3 0x20 1x240
+      - 12 corosync_link_connected{peer="pve3", link="1"} = 1x4 0x19 1x240
+      - 123 ceph_pg_active{pool_id="1"} = 128x3 90 stale _x3 128x240 # the manager was on that node
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x28 1x240
+      - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+
+  - name: an OSD dies while another node reboots, and then its own node reboots
+    series:
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x240
+      - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+      - 13 quorate_node_failed{node="pve2"} = 0x27 stale
+      - 12 quorate_node_failed{node="pve3"} = _x30 0x20 stale
+    fires:
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 6m30s
+    lasts: 25m
+
+  - name: with only a token, every tenth request for Ceph fails while an OSD is down
+    remote: true
+    series:
+      - 1 quorate_source_up{source="ceph"} = 1x8 0 1x8 0 1x8 0 1x8 0 1x8 0 1x240
+      - 1 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x4 stale 0x8 stale 0x8 stale 0x8 stale 0x8 stale 0x240
+      - 1 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1x8 stale 1x8 stale 1x8 stale 1x8 stale 1x8 stale 1x240
+      - 1 ceph_pg_degraded = 0x3 9x4 stale 9x8 stale 9x8 stale 9x8 stale 9x8 stale 9x240
+      - 1 ceph_pg_undersized = 0x3 9x4 stale 9x8 stale 9x8 stale 9x8 stale 9x8 stale 9x240
+    fires:
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 6m30s
+      CephPGsDegraded: 21m
+    lasts: 25m
+
+  - name: a node dies, and a second one after 22 minutes
+    series:
+      - 3 up = 1 0x240
+      - 2 up = 1x87 0x240
+      - 3 pve_cluster_quorum = 1 stale
+      - 2 pve_cluster_quorum = 1x87 stale
+      - 1 pve_cluster_quorum = 1x87 0x240
+      - 23 corosync_quorate = 1 stale
+      - 1 corosync_quorate = 1x87 0x240
+      - 1 corosync_member_up{node="pve2"} = 1x87 0x240
+      - 1 corosync_member_up{node="pve3"} = 1 0x240
+      - 3 quorate_node_info{node="pve3"} = 1 stale
+      - 12 quorate_node_failed{node="pve3"} = _ 1x86 stale
+      - 123 quorate_quorum_at_risk = 0 1x86 stale
+      - 23 quorate_source_up{source="ceph"} = 1 stale
+      - 1 quorate_source_up{source="ceph"} = 1x87 0x240
+      - 123 ceph_mon_quorum_status{ceph_daemon="mon.pve3"} = 1 0x86 stale
+      - 12 ceph_osd_up{ceph_daemon="osd.2"} = 1 0x86 stale
+      - 3 ceph_osd_up{ceph_daemon="osd.2"} = 1 stale
+      - 12 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1x87 stale
+      - 123 ceph_pg_undersized{pool_id="1"} = 0 9x86 stale
+      - 123 quorate_ha_condition_seconds{condition="manager"} = 0x87 stale
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = _ 15+15x86 stale
+      - 2 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve2", cause="onboot"} = _ 1x86 stale
+    fires:
+      NodeDown{node="pve3"}: 1m15s
+      GuestDown{id="qemu/101", name="db"}: 3m15s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 6m
+      ClusterQuorumAtRisk: 15m15s
+      CephMonDown{ceph_daemon="mon.pve3", node="pve3"}: 15m15s
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 15m15s
+      QuorateDown{instance="pve3:9921", node="pve3"}: 15m15s
+      CephPGsDegraded: 20m15s
+      ClusterQuorumLost: 22m
+      CephMonitorsUnreachable: 23m
+      QuorateSourceDown{source="ceph"}: 27m
+      QuorateDown{instance="pve2:9921", node="pve2"}: 37m
+    lasts: 53m
+
+  - name: with only a token, the API is lost after several faults
+    remote: true
+    series:
+      - 1 quorate_remote_up = 1x31 0x240
+      - 1 pve_cluster_quorum = 1x31 stale
+      - 1 quorate_remote_node_up{node="pve3"} = 0x31 stale
+      - 1 quorate_node_failed{node="pve3"} = 1x31 stale
+      - 1 quorate_node_lost_guests{node="pve3"} = 2x31 stale
+      - 1 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x31 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="onboot"} = 1x31 stale
+      # These were repaired before, or have the tag.
+      - 1 quorate_remote_node_up{node="pve2"} = 0 0 1x29 stale
+      - 1 quorate_node_failed{node="pve2"} = 1 1 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/102", name="web", node="pve1", cause="ha"} = 1 1 0x29 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/103", name="lab", node="pve1", cause="onboot"} = 1x31 stale
+      - 1 pve_guest_info{id="qemu/103", tags="no-alert"} = 1x31 stale
+    fires:
+      NodeDown{node="pve3"}: 1m
+      GuestDown{id="qemu/101", name="db"}: 3m
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+      ClusterUnreachable: 10m
+    lasts: 39m
+
+  - name: faults are repaired after 21 minutes, while a dead exporter has their old values
+    series:
+      - 12 corosync_member_up{node="pve2"} = 0x83 1x240
+      - 3 corosync_member_up{node="pve2"} = 0x80 stale
+      - 1 quorate_node_failed{node="pve2"} = 1x83 stale
+      - 3 quorate_node_failed{node="pve2"} = 1x80 stale
+      - 12 ceph_osd_up{ceph_daemon="osd.2"} = 0x83 1x240
+      - 3 ceph_osd_up{ceph_daemon="osd.2"} = 0x80 stale
+      - 12 ceph_pg_undersized{pool_id="1"} = 9x83 0x240
+      - 3 ceph_pg_undersized{pool_id="1"} = 9x80 stale
+      - 1 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve2"} = 15+15x83 0x7 stale
+      - 3 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve2"} = 15+15x80 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="ha"} = 1x83 0x39 stale
+      - 3 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="ha"} = 1x80 stale
+    fires:
+      NodeDown{node="pve2"}: 1m
+      GuestDown{id="qemu/101", name="db"}: 3m
+      CephOSDDown{ceph_daemon="osd.2", node="unknown"}: 3m30s
+      HAFailoverFailed{id="qemu/100", node="pve2"}: 5m45s
+      CephPGsDegraded: 20m
+    ends: 23m15s
+
+  - name: a dead node, its OSD, its monitor and two guests are removed after 16 minutes
+    series:
+      - 123 corosync_member_up{node="pve4"} = 0x63 stale
+      - 123 quorate_node_failed{node="pve4"} = 1x63 stale
+      - 123 ceph_osd_up{ceph_daemon="osd.4"} = 1 0x62 stale
+      - 123 ceph_osd_metadata{ceph_daemon="osd.4", hostname="pve4"} = 1x63 stale
+      - 123 ceph_mon_quorum_status{ceph_daemon="mon.pve4"} = 0x63 stale
+      - 123 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve4"} = 15+15x63 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="onboot"} = 1x63 stale
+    fires:
+      NodeDown{node="pve4"}: 1m
+      GuestDown{id="qemu/101", name="db"}: 3m
+      HAFailoverFailed{id="qemu/100", node="pve4"}: 5m45s
+      CephOSDDown{ceph_daemon="osd.4", hostname="pve4", node="pve4"}: 15m
+      CephMonDown{ceph_daemon="mon.pve4", node="pve4"}: 15m
+    ends: 19m
+
+  - name: HA starts a guest within the wait, just after an exporter has died with its old value
+    series:
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1x9 0x39 stale
+      - 3 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1x8 stale

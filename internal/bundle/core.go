@@ -89,8 +89,8 @@ func (s Settings) adaptCoreAlert(text string, r alerts.Rule) (string, error) {
 		text = strings.Replace(text, line, s.Names().Query(line), 1)
 	}
 
-	summary := "summary: " + r.Annotations["summary"]
-	text = strings.Replace(text, summary, summary+"{{ with $labels.cluster }} ({{ . }}){{ end }}", 1)
+	summary := r.Annotations["summary"]
+	text = strings.Replace(text, summary+"\n", summary+"{{ with $labels.cluster }} ({{ . }}){{ end }}\n", 1)
 
 	shipped := maps.Clone(r.Labels)
 	s.completeAlert(&r)
@@ -101,5 +101,8 @@ func (s Settings) adaptCoreAlert(text string, r alerts.Rule) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return strings.Replace(text, fmt.Sprintf("{severity: %s, subject: %s}", shipped["severity"], shipped["subject"]), string(labels), 1), nil
+
+	before, rest, _ := strings.Cut(text, "labels: {severity:")
+	_, after, _ := strings.Cut(rest, "\n")
+	return before + "labels: " + string(labels) + "\n" + after, nil
 }

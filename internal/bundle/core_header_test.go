@@ -14,7 +14,7 @@ func TestTheCoreOfABundleHasNoInstructionsForACopy(t *testing.T) {
 	}
 
 	head, _, _ := strings.Cut(string(content.Rules[alerts.CoreFile]), "\ngroups:")
-	for text, want := range map[string]bool{"Copy this file": false, "job of any name": false, "An alert ends when its data ends": true} {
+	for text, want := range map[string]bool{"Copy this file": false, "job of any name": false, "proves no repair": true} {
 		if strings.Contains(head, text) != want {
 			t.Errorf("the head should contain %q: %t\n%s", text, want, head)
 		}

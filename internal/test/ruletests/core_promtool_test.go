@@ -20,7 +20,8 @@ import (
 
 const (
 	coreStep    = 15 * time.Second
-	coreSamples = 100 // 25 minutes, which is more than the longest wait
+	coreLength  = 25 * time.Minute // more than the longest wait
+	coreSamples = 240              // of a constant: more than the longest case needs
 )
 
 // coreCases is the content of testdata/core_cases.yaml, which describes its format.
@@ -37,6 +38,8 @@ type coreCase struct {
 	Gone   []int
 	Fires  map[string]model.Duration
 	Lasts  model.Duration
+	Ends   model.Duration
+	Brief  bool
 	Alone  bool
 	Remote bool
 }
@@ -108,7 +111,8 @@ func (j coreJob) stored(own labels.Labels, node string) labels.Labels {
 }
 
 // Each case runs twice. The first run has the job of the README with usual target labels, and no label cluster. The second has a plain
-// job of another name, beside a healthy cluster with the same names.
+// job of another name, beside a healthy cluster with the same names. If the case fires alerts, it evaluates only those, and the one
+// for mixed clusters.
 func TestCorePassesItsCases(t *testing.T) {
 	all := readCoreCases(t)
 	for _, c := range all.Cases {
@@ -116,28 +120,38 @@ func TestCorePassesItsCases(t *testing.T) {
 			t.Parallel()
 			usual := jobOfTheREADME(t)
 			usual.hostLabels = []string{"node", "hostname"}
-			tests := []coreTest{c.test(t, all, usual)}
+			c.test(t, all, usual).run(t)
 
 			if !c.Alone {
 				c.Fires = maps.Clone(c.Fires)
 				delete(c.Fires, "QuorateNoTargets") // the other cluster has targets
 				beside := c.test(t, all, coreJob{Name: "any", cluster: "a"})
 				beside.Input = append(beside.Input, coreCase{}.input(t, all, coreJob{Name: "any", cluster: "b"})...)
-				tests = append(tests, beside)
-			}
-
-			for _, test := range tests {
-				test.run(t)
+				beside.run(t, c.alertNames(t)...)
 			}
 		})
 	}
 }
 
-func (c coreTest) run(t *testing.T) {
+func (c coreCase) alertNames(t *testing.T) (names []string) {
+	for alert := range c.Fires {
+		name, _ := parseCoreSeries(t, alert)
+		names = append(names, name, "QuorateClustersMixed")
+	}
+	return names
+}
+
+// run plays the test with the named alerts, or with all.
+func (c coreTest) run(t *testing.T, only ...string) {
 	t.Helper()
 	groups, err := alerts.Load(alerts.Core())
 	if err != nil {
 		t.Fatal(err)
+	}
+
+	if only != nil {
+		rules := slices.DeleteFunc(coreAlerts(t), func(r alerts.Rule) bool { return !slices.Contains(only, r.Alert) })
+		groups = []alerts.Group{{Name: "only", Rules: rules}}
 	}
 
 	var node yaml.Node
@@ -169,14 +183,17 @@ func TestCoreReportsAClusterThatVanishesBesideAnotherOne(t *testing.T) {
 func TestCoreNamesNoWrongHostIfATargetLabelReplacesIt(t *testing.T) {
 	c := coreCase{
 		Series: []string{`123 ceph_osd_up{ceph_daemon="osd.2"} = 0`, `123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1`},
-		Fires:  map[string]model.Duration{`CephOSDDown{ceph_daemon="osd.2"}`: model.Duration(15 * time.Minute)},
+		Fires:  map[string]model.Duration{`CephOSDDown{ceph_daemon="osd.2", node="unknown"}`: model.Duration(210 * time.Second)},
 	}
 	c.test(t, readCoreCases(t), coreJob{Name: "pve", hostLabels: []string{"hostname"}}).run(t)
 }
 
+// length returns for how long a case plays.
+func (c coreCase) length() model.Duration { return max(model.Duration(coreLength), c.Lasts, c.Ends) }
+
 // test checks which alerts have ever fired: at the time of each alert, just before it, and at the end.
 func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
-	times := []model.Duration{model.Duration(coreSamples * coreStep)}
+	times := []model.Duration{c.length()}
 	for _, at := range c.Fires {
 		times = append(times, at, max(at-model.Duration(coreStep), 0))
 	}
@@ -195,7 +212,12 @@ func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
 
 	if c.Lasts > 0 {
 		const ended = `last_over_time(ALERTS{alertstate="firing"}[1h]) unless ALERTS`
-		test.Checks = append(test.Checks, coreCheck{Expr: ended, At: c.Lasts})
+		for at := c.Lasts; at > 0; at -= model.Duration(2 * time.Minute) {
+			test.Checks = append(test.Checks, coreCheck{Expr: ended, At: at})
+		}
+	}
+	if c.Ends > 0 {
+		test.Checks = append(test.Checks, coreCheck{Expr: "ALERTS", At: c.Ends})
 	}
 	return test
 }

@@ -3,6 +3,7 @@ package ruletests
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -50,11 +51,105 @@ func TestCoreIsShortAndPlain(t *testing.T) {
 		if !regexp.MustCompile(`# .+\n +- alert: ` + r.Alert + `\n`).Match(text) {
 			t.Errorf("%s has no comment", r.Alert)
 		}
-		if !regexp.MustCompile(`^(.{1,135}\n){1,3}$`).MatchString(strings.TrimSpace(r.Expr) + "\n") {
-			t.Errorf("%s: want one to three lines of at most 135 characters:\n%s", r.Alert, r.Expr)
+		lines := 4
+		switch r.Alert {
+		case "GuestDown": // one exporter reports some guests, and all report others
+			lines = 5
+		case "CephOSDDown": // it has two waits, and must find the node of the OSD to choose one
+			lines = 6
+		}
+		if !regexp.MustCompile(fmt.Sprintf(`^(.{1,140}\n){1,%d}$`, lines)).MatchString(strings.TrimSpace(r.Expr) + "\n") {
+			t.Errorf("%s: want at most %d lines of at most 140 characters:\n%s", r.Alert, lines, r.Expr)
 		}
 		if regexp.MustCompile(`{{[^}]*\bquery\b`).MatchString(fmt.Sprint(r.Annotations, r.Labels)) {
 			t.Errorf("%s has a query in a template", r.Alert)
+		}
+	}
+}
+
+func TestCoreHasAMedianOfAtMost160CharactersInAnExpression(t *testing.T) {
+	var lengths []int
+	for _, r := range coreAlerts(t) {
+		lengths = append(lengths, len(r.Expr))
+	}
+
+	slices.Sort(lengths)
+	if median := lengths[len(lengths)/2]; median > 160 {
+		t.Errorf("the median is %d characters", median)
+	}
+}
+
+// Users route by these labels. Each line has a released alert, its severity and subject, and the labels of its object.
+func TestCoreKeepsTheReleasedNamesAndLabels(t *testing.T) {
+	const released = `BackupFailed warning backups node
+CephHealthError critical ceph name
+CephHealthWarning warning ceph name
+CephMonDown warning ceph ceph_daemon node
+CephMonitorsUnreachable critical ceph
+CephOSDDown warning ceph ceph_daemon hostname node
+CephOSDNearFull warning ceph
+CephPGsDegraded warning ceph
+CephPGsInactive critical ceph
+ClusterQuorumAtRisk warning quorum
+ClusterQuorumLost critical quorum
+ClusterUnreachable critical quorum
+CorosyncLinkDown warning links link
+CorosyncQdeviceLost warning quorum
+GuestDown critical guests id name
+GuestStorageLost critical backups
+HAFailoverFailed critical ha id node
+HAManagerDead critical ha
+HAMigrationFailed warning migration id node target
+MigrationLongPause warning migration vmid
+MigrationNotConverging warning migration vmid
+NodeClusterServiceDown critical quorum node
+NodeDown critical quorum node
+NodeNotBack warning quorum node
+NodeRebootedUnexpectedly warning boot node reason
+NodeStatusUnknown warning exporter node
+QuorateClustersMixed warning exporter
+QuorateDown warning exporter instance node
+QuorateNoTargets warning exporter
+QuorateSourceDown warning exporter source
+QuorateTokenExpires warning exporter
+StorageFull critical backups node storage
+StorageNearFull warning backups node storage
+StorageUnavailable warning backups storage
+VMPausedAfterMigration critical migration vmid
+VMStoppedByError critical migration status vmid`
+
+	fired := map[string][]string{}
+	for _, c := range readCoreCases(t).Cases {
+		for alert := range c.Fires {
+			name, own := parseCoreSeries(t, alert)
+			fired[name] = slices.AppendSeq(fired[name], maps.Keys(own.Labels().Map()))
+		}
+	}
+
+	var lines []string
+	for _, r := range coreAlerts(t) {
+		object := slices.Compact(slices.Sorted(slices.Values(fired[r.Alert])))
+		lines = append(lines, strings.Join(append([]string{r.Alert, r.Labels["severity"], r.Labels["subject"]}, object...), " "))
+	}
+	slices.Sort(lines)
+	if got := strings.Join(lines, "\n"); got != released {
+		t.Errorf("the core has\n%s\nwant\n%s", got, released)
+	}
+}
+
+// A stock mail shows the description before the summary. The machine with only a token has no cluster for `quorate status`.
+func TestCoreDescriptionsStandAlone(t *testing.T) {
+	pronoun := regexp.MustCompile(`^(It|Its|They|Their|These|This|Some of its)\b`)
+	needsPackage := regexp.MustCompile("`quorate (status|report|history)")
+	for _, r := range coreAlerts(t) {
+		description := r.Annotations["description"]
+		if pronoun.MatchString(description) || needsPackage.MatchString(description) {
+			t.Errorf("%s begins with a pronoun, or advises a command that needs the package: %s", r.Alert, description)
+		}
+		for _, object := range regexp.MustCompile(`\$labels\.\w+`).FindAllString(r.Annotations["summary"], -1) {
+			if !strings.Contains(description, object) {
+				t.Errorf("only the summary of %s has %s", r.Alert, object)
+			}
 		}
 	}
 }

@@ -1,0 +1,108 @@
+package ruletests
+
+import (
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
+)
+
+// A textTest is a test for promtool that compares the whole alerts of a name.
+type textTest struct {
+	Interval string        `yaml:"interval"`
+	Input    []inputSeries `yaml:"input_series"`
+	Checks   []textCheck   `yaml:"alert_rule_test"`
+}
+
+type textCheck struct {
+	Name string         `yaml:"alertname"`
+	At   model.Duration `yaml:"eval_time"`
+	Want []textAlert    `yaml:"exp_alerts"`
+}
+
+type textAlert struct {
+	Labels      map[string]string `yaml:"exp_labels"`
+	Annotations map[string]string `yaml:"exp_annotations"`
+}
+
+func TestCoreTextsDependOnTheValue(t *testing.T) {
+	const checkNode = " The exporter's status page shows their state. First step: Find out if the node still runs: " +
+		"try ping, SSH and its console. If it runs, do not reset it: check corosync."
+	for _, tt := range []struct {
+		name                 string
+		fault                coreCase
+		alert, node          string
+		summary, description string
+	}{
+		{
+			name: "lost guests are counted, also after the loss of quorum",
+			fault: coreCase{Series: []string{
+				`12 quorate_node_failed{node="pve3"} = 1x3 stale`,
+				`12 quorate_node_lost_guests{node="pve3"} = 4x3 stale`,
+				`123 corosync_quorate = 1x3 0x20`,
+				`123 pve_cluster_quorum = 1x3 0x20`,
+			}},
+			alert:       "NodeDown",
+			node:        "pve3",
+			summary:     "Node pve3 is offline in the cluster",
+			description: "Node pve3 has failed or is cut off, or its corosync does not work. Number of guests that ran there: 4." + checkNode,
+		},
+		{
+			name:        "unknown guests are not counted",
+			fault:       coreCase{Remote: true, Series: []string{`1 quorate_remote_node_up{node="pve3"} = 0`}},
+			alert:       "NodeDown",
+			node:        "pve3",
+			summary:     "Node pve3 is offline in the cluster",
+			description: "Node pve3 has failed or is cut off, or its corosync does not work. Its guests may be off." + checkNode,
+		},
+		{
+			name:    "the exporter with only a token is stopped",
+			fault:   coreCase{Remote: true, Gone: []int{1}},
+			alert:   "ClusterUnreachable",
+			summary: "The exporter does not answer",
+			description: "The exporter that reads the cluster's API is stopped, or Prometheus cannot reach it. The cluster may work, but is not " +
+				"monitored. First step: Start the exporter, `quorate serve`. If it runs, read its error on the page Targets of Prometheus.",
+		},
+		{
+			name:    "no URL of the API answers",
+			fault:   coreCase{Remote: true, Series: []string{`1 quorate_remote_up = 0`}},
+			alert:   "ClusterUnreachable",
+			summary: "No node of the cluster answers",
+			description: "The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is " +
+				"unknown. With only an API token, the token or a certificate can also be the cause: see the exporter's status page. " +
+				"First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			want := textAlert{
+				Labels: map[string]string{"severity": "critical", "subject": "quorum"},
+				Annotations: map[string]string{
+					"summary":     tt.summary,
+					"description": tt.description,
+					"runbook_url": "https://github.com/quorate/quorate/blob/main/docs/runbooks/" + tt.alert + ".md",
+				},
+			}
+			if tt.node != "" {
+				want.Labels["node"] = tt.node
+			}
+
+			var test yaml.Node
+			if err := test.Encode(textTest{
+				Interval: coreStep.String(),
+				Input:    tt.fault.input(t, readCoreCases(t), coreJob{Name: "quorate"}),
+				Checks:   []textCheck{{Name: tt.alert, At: model.Duration(4 * time.Minute), Want: []textAlert{want}}},
+			}); err != nil {
+				t.Fatal(err)
+			}
+			groups, err := alerts.Load(alerts.Core())
+			if err != nil {
+				t.Fatal(err)
+			}
+			runPromtool(t, need(t, "promtool", "prometheus"), writeTest(t, groups, model.Duration(coreStep), test))
+		})
+	}
+}
