@@ -1,8 +1,6 @@
 package ruletests
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,15 +13,11 @@ import (
 
 func runbookQuery(t *testing.T, alert string) string {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(runbooksDir, alert+".md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	block := regexp.MustCompile("(?s)```promql\n(.+?)\n```").FindSubmatch(page)
+	block := regexp.MustCompile("(?s)```promql\n(.+?)\n```").FindStringSubmatch(readRunbook(t, alert))
 	if block == nil {
 		t.Fatalf("the runbook of %s has no promql block that shows why it fires", alert)
 	}
-	return string(block[1])
+	return block[1]
 }
 
 func TestRunbookQueriesReadOnlyDocumentedRawMetrics(t *testing.T) {
