@@ -1,6 +1,7 @@
 // Package alerts has the alert rules, and the code that reads them. Their tests are in internal/test/ruletests.
 //
 //	core.yaml                 the core alerts, an alternative to all other rules; testdata/core_cases.yaml has their tests
+//	core-inhibit-rules.yml    their inhibition rules, for Alertmanager
 //	source/SUBJECT.yaml       the rules, one file for each subject, or several SUBJECT-PART.yaml; see ../docs/dev/alerts.md
 //	rules/SUBJECT.yaml        generated from it by make rules, for any Prometheus
 //	tests/SUBJECT_test.yaml   their cases, also in SUBJECT-WHAT_test.yaml; go test plays them in promtool

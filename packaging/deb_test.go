@@ -122,6 +122,7 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 	const link = "/etc/systemd/system/multi-user.target.wants/quorate.service"
 	want := []string{
 		"/etc/default/quorate", link, "/usr/bin/quorate", "/usr/lib/systemd/system/quorate.service",
+		"/usr/share/doc/quorate/examples/core-inhibit-rules.yml",
 		"/usr/share/doc/quorate/copyright", "/usr/share/doc/quorate/examples/core.yaml", "/usr/share/bash-completion/completions/quorate",
 		"/usr/share/fish/vendor_completions.d/quorate.fish", "/usr/share/zsh/vendor-completions/_quorate",
 	}

@@ -133,6 +133,7 @@ func (d Deb) installedFiles() ([]debFile, error) {
 	}
 	data = slices.Concat(data, completions, manPages, nutExamples)
 	data = append(data, debFile{"usr/share/doc/quorate/examples/" + alerts.CoreFile, 0o644, coreAlerts})
+	data = append(data, debFile{"usr/share/doc/quorate/examples/" + alerts.CoreInhibitionsFile, 0o644, alerts.CoreInhibitions()})
 
 	pages := manual.Files()
 	for _, name := range manual.Names() {

@@ -57,8 +57,8 @@ func TestBundleSwitchesBetweenCoreAndFullSet(t *testing.T) {
 				t.Errorf("after %s: the bundle has %s", step.flags, g.File)
 			}
 		}
-		if routing, err := os.ReadFile("alertmanager.yml"); err != nil || strings.Contains(string(routing), "source_matchers") == step.wantCore {
-			t.Errorf("after %s: only the full set must have inhibitions: %v\n%s", step.flags, err, routing)
+		if found := activeInhibitions(t); (len(found) == 2) != step.wantCore || len(found) == 0 {
+			t.Errorf("after %s, the inhibition rules are %q", step.flags, found)
 		}
 	}
 
@@ -110,7 +110,7 @@ func TestBundleAdaptsEachCoreAlert(t *testing.T) {
 	}
 }
 
-func TestBundleForComposeCanDropItsInhibitionsForTheCore(t *testing.T) {
+func TestBundleForComposeCanChangeToTheInhibitionsOfTheCore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const advice = "alertmanager alertmanager.yml --bundle . --write"
 	if out := runBundleCommand(t, 0, "write . --compose --rules core --cluster pve --nodes pve1"); !strings.Contains(out, advice) {
@@ -118,9 +118,35 @@ func TestBundleForComposeCanDropItsInhibitionsForTheCore(t *testing.T) {
 	}
 
 	runBundleCommand(t, 0, advice)
-	if text, err := os.ReadFile("alertmanager.yml"); err != nil || regexp.MustCompile(`(?m)^[^#\n]*source_matchers`).Match(text) {
-		t.Errorf("inhibitions are left: %v\n%s", err, text)
+	found := activeInhibitions(t)
+	if len(found) != 2 || !strings.Contains(found[0], "CephMonDown|CephOSDDown|QuorateDown") ||
+		!strings.Contains(found[1], "CephPGsDegraded|ClusterQuorumAtRisk") {
+		t.Errorf("want the inhibition rules of the core, got %q", found)
 	}
+}
+
+func TestBundleForTheCoreReplacesPastedInhibitions(t *testing.T) {
+	t.Chdir(t.TempDir())
+	pasted := "route:\n  receiver: me\nreceivers:\n  - name: me\n" + string(alerts.CoreInhibitions())
+	if err := os.WriteFile("alertmanager.yml", []byte(pasted), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	runBundleCommand(t, 0, "write quorate --rules core --cluster pve --nodes pve1")
+	runBundleCommand(t, 0, "alertmanager alertmanager.yml --write")
+	if found := activeInhibitions(t); len(found) != 2 {
+		t.Errorf("want each inhibition rule once, got %q", found)
+	}
+}
+
+// activeInhibitions returns the first line of each inhibition rule in alertmanager.yml that is not commented out.
+func activeInhibitions(t *testing.T) []string {
+	t.Helper()
+	text, err := os.ReadFile("alertmanager.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return regexp.MustCompile(`(?m)^[^#\n]*source_matchers.*`).FindAllString(string(text), -1)
 }
 
 func TestBundleRefusesWhatTheCoreCannotDo(t *testing.T) {

@@ -16,7 +16,7 @@ type Choice struct {
 	Warning  []string `json:"warning,omitempty"`
 	// Bundle is the directory of the bundle. If it is empty, that is the directory `quorate` beside the file.
 	Bundle string `json:"bundle,omitempty"`
-	// Core is set if the bundle has the core alerts, which need no inhibition rules. The bundle stores that choice.
+	// Core is set if the bundle has the core alerts, which have their own inhibition rules. The bundle stores that choice.
 	Core bool `json:"-"`
 }
 

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// ourInhibitions returns the inhibition rules of the example configuration, each formatted as one line. Source and target of each rule are
+// ourInhibitions returns the inhibition rules of a shipped file, each formatted as one line. Source and target of each rule are
 // limited to Quorate's alerts, so that the rules never affect an alert of the user.
-func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err error) {
-	for _, rule := range yamledit.Items(example, "inhibit_rules") {
+func ourInhibitions(shipped *yaml.Node, all []alert) (rules []*yaml.Node, err error) {
+	for _, rule := range yamledit.Items(shipped, "inhibit_rules") {
 		limited := yamledit.Clone(rule)
 		limited.Style = yaml.FlowStyle
 		if err := errors.Join(limitSide(limited, "source_", all), limitSide(limited, "target_", all)); err != nil {

@@ -1,5 +1,5 @@
 // Package ammerge adds the inhibition rules of Quorate to the user's alertmanager.yml, and a route that drops our info alerts. The
-// rules come from the example configuration, and are limited to our alerts. The user's routes and receivers send all other alerts.
+// rules come from the example configuration or from those of the core, and are limited to our alerts. The user's routes and receivers send all other alerts.
 package ammerge
 
 import (
@@ -58,13 +58,14 @@ func readExample() (config, error) {
 func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	example, exampleErr := readExample()
 	all, alertsErr := ourAlerts()
-	if err := errors.Join(exampleErr, alertsErr, choice.CompleteFrom(text)); err != nil {
+	core, coreErr := yamledit.Parse(alerts.CoreInhibitions())
+	if err := errors.Join(exampleErr, alertsErr, coreErr, choice.CompleteFrom(text)); err != nil {
 		return nil, err
 	}
 	choice.Critical = distinctNames(choice.Critical)
 	choice.Warning = distinctNames(choice.Warning)
 
-	text, pasted, err := commentOutPasted(text, example.root)
+	text, pasted, err := commentOutPasted(text, example.root, core)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +83,11 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 
 	// Alertmanager resolves a relative path from the directory of its configuration.
 	templates := theirs.neededTemplates(cmp.Or(mountedAt, choice.Bundle, "quorate"))
-	blocks, err := ourBlocks(example, all, choice, templates)
+	shipped := example.root
+	if choice.Core {
+		shipped = core
+	}
+	blocks, err := ourBlocks(shipped, all, choice, templates)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +104,7 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 			". Otherwise a message about Quorate's alerts can be empty, or too long for the service.")
 	}
 	if choice.Core {
-		r.Notes = append(r.Notes, "The bundle has the core alerts, so the file gets no inhibition rules.")
+		r.Notes = append(r.Notes, "The bundle has the core alerts, so the file gets only their inhibition rules.")
 		if all, err = alertsIn(alerts.Core()); err != nil {
 			return nil, err
 		}
@@ -121,14 +126,12 @@ func (c config) neededTemplates(dir string) (files []string) {
 }
 
 // ourBlocks returns the blocks to add to the user's file: template files, routes, inhibition rules, and the receiver that discards alerts.
-func ourBlocks(example config, all []alert, choice Choice, templates []string) (blocks []yamledit.Block, err error) {
-	inhibitions, inhibitionsErr := ourInhibitions(example.root, all)
+// shipped is the file with the inhibition rules.
+func ourBlocks(shipped *yaml.Node, all []alert, choice Choice, templates []string) (blocks []yamledit.Block, err error) {
+	inhibitions, inhibitionsErr := ourInhibitions(shipped, all)
 	note, noteErr := choice.note()
 	if err := errors.Join(inhibitionsErr, noteErr); err != nil {
 		return nil, err
-	}
-	if choice.Core {
-		inhibitions = nil
 	}
 
 	receiver := &yaml.Node{Kind: yaml.MappingNode}

@@ -23,10 +23,12 @@ func fingerprint(rule *yaml.Node) string {
 
 // commentOutPasted comments out the inhibition rules that the user has copied unchanged from any release of Quorate, and returns their
 // number. They must not stay, because the rules of an earlier release can suppress alerts that this release must send.
-func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
+func commentOutPasted(text []byte, shipped ...*yaml.Node) ([]byte, int, error) {
 	known := strings.Fields(releasedFingerprints)
-	for _, rule := range yamledit.Items(example, "inhibit_rules") {
-		known = append(known, fingerprint(rule))
+	for _, file := range shipped {
+		for _, rule := range yamledit.Items(file, "inhibit_rules") {
+			known = append(known, fingerprint(rule))
+		}
 	}
 	return yamledit.CommentOut(text, []string{"inhibit_rules"}, func(rule *yaml.Node) bool {
 		return slices.Contains(known, fingerprint(rule))

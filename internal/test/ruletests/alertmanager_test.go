@@ -397,7 +397,7 @@ var faults = []fault{
 // The inhibition tree in the real Alertmanager: what of each fault's alerts is told. Each fault has
 // a cluster of its own, so that one run holds all.
 func TestAlertmanagerTellsTheCause(t *testing.T) {
-	api := startAlertmanager(t)
+	api := startAlertmanager(t, alertmanagerConfig)
 	rules := map[string]alerts.Rule{}
 	for _, a := range alertRules(t) {
 		rules[a.Alert] = a.Rule
@@ -521,13 +521,13 @@ func settledAlerts(t *testing.T, api string) []toldAlert {
 	return all
 }
 
-// startAlertmanager runs Alertmanager with the example configuration and returns its address.
-func startAlertmanager(t *testing.T) string {
+// startAlertmanager runs Alertmanager with a configuration file and returns its address.
+func startAlertmanager(t *testing.T, file string) string {
 	t.Helper()
 	program := need(t, "prometheus-alertmanager", "prometheus-alertmanager")
 	address := testkit.Address(t)
 	var log bytes.Buffer
-	config, err := filepath.Abs(alertmanagerConfig)
+	config, err := filepath.Abs(file)
 	if err != nil {
 		t.Fatal(err)
 	}

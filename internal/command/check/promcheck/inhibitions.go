@@ -91,7 +91,7 @@ func (c routing) checkInhibitionsForCore(example routing, alerts []amroute.Label
 
 	// The rules of another version lack a few of the example, and a general rule of the user can have the effects of a few.
 	if c.missingInhibitions(example, alerts) > len(example.Inhibitions)/2 {
-		return good(name, "the core alerts need none")
+		return good(name, "optional for the core alerts")
 	}
 	return warning(name, "those of the full set are loaded, and can suppress core alerts about another fault",
 		"remove them from alertmanager.yml; with a bundle, "+mergeRepair)
