@@ -167,18 +167,18 @@ groups:
             First step: If its node is up, run there: `systemctl reset-failed ceph-mon@NODE; systemctl start ceph-mon@NODE`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
-      # An OSD is down for 2 minutes and then for the wait, also if Ceph has marked it out. The second line adds its host, if that is known.
-      # If that node has left the cluster, the OSD keeps its previous state for 690 s, so a reboot can take 15 minutes.
+      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. The second line adds its host, if that is known.
+      # If that node has left the cluster, the OSD keeps its previous state for 630 s, so a reboot can take 15 minutes.
       # The last line ends the alert if the OSD was removed.
       - alert: CephOSDDown
         expr: |
           last_over_time((max by (cluster, ceph_daemon, hostname) (
               (ceph_osd_metadata{exported_hostname=""} or on (cluster, job, ceph_daemon) group by (cluster, job, ceph_daemon) (ceph_osd_up))
-              * on (cluster, job, ceph_daemon) group_left max by (cluster, job, ceph_daemon) (max_over_time(ceph_osd_up[130s]))
+              * on (cluster, job, ceph_daemon) group_left max by (cluster, job, ceph_daemon) (max_over_time(ceph_osd_up[70s]))
               and on (job) quorate_source_up) unless on (cluster, hostname) label_replace(last_over_time(quorate_node_failed[130s])
-              unless on (cluster, node) quorate_node_failed offset 690s, "hostname", "$1", "node", "(.+)"))[35m:15s]) == 0
+              unless on (cluster, node) quorate_node_failed offset 630s, "hostname", "$1", "node", "(.+)"))[35m:15s]) == 0
           and on (cluster, ceph_daemon) (ceph_osd_up == 0 or last_over_time(ceph_osd_up[35m]) unless on (cluster, job) ceph_osd_up)
-        for: 210s
+        for: 270s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
         annotations:
           summary: Ceph daemon {{ $labels.ceph_daemon }}{{ with $labels.hostname }} on {{ . }}{{ end }} is down
@@ -530,12 +530,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
       # One or more exporters answer, but cannot read a source, such as corosync, the API of Proxmox VE or Ceph's manager.
-      # The last line ends the alert if no exporter has that source any more.
       - alert: QuorateSourceDown
-        expr: |
-          last_over_time(min by (cluster, source) (quorate_source_up)[35m:15s]) == 0
-            and on (cluster, source) last_over_time(quorate_source_up[4m])
+        expr: group by (cluster, source) (last_over_time(quorate_source_up[80s]) == 0)
         for: 5m
+        keep_firing_for: 2m
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: An exporter gets no data from {{ $labels.source }}

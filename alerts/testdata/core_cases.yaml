@@ -305,7 +305,7 @@ cases:
       - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
       - 123 ceph_health_detail{name="MGR_MODULE_ERROR", severity="HEALTH_ERR"} = 1
     fires:
-      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 3m30s
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 4m30s
       CephHealthWarning{name="MGR_MODULE_ERROR"}: 15m
 
   - name: the reset of the last node does not end the alert about the monitors
@@ -628,7 +628,7 @@ cases:
     fires:
       NodeDown{node="pve2"}: 1m
       GuestDown{id="qemu/101", name="db"}: 3m
-      CephOSDDown{ceph_daemon="osd.2", node="unknown"}: 3m30s
+      CephOSDDown{ceph_daemon="osd.2", node="unknown"}: 4m30s
       HAFailoverFailed{id="qemu/100", node="pve2"}: 5m45s
       CephPGsDegraded: 20m
     ends: 23m15s

@@ -114,7 +114,7 @@ func (s *tokenSite) startPrometheus(t *testing.T) {
 
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"core.yaml":      regexp.MustCompile(` for: \d+m`).ReplaceAllString(string(core), " for: 30s"),
+		"core.yaml":      regexp.MustCompile(` for: (\d+m|270s)`).ReplaceAllString(strings.Replace(string(core), "offset 630s", "offset 30s", 1), " for: 30s"),
 		"prometheus.yml": strings.Replace(s.job, "localhost:9921", strings.TrimPrefix(s.exporter.url, "http://"), 1),
 	} {
 		file, err := workstationPace.File([]byte(text))
