@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -190,7 +191,7 @@ func TestTheCoreResolvesNothingWhenASecondNodeDies(t *testing.T) {
 }
 
 func TestTheCoreReportsADeadOSDWhileRequestsForCephFail(t *testing.T) {
-	testkit.Slow(t)
+	lab.Soak(t)
 	t.Parallel()
 	site, s := startTokenStack(t, pvesim.Options{Nodes: 3})
 
@@ -216,7 +217,7 @@ func TestTheCoreReportsADeadOSDWhileRequestsForCephFail(t *testing.T) {
 }
 
 func TestTheCoreSendsNothingForAReboot(t *testing.T) {
-	testkit.Slow(t)
+	lab.Soak(t)
 	t.Parallel()
 	site, s := startTokenStack(t, pvesim.Options{Nodes: 3, BootTime: 80 * time.Second}) // longer than the wait for a dead OSD
 
