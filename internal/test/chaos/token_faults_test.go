@@ -102,9 +102,11 @@ func tokenCephRows() map[string]tokenResult {
 	for _, how := range []failureMode{unitDead, unitHangs, failsAtBoot} {
 		all["ceph-mon "+string(how)] = fires(warns("CephMonDown", 16, "mon.pve2"))
 		all["ceph-mgr "+string(how)] = fires().because(coreLacksIt)
-		all["ceph-osd "+string(how)] = fires(warns("CephOSDDown", 16, "osd.2"))
+		all["ceph-osd "+string(how)] = fires(warns("CephOSDDown", 7, "osd.2"))
 		all["ceph-mds "+string(how)] = fires(warns("CephHealthWarning", 16, "MDS_INSUFFICIENT_STANDBY"))
 	}
+
+	all["ceph-osd "+string(failsAtBoot)] = fires(warns("CephOSDDown", 14, "osd.2")) // the wait for a reboot is not over yet
 	return all
 }
 

@@ -16,6 +16,8 @@ const (
 	outageLimit = 10 * time.Minute
 	// alertLag is the time after the end of a trouble in which its alert can still begin to fire.
 	alertLag = 2 * time.Minute
+	// holdsFor is the time for which some alerts must outlast the loss of their data.
+	holdsFor = 30 * time.Minute
 )
 
 // isOutage returns whether guests are off or hang because of a trouble.
@@ -51,6 +53,7 @@ type tokenSequence struct {
 	truth    *truth
 	pagedAt  time.Duration     // the last time at which a critical alert fired
 	reported map[*trouble]bool // silent outages
+	calmAt   time.Duration     // the last time at which the cluster had quorum and its monitors
 }
 
 func playTokenSequence(t *testing.T, b *bundle, p plan) {
@@ -71,6 +74,7 @@ func playTokenSequence(t *testing.T, b *bundle, p plan) {
 	s.play(p.end(), step, func() {
 		s.checkOutages()
 		s.checkNewAlerts()
+		s.checkEnds()
 	})
 }
 
@@ -87,16 +91,38 @@ func (s *tokenSequence) checkOutages() {
 	}
 }
 
-// checkNewAlerts checks that each critical alert that begins now has a trouble of its kind, on its node or guest.
+// isAbout returns whether a trouble is of a kind that an alert claims, and of its node, guest or daemon.
+func (a *tokenAlert) isAbout(one *trouble) bool {
+	label := claims[a.name].label
+	fits := one.label(label) == "" || !a.labels.Has(label) || one.label(label) == a.labels.Get(label)
+	return fits && one.kind.in(coreReasons(a.name)...)
+}
+
+// checkNewAlerts checks that each critical alert that begins now has a reason.
 func (s *tokenSequence) checkNewAlerts() {
 	for _, a := range where(s.fired, func(a *tokenAlert) bool { return a.at == s.now && a.isCritical() }) {
-		label := claims[a.name].label
-		isReason := func(one *trouble) bool {
-			fits := one.label(label) == "" || !a.labels.Has(label) || one.label(label) == a.labels.Get(label)
-			return fits && one.kind.in(coreReasons(a.name)...) && s.now-one.until <= alertLag
-		}
-		if !slices.ContainsFunc(s.truth.all, isReason) {
+		if !slices.ContainsFunc(s.truth.all, func(one *trouble) bool { return a.isAbout(one) && s.now-one.until <= alertLag }) {
 			s.t.Errorf("at %s, %s fires without a reason", s.now, a.subject())
+		}
+	}
+}
+
+// checkEnds checks that no main alert ends while the trouble for which it has fired lasts. The text of GuestDown says that it can end
+// with the node of its guest.
+func (s *tokenSequence) checkEnds() {
+	if !slices.ContainsFunc(s.truth.open, func(one *trouble) bool { return one.kind.in(allOff, quorumLost, monsLost, noManager) }) {
+		s.calmAt = s.now
+	}
+
+	// A user's request ends an alert at once, and HA follows it in its next round. So look at the ends of the last scrape.
+	ended := s.now - usualInterval
+	held := []string{"NodeDown", "HAFailoverFailed", "GuestDown", "CephOSDDown", "CephPGsDegraded"}
+	for _, a := range where(s.fired, func(a *tokenAlert) bool { return a.endedAt == ended && ended > 0 && slices.Contains(held, a.name) }) {
+		for _, one := range where(s.truth.open, func(one *trouble) bool { return a.isAbout(one) && one.since < a.at }) {
+			hasLostNode := a.name == "GuestDown" && !one.guest.node.reachable()
+			if s.now-s.calmAt < holdsFor && !hasLostNode {
+				s.t.Errorf("at %s, %s ends despite: %s", s.now, a.subject(), one)
+			}
 		}
 	}
 }
