@@ -8,7 +8,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "CephMonDown|CephOSDDown|QuorateDown"', 'subject =~ "ceph|exporter"']
     equal: [cluster, node]
 
-  # Its vote, and its copies of the data. A quorum device or an OSD of another node that fails too has its own alert.
+  # Its vote. A quorum device that fails too has its own alert. CephPGsDegraded is still sent, because it can have another cause.
   - source_matchers: ['alertname =~ "NodeDown|NodeNotBack"', 'subject = quorum']
-    target_matchers: ['alertname =~ "CephPGsDegraded|ClusterQuorumAtRisk"', 'subject =~ "ceph|quorum"']
+    target_matchers: ['alertname = ClusterQuorumAtRisk', 'subject = quorum']
     equal: [cluster]

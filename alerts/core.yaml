@@ -27,7 +27,8 @@
 # Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
 # Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
 # A wait of 15 minutes or more lets a node reboot without an alert.
-# A gap of a minute in the data, as in a restart of an exporter, neither ends an alert nor restarts its wait:
+# Start Prometheus with --rules.alert.for-grace-period=0s. Otherwise its restart can resolve an alert until that has waited again.
+# With a scrape every 15 s, a gap of a minute, as in a restart of an exporter, neither ends an alert nor restarts its wait:
 # - last_over_time(X[90s]) and last_over_time(X[80s:15s]) are the last value of X. keep_firing_for only delays the end.
 # - count_over_time(X[140s:15s]) > 4 waits until X was true for more than 4 steps of 15 s. Unlike "for", it does not count a gap.
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
@@ -95,8 +96,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
       # The service pve-cluster (pmxcfs) of a node is dead or hangs for 30 s. Corosync can still count that node as a member.
+      # The last line leaves out the moments at both ends of a quick reboot.
       - alert: NodeClusterServiceDown
-        expr: count_over_time((max by (cluster, node) (quorate_node_pmxcfs_down) == 1)[110s:15s]) > 2
+        expr: |
+          count_over_time((max by (cluster, node) (quorate_node_pmxcfs_down) == 1)[110s:15s]) > 2
+          unless on (cluster, node) last_over_time(quorate_node_failed[2m]) == 0
         for: 0s
         keep_firing_for: 1m
         labels: {severity: critical, subject: quorum}
@@ -267,9 +271,11 @@ groups:
     interval: 15s
     rules:
       # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
+      # That time begins again when a node joins or leaves, so the end is delayed.
       - alert: HAManagerDead
         expr: group by (cluster) (last_over_time(quorate_ha_condition_seconds{condition=~"manager|no_master"}[90s]) >= 150)
         for: 30s
+        keep_firing_for: 4m
         labels: {severity: critical, subject: ha}
         annotations:
           summary: The HA manager does not work
@@ -279,19 +285,21 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
       # An HA guest has not run since the loss of its node, and either 330 s have passed or HA has given up (state error).
-      # A failover normally takes 140 to 200 s. The last line gives other guests the value 0, but only while the state of HA is known.
+      # A failover normally takes 140 to 200 s. The last two lines give the value 0 to a guest without any condition, but only while the
+      # state of HA is known.
       - alert: HAFailoverFailed
         expr: |
           last_over_time(max by (cluster, id, node) (quorate_ha_condition_seconds{condition="lost"} and on (cluster, id)
             (quorate_ha_condition_seconds{condition="lost"} >= 330 or quorate_ha_condition_seconds{condition="error"} > 0)
-            or 0 * last_over_time(quorate_ha_condition_seconds{condition="lost"}[35m]) and on (cluster) quorate_ha_condition_seconds)[35m:15s]) > 0
+            or 0 * last_over_time(quorate_ha_condition_seconds{condition="lost"}[35m]) and on (cluster) quorate_ha_condition_seconds
+              unless on (cluster, id) quorate_ha_condition_seconds > 0)[35m:15s]) > 0
         for: 30s
         labels: {severity: critical, subject: ha}
         annotations:
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
           description: >-
             Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost with node {{ $labels.node }},
-            and HA has not started it on another node.
+            and HA has not started it on another node. After a restart of the exporter, "resolved" is no proof: see if GuestDown fires.
             First step: Open the exporter's status page. It shows why the guest does not run.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
@@ -299,8 +307,8 @@ groups:
       # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and those that may wait
       # for their turn to start: their node has booted less than 15 minutes ago, and still runs a task, such as "Start all".
       # If pvestatd is dead, other nodes have an old status of a guest. So a guest whose process runs is left out too.
-      # The second line bridges a gap, but only if no exporter reports the guest now. The last line gives other guests the value 0,
-      # but only while a node with quorum answers.
+      # The second line bridges a gap, but only if no exporter reports the guest now. The fifth line gives other guests the value 0,
+      # but only while a node with quorum answers. The last line waits 30 s, so that one scrape before a gap cannot fire the alert.
       - alert: GuestDown
         expr: |
           last_over_time(max by (cluster, id, name) ((quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}
@@ -308,14 +316,15 @@ groups:
             unless on (cluster, job, id) (last_over_time(pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}[90s]) or quorate_guest_process_up == 1)
             unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0)
             or 0 * last_over_time(quorate_guest_off_timestamp_seconds[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
-        for: 3m
+          and on (cluster, id) count_over_time((quorate_guest_off_timestamp_seconds > 0)[40m:15s]) > 2
+        for: 150s
         keep_firing_for: 1m
         labels: {severity: critical, subject: guests}
         annotations:
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) does not run
           description: >-
             Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) should run,
-            but has crashed, was shut down from inside, or has not started. If its node fails, "resolved" is no proof that it runs.
+            but has crashed, was shut down from inside, or has not started. If its node or its exporter fails, "resolved" is no proof.
             First step: Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -345,7 +354,8 @@ groups:
           summary: VM {{ $labels.vmid }} was stopped by an error, or hangs
           description: >-
             VM {{ $labels.vmid }} is halted or hangs: QEMU {{ with $labels.status }}reports the status {{ . }}{{ else }}does not answer{{ end }}.
-            First step: With the status io-error, make space on the storage first, then resume the VM in the web interface. No data is lost.
+            First step: {{ if eq $labels.status "io-error" }}Make space on its storage or repair it, then resume the VM in the web interface.
+            {{- else }}Look at its console in the web interface before you reset it.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # A VM is still paused 30 s after its migration. A VM that was already paused before a migration is left out for a week.
@@ -507,7 +517,7 @@ groups:
         expr: |
           last_over_time(max by (cluster) (
             max_over_time(quorate_source_up{source="ceph"}[40s]) and quorate_source_up)[35m:15s]) == 0
-        for: 30s
+        for: 1m
         keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -564,6 +574,7 @@ groups:
           summary: The API token of the exporter expires soon
           description: >-
             The exporter's API token expires in {{ $value | humanizeDuration }}. After that, alerts about guests, storages and HA cannot fire.
+            This alert also ends when the token has expired.
             First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 

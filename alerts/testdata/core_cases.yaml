@@ -180,7 +180,7 @@ cases:
     series:
       - 123 quorate_source_up{source="ceph"} = 1 1 1 1 0+0x240
     fires:
-      CephMonitorsUnreachable: 2m
+      CephMonitorsUnreachable: 2m30s
       QuorateSourceDown{source="ceph"}: 6m
 
   - name: one failover hangs, one ends in an error, and the manager is dead
@@ -209,7 +209,7 @@ cases:
       GuestDown{id="qemu/100", name="db"}: 3m
       GuestDown{id="lxc/101", name="dns"}: 3m
       GuestDown{id="qemu/102", name="ci"}: 3m
-      GuestDown{id="qemu/103", name="web"}: 18m
+      GuestDown{id="qemu/103", name="web"}: 17m30s
 
   - name: a guest has started on a node without pvestatd
     series:
@@ -312,7 +312,7 @@ cases:
     series:
       - 123 quorate_source_up{source="ceph"} = 0x7 stale _x2 0x7 1x90
     fires:
-      CephMonitorsUnreachable: 30s
+      CephMonitorsUnreachable: 1m
     lasts: 2m30s
 
   - name: one node was reset, one has rebooted, and one has no journal
@@ -583,7 +583,7 @@ cases:
       QuorateDown{instance="pve3:9921", node="pve3"}: 15m15s
       CephPGsDegraded: 20m15s
       ClusterQuorumLost: 22m
-      CephMonitorsUnreachable: 23m
+      CephMonitorsUnreachable: 23m30s
       QuorateSourceDown{source="ceph"}: 27m
       QuorateDown{instance="pve2:9921", node="pve2"}: 37m
     lasts: 53m
@@ -654,3 +654,43 @@ cases:
     series:
       - 12 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1x9 0x39 stale
       - 3 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1x8 stale
+
+  - name: the timers of HA begin again, as after a loss of quorum
+    brief: true
+    series:
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x39 1+15x200
+      - 123 quorate_ha_condition_seconds{condition="manager"} = 15+15x39 1 1 1 1 1+15x200
+    fires:
+      HAManagerDead: 2m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+    lasts: 25m
+
+  - name: a restarted exporter knows only that the guest of a failed failover has the state error
+    remote: true
+    series:
+      - 1 quorate_ha_condition_seconds{condition="manager"} = 0
+      - 1 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x39 stale
+      - 1 quorate_ha_condition_seconds{condition="error", id="qemu/100"} = _x39 1+15x200
+    fires:
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+    lasts: 40m
+
+  - name: a guest is off in the last scrape before all nodes are shut down
+    remote: true
+    brief: true
+    series:
+      - 1 quorate_remote_up = 1x4 0x240
+      - 1 pve_cluster_quorum = 1x4 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="ha"} = _x4 1 stale
+    fires:
+      ClusterUnreachable: 3m15s
+
+  - name: pve-cluster is down for a moment at both ends of a quick reboot
+    series:
+      - 3 quorate_node_pmxcfs_down{node="pve3"} = 0x8 1 stale _ _ _ 1 1 0x240
+      - 12 quorate_node_failed{node="pve3"} = _x10 0x3 stale
+
+  - name: the monitors cannot be read for a minute, as in one scrape at the default interval
+    remote: true
+    series:
+      - 1 quorate_source_up{source="ceph"} = 1x8 0x4 1x240

@@ -120,7 +120,7 @@ func TestBundleForComposeCanChangeToTheInhibitionsOfTheCore(t *testing.T) {
 	runBundleCommand(t, 0, advice)
 	found := activeInhibitions(t)
 	if len(found) != 2 || !strings.Contains(found[0], "CephMonDown|CephOSDDown|QuorateDown") ||
-		!strings.Contains(found[1], "CephPGsDegraded|ClusterQuorumAtRisk") {
+		!strings.Contains(found[1], "ClusterQuorumAtRisk") {
 		t.Errorf("want the inhibition rules of the core, got %q", found)
 	}
 }

@@ -175,8 +175,8 @@ func TestTheCoreResolvesNothingWhenASecondNodeDies(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.plain.await(t, "] NodeDown", "] ClusterQuorumAtRisk", "] CephMonDown", "] CephOSDDown", "] CephPGsDegraded")
-	s.inhibiting.await(t, "] NodeDown")
-	if sent := s.inhibiting.with(""); !slices.Equal(sent, s.inhibiting.with("] NodeDown")) {
+	s.inhibiting.await(t, "] NodeDown", "] CephPGsDegraded")
+	if sent := s.inhibiting.with(""); !slices.Equal(sent, slices.Concat(s.inhibiting.with("] NodeDown"), s.inhibiting.with("] CephPGsDegraded"))) {
 		t.Errorf("with the inhibitions, one lost node sends %q", sent)
 	}
 

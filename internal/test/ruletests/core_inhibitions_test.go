@@ -13,19 +13,19 @@ func TestCoreInhibitionsHideOnlyWhatALostNodeExplains(t *testing.T) {
 	sent := []string{
 		`NodeDown{node="pve3"}`,
 		`CephOSDDown{node="pve1"}`, `CephOSDDown{node="unknown"}`, `CephMonDown{node="pve1"}`, `QuorateDown{node="pve1"}`,
-		`HAFailoverFailed{node="pve3"}`, `CephPGsInactive`, `CorosyncQdeviceLost`, `ClusterQuorumLost`,
+		`HAFailoverFailed{node="pve3"}`, `CephPGsInactive`, `CephPGsDegraded`, `CorosyncQdeviceLost`, `ClusterQuorumLost`,
 
 		`NodeNotBack{cluster="planned", node="pve2"}`,
-		`CephOSDDown{cluster="other", node="pve3"}`, `CephPGsDegraded{cluster="other"}`, `ClusterQuorumAtRisk{cluster="other"}`,
+		`CephOSDDown{cluster="other", node="pve3"}`, `ClusterQuorumAtRisk{cluster="other"}`,
 
 		// Alerts of the user have no subject.
-		`CephOSDDown{node="pve3", subject=""}`, `CephPGsDegraded{subject=""}`, `NodeDown{cluster="other", node="pve3", subject=""}`,
+		`CephOSDDown{node="pve3", subject=""}`, `ClusterQuorumAtRisk{subject=""}`, `NodeDown{cluster="other", node="pve3", subject=""}`,
 	}
 	inhibited := []string{
-		`CephOSDDown{node="pve3"}`, `CephMonDown{node="pve3"}`, `QuorateDown{node="pve3"}`, `CephPGsDegraded`, `ClusterQuorumAtRisk`,
+		`CephOSDDown{node="pve3"}`, `CephMonDown{node="pve3"}`, `QuorateDown{node="pve3"}`, `ClusterQuorumAtRisk`,
 		`CephOSDDown{cluster="planned", node="pve2"}`, `ClusterQuorumAtRisk{cluster="planned"}`,
 	}
-	last := []string{`CephPGsDegraded{cluster="` + lastCluster + `"}`, `NodeDown{cluster="` + lastCluster + `", node="pve1"}`}
+	last := []string{`ClusterQuorumAtRisk{cluster="` + lastCluster + `"}`, `NodeDown{cluster="` + lastCluster + `", node="pve1"}`}
 
 	config := filepath.Join(t.TempDir(), "alertmanager.yml")
 	text := append([]byte("route: {receiver: none}\nreceivers: [{name: none}]\n"), alerts.CoreInhibitions()...)

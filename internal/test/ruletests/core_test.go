@@ -53,8 +53,8 @@ func TestCoreIsShortAndPlain(t *testing.T) {
 		}
 		lines := 4
 		switch r.Alert {
-		case "GuestDown": // one exporter reports some guests, and all report others
-			lines = 5
+		case "GuestDown": // one exporter reports some guests, and all report others; its wait has two parts
+			lines = 6
 		case "CephOSDDown": // it has two waits, and must find the node of the OSD to choose one
 			lines = 6
 		}
