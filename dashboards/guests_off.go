@@ -50,5 +50,5 @@ func reportedOffTable() Panel {
 		Column{Title: "State", Expr: reportedOffStates, Words: []Word{
 			{1, "off", red, "GuestDown"}, {2, "lost", red, "NodeDown"}, {3, "halted", red, "VMStoppedByError"},
 		}},
-	).ascending("Guest").shows(WhileAlerting)
+	).ascending("Guest").shows(WhileAlerting).needsPackage()
 }

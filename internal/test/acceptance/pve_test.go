@@ -68,7 +68,7 @@ func healthyProxmox(nodes, guests int) []string {
 	}
 }
 
-func TestAScrapeOfProxmoxMakesFourCallsWhateverTheNumberOfGuests(t *testing.T) {
+func TestAScrapeOfProxmoxMakesFiveCallsWhateverTheNumberOfGuests(t *testing.T) {
 	for _, guests := range []int{5, 300} {
 		c, x := newProxmox(t, program(t), 3, guests)
 		fewest := 1 << 30 // the background looks at HA every few seconds: not in each of these scrapes
@@ -80,7 +80,7 @@ func TestAScrapeOfProxmoxMakesFourCallsWhateverTheNumberOfGuests(t *testing.T) {
 			}
 			fewest = min(fewest, len(c.Calls())-before)
 		}
-		if fewest == 0 || fewest > 4 {
+		if fewest == 0 || fewest > 5 {
 			t.Errorf("%d guests: a scrape made %d calls: %v", guests, fewest, c.Calls())
 		}
 	}

@@ -174,7 +174,7 @@ func (r rowGuest) isNotMoved() singleFault {
 // endBackup adds the backup task of one guest.
 func (w *world) endBackup(g *guest, status string) {
 	w.note("the backup of %s ends: %s", g.id(), status)
-	log := fmt.Sprintf("INFO: starting new backup job: vzdump %d --storage local\nINFO: Starting Backup of VM %[1]d (%s)\n", g.vmid, g.kind)
+	log := fmt.Sprintf("INFO: starting new backup job: vzdump %d --storage nas\nINFO: Starting Backup of VM %[1]d (%s)\n", g.vmid, g.kind)
 	if status == "OK" {
 		log += fmt.Sprintf("INFO: Finished Backup of VM %d (00:00:05)\n", g.vmid)
 	} else {

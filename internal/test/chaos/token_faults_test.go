@@ -89,6 +89,8 @@ func tokenServiceRows() map[string]tokenResult {
 		all["pvedaemon "+string(how)] = fires(warns("QuorateSourceDown", 9, "pve_urls"))
 		all["corosync-qdevice "+string(how)] = fires(warns("CorosyncQdeviceLost", 7))
 	}
+
+	all["corosync-qdevice "+string(unitHangs)] = fires(warns("CorosyncQdeviceLost", 8)) // two checks must time out
 	for _, u := range []unit{unitScheduler, unitTime, unitCRM} {
 		all[string(u)+" "+string(unitDead)] = fires().because(unitIsUnseen)
 		all[string(u)+" "+string(failsAtBoot)] = fires().because(unitIsUnseen)
