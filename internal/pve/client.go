@@ -202,6 +202,33 @@ func (c *Client) Reply(ctx context.Context, path string) (reply []byte, err erro
 	return reply, err
 }
 
+// A Replier is an API that can return the whole body of a reply, as Client.Reply does.
+type Replier interface {
+	Reply(ctx context.Context, path string) ([]byte, error)
+}
+
+// ReadOften is Read for a large reply that each scrape needs. With a Replier it bypasses go-proxmox, which parses a reply three times.
+func ReadOften[T any](ctx context.Context, api API, path string) (T, error) {
+	var reply struct{ Data *T }
+	replier, isReplier := api.(Replier)
+	if !isReplier {
+		return Read[T](ctx, api, path)
+	}
+
+	text, err := replier.Reply(ctx, path)
+	if err == nil {
+		err = json.Unmarshal(text, &reply)
+	}
+	if err == nil && reply.Data == nil {
+		err = errNoData
+	}
+	if err != nil {
+		var none T
+		return none, requestError(http.MethodGet, path, err)
+	}
+	return *reply.Data, nil
+}
+
 // readReply bypasses go-proxmox, which copies each reply five times: that is too slow, because every scrape reads lists with thousands
 // of rows.
 func readReply(ctx context.Context, t *transport, path string) ([]byte, error) {

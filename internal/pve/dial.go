@@ -33,6 +33,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
 
+	var checked lastCheck
 	return &http.Transport{
 		DialContext: dial,
 		DialTLSContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -45,7 +46,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			verify, err := c.TLS.verifier(ctx, host)
+			verify, err := c.TLS.verifier(ctx, host, &checked)
 			if err != nil {
 				return nil, &handshakeError{err}
 			}
@@ -80,7 +81,7 @@ type handshakeError struct{ error }
 func (e *handshakeError) Unwrap() error { return e.error }
 
 // verifier returns the function that checks the certificate of host in a handshake. The function is nil if any certificate is accepted.
-func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.ConnectionState) error, error) {
+func (c TLSConfig) verifier(ctx context.Context, host string, checked *lastCheck) (func(tls.ConnectionState) error, error) {
 	if c.Verify != nil || c.Insecure {
 		return c.Verify, nil
 	}
@@ -108,13 +109,21 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 			return nil
 		}
 
+		now := time.Now()
+		if checked.covers(host, fingerprint, trusted.CAs, now) {
+			return nil
+		}
+
 		o := x509.VerifyOptions{Roots: cas, Intermediates: x509.NewCertPool(), DNSName: host}
 		for _, c := range s.PeerCertificates[1:] {
 			o.Intermediates.AddCert(c)
 		}
-		if _, err := leaf.Verify(o); err != nil {
+		chains, err := leaf.Verify(o)
+		if err != nil {
 			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Err: err}
 		}
+
+		checked.remember(host, fingerprint, trusted.CAs, chains[0], now)
 		return nil
 	}, nil
 }

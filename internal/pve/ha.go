@@ -139,11 +139,11 @@ type haEntry struct {
 // ReadHA reads the HA state from the API. It needs two requests, because only status/current has the requested states of the services, and
 // only status/manager_status has the states of the nodes.
 func ReadHA(ctx context.Context, api API, now func() time.Time) (HA, error) {
-	current, err := Read[json.RawMessage](ctx, api, "/cluster/ha/status/current")
+	current, err := ReadOften[json.RawMessage](ctx, api, "/cluster/ha/status/current")
 	if err != nil {
 		return HA{}, err
 	}
-	manager, err := Read[json.RawMessage](ctx, api, "/cluster/ha/status/manager_status")
+	manager, err := ReadOften[json.RawMessage](ctx, api, "/cluster/ha/status/manager_status")
 	if err != nil {
 		return HA{}, err
 	}

@@ -103,9 +103,39 @@ func (c *Cluster) Replication(ctx context.Context, node string) ([]pve.Replicati
 
 // Do implements pve.API with the chosen node.
 func (c *Cluster) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
-	choice, err := c.Choose(ctx)
-	if err != nil {
+	return c.withLastChosen(ctx, func(client *pve.Client) error { return client.Do(ctx, method, path, params, out) })
+}
+
+// Reply implements pve.Replier with the chosen node.
+func (c *Cluster) Reply(ctx context.Context, path string) (reply []byte, err error) {
+	err = c.withLastChosen(ctx, func(client *pve.Client) (err error) {
+		reply, err = client.Reply(ctx, path)
 		return err
+	})
+	return reply, err
+}
+
+// lastChoiceLifetime is a little longer than the usual time between two scrapes.
+const lastChoiceLifetime = 20 * time.Second
+
+// withLastChosen calls send with the node of the last scrape, if that had quorum and no such request has failed since. A new choice costs
+// Proxmox VE more than most requests do.
+func (c *Cluster) withLastChosen(ctx context.Context, send func(*pve.Client) error) (err error) {
+	c.mu.Lock()
+	choice := c.last
+	isUsable := choice.Quorate && time.Since(c.lastAt) < lastChoiceLifetime && c.lastAt.After(c.failedAt)
+	c.mu.Unlock()
+
+	if !isUsable {
+		if choice, err = c.Choose(ctx); err != nil {
+			return err
+		}
 	}
-	return choice.Client.Do(ctx, method, path, params, out)
+
+	if err = send(choice.Client); err != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.failedAt = time.Now()
+	}
+	return err
 }

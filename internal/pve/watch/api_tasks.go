@@ -84,7 +84,7 @@ func newAPITasks(node string, api pve.API, now func() time.Time) *apiTasks {
 
 // readNodeTasks reads a task list of the API.
 func readNodeTasks(ctx context.Context, api pve.API, path string) ([]NodeTask, error) {
-	rows, err := pve.Read[[]pve.Task](ctx, api, path)
+	rows, err := pve.ReadOften[[]pve.Task](ctx, api, path)
 	if err != nil {
 		return nil, err
 	}
