@@ -175,18 +175,23 @@ type durationHistogram struct {
 	histogram prometheus.Histogram
 
 	mu       sync.Mutex
-	observed int // number of entries of the list that were observed
+	observed map[string]int // the number of entries that were observed, by the name of the list
 }
 
 func newDurationHistogram(f *Family, buckets ...float64) *durationHistogram {
-	return &durationHistogram{family: f, histogram: prometheus.NewHistogram(f.histogramOpts(buckets...))}
+	return &durationHistogram{family: f, histogram: prometheus.NewHistogram(f.histogramOpts(buckets...)), observed: map[string]int{}}
 }
 
 func (d *durationHistogram) add(m *Metrics, list []time.Duration) {
+	d.observe("", list)
+	m.addMetrics(d.family, d.histogram)
+}
+
+// observe takes the new entries of one of several lists.
+func (d *durationHistogram) observe(name string, list []time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for ; d.observed < len(list); d.observed++ {
-		d.histogram.Observe(list[d.observed].Seconds())
+	for ; d.observed[name] < len(list); d.observed[name]++ {
+		d.histogram.Observe(list[d.observed[name]].Seconds())
 	}
-	m.addMetrics(d.family, d.histogram)
 }

@@ -159,14 +159,18 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	}
 
 	m.addPVENode(members.Node, d, kinds)
-	for _, j := range d.replication {
+	m.addReplicationDue(d.replication)
+	return err
+}
+
+func (m *Metrics) addReplicationDue(jobs []pve.ReplicationJob) {
+	for _, j := range jobs {
 		// Export next_sync only if it is the time of a planned run. In PVE::ReplicationState, it is 0 if no run is planned, and 1 if the
 		// job is being removed. A disabled job keeps its old next_sync, but does not run.
 		if j.NextSync.V > 1 && !j.Disable.V {
 			m.Add(replicationDue, float64(j.NextSync.V), j.ID)
 		}
 	}
-	return err
 }
 
 func (s *PVENodeSource) addCephManager(ctx context.Context, m *Metrics, node string) error {

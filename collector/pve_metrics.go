@@ -108,11 +108,11 @@ var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 })
 
 func pveClusterFamilies() []*Family {
-	return append([]*Family{
+	return slices.Concat([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
 		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
 		remoteUp, remoteNodeUp,
-	}, pveNumbers.families...)
+	}, pveNumbers.families, logFamilies())
 }
 
 var replicationDue = NewGauge("quorate_replication_due_timestamp_seconds",

@@ -9,14 +9,18 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
 // RemoteNodes is what an exporter that is not on a node reads in place of the files and daemons of each node.
 type RemoteNodes struct {
-	URLs  RemoteURLs
-	Watch *watch.ClusterWatch // nil if the collector tasks is off
+	URLs       RemoteURLs
+	Watch      *watch.ClusterWatch // nil if the collector tasks is off
+	Migrations *migration.Watch    // nil if the collector tasks or migration is off
+
+	sums taskSums
 }
 
 // RemoteURLs is what the checks of the API's URLs have found. Its methods send no request.
@@ -65,6 +69,19 @@ func (r *RemoteNodes) collect(ctx context.Context, m *Metrics, d pveData, isComp
 		m.addNodeTasks(n.Tasks, n.HasAllTasks)
 		addFailedBackups(m, name, n.FailedBackups)
 		m.addRemoteBoot(name, n)
+	}
+	r.sums.add(m, facts.Nodes)
+
+	if r.Migrations != nil {
+		for _, p := range r.Migrations.Read(ctx, facts.Migrations, d.status) {
+			m.addLogProgress(p)
+		}
+	}
+
+	resources := sortedByID(d.resources)
+	m.addLastBackups(facts.ClusterView, resources)
+	if hasQuorum { // without it, the API does not show which nodes are online
+		m.addSlowFacts(facts.ClusterView, d.status, resources)
 	}
 }
 

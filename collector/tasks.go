@@ -55,10 +55,15 @@ var (
 		"Time of the last task of this node that stopped the guest, asked it in vain to shut down, or migrated it away. Absent if it was part of the last shutdown of the node.", "id")
 )
 
+func newMigrationHistograms() (durations, downtimes *durationHistogram) {
+	durations = newDurationHistogram(taskMigrationDuration, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
+	downtimes = newDurationHistogram(taskMigrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
+	return durations, downtimes
+}
+
 // TasksSpec returns the collector of this node's tasks.
 func TasksSpec() Spec {
-	durations := newDurationHistogram(taskMigrationDuration, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600)
-	downtimes := newDurationHistogram(taskMigrationDowntime, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10)
+	durations, downtimes := newMigrationHistograms()
 
 	return Spec{
 		Name: "tasks", Scope: Node, On: true,

@@ -37,6 +37,26 @@ const (
 	rootGrowth = 50 // the root process allocates less, because it reads only its own node
 )
 
+// A remote exporter takes no memory from guests, so it trades some for CPU time. It is one process that mostly waits for the API.
+const (
+	remoteCores     = 1
+	maxRemoteGrowth = 200
+	// smallCluster is the number of resources up to which the heap grows by maxRemoteGrowth.
+	smallCluster = 750
+)
+
+// remoteGrowth returns the growth of the heap of a remote exporter. It falls towards webGrowth in a large cluster, so that the trade never
+// takes more than about 10 MiB.
+func remoteGrowth(resources int) int {
+	return webGrowth + (maxRemoteGrowth-webGrowth)*smallCluster/max(resources, smallCluster)
+}
+
+// limitRemoteMemory adapts the garbage collector of a remote exporter to the size of its cluster.
+func limitRemoteMemory(resources int) {
+	limitMemory(resources)
+	limitGrowth(remoteGrowth(resources))
+}
+
 // limitGrowth sets the growth of the heap, unless the user has set GOGC.
 func limitGrowth(percent int) {
 	if os.Getenv("GOGC") == "" {
@@ -48,11 +68,11 @@ func limitGrowth(percent int) {
 // cores take 2 MiB more than 2. A call that hangs in the kernel or in a C library does not occupy one of these cores.
 const maxCores = 2
 
-// limitCores applies maxCores to this process and to those that it starts, unless the user has set GOMAXPROCS.
-func limitCores() {
-	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > maxCores {
-		runtime.GOMAXPROCS(maxCores)
-		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(maxCores)) // fails only for an invalid name
+// limitCores applies a limit to this process and to those that it starts, unless the user has set GOMAXPROCS.
+func limitCores(cores int) {
+	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > cores {
+		runtime.GOMAXPROCS(cores)
+		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(cores)) // fails only for an invalid name
 	}
 }
 

@@ -38,6 +38,14 @@ func TestTheMemoryLimitFollowsTheSizeOfTheCluster(t *testing.T) {
 	}
 }
 
+func TestARemoteExporterTradesLessMemoryForTimeInALargeCluster(t *testing.T) {
+	for resources, want := range map[int]int{0: 200, 50: 200, 750: 200, 1500: 135, 5120: 89, 1 << 20: 70} {
+		if got := remoteGrowth(resources); got != want {
+			t.Errorf("%d resources: the heap grows by %d %%, want %d", resources, got, want)
+		}
+	}
+}
+
 func TestTheExporterUsesTwoCoresUnlessTheUserSetsANumber(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	for _, c := range []struct {
@@ -50,7 +58,7 @@ func TestTheExporterUsesTwoCoresUnlessTheUserSetsANumber(t *testing.T) {
 	} {
 		t.Setenv("GOMAXPROCS", c.env)
 		runtime.GOMAXPROCS(c.cores)
-		limitCores()
+		limitCores(maxCores)
 		if got, env := runtime.GOMAXPROCS(0), os.Getenv("GOMAXPROCS"); got != c.want || env != c.wantEnv {
 			t.Errorf("%+v: got %d cores and GOMAXPROCS=%s", c, got, env)
 		}

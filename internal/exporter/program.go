@@ -50,7 +50,11 @@ type Program struct {
 
 // Run serves until SIGTERM or SIGINT.
 func (p *Program) Run(log *slog.Logger) error {
-	limitCores()
+	if p.Sources.IsRemote() {
+		limitCores(remoteCores)
+	} else {
+		limitCores(maxCores)
+	}
 	limitMemory(0)
 	limitGrowth(webGrowth)
 	runtime.MemProfileRate = 0 // no endpoint serves the memory profile, and its tables take more than 1 MiB

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
 	remoteapi "github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
@@ -90,7 +91,7 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 
 	s.ReadThroughAPI(cluster, on, log)
 	if s.PVE != nil {
-		s.PVE.API = sizedAPI{cluster, limitMemory}
+		s.PVE.API = sizedAPI{cluster, limitRemoteMemory}
 		s.PVE.FullStateSets = f.PVE.FullSets
 	}
 	return nil
@@ -113,7 +114,10 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		nodes := watch.NewClusterWatch(cluster, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
-		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status)
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.ReplicationStatus)
+		if on("migration") {
+			s.PVE.Nodes.Migrations = migration.NewWatch(cluster, time.Now)
+		}
 	}
 
 	if on("ha") {

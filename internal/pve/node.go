@@ -63,3 +63,8 @@ func (j *ReplicationJob) check() bool {
 func (c *Client) Replication(ctx context.Context, node string) ([]ReplicationJob, error) {
 	return readSharedList(ctx, c, NodePath(node, "replication"), (*ReplicationJob).check)
 }
+
+// ReadReplication is Client.Replication for any API.
+func ReadReplication(ctx context.Context, api API, node string) ([]ReplicationJob, error) {
+	return readAllRows(ctx, api, NodePath(node, "replication"), (*ReplicationJob).check)
+}

@@ -16,6 +16,9 @@ import (
 // MaxAge is how long the numbers of a migration are still shown after the last report of progress.
 const MaxAge = 15 * time.Second
 
+// stalledAfter is the time without sent memory from which a migration makes no progress. The same holds for the samples of QEMU.
+const stalledAfter = 30 * time.Second
+
 // An overview still shows a migration for endedRetention after its end. It shows at most maxEndedShown of these ended migrations.
 const (
 	endedRetention = 2 * time.Minute
@@ -163,7 +166,9 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 	case err != nil:
 		return log.progress.withoutNumbers(Unknown, "cannot read the task log: "+err.Error())
 	case log.progress.Sending() && age > MaxAge:
-		return log.progress.withoutNumbers(Unknown, "the task has reported no progress for "+human.RoundedDuration(age))
+		p := log.progress.withoutNumbers(Unknown, "the task has reported no progress for "+human.RoundedDuration(age))
+		p.isStalled = log.progress.sendsMemory() && age >= stalledAfter
+		return p
 	case log.progress.sendsMemory() && f.Sample != nil:
 		if s, found := f.Sample(ctx, guestOf(t).VMID, t); found {
 			// Store in the parser that the first pass is over. Otherwise the phase would go back to Memory if the next sample is missing.

@@ -44,6 +44,8 @@ type Progress struct {
 
 	// Downtime is the part of the guest's pause that QEMU has measured on the source node, in seconds.
 	Downtime *float64 `json:"qemuDowntimeSeconds,omitempty"`
+
+	isStalled bool // no memory was sent for stalledAfter; the phase is Unknown
 }
 
 // A Transfer has the numbers of one disk, or of the memory.
@@ -82,6 +84,9 @@ func (p Progress) Troubled() bool {
 	}
 	return p.diverges() || p.PauseRaised
 }
+
+// MakesNoProgress reports whether the VM changes its memory about as fast as it is sent, or whether none is sent any more.
+func (p Progress) MakesNoProgress() bool { return p.diverges() || p.isStalled }
 
 func (p Progress) diverges() bool { return p.Converges != nil && !*p.Converges }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/internal/parallel"
@@ -29,8 +30,8 @@ const (
 	lastingFailure = time.Minute
 )
 
-// A ClusterWatch reads through the API what the exporters on the nodes read from their files: tasks, boots, failed backups, and the
-// configurations of the guests. It has a TaskWatch and a BackupTracker for each node. It is safe for concurrent use.
+// A ClusterWatch reads through the API what the exporters on the nodes read from their files: tasks, boots, backups, replication jobs,
+// subscriptions, and the configurations of the guests. It has a TaskWatch and a BackupTracker for each node. It is safe for concurrent use.
 type ClusterWatch struct {
 	api     pve.API
 	now     func() time.Time
@@ -38,6 +39,10 @@ type ClusterWatch struct {
 	stats   *source.Stats
 	changes *source.ChangeLog
 	configs guestConfigs
+
+	lastBackups  lastBackups
+	replications slowFact[[]configuredReplication]
+	hasQuorum    atomic.Bool // the last scrape has called Read, not Skip
 
 	mu        sync.Mutex
 	nodes     map[string]*nodeWatch
@@ -53,8 +58,12 @@ type ClusterView struct {
 	Nodes map[string]NodeView
 	// Guests has the configurations that were read. The caller must not change it.
 	Guests map[pve.GuestID]pve.GuestUse
+	// Migrations has the running migrations of the online nodes, with the times of their clocks.
+	Migrations []pve.Task
 	// Err says what cannot be read. It is set only if reads have failed for a minute.
 	Err error
+
+	backups map[string]BackupTimes
 }
 
 // NewClusterWatch returns a ClusterWatch. It reads nothing yet.
@@ -67,15 +76,24 @@ func NewClusterWatch(api pve.API, now func() time.Time, log *slog.Logger) *Clust
 		changes: source.NewChangeLog(log, "cannot read the tasks or the guests of a node", "the tasks and the guests of all nodes are read again"),
 		configs: guestConfigs{byID: map[pve.GuestID]guestConfig{}},
 		nodes:   map[string]*nodeWatch{},
+
+		replications: slowFact[[]configuredReplication]{interval: replicationInterval},
 	}
 }
 
 // Status returns the state of the source tasks. It is down if the last read has failed for an online node, and absent after Skip.
 func (c *ClusterWatch) Status() source.Status { return c.stats.Status() }
 
+// ReplicationStatus returns the state of the source replication. It exists only with quorum, and if an online node may have a job.
+func (c *ClusterWatch) ReplicationStatus() source.Status {
+	isAsked, err := c.replicationResult()
+	return source.Status{Name: "replication", Configured: isAsked && c.hasQuorum.Load(), Up: err == nil}
+}
+
 // Read reads the tasks of the cluster. members and resources must be complete, and from a node with quorum. They must have been read
 // before, so that the task of each guest that they show as stopped has at least begun.
 func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources []pve.Resource) ClusterView {
+	c.hasQuorum.Store(true)
 	limited, cancel := context.WithTimeout(ctx, clusterTasksTimeout)
 	tasks, err := readNodeTasks(limited, c.api, "/cluster/tasks")
 	cancel()
@@ -102,11 +120,29 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	for i, n := range nodes {
 		view.Nodes[n.name] = views[i]
 	}
+
+	view.Migrations = runningMigrations(tasks, members)
+	view.backups = c.lastBackups.all() // after the views of the nodes, so that it has each log that they count as read
 	return view
+}
+
+// runningMigrations returns the migrations among the tasks that run on an online node.
+func runningMigrations(tasks []NodeTask, members pve.Members) (running []pve.Task) {
+	for _, t := range tasks {
+		if !t.Type.MigratesGuest() || !t.End.IsZero() {
+			continue
+		}
+		if _, online := members.Has(t.Node); online {
+			start := pve.Int{V: t.Start.Unix(), Known: true}
+			running = append(running, pve.Task{UPID: t.UPID, Node: t.Node, Type: t.Type, ID: pve.Text(t.ID), StartTime: start})
+		}
+	}
+	return running
 }
 
 // Skip replaces Read in a scrape that lacks quorum or the resources. It returns what is known from earlier reads.
 func (c *ClusterWatch) Skip() ClusterView {
+	c.hasQuorum.Store(false)
 	c.stats.SetConfigured(false)
 	return c.last()
 }
@@ -117,6 +153,8 @@ func (c *ClusterWatch) last() ClusterView {
 	for _, n := range c.nodeWatches() {
 		view.Nodes[n.name] = n.lastView()
 	}
+
+	view.backups = c.lastBackups.all()
 	return view
 }
 

@@ -35,6 +35,12 @@ type NodeView struct {
 
 	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
 	Processes map[pve.GuestID]bool
+
+	// These two are empty unless they were read recently. The jobs can be of guests that have left the node since.
+	Replication  []pve.ReplicationJob
+	Subscription pve.Subscription
+
+	backupsReadAfter *time.Time
 }
 
 // A nodeWatch follows one node through the API.
@@ -45,20 +51,30 @@ type nodeWatch struct {
 	tasks   *TaskWatch
 	backups *BackupTracker
 
+	replication  slowFact[[]pve.ReplicationJob]
+	subscription slowFact[pve.Subscription]
+
 	// The fields up to mu belong to the round that has set isBusy.
-	isBusy      atomic.Bool
-	refreshedAt time.Time // of a configuration
-	backupLog   *source.ChangeLog
+	isBusy          atomic.Bool
+	refreshedAt     time.Time // of a configuration
+	backupLog       *source.ChangeLog
+	backupLogs      backupLogs
+	replicated      []int // the VMIDs of its guests that have a replication job
+	replicationLog  *source.ChangeLog
+	subscriptionLog *source.ChangeLog
 
 	mu           sync.Mutex
 	online       bool
 	clock        bootClock
 	guests       []pve.Guest // without templates
+	templates    []pve.Guest
 	lostStorages []string
 	lostAt       time.Time
 	processes    map[pve.GuestID]bool
 	processesAt  time.Time
 	listTimeouts int // of requests for its guests, in a row
+	// backupsReadAfter is the time after which the logs of its backups are read. It is nil until the first round with its tasks.
+	backupsReadAfter *time.Time
 }
 
 // newNodeWatch returns the watch of a node whose part of /cluster/tasks is listed.
@@ -66,6 +82,11 @@ func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 	log := c.log.With("node", name)
 	n := &nodeWatch{name: name, cluster: c, reader: newAPITasks(name, c.api, c.now)}
 	n.backupLog = source.NewChangeLog(log, "cannot check for failed backups", "failed backups are checked again")
+	n.replicationLog = source.NewChangeLog(log, "cannot read the replication jobs", "the replication jobs are read again")
+	n.subscriptionLog = source.NewChangeLog(log, "cannot read the subscription", "the subscription is read again")
+	n.backupLogs.errs = source.NewChangeLog(log, "cannot read the log of a backup", "the logs of backups are read again")
+	n.replication.interval = replicationInterval
+	n.subscription.interval = subscriptionInterval
 
 	// A failed read of a log is in the error of the node, so the TaskWatch need not log it.
 	n.tasks = newWatchOf(name, n.reader, c.now, source.NewStats(name, c.now), slog.New(slog.DiscardHandler))
@@ -83,7 +104,8 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) boo
 
 	var uptime pve.Int
 	var lost []string
-	n.guests = nil
+	n.guests = n.guests[:0]
+	n.templates = nil
 	for _, r := range rows {
 		hasDisks := strings.Contains(string(r.Content), "images") || strings.Contains(string(r.Content), "rootdir")
 		switch {
@@ -91,7 +113,9 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) boo
 			uptime = r.Uptime
 		case r.Type == "storage" && hasDisks && r.Status != "available":
 			lost = append(lost, string(r.Storage))
-		case r.VMID.Known && !r.Template.V:
+		case r.VMID.Known && r.Template.V:
+			n.templates = append(n.templates, r.Guest())
+		case r.VMID.Known:
 			n.guests = append(n.guests, r.Guest())
 		}
 	}
@@ -146,9 +170,12 @@ func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeVi
 func (n *nodeWatch) lastView() NodeView {
 	summary := n.reader.summary.Load()
 	v := NodeView{Tasks: *n.tasks.last.Load(), Signs: summary.signs, FailedBackups: n.backups.Failed()}
+	v.Replication, _, _ = n.replication.get(n.cluster.now())   // ReplicationStatus has the error
+	v.Subscription, _, _ = n.subscription.get(n.cluster.now()) // the error is logged
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	v.backupsReadAfter = n.backupsReadAfter
 	v.Boot = n.clock.boot
 	if summary.boot.Equal(v.Boot) {
 		v.WasShutDown = summary.wasShutDown
@@ -171,13 +198,18 @@ func (n *nodeWatch) runRound(ctx context.Context) {
 		}
 	}
 
-	n.mu.Lock()
-	online := n.online
-	n.mu.Unlock()
-	if online {
+	if n.isOnline() {
 		n.readProcesses(ctx)
 		n.readConfigs(ctx)
+		n.readFacts(ctx)
+		n.readBackupLog(ctx)
 	}
+}
+
+func (n *nodeWatch) isOnline() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.online
 }
 
 func (n *nodeWatch) readBackupSetup(ctx context.Context) (BackupSetup, error) {

@@ -135,10 +135,8 @@ func savedAt(t NodeTask) time.Time {
 // guestOfTask returns the ID of the task's guest. The task must have a type that acts on one guest (see pve.TaskType.GuestKind).
 func guestOfTask(t NodeTask) pve.GuestID { return pve.GuestIDOfKind(t.Type.GuestKind(), t.ID) }
 
-// addBackup adds the guests that a backup task has saved.
-func (c *TaskCounts) addBackup(t NodeTask, log string) {
-	at := savedAt(t)
-	storage := ""
+// savedGuests returns the labels of the guests that the log of a backup shows as saved. storage is "" if the log names none.
+func savedGuests(log string) (guests []string, storage string) {
 	if m := backupCommand.FindStringSubmatch(log); m != nil {
 		storage = parseVzdumpArguments(m[1]).storage()
 	}
@@ -148,10 +146,18 @@ func (c *TaskCounts) addBackup(t NodeTask, log string) {
 		event, vmid := m[1], m[2]
 		if event == "Starting" {
 			kinds[vmid] = m[3]
-			continue
+		} else {
+			guests = append(guests, pve.GuestIDOfKind(kinds[vmid], vmid).Label())
 		}
+	}
+	return guests, storage
+}
 
-		guest := pve.GuestIDOfKind(kinds[vmid], vmid).Label()
+// addBackup adds the guests that a backup task has saved.
+func (c *TaskCounts) addBackup(t NodeTask, log string) {
+	at := savedAt(t)
+	guests, storage := savedGuests(log)
+	for _, guest := range guests {
 		if storage != "" {
 			key := StoredGuest{ID: guest, Storage: storage}
 			c.Stored[key] = later(c.Stored[key], at)

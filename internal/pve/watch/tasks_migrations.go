@@ -45,12 +45,18 @@ func (w *TaskWatch) recentMigrations(tasks []NodeTask, boot, now time.Time) []Mi
 	for _, t := range recentMigrationTasks(tasks, boot, now) {
 		m, isKnown := w.migrations[t.UPID]
 		awaitsTarget := m.Result == MigrationRunning && m.Target == ""
+		var err error
 		if !isKnown || awaitsTarget || !m.End.Equal(t.End) {
-			log, _ := w.reader.Log(t) // without its log, a migration lacks the target and the downtime
-			m = newMigration(t, log)
+			var log string
+			log, err = w.reader.Log(t)
+			m = newMigration(t, log) // without its log, a migration lacks the downtime, and can be failed in place of cancelled
+			m.Target = cmp.Or(m.Target, w.migrations[t.UPID].Target)
 		}
 
-		known[t.UPID] = m
+		// A node that does not answer is asked again. One that answers with an error has lost the log.
+		if err == nil || pve.IsKind(err, pve.Server) {
+			known[t.UPID] = m
+		}
 		all = append(all, m)
 	}
 

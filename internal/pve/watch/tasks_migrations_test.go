@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/fstest"
@@ -66,5 +67,18 @@ func TestOnlyTheNewestOfManyMigrationsAreListed(t *testing.T) {
 	got := recentMigrationTasks(tasks, taskEpoch, taskEpoch.Add(10*time.Minute))
 	if len(got) != 200 || got[0] != tasks[299] {
 		t.Errorf("got %d tasks, beginning with %v", len(got), got[0])
+	}
+}
+
+func TestTheLogOfAMigrationIsReadAgainAfterATimeout(t *testing.T) {
+	s := newAPISite(t)
+	s.addTask("pve1", "qmigrate", "100", "OK", time.Minute, "average migration speed: 40.3 MiB/s - downtime 6400 ms\n")
+	s.failures["/log"] = context.DeadlineExceeded
+	s.pass(time.Minute)
+	clear(s.failures)
+	s.pass(time.Minute)
+
+	if all := s.view.Nodes["pve1"].Tasks.RecentMigrations; len(all) != 1 || all[0].Downtime.V != 6.4 {
+		t.Errorf("the migrations are %+v", all)
 	}
 }

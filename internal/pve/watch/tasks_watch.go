@@ -75,12 +75,12 @@ const notMovedRetention = 10 * time.Minute
 // failedMigrationsRetention is the time for which a failed migration stays in TaskCounts.FailedMigrations.
 const failedMigrationsRetention = time.Hour
 
-// replicationType is the key for replication runs in TaskCounts.Total and TaskCounts.Failed. Proxmox VE has no tasks for them.
-const replicationType = "replication"
+// ReplicationType is the key for replication runs in TaskCounts.Total and TaskCounts.Failed. Proxmox VE has no tasks for them.
+const ReplicationType = "replication"
 
 // taskTypes are the types in TaskCounts.Total: backups, starts of guests (also by the LRM), HA requests, and replication runs.
 var taskTypes = []pve.TaskType{
-	pve.TaskBackup, pve.TaskStartVM, pve.TaskStartContainer, pve.TaskHAStart, pve.TaskHAStop, pve.TaskHAMigrate, replicationType,
+	pve.TaskBackup, pve.TaskStartVM, pve.TaskStartContainer, pve.TaskHAStart, pve.TaskHAStop, pve.TaskHAMigrate, ReplicationType,
 }
 
 // taskInterval is the time between two reads in the background.
@@ -334,7 +334,7 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 			isNew := !w.ended.isOutOfRange(last) && last.After(w.replicated[job])
 			if hasEnded && isNew {
 				w.replicated[job] = last
-				c.add(replicationType, j.FailCount.V == 0)
+				c.add(ReplicationType, j.FailCount.V == 0)
 			}
 		}
 	}

@@ -41,8 +41,8 @@ func TestWrongValueInTheReplicationState(t *testing.T) {
 			"var/lib/pve-manager/pve-replication-state.json": {Data: fmt.Appendf(nil, `{"100":%s,"101":%s}`, wrong.Text, failed)},
 		}
 		c, err := newTaskWatch(files, 0).Tasks(t.Context())
-		if n := c.Failed[replicationType]; err != nil || n == 0 || n != c.Total[replicationType] {
-			t.Errorf("%s: %d of %d runs have failed: %v", wrong, n, c.Total[replicationType], err)
+		if n := c.Failed[ReplicationType]; err != nil || n == 0 || n != c.Total[ReplicationType] {
+			t.Errorf("%s: %d of %d runs have failed: %v", wrong, n, c.Total[ReplicationType], err)
 		}
 	}
 }

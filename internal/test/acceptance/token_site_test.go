@@ -36,10 +36,15 @@ type tokenSite struct {
 // newTokenSite returns a cluster whose first guest, vm:100, runs on pve1 under HA. It starts no exporter.
 func newTokenSite(t *testing.T, o pvesim.Options, guests int) *tokenSite {
 	t.Helper()
+	return newTokenSiteWithHA(t, o, guests, func(guest int) bool { return guest == 0 })
+}
+
+func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func(guest int) bool) *tokenSite {
+	t.Helper()
 	const past = 20 * time.Minute // in which the cluster settles
 	o.Start = time.Now().Add(-past)
 	o.HAPace = 10
-	c, _ := simulateProxmox(t, o, guests, func(guest int) bool { return guest == 0 })
+	c, _ := simulateProxmox(t, o, guests, underHA)
 	c.Advance(past)
 
 	section := manualFrom(t, "02-install.md", "With only a token")

@@ -182,7 +182,7 @@ func (a *tokenAPI) answer(v viewpoint, u *url.URL) (any, error) {
 		return object{"/": object{"Sys.Audit": 1, "VM.Audit": 1, "Datastore.Audit": 1}}, nil
 	case "/access/users/monitor@pve":
 		return object{"tokens": object{"quorate": object{"expire": max(a.tokenExpiry.Unix(), 0)}}}, nil
-	case "/access/acl", "/cluster/backup-info/not-backed-up":
+	case "/access/acl", "/cluster/backup-info/not-backed-up", "/cluster/replication":
 		return []object{}, nil
 	case "/cluster/backup":
 		return a.backupJobs(), nil
@@ -268,6 +268,8 @@ func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, 
 		return wholeCephAnswer(v, what)
 	case listsGuests:
 		return processRows(v, what), nil
+	case what == "subscription":
+		return object{"status": "notfound"}, nil
 	case what == "tasks":
 		since, _ := strconv.ParseInt(query.Get("since"), 10, 64) // 0 without it
 		return slices.DeleteFunc(v.taskRows(""), func(row object) bool {

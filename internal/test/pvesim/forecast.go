@@ -37,6 +37,7 @@ func replicationStatus(q *call) any {
 			rows = append(rows, obj{
 				"id": job.id, "type": job.kind, "guest": g.vmid, "jobnum": numberOr(number, 0), "vmtype": g.typ(), "source": q.n.name,
 				"target": job.set["target"], "last_sync": job.num("last_sync", 0), "last_try": job.num("last_sync", 0), "fail_count": 0,
+				"duration": 1.5, "next_sync": job.num("last_sync", 0) + 900,
 			})
 		}
 	}
