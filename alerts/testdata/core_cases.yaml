@@ -425,6 +425,26 @@ cases:
       ClusterUnreachable: 4m
     lasts: 4m
 
+  - name: with only a token, one migration makes no progress and ends with a long downtime, and one is only slow
+    remote: true
+    brief: true
+    series:
+      - 1 quorate_migration_converging{node="pve1", id="qemu/202", vmid="202"} = _x3 0 0 0 0 1 0 0 1 1 1 0 0 1 0 0 0 1 1 0 stale
+      - 1 quorate_migration_start_timestamp_seconds{vmid="202", task="a", result="completed"} = _x23 0x240
+      - 1 quorate_migration_duration_seconds{vmid="202", task="a", result="completed"} = _x23 335x240
+      - 1 quorate_migration_downtime_seconds{vmid="202", task="a", result="completed"} = _x23 12.8x240
+      - 1 quorate_migration_converging{node="pve1", id="qemu/203", vmid="203"} = _x3 1x10 0 1x20 stale
+      - 1 quorate_migration_start_timestamp_seconds{vmid="203", task="b", result="completed"} = _x36 0x240
+      - 1 quorate_migration_duration_seconds{vmid="203", task="b", result="completed"} = _x36 530x240
+      - 1 quorate_migration_downtime_seconds{vmid="203", task="b", result="completed"} = _x36 0.2x240
+      - 1 quorate_migration_start_timestamp_seconds{vmid="204", task="c", result="completed"} = -1800
+      - 1 quorate_migration_duration_seconds{vmid="204", task="c", result="completed"} = 335
+      - 1 quorate_migration_downtime_seconds{vmid="204", task="c", result="completed"} = 12.8
+    fires:
+      MigrationNotConverging{vmid="202"}: 3m45s
+      MigrationLongPause{vmid="202"}: 6m15s
+    ends: 18m
+
   - name: with only a token, no URL has ever worked
     remote: true
     series:
