@@ -41,7 +41,7 @@ func TestLabCost(t *testing.T) {
 	// These need a small part of the machine.
 	together(t, subtests{"vms": b.idleVMs, "scrape": b.scrapes})
 	t.Run("pve", b.dropIn)
-	t.Run("token", b.tokenRequests)
+	t.Run("token", b.token)
 	t.Run("node", b.pagerNode)
 	t.Run("core-30", b.coreRules(smallSize()))
 	t.Run("core-500", b.coreRules(mediumSize()))

@@ -2,36 +2,129 @@ package acceptance
 
 import (
 	"fmt"
-	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
-// tokenRequests counts the requests of an ordinary scrape by an exporter with only a token, in a cluster with Ceph.
-func (b *bench) tokenRequests(t *testing.T) {
-	var medians []int
-	for _, guests := range []int{30, 500} {
-		s := newTokenSite(t, pvesim.Options{Nodes: 3}, guests).withCeph(t)
-		s.startExporter(t)
-		want := seriesSums{"pve_guest_info{": float64(guests), "ceph_osd_up{": 6}
-		s.exporter.awaitScrape(t, "/metrics", want)
+// A tokenCost is what an exporter with only a token needs in each scrape interval.
+type tokenCost struct{ cpuMS, memoryMiB, requests float64 }
 
-		var counts []int
-		for range 5 {
-			time.Sleep(time.Second) // the exporter reuses results for 100 ms
-			before := len(s.Calls())
-			s.exporter.mustScrape(t, "/metrics", want)
-			counts = append(counts, len(s.Calls())-before)
+// A tokenTarget is an exporter of one release, with its own simulated cluster.
+type tokenTarget struct {
+	site   *tokenSite
+	guests int
+}
+
+// token measures exporters with only a token, in clusters with Ceph, once they have read all slow facts. Each is scraped every 15 s, and
+// no two at the same time.
+func (b *bench) token(t *testing.T) {
+	sizes := []clusterSize{smallSize(), mediumSize(), largeSize()}
+	var targets []tokenTarget
+	for _, size := range sizes {
+		targets = append(targets, startTokenTarget(t, b.releases.last, size), startTokenTarget(t, b.releases.now, size))
+	}
+
+	for i := 1; i < len(targets); i += 2 {
+		for !targets[i].hasReadAll(t) {
+			scrapeInTurn(t, targets)
+		}
+	}
+	scrapeInTurn(t, targets)
+
+	costs := measureInTurn(t, targets, int(b.span(3*time.Minute)/scrapeInterval))
+	for i, size := range sizes {
+		last, now := costs[2*i], costs[2*i+1]
+		cpu := costRow{fmt.Sprintf("with only a token, %d guests", size.guests), "%.1f ms", last.cpuMS, now.cpuMS}
+		if i < 2 {
+			cpu.printAtMost(0.8 * last.cpuMS)
+		} else { // no faster than the guests
+			cpu.printAtMost(costs[2*i-1].cpuMS * float64(size.guests/sizes[i-1].guests))
 		}
 
-		slices.Sort(counts)
-		medians = append(medians, counts[2])
-		fmt.Printf(rowFormat, fmt.Sprintf("requests of a scrape with only a token, %d guests", guests), "", fmt.Sprint(counts[2]), "", "")
+		costRow{"  PSS", "%.1f MiB", last.memoryMiB, now.memoryMiB}.print()
+		requests := costRow{fmt.Sprintf("  requests in 15 s, %d nodes", size.nodes), "%.1f", last.requests, now.requests}
+		if size.nodes == 3 {
+			requests.printAtMost(15)
+		} else {
+			requests.print()
+		}
+	}
+}
+
+// startTokenTarget gives half of the guests to HA, and each node a full list of tasks with a week of backups. One guest is replicated.
+func startTokenTarget(t *testing.T, r release, size clusterSize) tokenTarget {
+	s := newTokenSiteWithHA(t, pvesim.Options{Nodes: size.nodes}, size.guests, func(guest int) bool { return guest%2 == 0 }).withCeph(t)
+	s.AddReplication(101, 1, time.Now().Unix())
+	for node := 1; node <= size.nodes; node++ {
+		log := []string{"INFO: starting new backup job: vzdump --all 1 --storage local"}
+		for guest := node - 1; guest < size.guests; guest += size.nodes {
+			kind := "qemu"
+			if guest%4 == 3 {
+				kind = "lxc"
+			}
+			log = append(log, fmt.Sprintf("INFO: Starting Backup of VM %d (%s)", 100+guest, kind), fmt.Sprintf("INFO: Finished Backup of VM %d (00:00:01)", 100+guest))
+		}
+
+		for day := 7; day > 0; day-- {
+			ago := time.Duration(day) * 24 * time.Hour
+			s.AddTask(node, "vzdump", "", "root@pam", "OK", ago, time.Minute, log...)
+			for range 3 {
+				s.AddTask(node, "vncshell", "", "root@pam", "OK", ago, time.Minute)
+			}
+		}
 	}
 
-	if medians[0] != medians[1] {
-		t.Errorf("the requests grow with the guests: %v", medians)
+	s.exporter = startAlone(t, r.program, s.flags...)
+	return tokenTarget{site: s, guests: size.guests}
+}
+
+// hasReadAll reports whether each guest has its configuration and its last backup.
+func (x tokenTarget) hasReadAll(t *testing.T) bool {
+	a, err := x.site.exporter.scrape(t.Context(), "/metrics")
+	if err != nil {
+		t.Fatal(err)
 	}
+
+	facts := 0
+	for name := range a.series {
+		if strings.HasPrefix(name, "pve_onboot_status{") || strings.HasPrefix(name, "quorate_guest_backup_timestamp_seconds{") {
+			facts++
+		}
+	}
+	return facts == 2*x.guests
+}
+
+// scrapeInTurn takes one scrape interval.
+func scrapeInTurn(t *testing.T, targets []tokenTarget) {
+	turn := time.NewTicker(scrapeInterval / time.Duration(len(targets)))
+	defer turn.Stop()
+	for _, x := range targets {
+		x.site.exporter.mustScrape(t, "/metrics", seriesSums{"pve_guest_info{": float64(x.guests), "pve_ha_quorate{": 1})
+		<-turn.C
+	}
+}
+
+func measureInTurn(t *testing.T, targets []tokenTarget, intervals int) (costs []tokenCost) {
+	var cpu []func() time.Duration
+	var calls []int
+	for _, x := range targets {
+		cpu = append(cpu, meterCPU(t, x.site.exporter.pids(t)))
+		calls = append(calls, len(x.site.Calls()))
+	}
+
+	for range intervals {
+		scrapeInTurn(t, targets)
+	}
+
+	for i, x := range targets {
+		costs = append(costs, tokenCost{
+			cpuMS:     ms(cpu[i]()) / float64(intervals),
+			memoryMiB: x.site.exporter.memoryMiB(t),
+			requests:  float64(len(x.site.Calls())-calls[i]) / float64(intervals),
+		})
+	}
+	return costs
 }
