@@ -82,29 +82,6 @@ func newAPITasks(node string, api pve.API, now func() time.Time) *apiTasks {
 	return a
 }
 
-// readNodeTasks reads a task list of the API.
-func readNodeTasks(ctx context.Context, api pve.API, path string) ([]NodeTask, error) {
-	rows, err := pve.ReadOften[[]pve.Task](ctx, api, path)
-	if err != nil {
-		return nil, err
-	}
-
-	tasks := make([]NodeTask, len(rows))
-	for i, row := range rows {
-		id, err := pve.ParseUPID(row.UPID)
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", path, err)
-		}
-
-		tasks[i] = NodeTask{UPID: row.UPID, Node: id.Node, Type: id.Type, ID: id.ID, Start: id.Start}
-		if !row.Runs() {
-			tasks[i].End = row.End()
-			tasks[i].Status = string(row.Status)
-		}
-	}
-	return tasks, nil
-}
-
 func (a *apiTasks) list() ([]NodeTask, bool, error) {
 	before := a.current
 	a.current = *a.listing.Load()

@@ -2,6 +2,8 @@ package acceptance
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -77,8 +79,17 @@ func startTokenTarget(t *testing.T, r release, size clusterSize) tokenTarget {
 		}
 	}
 
-	s.exporter = startAlone(t, r.program, s.flags...)
+	s.exporter = startAlone(t, asNormalUser(t, r.program), s.flags...)
 	return tokenTarget{site: s, guests: size.guests}
+}
+
+// asNormalUser returns a script that runs a program without root, as the manual does. It can still read the files of the test.
+func asNormalUser(t *testing.T, program string) string {
+	script := filepath.Join(t.TempDir(), "quorate")
+	if err := os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\nexec unshare --map-user=1000 %q \"$@\"\n", program), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return script
 }
 
 // hasReadAll reports whether each guest has its configuration and its last backup.
