@@ -556,7 +556,7 @@ groups:
           description: >-
             An exporter gets no data from the source {{ $labels.source }}, so alerts that need this data cannot fire.
             The query `quorate_source_up == 0` shows the exporter.
-            First step: Run `quorate check` where it runs; with only a token, add the exporter's flags. It shows the reason and the repair.
+            First step: Run `quorate check` where it runs; with only a token, add the exporter's flags. If it shows no reason, read the exporter's log.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.

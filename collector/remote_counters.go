@@ -8,23 +8,37 @@ import (
 
 // taskSums adds up those counters and histograms of the nodes' tasks that have no label node. The zero value is ready to use.
 type taskSums struct {
-	once                 sync.Once
+	mu                   sync.Mutex
 	durations, downtimes *durationHistogram
+	// counts has the last ones of each watch, also of a node that has left the cluster, so that no sum falls.
+	counts map[string]taskTotals
 }
+
+type taskTotals struct{ all, failed map[string]uint64 }
 
 func (s *taskSums) add(m *Metrics, nodes map[string]watch.NodeView) {
 	if len(nodes) == 0 {
 		return
 	}
-	s.once.Do(func() { s.durations, s.downtimes = newMigrationHistograms() })
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.counts == nil {
+		s.counts = map[string]taskTotals{}
+		s.durations, s.downtimes = newMigrationHistograms()
+	}
+
+	for _, n := range nodes {
+		s.durations.observe(n.CountedBy, n.Tasks.Durations)
+		s.downtimes.observe(n.CountedBy, n.Tasks.Downtimes)
+		s.counts[n.CountedBy] = taskTotals{all: n.Tasks.Total, failed: n.Tasks.Failed}
+	}
 
 	total, failed := map[string]uint64{}, map[string]uint64{}
-	for name, n := range nodes {
-		s.durations.observe(name, n.Tasks.Durations)
-		s.downtimes.observe(name, n.Tasks.Downtimes)
-		for kind, count := range n.Tasks.Total {
+	for _, c := range s.counts {
+		for kind, count := range c.all {
 			total[kind] += count
-			failed[kind] += n.Tasks.Failed[kind]
+			failed[kind] += c.failed[kind]
 		}
 	}
 

@@ -42,7 +42,9 @@ func (m *Metrics) addSlowFacts(v watch.ClusterView, members pve.Members, resourc
 		if v.Nodes[r.Node].Replication != nil {
 			kinds[r.Node][r.VMID.V] = r.Type
 		}
-		if use, isRead := v.Guests[pve.GuestID{Kind: r.Type, VMID: int(r.VMID.V)}]; isRead {
+
+		id := pve.GuestID{Kind: r.Type, VMID: int(r.VMID.V)}
+		if use, isRead := v.Guests[id]; isRead && !v.Outdated[id] {
 			m.Add(pveOnBoot, boolean(use.OnBoot), r.ID, r.Node, r.Type)
 		}
 	}

@@ -17,19 +17,19 @@ var (
 	taskMigrationDowntime = newHistogram("pve_vm_migrate_downtime_seconds",
 		"Downtime of successful live migrations, as reported in the task log. It is only the first part of the guest's pause; qemu_migration_guest_pause_seconds has the second.")
 	taskTotal = newCounter("pve_task_total",
-		"Finished tasks of this node since the exporter started. If the HA manager starts a guest, the type is qmstart or vzstart; hastart is the request of a user.", "type")
+		"Finished tasks of this node, or with only a token of all nodes, since the exporter started. If the HA manager starts a guest, the type is qmstart or vzstart; hastart is the request of a user.", "type")
 	taskFailed = newCounter(metricname.PVETaskFailedTotal,
-		"Failed tasks of this node since the exporter started. Tasks with warnings are not included.", "type")
+		"Those tasks of pve_task_total that have failed. Tasks with warnings are not included.", "type")
 	guestStarted = NewGauge(metricname.GuestStartTimestamp,
 		"Time of the last task of this node that started the guest, successful or not. A backup in mode stop counts as a start.", "id")
 	guestStartFailed = NewGauge(metricname.GuestStartFailedTimestamp,
 		"End of the last task of this node that started the guest, if it has failed. cause is the class of its error: "+
 			"storage, network, device, memory, cpu, lock, quorum, hookscript, timeout or other.", "node", "id", "cause")
 	guestBackup = NewGauge(metricname.GuestBackupTimestamp,
-		"End of the last backup task of this node that saved the guest. The backup can have been deleted or damaged since. "+
+		"End of the last backup task of this node, or with only a token of any node, that saved the guest. The backup can have been deleted or damaged since. "+
 			"Absent if the task log no longer exists.", "id")
 	guestBackupStorage = NewGauge("quorate_guest_backup_storage_timestamp_seconds",
-		"End of the last backup task of this node that saved the guest to this storage.", "id", "storage")
+		"Like quorate_guest_backup_timestamp_seconds, for the backups on this storage.", "id", "storage")
 	nodeBackupFailed = NewGauge(metricname.NodeBackupFailed,
 		"1 if a backup task of this node has failed and its guests have not been saved since, else 0.", "node")
 	guestBackupFailed = NewGauge(metricname.GuestBackupFailed,

@@ -114,7 +114,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		nodes := watch.NewClusterWatch(cluster, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
-		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.ReplicationStatus)
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus)
 		if on("migration") {
 			s.PVE.Nodes.Migrations = migration.NewWatch(cluster, time.Now)
 		}

@@ -1,6 +1,7 @@
 package pve
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"strings"
@@ -37,6 +38,12 @@ func (c credential) redactReply(body []byte) []byte {
 		return body
 	}
 
+	// Each form of the secret has its first letters and digits unchanged. Without them, the pattern need not be compiled.
+	plainStart := strings.TrimSuffix(secret, strings.TrimLeftFunc(secret, isNeverEscaped))
+	if !bytes.Contains(body, []byte(plainStart)) {
+		return body
+	}
+
 	pattern := secretPattern(secret)
 	if !pattern.Match(body) { // saves the copy of a large reply
 		return body
@@ -49,9 +56,8 @@ func (c credential) redactReply(body []byte) []byte {
 func secretPattern(secret string) *regexp.Regexp {
 	var pattern strings.Builder
 	for _, r := range secret {
-		isAlphanumeric := unicode.IsLetter(r) || unicode.IsDigit(r)
 		switch {
-		case isAlphanumeric && r <= unicode.MaxASCII:
+		case isNeverEscaped(r):
 			pattern.WriteRune(r)
 		case r == ' ':
 			pattern.WriteString(`(?:[ +]|%(?:25)*20)`)
@@ -60,6 +66,10 @@ func secretPattern(secret string) *regexp.Regexp {
 		}
 	}
 	return regexp.MustCompile(pattern.String())
+}
+
+func isNeverEscaped(r rune) bool {
+	return r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
 }
 
 // escapedPattern matches the bytes of r in the form %2F. Each further escaping turns % into %25.

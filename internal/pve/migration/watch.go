@@ -14,8 +14,9 @@ const (
 	// scrapeWait is how long a scrape waits for the logs. Their read continues after that, for at most logsTimeout.
 	scrapeWait  = time.Second
 	logsTimeout = 10 * time.Second
-	// resultLifetime is how long a result is used if the next read is slow. It lets a scrape use the read that the last one has begun.
-	resultLifetime = 30 * time.Second
+	// resultLifetime is how long a result is used if the next read is slow. It lets a scrape use the read that the last one has begun,
+	// also with Prometheus's default interval of a minute.
+	resultLifetime = 70 * time.Second
 )
 
 // A Watch gives the progress of the running migrations to the scrapes of an exporter. It is safe for concurrent use.

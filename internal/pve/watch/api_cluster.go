@@ -58,12 +58,16 @@ type ClusterView struct {
 	Nodes map[string]NodeView
 	// Guests has the configurations that were read. The caller must not change it.
 	Guests map[pve.GuestID]pve.GuestUse
+	// Outdated has those of Guests whose last read has failed.
+	Outdated map[pve.GuestID]bool
 	// Migrations has the running migrations of the online nodes, with the times of their clocks.
 	Migrations []pve.Task
 	// Err says what cannot be read. It is set only if reads have failed for a minute.
 	Err error
 
 	backups map[string]BackupTimes
+	// backupsReadAfter is the time after which the logs of all online nodes are read. It is nil while one has not begun.
+	backupsReadAfter *time.Time
 }
 
 // NewClusterWatch returns a ClusterWatch. It reads nothing yet.
@@ -88,6 +92,12 @@ func (c *ClusterWatch) Status() source.Status { return c.stats.Status() }
 func (c *ClusterWatch) ReplicationStatus() source.Status {
 	isAsked, err := c.replicationResult()
 	return source.Status{Name: "replication", Configured: isAsked && c.hasQuorum.Load(), Up: err == nil}
+}
+
+// LogStatus returns the state of the source task_logs. It exists only with quorum, and is down if an online node fails to send a log.
+func (c *ClusterWatch) LogStatus() source.Status {
+	fails := func(n *nodeWatch) bool { return n.hasUnreadLog.Load() && n.isOnline() }
+	return source.Status{Name: "task_logs", Configured: c.hasQuorum.Load(), Up: !slices.ContainsFunc(c.nodeWatches(), fails)}
 }
 
 // Read reads the tasks of the cluster. members and resources must be complete, and from a node with quorum. They must have been read
@@ -116,13 +126,14 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 		return view, err
 	})
 
-	view := ClusterView{Nodes: map[string]NodeView{}, Guests: c.configs.all(), Err: c.noteResult(err)}
+	view := ClusterView{Nodes: map[string]NodeView{}, Err: c.noteResult(err)}
+	view.Guests, view.Outdated = c.configs.all()
 	for i, n := range nodes {
 		view.Nodes[n.name] = views[i]
 	}
 
 	view.Migrations = runningMigrations(tasks, members)
-	view.backups = c.lastBackups.all() // after the views of the nodes, so that it has each log that they count as read
+	c.addLastBackups(&view)
 	return view
 }
 
@@ -149,12 +160,13 @@ func (c *ClusterWatch) Skip() ClusterView {
 
 // last returns a view in which no node has all its tasks.
 func (c *ClusterWatch) last() ClusterView {
-	view := ClusterView{Nodes: map[string]NodeView{}, Guests: c.configs.all()}
+	view := ClusterView{Nodes: map[string]NodeView{}}
+	view.Guests, view.Outdated = c.configs.all()
 	for _, n := range c.nodeWatches() {
 		view.Nodes[n.name] = n.lastView()
 	}
 
-	view.backups = c.lastBackups.all()
+	c.addLastBackups(&view)
 	return view
 }
 

@@ -24,9 +24,10 @@ const (
 
 // guestConfigs has the configurations of the guests, which are read one by one in the background. It is safe for concurrent use.
 type guestConfigs struct {
-	mu   sync.Mutex
-	byID map[pve.GuestID]guestConfig
-	uses map[pve.GuestID]pve.GuestUse // the result of all; nil after a change
+	mu       sync.Mutex
+	byID     map[pve.GuestID]guestConfig
+	uses     map[pve.GuestID]pve.GuestUse // the result of all; nil after a change
+	outdated map[pve.GuestID]bool         // the second result of all
 }
 
 type guestConfig struct {
@@ -116,6 +117,7 @@ func (c *guestConfigs) read(ctx context.Context, api pve.API, g pve.Guest, now t
 		last.errs++
 		last.err = fmt.Errorf("read the configuration of %s: %w", g.ID(), err)
 		c.byID[g.ID()] = last
+		c.uses = nil
 		return err
 	}
 
@@ -152,21 +154,25 @@ func (c *guestConfigs) follow(guests []pve.Guest) {
 	c.uses = nil
 }
 
-// all returns the configurations that were read. The caller must not change the result.
-func (c *guestConfigs) all() map[pve.GuestID]pve.GuestUse {
+// all returns the configurations that were read, and the guests whose last read has failed. The caller must not change them.
+func (c *guestConfigs) all() (uses map[pve.GuestID]pve.GuestUse, outdated map[pve.GuestID]bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.uses != nil {
-		return c.uses
+		return c.uses, c.outdated
 	}
 
+	c.outdated = map[pve.GuestID]bool{}
 	c.uses = make(map[pve.GuestID]pve.GuestUse, len(c.byID))
 	for id, config := range c.byID {
 		if !config.readAt.IsZero() {
 			c.uses[id] = config.use
 		}
+		if config.err != nil {
+			c.outdated[id] = true
+		}
 	}
-	return c.uses
+	return c.uses, c.outdated
 }
 
 // lastingError returns an error if the configuration of one of the guests was never read, although that was tried twice.

@@ -75,3 +75,19 @@ func TestUnreadReplicationIsAbsentAndItsSourceDown(t *testing.T) {
 		}
 	}
 }
+
+func TestAConfigurationThatCannotBeReadAgainIsOutdated(t *testing.T) {
+	s := newAPISite(t)
+	s.pass(time.Minute)
+	s.failures["pve1/qemu"] = &pve.Error{Kind: pve.Timeout}
+	s.pass(configLifetime + time.Minute)
+	if got := s.view.Outdated; len(got) != 1 || !got[pve.IDOfVM(100)] {
+		t.Errorf("outdated are %v", got)
+	}
+
+	clear(s.failures)
+	s.pass(2 * time.Minute)
+	if got := s.view.Outdated; len(got) != 0 {
+		t.Errorf("after the repair, outdated are %v", got)
+	}
+}

@@ -102,7 +102,7 @@ func (s *apiSite) Do(_ context.Context, _, path string, _ pve.Params, out any) e
 }
 
 func (s *apiSite) answer(path string) string {
-	path, _, _ = strings.Cut(path, "?")
+	path, query, _ := strings.Cut(path, "?")
 	node, what := "", strings.TrimPrefix(path, "/cluster/")
 	if rest, isOfNode := strings.CutPrefix(path, "/nodes/"); isOfNode {
 		node, what, _ = strings.Cut(rest, "/")
@@ -120,6 +120,9 @@ func (s *apiSite) answer(path string) string {
 		for line := range strings.Lines(s.logs[strings.Split(what, "/")[1]]) {
 			rows = append(rows, fmt.Sprintf(`{"t":%q}`, strings.TrimSpace(line)))
 		}
+		var start, limit int
+		_, _ = fmt.Sscanf(query, "start=%d&limit=%d", &start, &limit) // without them, the test gets no lines
+		rows = rows[start:min(start+limit, len(rows))]
 	case what == "replication":
 		for _, vmid := range s.replicated {
 			if node == "" || s.guestsOn[vmid] == node {

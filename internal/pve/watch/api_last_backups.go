@@ -4,15 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/source"
 )
-
-// backupLogTimeout limits the read of one log. A log of a backup can list each saved file.
-const backupLogTimeout = 30 * time.Second
 
 // BackupTimes has the time of a guest's last backup on each storage. The storage is "" if a log names none.
 type BackupTimes map[string]time.Time
@@ -69,14 +66,20 @@ type backupLogs struct {
 	runs    *BackupRuns          // the last ones that were looked at
 	unread  []NodeTask           // of runs, by their end
 	read    map[string]bool      // by UPID
-	tries   int                  // the failed reads of the newest unread log
-	retryAt time.Time            // after a failed read
 	applied map[string]time.Time // the value of runs.Replaced that lastBackups has got
-	errs    *source.ChangeLog
+
+	part     partialLog
+	err      error // of the last read
+	failures int   // in a row
+	retryAt  time.Time
 }
 
-// maxLogTries limits the reads of a log, so that one that is removed or too large does not hide all older ones.
-const maxLogTries = 3
+// A partialLog is what has been read of a log. One that lists each saved file can need several rounds.
+type partialLog struct {
+	upid  string
+	lines int
+	kept  string // the lines about the command and the guests
+}
 
 // readBackupLog reads the newest log of a backup that is not read yet.
 func (n *nodeWatch) readBackupLog(ctx context.Context) {
@@ -100,33 +103,58 @@ func (n *nodeWatch) readBackupLog(ctx context.Context) {
 		unreadUntil = logs.unread[len(logs.unread)-1].End
 	}
 
-	// A new backup does not move the limit up, because all guests of the node would lose their series until its log is read.
+	// A new backup moves the limit up only if its log stays unreadable. Otherwise each backup would cause a gap in all series.
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.backupsReadAfter == nil || unreadUntil.Before(*n.backupsReadAfter) {
+	if n.backupsReadAfter == nil || unreadUntil.Before(*n.backupsReadAfter) || logs.failures > 1 {
 		n.backupsReadAfter = &unreadUntil
 	}
 }
 
+// readNewestBackupLog continues the newest unread log. Proxmox VE answers for one that it has removed with a line of text, not an error.
 func (n *nodeWatch) readNewestBackupLog(ctx context.Context) {
 	c, logs := n.cluster, &n.backupLogs
 	task := logs.unread[len(logs.unread)-1]
+	if logs.part.upid != task.UPID {
+		logs.part = partialLog{upid: task.UPID}
+	}
 
-	ctx, cancel := context.WithTimeout(ctx, backupLogTimeout)
+	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
 	defer cancel()
-	log, err := pve.ReadTaskLog(ctx, c.api, n.name, task.UPID)
-	logs.errs.Report(err)
-	if err != nil && !logs.givesUp(err, c.now()) {
+	lines, err := pve.ReadTaskLines(ctx, c.api, n.name, task.UPID, logs.part.lines)
+	logs.part.add(lines)
+	if err != nil && len(lines) == 0 {
+		logs.err = err
+		logs.failures++
+		logs.retryAt = c.now().Add(logRetry)
 		return
 	}
 
-	logs.tries = 0
-	logs.read[task.UPID] = true
-	logs.unread = logs.unread[:len(logs.unread)-1]
+	logs.err = nil
+	logs.failures = 0
+	if err != nil { // the next round reads the rest
+		return
+	}
 
-	guests, storage := savedGuests(log)
+	guests, storage := savedGuests(logs.part.kept)
 	guests = slices.DeleteFunc(guests, c.isReplacedAfter(savedAt(task)))
 	c.lastBackups.add(guests, storage, savedAt(task))
+
+	logs.read[task.UPID] = true
+	logs.unread = logs.unread[:len(logs.unread)-1]
+	logs.part = partialLog{}
+}
+
+func (p *partialLog) add(lines []string) {
+	var kept strings.Builder
+	for _, line := range lines {
+		if isBackupLine([]byte(line)) {
+			kept.WriteString(line + "\n")
+		}
+	}
+
+	p.lines += len(lines)
+	p.kept += kept.String()
 }
 
 // follow takes the backup tasks of the node.
@@ -144,21 +172,12 @@ func (l *backupLogs) follow(runs *BackupRuns) {
 			l.unread = append(l.unread, r.Task)
 		}
 	}
+	if l.unread == nil { // an unreadable log has left the list
+		l.err = nil
+		l.failures = 0
+	}
 	l.read = read
 	l.runs = runs
-}
-
-// givesUp notes a failed read, and reports whether the log counts as lost. A node that cannot be reached says nothing about its logs.
-func (l *backupLogs) givesUp(err error, now time.Time) bool {
-	if pve.IsKind(err, pve.Server) || pve.IsKind(err, pve.TooLarge) {
-		l.tries++
-	}
-	if l.tries >= maxLogTries {
-		return true
-	}
-
-	l.retryAt = now.Add(factRetry)
-	return false
 }
 
 // isReplacedAfter returns a function that reports whether a task of any node has created or destroyed a guest after a time.
@@ -175,18 +194,37 @@ func (c *ClusterWatch) isReplacedAfter(at time.Time) func(guest string) bool {
 	}
 }
 
-// LastBackups returns the last backup of a guest on each storage. It leaves out one if the guest's node has an unread log of a later
-// backup. The caller must not change the result.
+// LastBackups returns the last backup of a guest on each storage. It leaves out one if the guest's node, or any that is online, has an
+// unread log of a later backup. The caller must not change the result.
 func (v ClusterView) LastBackups(guest, node string) BackupTimes {
-	readAfter := v.Nodes[node].backupsReadAfter
-	switch {
-	case readAfter == nil:
+	own := v.Nodes[node].backupsReadAfter
+	if own == nil || v.backupsReadAfter == nil {
 		return nil
-	case readAfter.IsZero():
+	}
+
+	readAfter := later(*own, *v.backupsReadAfter)
+	if readAfter.IsZero() {
 		return v.backups[guest]
 	}
 
 	times := maps.Clone(v.backups[guest])
-	maps.DeleteFunc(times, func(_ string, at time.Time) bool { return at.Before(*readAfter) })
+	maps.DeleteFunc(times, func(_ string, at time.Time) bool { return at.Before(readAfter) })
 	return times
+}
+
+// addLastBackups completes a view that has its nodes. In this order, it has each log that they count as read.
+func (c *ClusterWatch) addLastBackups(v *ClusterView) {
+	v.backups = c.lastBackups.all()
+
+	var readAfter time.Time
+	for _, n := range v.Nodes {
+		switch {
+		case !n.isOnline:
+		case n.backupsReadAfter == nil:
+			return
+		default:
+			readAfter = later(readAfter, *n.backupsReadAfter)
+		}
+	}
+	v.backupsReadAfter = &readAfter
 }

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,11 +70,11 @@ func TestTheLastBackupOutlastsItsNodeAndTheReadOfTheNext(t *testing.T) {
 
 	s.failures["/log"] = &pve.Error{Kind: pve.NodeUnreachable}
 	next, _ := s.addBackup("pve1", "pbs", 0, 100)
-	s.pass(10 * time.Minute)
+	s.pass(logRetry)
 	s.wantBackupsOf100(BackupTimes{"pbs": last})
 
 	clear(s.failures)
-	s.pass(factRetry + roundInterval)
+	s.pass(2 * roundInterval)
 	s.offline = "pve1"
 	s.pass(time.Hour)
 	s.wantBackupsOf100(BackupTimes{"pbs": next})
@@ -86,10 +87,63 @@ func TestALostLogHidesNoOlderBackup(t *testing.T) {
 	s := newAPISite(t)
 	last, _ := s.addBackup("pve1", "pbs", 2, 100)
 	_, lost := s.addBackup("pve1", "pbs", 1, 102)
-	s.failures[lost] = &pve.Error{Kind: pve.Server}
+	s.logs[lost] = "unable to open file - No such file or directory"
 
-	s.pass(3 * time.Minute)
+	s.pass(time.Minute)
 	s.wantBackupsOf100(BackupTimes{"pbs": last})
+}
+
+func TestAnOldBackupIsAbsentWhileAnotherNodeHasUnreadLogs(t *testing.T) {
+	s := newAPISite(t)
+	s.addBackup("pve1", "pbs", 90, 100)
+	last, _ := s.addBackup("pve2", "pbs", 10, 100)
+	for daysAgo := range 10 {
+		s.addBackup("pve2", "pbs", daysAgo, 101)
+	}
+
+	s.pass(30 * time.Second)
+	s.wantBackupsOf100(nil)
+	s.pass(time.Minute)
+	s.wantBackupsOf100(BackupTimes{"pbs": last})
+}
+
+func TestAnUnreadableLogLeavesNoOldBackupAndIsReported(t *testing.T) {
+	for _, kind := range []pve.Kind{pve.NodeUnreachable, pve.Server, pve.Timeout} {
+		s := newAPISite(t)
+		s.addBackup("pve1", "pbs", 4, 100)
+		s.pass(time.Minute)
+
+		s.failures["/log"] = &pve.Error{Kind: kind}
+		last, _ := s.addBackup("pve1", "pbs", 0, 100)
+		s.pass(10 * time.Minute)
+		s.wantBackupsOf100(nil)
+		if s.watch.LogStatus().Up {
+			t.Errorf("%s: the source is up", kind)
+		}
+
+		clear(s.failures)
+		s.pass(time.Minute)
+		s.wantBackupsOf100(BackupTimes{"pbs": last})
+		if !s.watch.LogStatus().Up {
+			t.Errorf("%s: the source stays down", kind)
+		}
+	}
+}
+
+func TestALongLogIsReadInSeveralRounds(t *testing.T) {
+	s := newAPISite(t)
+	last, upid := s.addBackup("pve1", "pbs", 1, 100)
+	s.logs[upid] = strings.Replace(s.logs[upid], "(qemu)\n", "(qemu)\n"+strings.Repeat("INFO: a file\n", 6000), 1)
+
+	s.failures["start=5000"] = &pve.Error{Kind: pve.Timeout}
+	s.pass(2 * roundInterval)
+	clear(s.failures)
+	s.pass(roundInterval)
+
+	s.wantBackupsOf100(BackupTimes{"pbs": last})
+	if n := s.count("start=0"); n != 1 {
+		t.Errorf("the first page is read %d times", n)
+	}
 }
 
 func TestAGuestHasNoBackupOfAnEarlierOneWithItsID(t *testing.T) {

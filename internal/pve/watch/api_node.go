@@ -3,6 +3,7 @@ package watch
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -40,12 +41,17 @@ type NodeView struct {
 	Replication  []pve.ReplicationJob
 	Subscription pve.Subscription
 
+	// CountedBy identifies the watch that has counted Tasks. A node that leaves the cluster and joins again gets a new one.
+	CountedBy string
+
+	isOnline         bool
 	backupsReadAfter *time.Time
 }
 
 // A nodeWatch follows one node through the API.
 type nodeWatch struct {
 	name    string
+	id      string
 	cluster *ClusterWatch
 	reader  *apiTasks
 	tasks   *TaskWatch
@@ -53,6 +59,7 @@ type nodeWatch struct {
 
 	replication  slowFact[[]pve.ReplicationJob]
 	subscription slowFact[pve.Subscription]
+	hasUnreadLog atomic.Bool // its last read has failed
 
 	// The fields up to mu belong to the round that has set isBusy.
 	isBusy          atomic.Bool
@@ -62,6 +69,7 @@ type nodeWatch struct {
 	replicated      []int // the VMIDs of its guests that have a replication job
 	replicationLog  *source.ChangeLog
 	subscriptionLog *source.ChangeLog
+	taskLogsLog     *source.ChangeLog
 
 	mu           sync.Mutex
 	online       bool
@@ -77,14 +85,14 @@ type nodeWatch struct {
 	backupsReadAfter *time.Time
 }
 
-// newNodeWatch returns the watch of a node whose part of /cluster/tasks is listed.
+// newNodeWatch returns the watch of a node whose part of /cluster/tasks is listed. c.mu must be locked.
 func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 	log := c.log.With("node", name)
-	n := &nodeWatch{name: name, cluster: c, reader: newAPITasks(name, c.api, c.now)}
+	n := &nodeWatch{name: name, id: fmt.Sprint(name, "@", c.listings), cluster: c, reader: newAPITasks(name, c.api, c.now)}
 	n.backupLog = source.NewChangeLog(log, "cannot check for failed backups", "failed backups are checked again")
 	n.replicationLog = source.NewChangeLog(log, "cannot read the replication jobs", "the replication jobs are read again")
 	n.subscriptionLog = source.NewChangeLog(log, "cannot read the subscription", "the subscription is read again")
-	n.backupLogs.errs = source.NewChangeLog(log, "cannot read the log of a backup", "the logs of backups are read again")
+	n.taskLogsLog = source.NewChangeLog(log, "cannot read the log of a task", "the logs of tasks are read again")
 	n.replication.interval = replicationInterval
 	n.subscription.interval = subscriptionInterval
 
@@ -175,6 +183,8 @@ func (n *nodeWatch) lastView() NodeView {
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	v.CountedBy = n.id
+	v.isOnline = n.online
 	v.backupsReadAfter = n.backupsReadAfter
 	v.Boot = n.clock.boot
 	if summary.boot.Equal(v.Boot) {
@@ -202,7 +212,19 @@ func (n *nodeWatch) runRound(ctx context.Context) {
 		n.readProcesses(ctx)
 		n.readConfigs(ctx)
 		n.readFacts(ctx)
-		n.readBackupLog(ctx)
+		n.readLogs(ctx)
+	}
+}
+
+// readLogs reads the logs of tasks that no scrape waits for.
+func (n *nodeWatch) readLogs(ctx context.Context) {
+	n.reader.late.retry(ctx, n.cluster.api, n.cluster.now())
+	n.readBackupLog(ctx)
+
+	err := cmp.Or(n.backupLogs.err, n.reader.late.firstError())
+	if ctx.Err() == nil {
+		n.taskLogsLog.Report(err)
+		n.hasUnreadLog.Store(err != nil)
 	}
 }
 

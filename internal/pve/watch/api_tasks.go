@@ -58,6 +58,7 @@ type apiTasks struct {
 
 	listing atomic.Pointer[nodeListing] // the input of the next call of list
 	summary atomic.Pointer[taskSummary]
+	late    lateLogs
 
 	// These fields need no lock, because only one read runs at a time.
 	current  nodeListing
@@ -261,7 +262,7 @@ func isBurstOfStops(tasks []NodeTask) bool {
 	return len(tasks) >= listedTasks && slices.ContainsFunc(tasks, isStop) && !slices.ContainsFunc(tasks, isOther)
 }
 
-// Log reads the log of a task, at most once in each read of the tasks.
+// Log reads the log of a task, at most once in each read of the tasks. After a failure, it returns what the background has read.
 func (a *apiTasks) Log(t NodeTask) (string, error) {
 	if log, read := a.logs[t.UPID]; read {
 		return log, nil
@@ -269,6 +270,20 @@ func (a *apiTasks) Log(t NodeTask) (string, error) {
 	if !a.current.online {
 		return "", errNodeOffline
 	}
+
+	log, isLate, err := a.late.take(t, a.now())
+	if !isLate {
+		if log, err = a.askForLog(t); err != nil {
+			a.late.add(t, err, a.now())
+		}
+	}
+	if err == nil {
+		a.logs[t.UPID] = log
+	}
+	return log, err
+}
+
+func (a *apiTasks) askForLog(t NodeTask) (string, error) {
 	if a.logErr != nil {
 		return "", a.logErr
 	}
@@ -276,10 +291,7 @@ func (a *apiTasks) Log(t NodeTask) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
 	defer cancel()
 	log, err := pve.ReadTaskLog(ctx, a.api, a.node, t.UPID)
-	switch {
-	case err == nil:
-		a.logs[t.UPID] = log
-	case !pve.IsKind(err, pve.Server):
+	if !pve.IsKind(err, pve.Server) {
 		a.logErr = err
 	}
 	return log, err

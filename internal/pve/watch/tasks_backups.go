@@ -107,7 +107,7 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 	lines := bufio.NewReaderSize(file, longestBackupLine)
 	for {
 		line, err := lines.ReadSlice('\n') // a line that exceeds the buffer comes in several parts
-		if bytes.HasPrefix(line, []byte("INFO: starting new")) || bytes.Contains(line, []byte("Backup of VM")) {
+		if isBackupLine(line) {
 			kept.Write(bytes.TrimSpace(line))
 			kept.WriteByte('\n')
 		}
@@ -118,6 +118,11 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 			return "", err
 		}
 	}
+}
+
+// isBackupLine reports whether a line in the log of a backup is about its command or about a guest.
+func isBackupLine(line []byte) bool {
+	return bytes.HasPrefix(line, []byte("INFO: starting new")) || bytes.Contains(line, []byte("Backup of VM"))
 }
 
 // longestBackupLine is the size of the line buffer. It is large enough for a command line with thousands of VMIDs.

@@ -37,31 +37,45 @@ type Migration struct {
 	Downtime   pve.Float // of a live migration, in seconds
 }
 
+type knownMigration struct {
+	Migration
+	hasLog bool
+}
+
 // recentMigrations returns the migrations that run or have recently ended. It needs only the files, so a restart of the exporter neither
 // loses nor repeats one.
 func (w *TaskWatch) recentMigrations(tasks []NodeTask, boot, now time.Time) []Migration {
 	var all []Migration
-	known := map[string]Migration{}
+	known := map[string]knownMigration{}
 	for _, t := range recentMigrationTasks(tasks, boot, now) {
-		m, isKnown := w.migrations[t.UPID]
+		m := w.migrations[t.UPID]
 		awaitsTarget := m.Result == MigrationRunning && m.Target == ""
-		var err error
-		if !isKnown || awaitsTarget || !m.End.Equal(t.End) {
-			var log string
-			log, err = w.reader.Log(t)
-			m = newMigration(t, log) // without its log, a migration lacks the downtime, and can be failed in place of cancelled
-			m.Target = cmp.Or(m.Target, w.migrations[t.UPID].Target)
+		if !m.hasLog || awaitsTarget || !m.End.Equal(t.End) {
+			log, err := w.reader.Log(t) // without its log, a migration lacks the downtime, and is failed in place of cancelled
+			target := m.Target
+			m = knownMigration{Migration: newMigration(t, log), hasLog: err == nil}
+			m.Target = cmp.Or(m.Target, target)
 		}
 
-		// A node that does not answer is asked again. One that answers with an error has lost the log.
-		if err == nil || pve.IsKind(err, pve.Server) {
-			known[t.UPID] = m
-		}
-		all = append(all, m)
+		known[t.UPID] = m
+		all = append(all, m.Migration)
 	}
 
 	w.migrations = known
 	return all
+}
+
+// addLateDowntimes adds the downtimes of the migrations that were counted before their logs could be read.
+func (w *TaskWatch) addLateDowntimes(c *TaskCounts) {
+	for upid := range w.lacksDowntime {
+		m, isRecent := w.migrations[upid]
+		if m.Downtime.Known {
+			c.Downtimes = append(c.Downtimes, time.Duration(m.Downtime.V*float64(time.Second)).Round(time.Millisecond))
+		}
+		if m.hasLog || !isRecent {
+			delete(w.lacksDowntime, upid)
+		}
+	}
 }
 
 // recentMigrationTasks returns each such task once: first the ended ones, the newest first, and then the running ones.

@@ -1,13 +1,14 @@
 package watch
 
 import (
-	"context"
 	"fmt"
 	"testing"
 	"testing/fstest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 func wantMigrations(t *testing.T, w *TaskWatch, want ...string) {
@@ -70,15 +71,28 @@ func TestOnlyTheNewestOfManyMigrationsAreListed(t *testing.T) {
 	}
 }
 
-func TestTheLogOfAMigrationIsReadAgainAfterATimeout(t *testing.T) {
-	s := newAPISite(t)
-	s.addTask("pve1", "qmigrate", "100", "OK", time.Minute, "average migration speed: 40.3 MiB/s - downtime 6400 ms\n")
-	s.failures["/log"] = context.DeadlineExceeded
-	s.pass(time.Minute)
-	clear(s.failures)
-	s.pass(time.Minute)
+func TestAnUnreadableLogOfAMigrationIsReadAgainButByNoScrape(t *testing.T) {
+	for _, kind := range []pve.Kind{pve.Timeout, pve.Server} {
+		s := newAPISite(t)
+		s.pass(time.Minute)
+		s.failures["/log"] = &pve.Error{Kind: kind}
+		s.addTask("pve1", "qmigrate", "100", "OK", 0, "average migration speed: 40.3 MiB/s - downtime 6400 ms\n")
+		s.pass(time.Minute)
 
-	if all := s.view.Nodes["pve1"].Tasks.RecentMigrations; len(all) != 1 || all[0].Downtime.V != 6.4 {
-		t.Errorf("the migrations are %+v", all)
+		before := s.count("/log")
+		s.scrape()
+		if s.count("/log") != before || !s.view.Nodes["pve1"].HasAllTasks || s.watch.LogStatus().Up {
+			t.Errorf("%s: a scrape asks %d times, and the source is %+v", kind, s.count("/log")-before, s.watch.LogStatus())
+		}
+
+		clear(s.failures)
+		s.pass(time.Minute)
+		tasks := s.view.Nodes["pve1"].Tasks
+		if all := tasks.RecentMigrations; len(all) != 1 || all[0].Downtime.V != 6.4 || !s.watch.LogStatus().Up {
+			t.Errorf("%s: the migrations are %+v", kind, all)
+		}
+		if !cmp.Equal(tasks.Downtimes, []time.Duration{6400 * time.Millisecond}) {
+			t.Errorf("%s: the histogram gets %v", kind, tasks.Downtimes)
+		}
 	}
 }

@@ -125,13 +125,14 @@ type TaskWatch struct {
 	runsVersion atomic.Uint64 // is incremented each time that runs is stored
 
 	// These fields need no lock, because only one read runs at a time.
-	evaluated  bool           // evaluate has processed the current task lists, and need not run again
-	usedGuests *clusterGuests // the value of guests for evaluate
-	ended      *EndedTasks
-	backups    map[string]BackupRun          // the backup tasks whose logs were read, by UPID
-	shutdowns  map[shutdownDuringBackup]bool // true if the log of the backup shows that it shut the VM down
-	migrations map[string]Migration          // those of TaskCounts.RecentMigrations, by UPID
-	replicated map[string]time.Time          // the start of the last counted run, by replication job
+	evaluated     bool           // evaluate has processed the current task lists, and need not run again
+	usedGuests    *clusterGuests // the value of guests for evaluate
+	ended         *EndedTasks
+	backups       map[string]BackupRun          // the backup tasks whose logs were read, by UPID
+	shutdowns     map[shutdownDuringBackup]bool // true if the log of the backup shows that it shut the VM down
+	migrations    map[string]knownMigration     // those of TaskCounts.RecentMigrations, by UPID
+	lacksDowntime map[string]bool               // the UPIDs of the migrations that were counted without their logs
+	replicated    map[string]time.Time          // the start of the last counted run, by replication job
 }
 
 // NewTaskWatch returns a TaskWatch for the tasks of node that end from now on.
@@ -141,12 +142,13 @@ func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *sou
 
 func newWatchOf(node string, reader taskReader, now func() time.Time, stats *source.Stats, log *slog.Logger) *TaskWatch {
 	w := &TaskWatch{
-		reader:     reader,
-		now:        now,
-		log:        log,
-		flight:     source.NewFlight[TaskCounts](stats, 0),
-		ended:      NewEndedTasks(now()),
-		replicated: map[string]time.Time{},
+		reader:        reader,
+		now:           now,
+		log:           log,
+		flight:        source.NewFlight[TaskCounts](stats, 0),
+		ended:         NewEndedTasks(now()),
+		replicated:    map[string]time.Time{},
+		lacksDowntime: map[string]bool{},
 	}
 
 	c := TaskCounts{
@@ -229,6 +231,7 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	}
 
 	c.RecentMigrations = w.recentMigrations(tasks, boot, now)
+	w.addLateDowntimes(&c)
 
 	err = errors.Join(err, w.countReplications(&c))
 	w.last.Store(&c)
@@ -271,6 +274,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		log, err := w.reader.Log(t)
 		if err != nil { // the log may have been removed; the migration then counts without a downtime
 			w.log.Warn("cannot read the downtime of a migration", "task", t.UPID, "err", err)
+			w.lacksDowntime[t.UPID] = true
 		}
 		if d, ok := ParseTaskDowntime(log); ok {
 			c.Downtimes = append(c.Downtimes, d)
