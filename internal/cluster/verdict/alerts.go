@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -199,7 +200,7 @@ func alertProblem(s cluster.State, a cluster.Alert) cluster.Problem {
 	if a.Guest.ID != "" {
 		g, _ := s.GuestByID(a.Guest.ID)
 		p.Guests = []cluster.Guest{{ID: a.Guest.ID, Name: cmp.Or(g.Name, a.Guest.Name)}}
-		p.Text = p.Guests[0].String() + ": " + p.Text
+		p.Text = withGuestName(p.Text, p.Guests[0])
 	}
 	if a.Code == cluster.GuestDown && !s.Shutdown.IsZero() {
 		p.Cause = afterShutdown(s)
@@ -207,6 +208,21 @@ func alertProblem(s cluster.State, a cluster.Alert) cluster.Problem {
 	}
 	addAlert(&p, a)
 	return markIfMaybeOver(s, p, a)
+}
+
+// guestMention matches a guest in the summary of an alert, and the bracket before its name. The core rules write VM 100 for vm:100.
+var guestMention = regexp.MustCompile(`\b(?:vm:|ct:|VM )(\d+)\b( \()?`)
+
+// withGuestName returns the summary of an alert, with the ID and the name of its guest exactly once.
+func withGuestName(summary string, g cluster.Guest) string {
+	found := guestMention.FindStringSubmatch(summary)
+	switch {
+	case found == nil || !strings.HasSuffix(g.ID, ":"+found[1]):
+		return g.String() + ": " + summary
+	case found[2] != "":
+		return summary
+	}
+	return strings.Replace(summary, found[0], g.String(), 1)
 }
 
 // alertSection counts the alerts that fire. It lists the inhibited ones, because the problems do not name them.

@@ -35,9 +35,13 @@ func asFailedFailover(s cluster.State, p cluster.Problem, v pve.HAService, from 
 		p.Cause = nodeDown(from)
 	}
 
-	p.Text = fmt.Sprintf("failover of %s from %s failed: it does not run on %s", haGuest(s, v), from, v.Node)
-	if v.State == pve.HAServiceError {
+	switch {
+	case v.Node == "":
+		p.Text = fmt.Sprintf("failover of %s from %s failed", haGuest(s, v), from)
+	case v.State == pve.HAServiceError:
 		p.Text = fmt.Sprintf("failover of %s from %s failed: it is in state error on %s", haGuest(s, v), from, v.Node)
+	default:
+		p.Text = fmt.Sprintf("failover of %s from %s failed: it does not run on %s", haGuest(s, v), from, v.Node)
 	}
 	return p
 }

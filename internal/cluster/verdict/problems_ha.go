@@ -52,7 +52,7 @@ func haProblems(s cluster.State) []cluster.Problem {
 			p.OtherAlerts = []cluster.Code{cluster.GuestDown}
 			p.Severity = cluster.Critical
 			p.Cause = cluster.Cause{} // the state error remains when the node is back, so the node is not its cause
-			p.Text = fmt.Sprintf("HA guest %s is in state error on %s", g, v.Node)
+			p.Text = fmt.Sprintf("HA guest %s is in state error on %s", g, haNodeName(v))
 			p.Next = "HA has given up, and ignores it until you disable it and start it again"
 		case s.IsDisarmed():
 			p.Cause = cluster.Cause{Code: cluster.HADisarmed, Subject: "HA"}
@@ -174,6 +174,10 @@ func haGuest(s cluster.State, v pve.HAService) cluster.Guest {
 	return cluster.Guest{ID: v.SID, Name: g.Name}
 }
 
+// haNodeName returns the node of an HA resource for a sentence. The HA manager has none if it has lost its status, or if the guest was
+// deleted.
+func haNodeName(v pve.HAService) string { return cmp.Or(v.Node, "its node") }
+
 // isStarting reports whether HA should keep a guest running on a node that is online, but the guest does not run.
 func isStarting(s cluster.State, v pve.HAService) bool {
 	hasTriedToStart := v.State == pve.HAServiceStarted || v.FailedNodes != 0
@@ -199,9 +203,9 @@ func notAsRequested(s cluster.State, v pve.HAService) string {
 	case v.Requested == pve.HARequestStarted && s.IsOffline(v.Node):
 		return fmt.Sprintf("should be started, but its node %s is offline (HA state %s)", v.Node, v.State)
 	case v.State.Phase() == pve.HAHalted, v.State.Phase() == pve.HAFailingOver:
-		return fmt.Sprintf("should be %s, but its HA state is %s on %s", v.Requested, v.State, v.Node)
+		return fmt.Sprintf("should be %s, but its HA state is %s on %s", v.Requested, v.State, haNodeName(v))
 	case isStarting(s, v):
-		return "should be started, but does not run on " + cmp.Or(v.Node, "its node")
+		return "should be started, but does not run on " + haNodeName(v)
 	}
 	return ""
 }
