@@ -20,6 +20,9 @@ import (
 // ceph, for example, the state shows a cluster without Ceph.
 func (f Facts) ClusterState(at time.Time) cluster.State {
 	r := f.readFaultState(at)
+	if r.Remote && r.Quorate != nil && !*r.Quorate {
+		r.readPartition()
+	}
 	r.readStoppedGuests()
 	r.Boots = f.ClusterBoots()
 	r.GuestFailures = f.ClusterGuestFailures()
@@ -171,6 +174,26 @@ func (r *stateReader) readNodes() {
 			r.Links = append(r.Links, cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")})
 		}
 	}
+}
+
+// readPartition reads the nodes for a remote exporter without quorum, which has no corosync to ask. The online ones are those that the
+// answering node still reaches. The nodes stay unknown if the API shows none or a majority as online: its pmxcfs has then not joined the
+// cluster, or repeats the last state because corosync is down.
+func (r *stateReader) readPartition() {
+	var nodes []cluster.Node
+	online := 0
+	for id, up := range r.up {
+		if name, isNode := strings.CutPrefix(id, "node/"); isNode {
+			nodes = append(nodes, cluster.Node{Name: name, Online: up == 1})
+			online += int(up)
+		}
+	}
+	if online == 0 || online > len(nodes)/2 {
+		return
+	}
+
+	slices.SortFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(a.Name, b.Name) })
+	r.Nodes = nodes
 }
 
 // isPVEStatdSilent reports whether the pvestatd of a node sends nothing: the API has answered, but shows neither the uptime nor the used

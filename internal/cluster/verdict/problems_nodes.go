@@ -12,7 +12,13 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-func readerName(s cluster.State) string { return cmp.Or(s.Reader, "this node") }
+// readerName returns the node from which the state was read, for a sentence.
+func readerName(s cluster.State) string {
+	if s.Remote {
+		return "the node that answers"
+	}
+	return cmp.Or(s.Reader, "this node")
+}
 
 func quorumLost() cluster.Cause {
 	return cluster.Cause{Code: cluster.ClusterQuorumLost, Subject: "quorum"}
@@ -246,6 +252,9 @@ func unreachedProblems(s cluster.State) (all []cluster.Problem) {
 				Subject:  n.Name,
 				Cause:    quorumLost(),
 				Text:     n.Name + " is not reached",
+			}
+			if s.Remote { // the exporter itself may reach the node
+				p.Text = n.Name + " is not reached from " + human.ShortList(s.Answering())
 			}
 			all = append(all, withUnknownGuests(s, p))
 		}
