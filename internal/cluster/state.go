@@ -68,6 +68,7 @@ type State struct {
 	BadURLs     []string                 // why URLs of online nodes do not work, and what to do
 	TokenExpiry time.Time                // zero if the API token does not expire
 	FailedTasks []FailedTask
+	Undecided   []int // the VMIDs of guests that are off, and of which the tracker of faults cannot say that they may be
 
 	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered

@@ -52,6 +52,9 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		if cause := g.Own.cause(); r.Own != nil && g.Own.Wish != "" {
 			f.ShouldRun[id] = cause != "" && cause != Ended
 		}
+		if r.isUndecided(id, g) {
+			f.Undecided = append(f.Undecided, id.VMID)
+		}
 
 		// A guest that was running when its node was lost may still run: a node that was only cut off comes back with its guests.
 		mayStillRun := g.Off.Cause == NodeLost && g.Ran

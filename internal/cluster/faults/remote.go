@@ -38,6 +38,16 @@ func (r Reading) lacksTasksOf(g guest) bool {
 	return r.State.Remote && g.HA == "" && r.ownOf(g.Node) == nil && !r.State.IsOffline(g.Node)
 }
 
+// isUndecided reports whether a guest is off, and a remote exporter has no evidence that this is intended: the guest has an outage, or no
+// task has stopped it and its option "Start at boot" has not been read.
+func (r Reading) isUndecided(id pve.GuestID, g guest) bool {
+	own := r.Nodes[g.Node].Own
+	if own == nil || g.Ran {
+		return false
+	}
+	return g.Off.isOngoing() || g.Own.Wish == wishRun && own.Guests[id].OnBootUnread
+}
+
 // knowsEndOf reports whether the node of a lost guest is back, and its tasks show that the guest has ended or was stopped.
 func (r Reading) knowsEndOf(g guest) bool {
 	isJudged := g.Own.EndedBy != "" || g.Own.Wish != wishRun

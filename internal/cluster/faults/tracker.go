@@ -127,6 +127,7 @@ type Facts struct {
 	RanOn       map[string]int // by failed node: how many guests ran there, even if HA has moved them since
 	Off         []OffGuest
 	ShouldRun   map[pve.GuestID]bool // whether each guest of this node should run; ignores the requests of HA
+	Undecided   []int                // see cluster.State
 	Failures    []FailureSeries
 }
 
@@ -165,6 +166,7 @@ func (f Facts) AddTo(s *cluster.State) {
 	s.RingChanged = f.RingChanged
 	s.NotJoined = f.NotJoined
 	s.LastSeen = f.Guests
+	s.Undecided = f.Undecided
 	for _, g := range f.Off {
 		g.AddTo(s)
 	}

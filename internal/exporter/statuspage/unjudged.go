@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// unjudgedGuests are guests of other nodes that do not run. Only the tasks of their own node tell a fault from an intended stop.
+// unjudgedGuests are guests of other nodes that do not run. Only the tasks of their own node tell a fault from an intended stop. A remote
+// exporter reads these, so it has such guests only for a short time.
 type unjudgedGuests struct {
 	names []string
 	Nodes []string
@@ -23,8 +24,12 @@ func newUnjudgedGuests(s cluster.State, problems []cluster.Problem) *unjudgedGue
 
 	var u unjudgedGuests
 	named := verdict.GuestsNamedBy(problems)
+	ended := s.EndedGuests()
 	for _, g := range s.Guests {
-		if _, hasTasks := s.Locking[g.Node]; hasTasks && s.Remote {
+		_, hasTasks := s.Locking[g.Node]
+		_, isRisk := ended[g.VMID]
+		isDecided := isRisk || !slices.Contains(s.Undecided, g.VMID)
+		if s.Remote && hasTasks && isDecided {
 			continue
 		}
 
