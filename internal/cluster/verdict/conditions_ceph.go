@@ -10,7 +10,11 @@ import (
 )
 
 // PoolPGs counts the placement groups of a Ceph pool by the flags in their states. It is zero if they were not read.
-type PoolPGs struct{ Total, Active, Clean, Degraded, Stale, Unknown int }
+type PoolPGs struct {
+	Total, Active, Clean, Degraded, Stale, Unknown int
+
+	OfAllPools bool // the numbers are those of all pools together, as in the API of Proxmox VE
+}
 
 // PoolCondition returns the state of a pool of Ceph.
 func PoolCondition(s cluster.State, pgs PoolPGs) Condition {
@@ -20,10 +24,12 @@ func PoolCondition(s cluster.State, pgs PoolPGs) Condition {
 	switch {
 	case !ceph.Runs() || pgs.Total == 0:
 		return Condition{cluster.Unknown, "unknown"}
-	case ceph.StopsIO(), inactive && ceph.BlockedPGs() > 0:
+	case ceph.StopsIO(), inactive && ceph.BlockedPGs() > 0 && !pgs.OfAllPools:
 		return Condition{cluster.Critical, "I/O is blocked"}
 	case ceph.HasCheck(cephhealth.OSDFull):
 		return Condition{cluster.Critical, "an OSD in Ceph is full"}
+	case pgs.OfAllPools && (inactive || pgs.Clean < pgs.Total):
+		return Condition{cluster.Info, "may be affected"}
 	case pgs.Degraded > 0:
 		return Condition{cluster.Warning, "too few copies"}
 	case pgs.Unknown+pgs.Stale > 0 || s.HasUnreachedOSD():

@@ -21,10 +21,10 @@ type backups struct {
 	guests      []verdict.GuestCondition
 	loading     bool // see history.Latest
 	jobsKnown   bool
-	allTasks    bool // the pager supplied the backup tasks of all nodes, not only those of this node
-	allReplicas bool // the pager supplied the replication jobs of all nodes
-	agesJudged  bool // the pager supplied the backups of all nodes, and which of them are overdue
-	taskFailed  bool // a backup task failed on this node
+	allTasks    bool     // the pager supplied the backup tasks of all nodes, not only those of this node
+	allReplicas bool     // the pager supplied the replication jobs of all nodes
+	agesJudged  bool     // the pager supplied the backups of all nodes, and which of them are overdue
+	failedOn    []string // the nodes on which this exporter has seen a backup task fail
 	alerts      []cluster.Alert
 
 	withoutJob, failed, lastBackup     map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
@@ -39,7 +39,6 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 		loading:           latest.Loading,
 		allTasks:          latest.Backup != nil && latest.BackupFailed != nil,
 		allReplicas:       latest.Replication != nil,
-		taskFailed:        f.Is(metricname.NodeBackupFailed, 1),
 		withoutJob:        f.By(metricname.PVENotBackedUpInfo, "id"),
 		failed:            f.By(metricname.GuestBackupFailed, "id"),
 		lastBackup:        ownBackups(f, s),
@@ -54,6 +53,11 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 	for id, at := range latest.Backup {
 		b.lastBackup[id] = max(b.lastBackup[id], at)
 	}
+	for m, failed := range f.Each(metricname.NodeBackupFailed) {
+		if failed == 1 {
+			b.failedOn = append(b.failedOn, m.Label("node"))
+		}
+	}
 
 	if s.Pager != nil {
 		codes := []cluster.Code{cluster.BackupFailed, cluster.GuestBackupOld, cluster.GuestNotBackedUp, cluster.ReplicationFailed}
@@ -66,7 +70,7 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 	return b
 }
 
-// ownBackups returns the Unix time of the last backup that this node made of each of its guests. It ignores a backup that is older than the
+// ownBackups returns the Unix time of the last backup of each guest that this exporter watches. It ignores a backup that is older than the
 // guest, because that backup belongs to an earlier guest with the same ID.
 func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 	saved := f.By(metricname.GuestBackupTimestamp, "id")
@@ -74,7 +78,7 @@ func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 	created := f.By(metricname.GuestCreatedTimestamp, "id")
 	own := map[string]float64{}
 	for _, g := range s.Guests {
-		if id := g.ID().Label(); g.Node == s.Reader && saved[id] > max(replaced[id], created[id]) {
+		if id := g.ID().Label(); s.Watches(g.Node) && saved[id] > max(replaced[id], created[id]) {
 			own[id] = saved[id]
 		}
 	}
@@ -134,8 +138,7 @@ func (b backups) table() table {
 	switch {
 	case b.loading:
 		t.Note = "The backup tasks and replication jobs of other nodes are loading."
-	case b.state.Remote:
-		t.Note = needsPrometheus(b.state, "Backup tasks and replication jobs")
+	case b.state.Remote: // it reads the tasks and jobs of all nodes itself
 	case !b.allTasks && !b.allReplicas:
 		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
 	case !b.allTasks:
@@ -241,8 +244,8 @@ func (b backups) replication(g verdict.GuestCondition) (c cell) {
 	}
 
 	node, _ := b.state.Node(g.Node)
-	readByPager := b.allReplicas && node.Online
-	if texts == nil && g.Node != b.state.Reader && !readByPager {
+	isReadRemotely := (b.allReplicas || b.state.Remote) && node.Online
+	if texts == nil && g.Node != b.state.Reader && !isReadRemotely {
 		return notKnown()
 	}
 	c.Text = strings.Join(texts, "; ")

@@ -22,8 +22,7 @@ func alertTable(s cluster.State) table {
 		t.Note = "Unknown: " + err.Error()
 		t.Unknown = true
 		return t
-	case s.Pager == nil && s.Remote:
-		t.Note = "Your Prometheus has the alerts."
+	case s.Pager == nil && s.Remote: // the user's Prometheus has the alerts, so the page has no such tab
 		return t
 	case s.Pager == nil:
 		t.Note = "Alerts need a Prometheus. Run `quorate setup --prometheus URL` to use your own, or `quorate pager install`."

@@ -33,7 +33,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 		id := pool.Label("pool_id")
 		pgs := poolPGs(f, id)
 		var clean, used, free cell
-		if pgs.Total > 0 {
+		if pgs.Total > 0 && !pgs.OfAllPools {
 			clean = number(fmt.Sprintf("%d of %d", pgs.Clean, pgs.Total), float64(pgs.Total))
 			clean.Note = "clean"
 		}
@@ -62,7 +62,13 @@ func poolTable(f collector.Facts, s cluster.State) table {
 	return t
 }
 
+// poolPGs counts the placement groups of a pool. If Ceph was read through the API, it counts those of all pools, which have no ID.
 func poolPGs(f collector.Facts, id string) verdict.PoolPGs {
+	_, hasOnlySum := f.By(metricname.CephPGTotal, "pool_id")[""]
+	if hasOnlySum {
+		id = ""
+	}
+
 	count := func(metric string) int { return int(f.By(metric, "pool_id")[id]) }
 	return verdict.PoolPGs{
 		Total:    count(metricname.CephPGTotal),
@@ -71,5 +77,7 @@ func poolPGs(f collector.Facts, id string) verdict.PoolPGs {
 		Degraded: max(count(metricname.CephPGDegraded), count(metricname.CephPGUndersized)),
 		Stale:    count(metricname.CephPGStale),
 		Unknown:  count(metricname.CephPGUnknown),
+
+		OfAllPools: hasOnlySum,
 	}
 }

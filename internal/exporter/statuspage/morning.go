@@ -53,14 +53,11 @@ func (c *card) setLoading() {
 // prometheusAdvice names the two ways in which the page gets a Prometheus.
 const prometheusAdvice = "your own (`quorate setup --prometheus URL`), or a pager on this node."
 
-// needThePackage ends the note about values that a remote exporter lacks.
-const needThePackage = " need the package on the nodes."
-
 // needsPrometheus returns the note for values that could not be read from a Prometheus. The argument what names these values in the
-// plural, such as "Forecasts".
+// plural, such as "Forecasts". A remote exporter has no such notes: the footer says once what it lacks.
 func needsPrometheus(s cluster.State, what string) string {
 	if s.Remote {
-		return what + needThePackage
+		return ""
 	}
 	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {
 		return what + " need a working pager on this node. Open the page of " + s.Pager.Node + "."

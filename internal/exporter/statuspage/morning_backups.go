@@ -135,10 +135,8 @@ func (b backups) fault(g verdict.GuestCondition) string {
 }
 
 // nodesWithFailedTask returns the nodes on which a backup task has failed, and has not been repeated with success.
-func (b backups) nodesWithFailedTask() (nodes []string) {
-	if b.taskFailed {
-		nodes = append(nodes, b.state.Reader)
-	}
+func (b backups) nodesWithFailedTask() []string {
+	nodes := slices.Clone(b.failedOn)
 	for _, a := range b.alerts {
 		if a.Code == cluster.BackupFailed && !slices.Contains(nodes, a.Node) {
 			nodes = append(nodes, a.Node)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -59,7 +60,12 @@ func spaceCard(s cluster.State, latest history.Latest, containers []space) card 
 	slices.SortStableFunc(c.lines[1:], func(a, b verdict.Line) int { return urgency(a.Severity) - urgency(b.Severity) })
 
 	c.Answer = all[0].name + ": " + all[0].forecast
-	if all[0].forecast == "" {
+	switch {
+	case all[0].forecast != "":
+	case s.Remote: // it never has a forecast
+		c.Title = "Fullest storage"
+		c.Answer = all[0].name
+	default:
 		c.Answer = "no forecast; the fullest is " + all[0].name
 	}
 	c.addContainers(containers)
@@ -73,7 +79,7 @@ func spaceCard(s cluster.State, latest history.Latest, containers []space) card 
 		c.Note = "From the growth of the last two days."
 	}
 	if unknown != nil {
-		c.Note += " Unknown: " + human.ShortList(unknown) + "."
+		c.Note = strings.TrimSpace(c.Note + " Unknown: " + human.ShortList(unknown) + ".")
 	}
 	return c
 }

@@ -77,8 +77,9 @@ func (v view) Worst() cluster.Severity {
 	return worst
 }
 
-// IsIncident reports whether a problem is critical. The diagram then comes before the cards.
-func (v view) IsIncident() bool { return v.Worst() == cluster.Critical }
+// HasCardsLast reports whether the diagram comes before the cards: during a critical problem, and for a remote exporter, whose cards say
+// little.
+func (v view) HasCardsLast() bool { return v.Remote || v.Worst() == cluster.Critical }
 
 // newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage. day is
 // what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
@@ -105,13 +106,6 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	v.Unjudged = newUnjudgedGuests(s, v.Problems)
 	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
-	v.Cards = []card{saved.card(), spaceCard(s, latest, nearlyFullContainers(guests, load)), updatesCard(f, s, latest)}
-	if latest.Loading {
-		for i := range v.Cards {
-			v.Cards[i].setLoading()
-		}
-	}
-	v.Cards = append(v.Cards, eventsCard(f, s, day, dayErr))
 
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
 	v.Diagram.listLostGuests(s, saved)
@@ -127,6 +121,20 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 		alertTable(s),
 	)
 	v.addHistory(day, dayErr)
+
+	space := spaceCard(s, latest, nearlyFullContainers(guests, load))
+	if s.Remote {
+		v.Cards = remoteCards(s, saved, space)
+		return v
+	}
+
+	v.Cards = []card{saved.card(), space, updatesCard(f, s, latest)}
+	if latest.Loading {
+		for i := range v.Cards {
+			v.Cards[i].setLoading()
+		}
+	}
+	v.Cards = append(v.Cards, eventsCard(f, s, day, dayErr))
 	return v
 }
 
@@ -175,13 +183,14 @@ func (v view) Details() (all []verdict.Tile) {
 
 // addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
 func (v *view) addHistory(day history.Day, err error) {
+	if v.Remote && errors.Is(err, history.ErrNoPrometheus) {
+		return
+	}
+
 	v.Charts = day.Charts
 	events := historyTable(day.Events, err, v.At)
 	if err == nil && day.Note != "" {
 		events.Note += " " + day.Note
-	}
-	if v.Remote && errors.Is(err, history.ErrNoPrometheus) {
-		events.Note = "Events and charts" + needThePackage
 	}
 	v.Lists = append(v.Lists, events)
 }

@@ -67,7 +67,7 @@ func TestWithOnlyATokenEachIncidentFiresItsAlerts(t *testing.T) {
 			s.startExporter(t)
 			s.startPrometheus(t)
 			s.awaitSeries(t, `count_over_time(ceph_health_status[1h]) >= 3 unless on () ALERTS`)
-			s.wantOnPage(t, "lab1: healthy\n", "Not seen without the package")
+			s.wantOnPage(t, "lab1: healthy\n")
 
 			if err := tt.fault(s.Cluster); err != nil {
 				t.Fatal(err)
