@@ -20,6 +20,8 @@ type PoolPGs struct {
 func PoolCondition(s cluster.State, pgs PoolPGs) Condition {
 	ceph := s.Ceph
 	inactive := pgs.Active < pgs.Total || pgs.Stale > 0
+	hasFault := inactive || pgs.Clean < pgs.Total
+	isOfUnknownPool := hasFault && pgs.OfAllPools && pgs.Degraded < pgs.Total
 
 	switch {
 	case !ceph.Runs() || pgs.Total == 0:
@@ -28,7 +30,7 @@ func PoolCondition(s cluster.State, pgs PoolPGs) Condition {
 		return Condition{cluster.Critical, "I/O is blocked"}
 	case ceph.HasCheck(cephhealth.OSDFull):
 		return Condition{cluster.Critical, "an OSD in Ceph is full"}
-	case pgs.OfAllPools && (inactive || pgs.Clean < pgs.Total):
+	case isOfUnknownPool:
 		return Condition{cluster.Info, "may be affected"}
 	case pgs.Degraded > 0:
 		return Condition{cluster.Warning, "too few copies"}

@@ -153,8 +153,11 @@ func recentBoots(s cluster.State) (lines []verdict.Line) {
 		}
 
 		text := n.Name + " booted"
-		if last, known := s.LastBoot(n); known {
+		switch last, known := s.LastBoot(n); {
+		case known && !s.Remote:
 			text += ": " + last.Why.Sentence()
+		case known && last.Why.Unexpected(): // the tasks show no more than that
+			text += " without a shutdown"
 		}
 		lines = append(lines, verdict.Line{Severity: cluster.Info, Name: dayAndTime(s.At.Add(-uptime), s.At), Text: text})
 	}

@@ -64,7 +64,7 @@ func spaceCard(s cluster.State, latest history.Latest, containers []space) card 
 	case all[0].forecast != "":
 	case s.Remote: // it never has a forecast
 		c.Title = "Fullest storage"
-		c.Answer = all[0].name
+		c.Answer = all[0].name + ": " + c.lines[0].Text
 	default:
 		c.Answer = "no forecast; the fullest is " + all[0].name
 	}

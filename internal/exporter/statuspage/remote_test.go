@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // remoteView returns the page of an exporter with only a token at the Unix time 100000. The cluster has a guest on each of three nodes.
@@ -60,7 +62,8 @@ func TestWithATokenAHealthyClusterHasNoEmptyOrMarkedTab(t *testing.T) {
 }
 
 func TestWithATokenEachCardHasData(t *testing.T) {
-	const storage = "Fullest storage: rbd | rbd 38 % used | root disk of pve1 20 % used | root disk of pve2 20 % used"
+	const storage = "Fullest storage: rbd: 38 % used | rbd 38 % used | root disk of pve1 20 % used | root disk of pve2 20 % used"
+	booted := dayAndTime(time.Unix(99400, 0), time.Unix(100000, 0))
 	for name, tt := range map[string]struct {
 		changes []string
 		want    []string
@@ -83,9 +86,12 @@ func TestWithATokenEachCardHasData(t *testing.T) {
 			changes: []string{`quorate_node_backup_failed{node="pve1"} 0`, `quorate_node_backup_failed{node="pve2"} 1`},
 			want:    []string{"Guests without a recent backup: unknown | pve2 a backup task failed", storage},
 		},
-		"a node has booted": {
-			changes: []string{`pve_uptime_seconds{id="node/pve2"} 600`},
-			want:    []string{storage, "Boots of the last 24 hours: 1 node | " + dayAndTime(time.Unix(99400, 0), time.Unix(100000, 0)) + " pve2 booted"},
+		"a node was reset": {
+			changes: []string{
+				`pve_uptime_seconds{id="node/pve2"} 600`,
+				fmt.Sprintf(`%s{node="pve2",reason="unknown",journal=%q} 99400`, metricname.BootTimestamp, bootreason.OnlyTasks),
+			},
+			want: []string{storage, "Boots of the last 24 hours: 1 node | " + booted + " pve2 booted without a shutdown"},
 		},
 	} {
 		var got []string
@@ -129,6 +135,11 @@ func TestWithATokenNoPoolIsBlamedForThePlacementGroupsOfAll(t *testing.T) {
 		if got := string(state.Severity) + " " + state.Text; got != want {
 			t.Errorf("with %s: got %q, want %q", change, got, want)
 		}
+	}
+
+	allDegraded := remoteView(t, `ceph_pg_clean{pool_id=""} 0`, `ceph_pg_degraded{pool_id=""} 128`)
+	if got := listOf(t, allDegraded, "Pools").Rows[0][2].Text; got != "too few copies" {
+		t.Errorf("if all placement groups are degraded, the state is %q", got)
 	}
 }
 
