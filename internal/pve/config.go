@@ -81,15 +81,26 @@ func (t Trusted) Read(context.Context) (Trusted, error) { return t, nil }
 // apiPrefix precedes every path of the API in a URL.
 const apiPrefix = "/api2/json"
 
+// withScheme returns an endpoint in the form of a URL.
+func withScheme(endpoint string) string {
+	if strings.Contains(endpoint, "://") {
+		return endpoint
+	}
+	if ip := net.ParseIP(endpoint); ip != nil && ip.To4() == nil {
+		return "https://[" + endpoint + "]" // a bare IPv6 address
+	}
+	return "https://" + endpoint
+}
+
+// HasPort reports whether an endpoint names its port. If not, it has DefaultPort.
+func HasPort(endpoint string) bool {
+	u, err := url.Parse(withScheme(endpoint))
+	return err == nil && u.Port() != ""
+}
+
 // parseEndpoint returns the URL of an endpoint without apiPrefix.
 func parseEndpoint(s string, insecure bool) (*url.URL, error) {
-	if !strings.Contains(s, "://") {
-		if ip := net.ParseIP(s); ip != nil && ip.To4() == nil {
-			s = "[" + s + "]" // a bare IPv6 address
-		}
-		s = "https://" + s
-	}
-
+	s = withScheme(s)
 	u, err := url.Parse(s)
 	if err != nil {
 		// The error of net/url is not passed on, because it quotes the URL, which may contain a password.

@@ -113,7 +113,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 			o.Intermediates.AddCert(c)
 		}
 		if _, err := leaf.Verify(o); err != nil {
-			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Err: err}
+			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Chain: s.PeerCertificates, Err: err}
 		}
 		return nil
 	}, nil
@@ -121,7 +121,8 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 
 // An UntrustedError means that the certificate of a server is neither pinned nor valid.
 type UntrustedError struct {
-	Fingerprint string // of the certificate that the server has shown
+	Fingerprint string              // of the certificate that the server has shown
+	Chain       []*x509.Certificate // as the server has sent it, with its own certificate first
 	Err         error
 }
 

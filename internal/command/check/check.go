@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -257,17 +258,10 @@ func title(collector string) string {
 	}[collector], collector)
 }
 
-// renewCommand renews a certificate that the CA of the cluster has issued.
-const renewCommand = "pvecm updatecerts --force && systemctl restart pveproxy"
-
-func isFromClusterCA(c *x509.Certificate) bool {
-	return slices.Contains(c.Issuer.Organization, "PVE Cluster Manager CA")
-}
-
 // renewal returns the command that renews a certificate of the API, which depends on who issued it.
 func renewal(c *x509.Certificate) string {
-	if isFromClusterCA(c) {
-		return renewCommand
+	if pve.IsFromClusterCA(c) {
+		return pve.RenewCommand
 	}
 	return "pvenode acme cert renew   # or install a new certificate: pvenode cert set FILE KEY --force --restart"
 }
@@ -276,8 +270,8 @@ func renewal(c *x509.Certificate) string {
 func repairOf(collector string, err error) string {
 	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		chain := refused.UnverifiedCertificates
-		if len(chain) > 0 && isFromClusterCA(chain[0]) {
-			return renewCommand
+		if len(chain) > 0 && pve.IsFromClusterCA(chain[0]) {
+			return pve.RenewCommand
 		}
 	}
 	return repair(collector, source.Reason(err))
