@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/quorate/quorate/collector"
@@ -74,6 +75,21 @@ func (f *PVEConfig) RemoteCluster(ctx context.Context, root *privsep.Client, log
 	return remoteapi.New(*config)
 }
 
+// CAFileFault says why the CA file that the user has named has no effect: it "does not exist", or it "is empty". Otherwise it returns "".
+func (f *PVEConfig) CAFileFault() string {
+	if !f.CAGiven || f.CAFile == "" {
+		return ""
+	}
+
+	switch info, err := os.Stat(f.CAFile); {
+	case errors.Is(err, fs.ErrNotExist):
+		return "does not exist"
+	case err == nil && info.Mode().IsRegular() && info.Size() == 0:
+		return "is empty"
+	}
+	return ""
+}
+
 // openRemote opens the sources of a remote exporter, for the collectors that are on.
 func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Client, on func(collector string) bool, log *slog.Logger) error {
 	cluster, err := f.PVE.RemoteCluster(ctx, root, log)
@@ -84,8 +100,8 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 	if err != nil {
 		return err
 	}
-	if f.PVE.CAGiven && !Exists(f.PVE.CAFile) {
-		log.Warn("the file of --pve.ca-file does not exist; the CAs of the system are used", "file", f.PVE.CAFile)
+	if fault := f.PVE.CAFileFault(); fault != "" {
+		log.Warn("the file of --pve.ca-file "+fault+"; the CAs of the system are used", "file", f.PVE.CAFile)
 	}
 
 	s.ReadThroughAPI(cluster, on, log)

@@ -23,22 +23,23 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 	defer context.AfterFunc(ctx, cluster.Close)()
 
 	var items []Item
-	if f := &p.Sources.PVE; f.CAGiven && !exporter.Exists(f.CAFile) {
-		items = append(items, Item{"CA file", Warning, f.CAFile + " does not exist", "copy /etc/pve/pve-root-ca.pem from a node"})
+	if fault := p.Sources.PVE.CAFileFault(); fault != "" {
+		found := p.Sources.PVE.CAFile + " " + fault + ", so the system's CAs are used"
+		items = append(items, Item{"CA file", Warning, found, "copy /etc/pve/pve-root-ca.pem from a node; for certificates of a public CA, leave out --pve.ca-file"})
 	}
 
 	views := cluster.Views()
+	choice := slices.IndexFunc(views, func(v remote.View) bool { return v.Err == nil })
 	for _, v := range views {
-		items = append(items, urlItem(v))
+		items = append(items, urlItem(v, choice >= 0))
 		if v.Err == nil {
 			items = append(items, checkAPICertificate(ctx, v.Client.Address())...)
 		}
 	}
-	choice := slices.IndexFunc(views, func(v remote.View) bool { return v.Err == nil })
 	if choice < 0 {
-		return items
+		return append(items, unreadCollectors(m)...)
 	}
-	items = append(items, checkCoverage(views)...)
+	items = slices.Concat(items, checkCoverage(views), checkStandalone(views))
 
 	api := views[choice].Client
 	if err := remote.CheckRights(ctx, api); err != nil {
@@ -61,10 +62,13 @@ func withRemoteAdvice(items []Item) []Item {
 	return items
 }
 
-func urlItem(v remote.View) Item {
+// urlItem returns the item of a URL. One that does not answer is only a warning while another works, because its node may be off.
+func urlItem(v remote.View, anyWorks bool) Item {
 	name := v.Client.Address()
-	switch {
-	case v.Err != nil:
+	switch f := v.Failure(); {
+	case f != nil && f.IsSilent() && anyWorks:
+		return Item{name, Warning, f.Cause, f.Repair()}
+	case f != nil:
 		return remoteFailure(name, v.Err)
 	case !v.Quorate:
 		return Item{name, OK, "node " + v.Members.Node + ", no quorum", ""}
@@ -76,7 +80,7 @@ func urlItem(v remote.View) Item {
 
 func remoteFailure(name string, err error) Item {
 	if f, ok := errors.AsType[*remote.Failure](err); ok {
-		return Item{name, Failed, f.Cause, f.Repair}
+		return Item{name, Failed, f.Cause, f.Repair()}
 	}
 	return Item{name, Failed, err.Error(), ""}
 }
@@ -100,7 +104,33 @@ func checkCoverage(views []remote.View) []Item {
 
 	slices.Sort(without)
 	found := "none for " + human.ShortList(without) + ", so the loss of the others looks like the loss of the cluster"
-	return []Item{{"URLs", Warning, found, "repeat --pve.url for each node"}}
+	return []Item{{"URLs", Warning, found, "repeat --pve.url for each node; use no load balancer, which can answer from a node without quorum"}}
+}
+
+// checkStandalone warns if the URLs lead to different standalone hosts. They accept the same token if one is a copy of the other.
+func checkStandalone(views []remote.View) []Item {
+	var hosts []string
+	for _, v := range views {
+		if v.Quorate && v.Members.Name == "" && !slices.Contains(hosts, v.Members.Node) {
+			hosts = append(hosts, v.Members.Node)
+		}
+	}
+	if len(hosts) < 2 {
+		return nil
+	}
+
+	found := human.ShortList(hosts) + " are standalone hosts, and only one of them is read"
+	return []Item{{"URLs", Warning, found, "give each host its own exporter, and its own label cluster"}}
+}
+
+// unreadCollectors returns the items of the collectors that each cluster has, if no URL works. Scripts look for these names.
+func unreadCollectors(m Machine) (items []Item) {
+	for _, c := range m.Specs {
+		if c.Name == "pve" || c.Name == "ha" {
+			items = append(items, Item{title(c.Name), Failed, "not read, because no URL works", ""})
+		}
+	}
+	return items
 }
 
 // remoteCollectors runs the collectors of the cluster in this process. An exporter on this machine may read another cluster, so its

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -145,5 +146,72 @@ func TestOffTheNodesRightsAreNotCompleteIfTheACLCannotBeRead(t *testing.T) {
 	isWarning := func(i Item) bool { return i.Name == "rights of the token" && i.State == Warning }
 	if err != nil || !slices.ContainsFunc(r.Items, isWarning) {
 		t.Errorf("got %v:\n%s", err, r.Text())
+	}
+}
+
+func TestOffTheNodesAURLThatDoesNotAnswerIsAWarningWhileAnotherWorks(t *testing.T) {
+	p := remoteProgram(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
+	off := testkit.Address(t)
+	p.Sources.PVE.URLs = slices.Insert(p.Sources.PVE.URLs, 0, off)
+
+	r, err := Here(t.Context(), p)
+	isWarning := func(i Item) bool { return i.Name == off && i.State == Warning }
+	if err != nil || !r.OK() || !slices.ContainsFunc(r.Items, isWarning) {
+		t.Errorf("got %v:\n%s", err, r.Text())
+	}
+}
+
+func TestOffTheNodesAURLThatIsNotTrustedFailsWhileAnotherWorks(t *testing.T) {
+	sim, p := simulateRemote(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
+	p.Sources.PVE.URLs = append(p.Sources.PVE.URLs, sim.Node(1).Addr())
+
+	wantFailedItems(t, p, sim.Node(1).Addr())
+}
+
+func TestOffTheNodesTheAPIAndHAFailIfNoURLAnswers(t *testing.T) {
+	p := remoteProgram(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
+	off := testkit.Address(t)
+	p.Sources.PVE.URLs = []string{off}
+	p.Collectors["ha"].On = true
+
+	wantFailedItems(t, p, off, "HA manager", "Proxmox VE's API")
+}
+
+func TestOffTheNodesACAFileWithoutEffectIsAWarning(t *testing.T) {
+	p := remoteProgram(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
+	p.Sources.PVE.CAGiven = true
+	empty := p.Sources.PVE.CAFile
+	if err := os.WriteFile(empty, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for file, want := range map[string]string{
+		empty:          empty + " is empty, so the system's CAs are used",
+		empty + ".old": empty + ".old does not exist, so the system's CAs are used",
+		"":             "",
+	} {
+		p.Sources.PVE.CAFile = file
+		r, err := Here(t.Context(), p)
+
+		got := ""
+		if i := slices.IndexFunc(r.Items, func(i Item) bool { return i.Name == "CA file" && i.State == Warning }); i >= 0 {
+			got = r.Items[i].Found
+		}
+		if err != nil || got != want {
+			t.Errorf("want the warning %q, got %v:\n%s", want, err, r.Text())
+		}
+	}
+}
+
+func TestURLsOfDifferentStandaloneHostsAreAWarning(t *testing.T) {
+	alpha := remote.View{Quorate: true, Members: pve.Members{Node: "alpha"}}
+	beta := remote.View{Quorate: true, Members: pve.Members{Node: "beta"}}
+	if got := checkStandalone([]remote.View{alpha, alpha}); got != nil {
+		t.Errorf("two URLs of one host give %v", got)
+	}
+
+	want := Item{"URLs", Warning, "alpha, beta are standalone hosts, and only one of them is read", "give each host its own exporter, and its own label cluster"}
+	if got := checkStandalone([]remote.View{alpha, beta}); !slices.Equal(got, []Item{want}) {
+		t.Errorf("two hosts give %v", got)
 	}
 }

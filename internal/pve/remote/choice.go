@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 )
@@ -108,21 +107,21 @@ func (c *Cluster) waitForOthers() time.Duration {
 // bestOf chooses among views of which none is from a member with quorum. It prefers a member to a standalone node.
 func (c *Cluster) bestOf(views map[int]View) (Choice, error) {
 	var best Choice
-	var failures []error
+	var failed failures
 	for i, e := range c.endpoints {
 		v, hasEnded := views[i]
 		switch {
 		case !hasEnded:
 			best.Provisional = best.Provisional || !e.lacksQuorum.Load()
 		case v.Err != nil:
-			failures = append(failures, v.Err)
+			failed = append(failed, v.Failure())
 		case best.Client == nil, best.Members.Name == "" && !v.isStandalone():
 			best.View = v
 		}
 	}
 
 	if best.Client == nil {
-		return Choice{}, errors.Join(failures...)
+		return Choice{}, failed
 	}
 	return best, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -21,6 +22,9 @@ type Cluster struct {
 	endpoints []*endpoint
 	choosing  singleflight.Group
 	rights    rightsCache
+	trust     trust
+	// hasProxyVariable is set if the environment names a proxy. None is used, so that a setting for the internet does not affect the API.
+	hasProxyVariable bool
 
 	mu           sync.Mutex
 	name         string // of the first cluster that has answered
@@ -39,7 +43,10 @@ func New(c pve.Config) (*Cluster, error) {
 		return nil, errors.New("no URL of the Proxmox VE API given: set --pve.url for each node")
 	}
 
-	cluster := &Cluster{}
+	cluster := &Cluster{
+		trust:            trust{config: c.TLS},
+		hasProxyVariable: os.Getenv("HTTPS_PROXY") != "" || os.Getenv("https_proxy") != "",
+	}
 	for _, url := range c.Endpoints {
 		one := c
 		one.Endpoints = []string{url}
@@ -47,7 +54,7 @@ func New(c pve.Config) (*Cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		cluster.endpoints = append(cluster.endpoints, &endpoint{client: client})
+		cluster.endpoints = append(cluster.endpoints, &endpoint{client: client, hasPort: pve.HasPort(url)})
 	}
 	return cluster, nil
 }
@@ -66,6 +73,7 @@ func (c *Cluster) Views() []View {
 		indexes[i] = i
 	}
 	views, _ := parallel.Map(indexes, func(i int) (View, error) { return c.readView(i), nil })
+	c.adviseViews(views)
 	return views
 }
 
@@ -75,10 +83,7 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 	defer c.Close()
 	defer context.AfterFunc(ctx, c.Close)()
 
-	var changes []*source.ChangeLog
-	for _, e := range c.endpoints {
-		changes = append(changes, source.NewChangeLog(log.With("url", e.client.Address()), "cannot use this URL", "this URL works again"))
-	}
+	urls := newURLLog(log)
 	rights := source.NewChangeLog(log, "cannot read the whole cluster", "the API token has all permissions")
 
 	var turnAt time.Time
@@ -89,12 +94,15 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 			turnAt = time.Now()
 		}
 
+		views := c.check(ctx, c.dueURLs(inTurn))
+		if ctx.Err() != nil {
+			return nil
+		}
+		urls.report(views)
+		urls.reportShared(c.sharedAddresses())
+
 		var working *View
-		for _, v := range c.check(ctx, c.dueURLs(inTurn)) {
-			if ctx.Err() != nil {
-				return nil
-			}
-			changes[v.index].Report(v.Err)
+		for _, v := range views {
 			if v.Err == nil {
 				working = &v
 			}
@@ -107,7 +115,7 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 			hasAnswered = true
 			log.Info("the API answers", "cluster", working.Members.Name, "node", working.Members.Node, "nodes", len(working.Members.Nodes))
 		}
-		rights.Report(c.rights.check(ctx, working.Client))
+		rights.Report(showAdvice(c.rights.check(ctx, working.Client)))
 	}
 	return nil
 }
@@ -119,6 +127,7 @@ func (c *Cluster) check(ctx context.Context, indexes []int) []View {
 		c.readDevice(ctx, v)
 		return v, nil
 	})
+	c.adviseViews(views)
 
 	if i := slices.IndexFunc(views, View.isQuorateMember); i >= 0 {
 		c.readRing(ctx, views[i])

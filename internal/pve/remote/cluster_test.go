@@ -2,9 +2,7 @@ package remote
 
 import (
 	"errors"
-	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -74,18 +72,10 @@ func (l logLines) Write(entry []byte) (int, error) {
 
 func TestTheLogConfirmsTheFirstAnswer(t *testing.T) {
 	_, c := simulate(t, 3)
-	lines := make(logLines, 100)
-	var running sync.WaitGroup
-	running.Go(func() { _ = c.Run(t.Context(), slog.New(slog.NewTextHandler(lines, nil))) }) // it never fails
-	t.Cleanup(running.Wait)
 
-	select {
-	case line := <-lines:
-		if !strings.Contains(line, `level=INFO msg="the API answers"`) || !strings.HasSuffix(line, " node=pve3 nodes=3\n") {
-			t.Errorf("the first entry is %q", line)
-		}
-	case <-time.After(time.Minute):
-		t.Error("the log is empty")
+	line := runLogged(t, c).next(t)
+	if !strings.Contains(line, `level=INFO msg="the API answers"`) || !strings.HasSuffix(line, " node=pve3 nodes=3\n") {
+		t.Errorf("the first entry is %q", line)
 	}
 }
 
@@ -168,9 +158,12 @@ func TestURLsOfTwoClustersAreAnError(t *testing.T) {
 	sim, c := simulate(t, 3)
 	other := strings.Replace(lonelyStatus, "[", `[{"type":"cluster","name":"other","quorate":1},`, 1)
 	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/status", Status: 200, Body: other})
-	c.Views()
+	views := c.Views()
 
-	if _, err := c.Resources(t.Context()); err == nil || !strings.Contains(err.Error(), "only URLs of one cluster") || c.Status().Up {
+	if _, err := c.Resources(t.Context()); err == nil || !strings.Contains(err.Error(), "is not a member of the cluster") || c.Status().Up {
 		t.Errorf("got %v, and %+v", err, c.Status())
+	}
+	if text := showAdvice(errors.Join(views[0].Err, views[1].Err)).Error(); !strings.Contains(text, "only URLs of one cluster") {
+		t.Errorf("the advice is %q", text)
 	}
 }

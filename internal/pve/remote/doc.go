@@ -4,5 +4,7 @@
 // each read first chooses a node (Cluster.Choose), and one with quorum counts. In a healthy cluster, only one URL gets the requests
 // of a scrape. Cluster.Run checks the others in turn.
 //
+// A URL that does not work has a Failure. Its advice depends on the other URLs too, and Cluster.Run logs it in one line for all of them.
+//
 // A request for a node's view can outlast the read that started it, by at most viewTimeout. Cluster.Run ends all requests when it returns.
 package remote

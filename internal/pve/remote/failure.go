@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -14,15 +15,41 @@ import (
 type Failure struct {
 	Address string // host:port
 	Cause   string
-	Repair  string
 
-	client *pve.Client
-	err    error
+	advice      advice
+	certificate *refusedCertificate // nil unless that is the cause
+	lacksToken  bool                // its file cannot be read, so no request was sent
+	client      *pve.Client
+	err         error
 }
 
-func (f *Failure) Error() string { return f.Address + ": " + f.Cause + "; " + f.Repair }
+// Error leaves out the advice, because each collector logs its error. Cluster.Run logs the advice once.
+func (f *Failure) Error() string { return failures{f}.Error() }
 
 func (f *Failure) Unwrap() error { return f.err }
+
+// Repair returns what to do.
+func (f *Failure) Repair() string { return f.advice.String() }
+
+// IsSilent reports whether the API at the URL does not answer, as when its node is off. An answer of a proxy in its place counts too.
+func (f *Failure) IsSilent() bool {
+	request, ok := errors.AsType[*pve.Error](f.err)
+	if !ok || f.lacksToken {
+		return false
+	}
+
+	switch request.Kind {
+	case pve.Refused, pve.Dial, pve.Timeout, pve.Truncated, pve.NodeUnreachable:
+		return true
+	}
+	return request.Status >= http.StatusBadGateway && request.Status <= http.StatusGatewayTimeout
+}
+
+// hasReply reports whether a server has answered, so its certificate was accepted.
+func (f *Failure) hasReply() bool {
+	request, ok := errors.AsType[*pve.Error](f.err)
+	return !ok || request.Status != 0
+}
 
 // explain converts the error of a request to a Failure. The advice of a pve.Error is for a program on a node.
 func explain(ctx context.Context, client *pve.Client, err error) *Failure {
@@ -31,7 +58,7 @@ func explain(ctx context.Context, client *pve.Client, err error) *Failure {
 	}
 
 	f := &Failure{Address: client.Address(), Cause: err.Error(), client: client, err: err}
-	f.Repair = "check that this is the address of a node's web interface, and run `systemctl status pveproxy pvedaemon pve-cluster` there"
+	f.advice = toDo("check that this is the address of a node's web interface, and run `systemctl status pveproxy pvedaemon pve-cluster` there")
 	request, ok := errors.AsType[*pve.Error](err)
 	if !ok {
 		return f
@@ -40,29 +67,25 @@ func explain(ctx context.Context, client *pve.Client, err error) *Failure {
 
 	token, tokenErr := client.TokenID(context.WithoutCancel(ctx))
 	user, _, _ := strings.Cut(token, "!")
-	untrusted, isUntrusted := errors.AsType[*pve.UntrustedError](err)
 	switch {
 	case tokenErr != nil:
-		f.Repair = "correct the file of --pve.token-file"
-	case isUntrusted:
-		f.Cause = "its certificate is not trusted: " + untrusted.Err.Error()
-		f.Repair = "if `pvenode cert info` on the node shows this fingerprint, add --pve.fingerprint=" + untrusted.Fingerprint +
-			" (or set --pve.ca-file to a copy of /etc/pve/pve-root-ca.pem, and use a name of the certificate in the URL)"
+		f.advice = toDo("correct the file of --pve.token-file")
+		f.lacksToken = true
 	case request.Kind == pve.TLS:
-		f.Repair = "check the port in the URL, and the file of --pve.ca-file"
+		f.advice = toDo("check the port in the URL, and the file of --pve.ca-file")
 	case request.Kind == pve.Unauthorized:
 		f.Cause = fmt.Sprintf("the token %s is rejected: its ID or secret is wrong, it has expired, or pve-cluster does not run there", token)
-		f.Repair = fmt.Sprintf("on a node, check `pveum user token list %s`, or create a token: `pveum user token add %[1]s NAME --privsep 0`",
-			shellquote.Word(user))
+		f.advice = toDo(fmt.Sprintf("on a node, check `pveum user token list %s`, or create a token: `pveum user token add %[1]s NAME --privsep 0`",
+			shellquote.Word(user)))
 	case request.Kind == pve.Forbidden:
 		f.Cause = lacksRights("Sys.Audit on /")
-		f.Repair = fmt.Sprintf("on a node, run `pveum acl modify / --roles PVEAuditor --users %s --tokens %s`",
-			shellquote.Word(user), shellquote.Word(token))
+		f.advice = toDo(fmt.Sprintf("on a node, run `pveum acl modify / --roles PVEAuditor --users %s --tokens %s`",
+			shellquote.Word(user), shellquote.Word(token)))
 	case request.Kind == pve.Timeout:
 		f.Cause = "no answer in time"
 		fallthrough
 	case request.Kind == pve.Dial:
-		f.Repair = "check the address, that the node is on, and that the firewall allows this port"
+		f.advice = toDo("check the address, that the node is on, and that the firewall allows this port")
 	}
 	return f
 }

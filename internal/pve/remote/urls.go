@@ -22,10 +22,11 @@ const (
 type urlState struct {
 	node     string // that last answered there
 	readAt   time.Time
-	err      error
-	failures int // in a row, without those that an offline node explains
+	failure  *Failure // of the last read
+	failures int      // in a row, without those that an offline node explains
 	// outsideSince is since when the node has answered each read without quorum.
 	outsideSince time.Time
+	isShared     bool // different nodes have answered there
 }
 
 // noteURL records a read of a URL.
@@ -35,7 +36,7 @@ func (c *Cluster) noteURL(v View) {
 
 	u := &c.endpoints[v.index].url
 	u.readAt = time.Now()
-	u.err = v.Err
+	u.failure = v.Failure()
 	if v.Err != nil || v.Quorate {
 		u.outsideSince = time.Time{}
 	} else if u.outsideSince.IsZero() {
@@ -44,6 +45,9 @@ func (c *Cluster) noteURL(v View) {
 
 	switch {
 	case v.Err == nil:
+		if u.node != "" && u.node != v.Members.Node {
+			u.isShared = true
+		}
 		u.node = v.Members.Node
 		u.failures = 0
 	case c.isExplained(*u):
@@ -57,9 +61,9 @@ func (c *Cluster) noteURL(v View) {
 	}
 }
 
-// isExplained reports whether a URL may fail because its node is offline. c.mu must be locked.
+// isExplained reports whether a URL that has failed may have done so because its node is offline. c.mu must be locked.
 func (c *Cluster) isExplained(u urlState) bool {
-	_, isUntrusted := errors.AsType[*pve.UntrustedError](u.err)
+	_, isUntrusted := errors.AsType[*pve.UntrustedError](u.failure)
 	switch {
 	case c.members.Nodes == nil:
 		return true
@@ -85,8 +89,8 @@ func (c *Cluster) dueURLs(inTurn bool) (due []int) {
 	for i, e := range c.endpoints {
 		u := e.url
 		_, online := c.members.Has(u.node)
-		isInDoubt := u.err != nil && u.failures < lastingFailures && !c.isExplained(u)
-		isWatched := u.err != nil || !online || !u.outsideSince.IsZero() || c.votes.device != nil
+		isInDoubt := u.failure != nil && u.failures < lastingFailures && !c.isExplained(u)
+		isWatched := u.failure != nil || !online || !u.outsideSince.IsZero() || c.votes.device != nil
 
 		switch {
 		case e.checkedAt.IsZero(), isInDoubt, isWatched && time.Since(e.checkedAt) >= checkInterval:
@@ -105,19 +109,31 @@ func (c *Cluster) dueURLs(inTurn bool) (due []int) {
 	return due
 }
 
-// BadURLs returns a *Failure for each URL that does not work although its node is online. Such a URL is missed only when the others fail.
-// It adds an error if the checks of the URLs cannot read the votes.
+// BadURLs returns an error with advice for each URL that does not work although its node is online. Such a URL is missed only when the
+// others fail. It adds an error if the checks of the URLs cannot read the votes.
 func (c *Cluster) BadURLs() (all []error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.endpoints {
 		if e.url.failures >= lastingFailures && !c.isExplained(e.url) && e.foreign == nil {
-			all = append(all, e.url.err)
+			all = append(all, showAdvice(c.advise(e, e.url.failure)))
 		}
 	}
 
 	if c.votes.failures >= lastingFailures {
-		all = append(all, c.votes.err)
+		all = append(all, showAdvice(c.votes.err))
+	}
+	return all
+}
+
+// sharedAddresses returns the addresses at which different nodes have answered.
+func (c *Cluster) sharedAddresses() (all []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.endpoints {
+		if e.url.isShared {
+			all = append(all, e.client.Address())
+		}
 	}
 	return all
 }

@@ -19,6 +19,7 @@ const viewTimeout = 5 * time.Second
 // An endpoint is the API at one URL.
 type endpoint struct {
 	client  *pve.Client
+	hasPort bool // the user has written one in the URL
 	reading singleflight.Group
 	// lacksQuorum is set if the last read has failed or has shown no cluster with quorum.
 	lacksQuorum atomic.Bool
@@ -40,6 +41,12 @@ type View struct {
 	index int // of the endpoint
 }
 
+// Failure returns v.Err with its type, or nil.
+func (v View) Failure() *Failure {
+	f, _ := errors.AsType[*Failure](v.Err)
+	return f
+}
+
 func (v View) isStandalone() bool { return v.Quorate && v.Members.Name == "" }
 
 func (v View) isQuorateMember() bool { return v.Quorate && v.Members.Name != "" }
@@ -57,7 +64,11 @@ func (c *Cluster) readView(index int) View {
 			err = c.note(v)
 		}
 		if err != nil {
-			v = View{Client: e.client, index: index, Err: explain(ctx, e.client, err)}
+			f := explain(ctx, e.client, err)
+			if pve.IsKind(err, pve.TLS) {
+				c.trust.examine(ctx, f)
+			}
+			v = View{Client: e.client, index: index, Err: f}
 		}
 		e.lacksQuorum.Store(!v.isQuorateMember())
 		c.noteURL(v)
@@ -98,7 +109,7 @@ func (c *Cluster) note(v View) error {
 		e.foreign = &Failure{
 			Address: v.Client.Address(),
 			Cause:   fmt.Sprintf("%s is not a member of the cluster %s, which another URL has", v.Members.Node, c.name),
-			Repair:  "give only URLs of one cluster, and restart the exporter",
+			advice:  toDo("give only URLs of one cluster, and restart the exporter: " + ownExporter),
 		}
 		return e.foreign
 	}
