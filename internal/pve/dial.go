@@ -120,7 +120,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string, checked *lastCheck
 		}
 		chains, err := leaf.Verify(o)
 		if err != nil {
-			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Err: err}
+			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Chain: s.PeerCertificates, Err: err}
 		}
 
 		checked.remember(host, fingerprint, trusted.CAs, chains[0], now)
@@ -130,7 +130,8 @@ func (c TLSConfig) verifier(ctx context.Context, host string, checked *lastCheck
 
 // An UntrustedError means that the certificate of a server is neither pinned nor valid.
 type UntrustedError struct {
-	Fingerprint string // of the certificate that the server has shown
+	Fingerprint string              // of the certificate that the server has shown
+	Chain       []*x509.Certificate // as the server has sent it, with its own certificate first
 	Err         error
 }
 
