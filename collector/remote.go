@@ -35,7 +35,7 @@ func (m *Metrics) addRemote(members pve.Members, quorum pve.Bool) {
 // addRemoteErrors marks in the state of a remote exporter what the API has not delivered. Its metrics alone look like those of a cluster
 // without Ceph, or without the guests that the token may not see.
 func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
-	apiErr := firstLine(s.Errors["pve"])
+	apiErr := firstLineWithRepair(s.Errors["pve"])
 	answers := f.Is(remoteUp.Name, 1)
 	if !answers && apiErr != nil {
 		state.Unread[cluster.PartQuorum] = fmt.Errorf("no node answers: %w", apiErr)
@@ -64,6 +64,21 @@ func firstLine(err error) error {
 	}
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	return errors.New(line)
+}
+
+// A repairableError has a second, longer text that also says what to do.
+type repairableError interface {
+	error
+	WithRepair() string
+}
+
+// firstLineWithRepair is firstLine, with the longer text of a repairableError in that line.
+func firstLineWithRepair(err error) error {
+	repairable, ok := errors.AsType[repairableError](err)
+	if !ok {
+		return firstLine(err)
+	}
+	return firstLine(errors.New(strings.Replace(err.Error(), repairable.Error(), repairable.WithRepair(), 1)))
 }
 
 // ClusterFilter selects the collectors that describe the cluster. The hardware of a remote exporter's machine is no part of it.

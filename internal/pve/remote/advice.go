@@ -108,3 +108,12 @@ func (c *Cluster) adviseViews(views []View) {
 		}
 	}
 }
+
+// failuresOf returns the failures of views that have all failed, with the advice that fits all URLs.
+func (c *Cluster) failuresOf(views []View) (all failures) {
+	c.adviseViews(views)
+	for _, v := range views {
+		all = append(all, v.Failure())
+	}
+	return all
+}

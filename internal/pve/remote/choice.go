@@ -107,21 +107,21 @@ func (c *Cluster) waitForOthers() time.Duration {
 // bestOf chooses among views of which none is from a member with quorum. It prefers a member to a standalone node.
 func (c *Cluster) bestOf(views map[int]View) (Choice, error) {
 	var best Choice
-	var failed failures
+	var failed []View
 	for i, e := range c.endpoints {
 		v, hasEnded := views[i]
 		switch {
 		case !hasEnded:
 			best.Provisional = best.Provisional || !e.lacksQuorum.Load()
 		case v.Err != nil:
-			failed = append(failed, v.Failure())
+			failed = append(failed, v)
 		case best.Client == nil, best.Members.Name == "" && !v.isStandalone():
 			best.View = v
 		}
 	}
 
 	if best.Client == nil {
-		return Choice{}, failed
+		return Choice{}, c.failuresOf(failed)
 	}
 	return best, nil
 }

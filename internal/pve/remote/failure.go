@@ -31,6 +31,9 @@ func (f *Failure) Unwrap() error { return f.err }
 // Repair returns what to do.
 func (f *Failure) Repair() string { return f.advice.String() }
 
+// WithRepair is the text for the status page.
+func (f *Failure) WithRepair() string { return failures{f}.WithRepair() }
+
 // IsSilent reports whether the API at the URL does not answer, as when its node is off. An answer of a proxy in its place counts too.
 func (f *Failure) IsSilent() bool {
 	request, ok := errors.AsType[*pve.Error](f.err)

@@ -11,14 +11,21 @@ import (
 // failures are those of several URLs, as one error of one line.
 type failures []*Failure
 
-// Error is short, because each collector logs it, and the status page shows it.
+// Error is short, because each collector logs it.
 func (all failures) Error() string {
+	return all.describeFirst(failures.causes) + " (`quorate check` shows the repair)"
+}
+
+// WithRepair is the text for the status page. It has no fingerprints, which are long and only the last resort.
+func (all failures) WithRepair() string { return all.describeFirst(failures.causesAndRepairs) }
+
+// describeFirst describes the first failures, and counts all if there are more.
+func (all failures) describeFirst(describe func(failures) string) string {
 	const maxShown = 3
-	text := all[:min(len(all), maxShown)].causes()
-	if len(all) > maxShown {
-		text += "; " + human.Count(len(all), "URL") + " fail in all"
+	if len(all) <= maxShown {
+		return describe(all)
 	}
-	return text + " (`quorate check` shows the repair)"
+	return describe(all[:maxShown]) + "; " + human.Count(len(all), "URL") + " fail in all"
 }
 
 func (all failures) Unwrap() []error {
@@ -42,22 +49,30 @@ func (all failures) causes() string {
 	return strings.Join(parts, "; ")
 }
 
-// withAdvice names each cause and each repair once. The fingerprints of all URLs come last.
-func (all failures) withAdvice() string {
-	var parts, fingerprints []string
+// causesAndRepairs names each cause and each repair once, without the fingerprints.
+func (all failures) causesAndRepairs() string {
+	var parts []string
 	for _, group := range all.groupBy(func(f *Failure) string { return f.advice.stepsText() }) {
 		merged := advice{steps: group[0].advice.steps}
 		for _, f := range group {
 			merged.urls = appendNew(merged.urls, f.advice.urls)
-			fingerprints = appendNew(fingerprints, f.advice.fingerprints)
 		}
 		parts = append(parts, group.causes()+"; "+merged.String())
 	}
-
-	if len(fingerprints) > 0 {
-		parts = append(parts, advice{fingerprints: fingerprints}.String())
-	}
 	return strings.Join(parts, "; ")
+}
+
+// withAdvice is causesAndRepairs, followed by the fingerprints of all URLs.
+func (all failures) withAdvice() string {
+	var fingerprints []string
+	for _, f := range all {
+		fingerprints = appendNew(fingerprints, f.advice.fingerprints)
+	}
+
+	if len(fingerprints) == 0 {
+		return all.causesAndRepairs()
+	}
+	return all.causesAndRepairs() + "; " + advice{fingerprints: fingerprints}.String()
 }
 
 // groupBy returns the failures with the same key together, in the order of their first ones.
