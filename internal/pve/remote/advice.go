@@ -1,8 +1,6 @@
 package remote
 
 import (
-	"errors"
-	"net"
 	"slices"
 	"strings"
 
@@ -88,8 +86,7 @@ func (c *Cluster) advise(e *endpoint, f *Failure) *Failure {
 
 // routeHints says why a URL that works in a browser may get no connection here.
 func (c *Cluster) routeHints(e *endpoint, f *Failure) (hints []string) {
-	_, isUnknownName := errors.AsType[*net.DNSError](f)
-	if !e.hasPort && !isUnknownName {
+	if !e.hasPort && !isUnknownName(f) {
 		hints = append(hints, "a URL without a port means port "+pve.DefaultPort+": for a reverse proxy, add :443")
 	}
 	if c.hasProxyVariable {

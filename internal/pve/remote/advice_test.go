@@ -1,7 +1,9 @@
 package remote
 
 import (
+	"context"
 	"log/slog"
+	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -92,6 +94,28 @@ func TestTheAdviceWithoutAConnectionNamesThePortAndTheProxy(t *testing.T) {
 		if got := connect(t, pve.TLSConfig{}, server{url: tt.url}).Views()[0].Failure().Repair(); got != tt.want {
 			t.Errorf("for %s: got %q, want %q", tt.url, got, tt.want)
 		}
+	}
+}
+
+// Proxmox VE puts the search domain of a node into its certificate. The advice prints that name, which is often not in DNS.
+func TestTheAdviceForAnUnknownNameIsToMakeItKnown(t *testing.T) {
+	t.Setenv("HTTPS_PROXY", "")
+	t.Setenv("https_proxy", "")
+	c, err := New(pve.Config{
+		Endpoints: []string{"pve1.lan"},
+		Auth:      pve.Auth{TokenID: "monitor@pve!quorate", TokenSecret: pve.NewSecret("secret")},
+		Dial: func(context.Context, string, string) (net.Conn, error) {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Name: "pve1.lan", Err: "no such host", IsNotFound: true}}
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	const want = "check the name in the URL; if DNS does not have it, add it to /etc/hosts"
+	if got := c.Views()[0].Failure().Repair(); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

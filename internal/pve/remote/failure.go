@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 
@@ -84,6 +85,8 @@ func explain(ctx context.Context, client *pve.Client, err error) *Failure {
 		f.Cause = lacksRights("Sys.Audit on /")
 		f.advice = toDo(fmt.Sprintf("on a node, run `pveum acl modify / --roles PVEAuditor --users %s --tokens %s`",
 			shellquote.Word(user), shellquote.Word(token)))
+	case isUnknownName(err):
+		f.advice = toDo("check the name in the URL; if DNS does not have it, add it to /etc/hosts")
 	case request.Kind == pve.Timeout:
 		f.Cause = "no answer in time"
 		fallthrough
@@ -91,6 +94,11 @@ func explain(ctx context.Context, client *pve.Client, err error) *Failure {
 		f.advice = toDo("check the address, that the node is on, and that the firewall allows this port")
 	}
 	return f
+}
+
+func isUnknownName(err error) bool {
+	_, is := errors.AsType[*net.DNSError](err)
+	return is
 }
 
 func lacksRights(privileges string) string {
