@@ -186,7 +186,7 @@ func (c *refusedCertificate) issuerRepair(others otherURLs) string {
 	case c.systemCA != nil && (others.useCAs || others.needCAFile):
 		return "other URLs need the file of --pve.ca-file, so add the system's CA " + quoteName(c.systemCA.Subject) + " to it"
 	case c.systemCA != nil:
-		return "leave out --pve.ca-file, because the system's CAs accept the issuer"
+		return "leave out --pve.ca-file, because the system's CAs accept the issuer (on a machine with /etc/pve, write `--pve.ca-file=`)"
 	case c.isChainInvalid():
 		return "check the clock of this machine, or replace the certificate that is not valid, on the node or in the file of --pve.ca-file"
 	}

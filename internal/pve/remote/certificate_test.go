@@ -48,7 +48,7 @@ func TestTheAdviceForARefusedCertificate(t *testing.T) {
 		notInFile   = "the certificate is not trusted: its CA is not in the file of --pve.ca-file"
 		otherName   = "the certificate is not trusted: it is not valid for the host in the URL"
 		copyCA      = "copy /etc/pve/pve-root-ca.pem from the node, and set --pve.ca-file to the copy"
-		leaveOut    = "leave out --pve.ca-file, because the system's CAs accept the issuer"
+		leaveOut    = "leave out --pve.ca-file, because the system's CAs accept the issuer (on a machine with /etc/pve, write `--pve.ca-file=`)"
 		addPublic   = `other URLs need the file of --pve.ca-file, so add the system's CA "Public Root" to it`
 		useName     = "use the name of the certificate, if it leads to the same node: --pve.url="
 		repairFile  = "make it a readable copy of /etc/pve/pve-root-ca.pem from a node; for certificates of a public CA, leave out --pve.ca-file"
