@@ -22,7 +22,7 @@ type backups struct {
 	loading     bool // see history.Latest
 	jobsKnown   bool
 	allTasks    bool     // the pager supplied the backup tasks of all nodes, not only those of this node
-	allReplicas bool     // the pager supplied the replication jobs of all nodes
+	allReplicas bool     // the pager or the API supplied the replication jobs of all nodes
 	agesJudged  bool     // the pager supplied the backups of all nodes, and which of them are overdue
 	failedOn    []string // the nodes on which this exporter has seen a backup task fail
 	alerts      []cluster.Alert
@@ -33,12 +33,13 @@ type backups struct {
 }
 
 func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondition, latest history.Latest) backups {
+	hasReplicasFromAPI := s.Remote && f.By(metricname.SourceUp, "source")["replication"] == 1
 	b := backups{
 		state:             s,
 		guests:            guests,
 		loading:           latest.Loading,
 		allTasks:          latest.Backup != nil && latest.BackupFailed != nil,
-		allReplicas:       latest.Replication != nil,
+		allReplicas:       latest.Replication != nil || hasReplicasFromAPI,
 		withoutJob:        f.By(metricname.PVENotBackedUpInfo, "id"),
 		failed:            f.By(metricname.GuestBackupFailed, "id"),
 		lastBackup:        ownBackups(f, s),
@@ -244,7 +245,7 @@ func (b backups) replication(g verdict.GuestCondition) (c cell) {
 	}
 
 	node, _ := b.state.Node(g.Node)
-	isReadRemotely := (b.allReplicas || b.state.Remote) && node.Online
+	isReadRemotely := b.allReplicas && node.Online
 	if texts == nil && g.Node != b.state.Reader && !isReadRemotely {
 		return notKnown()
 	}

@@ -111,7 +111,7 @@ func TestWithATokenEachCardHasData(t *testing.T) {
 
 func TestWithATokenTheTableOfBackupsHasAllNodes(t *testing.T) {
 	v := remoteView(t, savedAt(100, 96400), savedAt(101, 92800), `pve_replication_info{id="101-0",target="node/pve3"} 1`,
-		`pve_replication_last_sync_timestamp_seconds{id="101-0"} 99700`)
+		`pve_replication_last_sync_timestamp_seconds{id="101-0"} 99700`, `quorate_source_up{source="replication"} 1`)
 	want := []string{
 		"vm:100 (gateway1)|pve1|yes|1h 0m ago|",
 		"vm:101 (web1)|pve2|yes|2h 0m ago|to pve3: synced 5m 0s ago",
@@ -119,6 +119,15 @@ func TestWithATokenTheTableOfBackupsHasAllNodes(t *testing.T) {
 	}
 	if d := cmp.Diff(want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestWithATokenAGuestWhoseReplicationWasNotReadMayHaveAJob(t *testing.T) {
+	v := remoteView(t, `pve_replication_info{id="101-0",target="node/pve3"} 1`, `quorate_source_up{source="replication"} 0`)
+
+	const want = "vm:100 (gateway1)|pve1|yes|unknown|unknown"
+	if got := linesOf(listOf(t, v, "Backups"))[1]; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
