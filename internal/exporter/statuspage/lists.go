@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -89,7 +90,8 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 			root.Severity = found.RootSeverity(n.Name)
 			uptime = durationCell(float64(n.Uptime))
 		}
-		if b, known := s.LastBoot(n); known {
+		// A remote exporter reads no journal. It has a reason only if the tasks reach back to the time before the boot.
+		if b, known := s.LastBoot(n); known && (!s.Remote || b.Why.Journal == bootreason.OnlyTasks) {
 			uptime.Note = "last boot: " + b.Why.Sentence()
 		}
 		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {

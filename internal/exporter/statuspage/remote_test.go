@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -128,6 +129,20 @@ func TestWithATokenAGuestWhoseReplicationWasNotReadMayHaveAJob(t *testing.T) {
 	const want = "vm:100 (gateway1)|pve1|yes|unknown|unknown"
 	if got := linesOf(listOf(t, v, "Backups"))[1]; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWithATokenTheLastBootMentionsNoJournal(t *testing.T) {
+	for journal, want := range map[bootreason.JournalState]string{
+		bootreason.OnlyTasks:      "last boot: without a shutdown (power loss, reset or freeze)",
+		bootreason.JournalMissing: "",
+	} {
+		boot := fmt.Sprintf(`%s{node="pve1",reason="unknown",journal=%q} 99400`, metricname.BootTimestamp, journal)
+		nodes := listOf(t, remoteView(t, `pve_uptime_seconds{id="node/pve1"} 600`, boot), "Nodes")
+
+		if got := nodes.Rows[0][slices.Index(nodes.Columns, "Up for")].Note; got != want {
+			t.Errorf("with the journal %s: got %q, want %q", journal, got, want)
+		}
 	}
 }
 

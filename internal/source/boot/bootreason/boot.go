@@ -116,7 +116,7 @@ func (s Summary) Sentence() string {
 	case s.Journal == JournalMissing:
 		return "reason unknown (the earlier journal is missing)"
 	case s.Journal == OnlyTasks && s.Reason != Orderly:
-		return "unknown: its tasks show no shutdown (power loss, reset or freeze)"
+		return "without a shutdown (power loss, reset or freeze)"
 	case s.Journal == OnlyTasks:
 	case s.Journal != JournalRead:
 		return "reason unknown (the journal cannot be read)"
