@@ -21,12 +21,13 @@ func PoolCondition(s cluster.State, pgs PoolPGs) Condition {
 	ceph := s.Ceph
 	inactive := pgs.Active < pgs.Total || pgs.Stale > 0
 	hasFault := inactive || pgs.Clean < pgs.Total
+	hasInactivePG := inactive && (!pgs.OfAllPools || pgs.Active == 0)
 	isOfUnknownPool := hasFault && pgs.OfAllPools && pgs.Degraded < pgs.Total
 
 	switch {
 	case !ceph.Runs() || pgs.Total == 0:
 		return Condition{cluster.Unknown, "unknown"}
-	case ceph.StopsIO(), inactive && ceph.BlockedPGs() > 0 && !pgs.OfAllPools:
+	case ceph.StopsIO(), hasInactivePG && ceph.BlockedPGs() > 0:
 		return Condition{cluster.Critical, "I/O is blocked"}
 	case ceph.HasCheck(cephhealth.OSDFull):
 		return Condition{cluster.Critical, "an OSD in Ceph is full"}

@@ -152,6 +152,7 @@ func TestWithATokenNoPoolIsBlamedForThePlacementGroupsOfAll(t *testing.T) {
 		`ceph_pg_total{pool_id=""} 0`:           "unknown unknown",
 		`ceph_pg_clean{pool_id=""} 100`:         "info may be affected",
 		`ceph_pg_active{pool_id=""} 100`:        "info may be affected",
+		`ceph_pg_active{pool_id=""} 0`:          "critical I/O is blocked",
 		`ceph_pg_stale{pool_id=""} 1`:           "info may be affected",
 		`ceph_health_detail{name="OSD_FULL"} 1`: "critical an OSD in Ceph is full",
 	} {
