@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,7 +112,7 @@ func TestWithATokenEachCardHasData(t *testing.T) {
 
 func TestWithATokenTheTableOfBackupsHasAllNodes(t *testing.T) {
 	v := remoteView(t, savedAt(100, 96400), savedAt(101, 92800), `pve_replication_info{id="101-0",target="node/pve3"} 1`,
-		`pve_replication_last_sync_timestamp_seconds{id="101-0"} 99700`)
+		`pve_replication_last_sync_timestamp_seconds{id="101-0"} 99700`, `quorate_source_up{source="replication"} 1`)
 	want := []string{
 		"vm:100 (gateway1)|pve1|yes|1h 0m ago|",
 		"vm:101 (web1)|pve2|yes|2h 0m ago|to pve3: synced 5m 0s ago",
@@ -122,12 +123,36 @@ func TestWithATokenTheTableOfBackupsHasAllNodes(t *testing.T) {
 	}
 }
 
+func TestWithATokenAGuestWhoseReplicationWasNotReadMayHaveAJob(t *testing.T) {
+	v := remoteView(t, `pve_replication_info{id="101-0",target="node/pve3"} 1`, `quorate_source_up{source="replication"} 0`)
+
+	const want = "vm:100 (gateway1)|pve1|yes|unknown|unknown"
+	if got := linesOf(listOf(t, v, "Backups"))[1]; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWithATokenTheLastBootMentionsNoJournal(t *testing.T) {
+	for journal, want := range map[bootreason.JournalState]string{
+		bootreason.OnlyTasks:      "last boot: without a shutdown (power loss, reset or freeze)",
+		bootreason.JournalMissing: "",
+	} {
+		boot := fmt.Sprintf(`%s{node="pve1",reason="unknown",journal=%q} 99400`, metricname.BootTimestamp, journal)
+		nodes := listOf(t, remoteView(t, `pve_uptime_seconds{id="node/pve1"} 600`, boot), "Nodes")
+
+		if got := nodes.Rows[0][slices.Index(nodes.Columns, "Up for")].Note; got != want {
+			t.Errorf("with the journal %s: got %q, want %q", journal, got, want)
+		}
+	}
+}
+
 func TestWithATokenNoPoolIsBlamedForThePlacementGroupsOfAll(t *testing.T) {
 	for change, want := range map[string]string{
 		`ceph_health_status 0`:                  "ok active",
 		`ceph_pg_total{pool_id=""} 0`:           "unknown unknown",
 		`ceph_pg_clean{pool_id=""} 100`:         "info may be affected",
 		`ceph_pg_active{pool_id=""} 100`:        "info may be affected",
+		`ceph_pg_active{pool_id=""} 0`:          "critical I/O is blocked",
 		`ceph_pg_stale{pool_id=""} 1`:           "info may be affected",
 		`ceph_health_detail{name="OSD_FULL"} 1`: "critical an OSD in Ceph is full",
 	} {
