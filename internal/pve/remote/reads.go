@@ -120,19 +120,30 @@ const lastChoiceLifetime = 20 * time.Second
 
 // withLastChosen calls send with the node of the last scrape, if that had quorum and no such request has failed since. A new choice costs
 // Proxmox VE more than most requests do.
-func (c *Cluster) withLastChosen(ctx context.Context, send func(*pve.Client) error) (err error) {
+func (c *Cluster) withLastChosen(ctx context.Context, send func(*pve.Client) error) error {
 	c.mu.Lock()
-	choice := c.last
-	isUsable := choice.Quorate && time.Since(c.lastAt) < lastChoiceLifetime && c.lastAt.After(c.failedAt)
+	last := c.last
+	isUsable := last.Quorate && time.Since(c.lastAt) < lastChoiceLifetime && c.lastAt.After(c.failedAt)
 	c.mu.Unlock()
 
-	if !isUsable {
-		if choice, err = c.Choose(ctx); err != nil {
+	if isUsable {
+		// If the node has gone down since that scrape, the request was not sent, and another node gets it.
+		err := c.noteFailure(send(last.Client))
+		if !pve.IsKind(err, pve.Refused) && !pve.IsKind(err, pve.Dial) {
 			return err
 		}
 	}
 
-	if err = send(choice.Client); err != nil {
+	choice, err := c.Choose(ctx)
+	if err != nil {
+		return err
+	}
+	return c.noteFailure(send(choice.Client))
+}
+
+// noteFailure records the time of an error, and returns the error.
+func (c *Cluster) noteFailure(err error) error {
+	if err != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.failedAt = time.Now()

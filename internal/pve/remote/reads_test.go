@@ -40,3 +40,16 @@ func TestARequestBetweenTwoScrapesNeedsNoNewChoice(t *testing.T) {
 		t.Errorf("after a failure, no other node is asked: %v, %v", paths, err)
 	}
 }
+
+func TestARequestBetweenTwoScrapesSurvivesTheLossOfTheChosenNode(t *testing.T) {
+	sim, c := simulate(t, 3)
+	choice := awaitFinal(t, c)
+	c.lastAt = time.Now().Add(-time.Second)
+	if err := sim.SetNodeDown(choice.index+1, true); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := pve.Read[pve.Version](t.Context(), c, "/version"); err != nil {
+		t.Error(err)
+	}
+}
