@@ -4,6 +4,7 @@
 //	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds
 //	cluster_rules.go         the one row that needs the full set of rules
 //	pages.go jobs.go         All, which lists the pages, and the menus with which they find the scrape jobs
+//	ids.go                   the fixed id of each row and panel
 //	model.go panel.go        the types of which a page is made, and their constructors
 //	queries.go               the joins that choose the exporters whose values count
 //	events.go nodes.go …     expressions and value texts that several pages share

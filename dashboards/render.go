@@ -66,30 +66,13 @@ func (d Dashboard) JSON() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dashboard %s: %w", d.UID, err)
 	}
-	numberPanels(page.Panels)
+	setIDs(page.Panels, d.ids())
 
 	text, err := json.Marshal(page)
 	if err != nil {
 		return nil, fmt.Errorf("dashboard %s: %w", d.UID, err)
 	}
 	return formatJSON(text)
-}
-
-// numberPanels gives rows and panels ids by their position.
-func numberPanels(panels []dashboard.PanelOrRowPanel) {
-	var id uint32
-	for _, p := range panels {
-		id++
-		if p.RowPanel == nil {
-			p.Panel.Id = new(id)
-			continue
-		}
-		p.RowPanel.Id = id
-		for i := range p.RowPanel.Panels {
-			id++
-			p.RowPanel.Panels[i].Id = new(id)
-		}
-	}
 }
 
 // formatJSON sorts the keys and indents. It also undoes the SDK's escaping of < and >, which makes queries hard to read.

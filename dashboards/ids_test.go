@@ -1,0 +1,57 @@
+package dashboards
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// plainTitle returns a title without the variables at its end.
+func (d drawn) plainTitle() string {
+	return strings.TrimSuffix(strings.TrimSuffix(d.Title, " $"+packageSuffix), ": $cluster")
+}
+
+func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
+	// These answer the same question under another title.
+	renamed := strings.NewReplacer()
+
+	var have []string
+	for _, p := range pages(t) {
+		for _, outer := range p.Panels {
+			for _, d := range append([]drawn{outer}, outer.Panels...) {
+				have = append(have, fmt.Sprint(p.UID, " ", d.ID, " ", d.Type, " ", d.plainTitle()))
+			}
+		}
+	}
+
+	released, err := os.ReadFile("testdata/released_ids.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(renamed.Replace(string(released))) {
+		if want := strings.TrimSpace(line); !strings.HasPrefix(want, "#") && !slices.Contains(have, want) {
+			t.Errorf("the JSON lacks %q", want)
+		}
+	}
+}
+
+func TestEachRowAndPanelHasAFixedID(t *testing.T) {
+	for _, d := range All() {
+		ids := d.ids()
+		for i, name := range d.names() {
+			if fixedIDs()[d.UID][ids[i]] != name {
+				t.Errorf("%s: add the %s %q to fixedIDs", d.UID, name.kind, name.title)
+			}
+		}
+	}
+}
+
+func TestPanelsOfAChangedPageKeepTheirIDsAndShareNone(t *testing.T) {
+	d := Dashboard{UID: uidSelf, Rows: []Row{{Title: "Mine", Panels: []Panel{{Kind: Graph, Title: "CPU"}, {Kind: Graph, Title: "CPU"}}}}}
+	first := uint32(len(fixedIDs()[uidSelf])) + 1
+	if got, want := d.ids(), []uint32{first, 16, first + 1}; !slices.Equal(got, want) {
+		t.Errorf("the ids are %v, want %v", got, want)
+	}
+}
