@@ -32,7 +32,7 @@ func (m *monitor) checkEndedAlerts() {
 // reportEarlyEnd reports an alert that has ended too early. The relay needs evidence for an end, so with pagers only the views suffer,
 // unless the reader gets that end.
 func (m *monitor) reportEarlyEnd(alert string, endedAt time.Duration, t *trouble) {
-	e := viewErrs
+	e := incompleteView
 	if m.isPlain() {
 		e = falseAllClear
 	}

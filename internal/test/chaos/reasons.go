@@ -246,7 +246,7 @@ func (s viewer) checkBootOnPage(row string) {
 		read := n == s.node || (s.plan.shape.setup != outsidePlain && s.informed && s.watches(n) && reaches(s.node, n) && s.world.now-s.lastGap() > settleTime)
 		mustShow := n.exporterRuns && s.world.now-n.exporterStartedAt > settleTime && s.node.apiAnswers() && read
 		if (mustShow || strings.Contains(row, "last boot: ")) && !strings.Contains(row, "last boot: "+last.sentence()) {
-			s.report(viewErrs, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
+			s.report(incompleteView, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
 		}
 	}
 }
@@ -262,11 +262,11 @@ func (s viewer) checkBootsInHistory(report history.Report) {
 			if i >= 0 {
 				shown = slices.Delete(shown, i, i+1)
 			} else if b.seen && !s.onlyUnreadHave(report, n, b.at) {
-				s.report(viewErrs, "history: lacks a boot", "%s at %s: %s", n.name, b.at, b.sentence())
+				s.report(incompleteView, "history: lacks a boot", "%s at %s: %s", n.name, b.at, b.sentence())
 			}
 		}
 		if len(shown) > 0 {
-			s.report(viewErrs, "history: a wrong boot", "%q at %s", shown[0].Text, shown[0].Start.Sub(s.start))
+			s.report(falseView, "history: a wrong boot", "%q at %s", shown[0].Text, shown[0].Start.Sub(s.start))
 		}
 	}
 }

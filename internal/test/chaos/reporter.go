@@ -92,7 +92,7 @@ func (v reporter) ofFalseText() effect {
 	if v.view == messageView {
 		return falseSentence
 	}
-	return viewErrs
+	return falseView
 }
 
 func (v reporter) violation(e effect, code, text string) violation {

@@ -151,7 +151,7 @@ var (
 func (s viewer) checkVerdict(healthy bool, head string) {
 	view := s.view
 	if !healthy && s.quiet() {
-		s.report(viewErrs, view+": not healthy without a trouble", "%q", head)
+		s.report(falseView, view+": not healthy without a trouble", "%q", head)
 	}
 	for _, t := range s.settled() {
 		switch {
@@ -160,7 +160,7 @@ func (s viewer) checkVerdict(healthy bool, head string) {
 		case t.kind == dataBlocked && !dataIsBlocked.MatchString(head),
 			t.kind.in(nodeLost, nodeOverdue, guestLost, guestOff, osdDown) && !names(head, t) && !namesOnlySome.MatchString(head),
 			t.kind == guestHalted && !strings.Contains(head, t.label("vmid")):
-			s.report(viewErrs, view+": does not name "+t.code(), "%s is not in %q", t, head)
+			s.report(incompleteView, view+": does not name "+t.code(), "%s is not in %q", t, head)
 		}
 	}
 }
@@ -253,7 +253,7 @@ func (s viewer) checkRow(row string) {
 		}
 	}
 	if isStorage && strings.Contains(row, "|not available|") && s.world.quorate && !s.truth.has(5*time.Minute, dataBlocked, monsLost, quorumLost, allOff, cephNetworkDown, firewalled, cephPaused, osdFull, poolFull) {
-		s.report(viewErrs, "page: a storage that works is not available", "%q", row)
+		s.report(falseView, "page: a storage that works is not available", "%q", row)
 	}
 }
 
@@ -263,7 +263,7 @@ func (s viewer) checkStatus(ctx context.Context) {
 	}
 	status, err := s.views.status(ctx, s.node)
 	if err != nil {
-		s.report(viewErrs, "status: fails", "%v", err)
+		s.report(incompleteView, "status: fails", "%v", err)
 		return
 	}
 	s.checkVerdict(len(status.Details) == 0, strings.Join(slices.Concat(status.Problems, status.Unknown), "|"))

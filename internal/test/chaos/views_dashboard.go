@@ -73,13 +73,13 @@ func (s viewer) checkPanels(ctx context.Context) error {
 		case word == tile.good && troubles != nil:
 			s.report(falseAllClear, name+" is "+word+" with "+troubles[0].code(), "in spite of: %s", troubles)
 		case word != tile.good && word != "" && s.quiet():
-			s.report(viewErrs, name+" is bad without a trouble", "it shows %q", word)
+			s.report(falseView, name+" is bad without a trouble", "it shows %q", word)
 		case err == nil && count < least:
-			s.report(viewErrs, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
+			s.report(falseView, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
 		case err == nil && count > most:
-			s.report(viewErrs, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
+			s.report(falseView, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
 		case word == "LOST" && !s.truth.lacked(subject{kind: hasQuorum}, s.truth.last(noticeLag+s.slack())):
-			s.report(viewErrs, name+" is LOST", "%s", s.situation())
+			s.report(falseView, name+" is LOST", "%s", s.situation())
 		}
 	}
 	return s.checkTables(ctx)
@@ -123,7 +123,7 @@ func (s viewer) checkGuests(ctx context.Context) error {
 	}
 	off := where(rows, func(row promql.Sample) bool { return words.word(row.F) != "moved" })
 	if troubles := where(s.settled(), stopsGuest); len(off)+len(quorum) > 0 && len(off) < len(troubles) {
-		s.report(viewErrs, "dashboard: "+table.Title+" lacks guests", "it has %d, in spite of: %s", len(off), troubles)
+		s.report(incompleteView, "dashboard: "+table.Title+" lacks guests", "it has %d, in spite of: %s", len(off), troubles)
 	}
 
 	for _, row := range rows {
@@ -229,7 +229,7 @@ func labelsOfRow(row promql.Sample) map[string]string {
 func (s viewer) checkProblems(rows promql.Vector) {
 	const name = "dashboard: What is wrong"
 	if len(rows) > 0 && s.quiet() {
-		s.report(viewErrs, name+" has a row without a trouble", "%s", rows)
+		s.report(falseView, name+" has a row without a trouble", "%s", rows)
 	}
 	for _, t := range where(s.settled(), func(t *trouble) bool {
 		return t.kind.in(quorumLost, nodeLost, guestHalted, dataBlocked, monsLost, osdDown)
@@ -238,7 +238,7 @@ func (s viewer) checkProblems(rows promql.Vector) {
 			return about(labelsOfRow(row), t) || isCause(labelsOfRow(row), t)
 		})
 		if i < 0 {
-			s.report(viewErrs, name+" lacks "+t.code(), "%s is not in %s", t, rows)
+			s.report(incompleteView, name+" lacks "+t.code(), "%s is not in %s", t, rows)
 		}
 	}
 	for _, row := range rows {
@@ -248,7 +248,7 @@ func (s viewer) checkProblems(rows promql.Vector) {
 		troubles := where(s.truth.all, func(t *trouble) bool { return s.world.now-t.until <= lag && aboutRow(labels, t) })
 		switch {
 		case troubles == nil && !s.linksAreUnclear(alert):
-			s.report(viewErrs, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
+			s.report(falseView, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
 		case claims[alert].past == 0:
 			s.checkSeen(s.withOwnOutage(alert, troubles), time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
 		}

@@ -24,7 +24,7 @@ func (s *sequence) checkHistory(ctx context.Context) error {
 		}
 		v := viewer{reporter{s, "history", m.node, m}, true}
 		if other, known := shown[report.Note()]; known && !reflect.DeepEqual(other, report.Events) {
-			v.report(viewErrs, "history: depends on the node", "%v, and on another node %v", report.Events, other)
+			v.report(incompleteView, "history: depends on the node", "%v, and on another node %v", report.Events, other)
 		}
 		shown[report.Note()] = report.Events
 		v.checkEvents(report)
@@ -57,7 +57,7 @@ func (s viewer) checkEvents(report history.Report) {
 			continue
 		}
 		if !slices.ContainsFunc(events, func(e history.Event) bool { return s.lasted(e, t) && tells(e, t) }) {
-			s.report(viewErrs, "history: lacks "+t.code(), "no event for: %s", t)
+			s.report(incompleteView, "history: lacks "+t.code(), "no event for: %s", t)
 		}
 	}
 	s.checkBootsInHistory(report)

@@ -33,12 +33,13 @@ const (
 	omittedGuests effect = "omitted guests"         // they are off or hang
 
 	falseSentence  effect = "false sentence" // in a message; also a false warning
+	falseView      effect = "false view"
 	lateMessage    effect = "late message"
 	missingWarning effect = "missing warning" // about a trouble that is no outage
 	missingFact    effect = "missing fact"    // a message lacks a node or a reason
 	missingEnd     effect = "missing end"
 
-	viewErrs        effect = "view lags or errs"
+	incompleteView  effect = "incomplete view"       // all that it shows is true
 	needlessMessage effect = "needless true message" // about a trouble that the reader knows, or has caused
 	allowedRepeat   effect = "allowed repeat"        // its sender could not know of the first message
 	needlessRepeat  effect = "repeat without a reason"
@@ -52,9 +53,9 @@ func (c class) effects() []effect {
 	case harm:
 		return []effect{silentOutage, falseAllClear, falseCritical, unwitnessed, omittedGuests}
 	case wrong:
-		return []effect{falseSentence, lateMessage, missingWarning, missingFact, missingEnd}
+		return []effect{falseSentence, falseView, lateMessage, missingWarning, missingFact, missingEnd}
 	}
-	return []effect{viewErrs, needlessMessage, allowedRepeat, needlessRepeat}
+	return []effect{incompleteView, needlessMessage, allowedRepeat, needlessRepeat}
 }
 
 func (e effect) class() class {

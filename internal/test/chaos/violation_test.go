@@ -332,7 +332,7 @@ func TestOnlyAFaultOfTheTestAndHarmWithFewFaultsFail(t *testing.T) {
 	}{
 		{"a fault of the test", unknownForm, nil, true},
 		{"a late message", lateMessage, nil, false},
-		{"a view that lags", viewErrs, nil, false},
+		{"a false view", falseView, nil, false},
 		{"harm that was not shortened", silentOutage, nil, true},
 		{"harm with two faults", silentOutage, []example{needing(silentOutage, 2)}, true},
 		{"harm with three faults", silentOutage, []example{needing(silentOutage, 3)}, false},
@@ -353,7 +353,7 @@ func TestEachFixedSeedIsComparedAlone(t *testing.T) {
 		return r
 	}
 	var baseline []string
-	for _, r := range []result{seed(1, silentOutage), seed(12, viewErrs), seed(3, unknownForm)} {
+	for _, r := range []result{seed(1, silentOutage), seed(12, incompleteView), seed(3, unknownForm)} {
 		baseline = append(baseline, listLine(r.plan, r.violations[0]))
 	}
 
@@ -363,7 +363,7 @@ func TestEachFixedSeedIsComparedAlone(t *testing.T) {
 		added, gone int
 	}{
 		{"unchanged", seed(1, silentOutage, silentOutage), 0, 0},
-		{"the noise of another seed", seed(1, silentOutage, viewErrs, viewErrs), 1, 0},
+		{"the noise of another seed", seed(1, silentOutage, incompleteView, incompleteView), 1, 0},
 		{"repaired", seed(12), 0, 1},
 		{"harm in place of noise", seed(12, silentOutage), 1, 1},
 		{"a stored fault of the test", seed(3, unknownForm), 1, 0},
