@@ -10,7 +10,8 @@ func bootRow() Row {
 	// for a node whose watchdog never nearly expired.
 	const boots = `group by (cluster, node, reason, before, journal) (quorate_boot_id{CLUSTER, node=~"$node"})`
 	return Row{Title: "Resets", Panels: []Panel{
-		table("Last boot", "Why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause.",
+		table("Last boot", "Why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause. "+
+			"With only a token, the reason is from the tasks, which show only an orderly shutdown, and the watchdog is not read.",
 			[]Key{
 				{Label: "node", Title: "Node", Width: 90},
 				{Label: "reason", Title: "Reason", Texts: reasonTexts},
@@ -24,7 +25,7 @@ func bootRow() Row {
 * on (cluster, node) group_left () max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds{CLUSTER}) * 1000
 or 0 * ` + boots,
 			},
-		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired").needsPackage(),
+		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired"),
 	}}
 }
 

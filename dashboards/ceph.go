@@ -33,12 +33,9 @@ func ceph() Dashboard {
 				osdTable(),
 			}},
 			{Title: "Pools", Panels: []Panel{
-				poolTable(),
-				graph("Requests by pool", "Reads and writes per second.", "ops",
-					line(byPool(`clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0)`), "{{name}}")).none(noDirectCephData),
 				graph("Pool usage", "How full each pool is. An alert fires above the line.", "percentunit",
 					line(byPool(`ceph_pool_percent_used{CLUSTER}`), "{{name}}")).
-					steps(from(0.85, orange, "CephPoolNearFull")).runbooks("CephPoolGrowth", "CephPoolFull"),
+					size(24, 7).withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")).runbooks("CephPoolGrowth", "CephPoolFull"),
 			}},
 			{Title: "Monitors and managers", Collapsed: true, Panels: []Panel{
 				timeline("Monitors", "Shows whether the monitor is in quorum. A gap means that the monitors had no quorum.",
@@ -48,15 +45,18 @@ func ceph() Dashboard {
 					`max by (cluster, ceph_daemon) (ceph_mgr_status{CLUSTER}
   and on (cluster, instance) min_over_time(quorate_source_up{source="ceph_mgr"}[$__rate_interval]) == 1`+upInStep+`)`,
 					"{{ceph_daemon}}", Word{0, "standby", blue, ""}, Word{1, "active", green, ""}).
-					none(noDirectCephData).runbooks("CephNoActiveMgr", "CephMgrStandbyLost", "CephDaemonFlapping"),
+					none("no Ceph data").runbooks("CephNoActiveMgr", "CephMgrStandbyLost", "CephDaemonFlapping"),
 				flagTimeline(),
 			}},
+			tileRow("Redundancy", canLoseHostsTile()).needsPackage(),
+			Row{Title: "Details of pools", Panels: []Panel{
+				poolTable(),
+				graph("Requests by pool", "Reads and writes per second.", "ops",
+					line(byPool(`clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0)`), "{{name}}")).size(24, 8),
+			}}.needsPackage(),
 		},
 	}
 }
-
-// noDirectCephData is the text for no data in a panel whose metrics the API of Proxmox VE lacks.
-const noDirectCephData = "no data (with only a token, this " + needsPackageText + ")"
 
 const (
 	// inactivePGs has the placement groups of each pool that guests cannot use. A stale PG still counts as active in Ceph.
@@ -112,19 +112,22 @@ func daemonsDown(title, about, metric string) Panel {
 func cephFaultTiles() []Panel {
 	allPGs := sumOfPools(`ceph_pg_total{CLUSTER}` + withCeph)
 	return []Panel{
-		cephTile("Health"),
+		cephTile("Health").size(8, 4),
 		daemonsDown("OSDs down", "OSDs that are down, including those that are out.", "ceph_osd_up").steps(fromOne(orange, "CephOSDDown")),
 		tile("PGs inactive", "Placement groups whose data guests cannot read or write.", sumOfPools(inactivePGs+withCeph)).
 			of(allPGs).steps(fromOne(red, "CephPGsInactive")),
 		tile("PGs degraded", "Placement groups with missing or old copies of their data. As in the alert, undersized ones count too.",
 			sumOfPools(`(ceph_pg_degraded{CLUSTER} > ceph_pg_undersized or ceph_pg_undersized{CLUSTER})`+withCeph)).
 			of(allPGs).steps(fromOne(orange, "CephPGsDegraded")),
-		tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
-			`clamp(min by (cluster) (quorate_ceph_osd_down_survivable{CLUSTER}`+withCeph+`), 0, 2)`).
-			words(Word{0, "0", red, "CephNextHostLossInactive"}, Word{1, "1", green, ""}, Word{2, "2 or more", green, ""}).needsPackage(),
 		daemonsDown("Monitors down", "Monitors that are not in quorum.", "ceph_mon_quorum_status").
 			steps(fromOne(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk"),
 	}
+}
+
+func canLoseHostsTile() Panel {
+	return tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
+		`clamp(min by (cluster) (quorate_ceph_osd_down_survivable{CLUSTER}`+withCeph+`), 0, 2)`).
+		words(Word{0, "0", red, "CephNextHostLossInactive"}, Word{1, "1", green, ""}, Word{2, "2 or more", green, ""}).size(24, 3)
 }
 
 func cephOtherTiles() []Panel {
@@ -133,14 +136,14 @@ func cephOtherTiles() []Panel {
 			`max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}`+unlessDown+`)`).
 			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
 		tile("Space used", "Used share of the total disk space.",
-			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit"),
+			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit").withDecimals(1),
 		tile("Fullest pool", "How full the fullest pool is.", `max by (cluster) (ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).
-			unit("percentunit").steps(from(0.85, orange, "CephPoolNearFull")),
+			unit("percentunit").withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")),
 	)
 }
 
-// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state. The worst state is drawn last, so that no other line
-// covers it.
+// pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state. The worst state is drawn last, so that no other one
+// covers it. Only the harmless state has a line at zero, which shows that there is data.
 func pgGraph() Panel {
 	// The lowest total keeps the new PGs of a pool from counting as inactive.
 	stale := highest(`ceph_pg_stale{CLUSTER}`)
@@ -150,7 +153,7 @@ func pgGraph() Panel {
 		coloured(yellow, sumOfPools(highest(`ceph_pg_degraded{CLUSTER}`)), "degraded {{cluster}}"),
 		coloured(orange, sumOfPools(highest(`ceph_pg_undersized{CLUSTER}`)), "undersized {{cluster}}"),
 		coloured(red, sumOfPools(inactive), "inactive {{cluster}}"),
-	).atMostPoints(timelinePoints).runbooks("CephPGsInactive", "CephPGsUndersized", "CephPGsStuck", "CephPGsDamaged", "CephPGRepairFailed")
+	).withoutZeroLines().atMostPoints(timelinePoints).runbooks("CephPGsInactive", "CephPGsUndersized", "CephPGsStuck", "CephPGsDamaged", "CephPGRepairFailed")
 }
 
 // recoveryGraph uses deriv(), because Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a
@@ -171,7 +174,7 @@ func flagTimeline() Panel {
 	for _, flag := range []string{"noout", "nodown", "noup", "noin", "norebalance", "nobackfill", "norecover", "noscrub", "nodeep_scrub"} {
 		p.Queries = append(p.Queries, line(`max by (cluster) (`+highest(`ceph_osd_flag_`+flag+`{CLUSTER}`)+`)`, flag+" {{cluster}}"))
 	}
-	return p.size(24, 7).none(noDirectCephData).runbooks("CephIOPaused")
+	return p.size(24, 7).none("no Ceph data").runbooks("CephIOPaused")
 }
 
 func osdTable() Panel {

@@ -16,16 +16,17 @@ func cluster() Dashboard {
 				cephTile("Ceph").detail(uidCeph),
 			)...),
 			{Title: "Alerts, guests and nodes", Panels: []Panel{
-				alertTable().size(15, 9),
-				reportedOffTable().size(9, 9),
-				nodeUpdatesTable().size(9, 6),
+				nodeOverviewTable().size(12, 8),
+				alertTable().size(12, 8),
+				reportedOffTable().size(9, 6),
 				oldestBackupsTable().size(9, 6),
 				fullestStoragesTable().size(6, 6),
 			}},
 			{Title: "Selected time range", Panels: []Panel{
-				nodeTimeline("Nodes", ".+").size(8, 6).detail(uidQuorum),
-				pgGraph().size(8, 6).detail(uidCeph),
-				recoveryGraph().size(8, 6).detail(uidCeph),
+				nodeTimeline("Nodes", ".+").size(6, 7).detail(uidQuorum),
+				highestLoadGraph().size(6, 7).detail(uidGuests),
+				pgGraph().size(6, 7).detail(uidCeph),
+				recoveryGraph().size(6, 7).detail(uidCeph),
 			}},
 			fullSetRow(),
 		},
@@ -36,54 +37,71 @@ func cluster() Dashboard {
 const ourSubjects = `subject=~"backups|boot|ceph|exporter|guests|ha|hardware|links|migration|network|quorum"`
 
 func alertTable() Panel {
-	const alerts = `max by (cluster, severity, alertname, id, where) (label_replace(label_join(
-  label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", ` + ourSubjects + `}
-    or 0 * ALERTS{CLUSTER, ` + ourSubjects + `},
-    "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)"),
-  "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "link", "source", "node", "hostname", "instance"
-), "where", "-", "where", " +"))`
+	alerts := `max by (cluster, severity, alertname, id, where) (` + withWhere(`
+  label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", `+ourSubjects+`}
+    or 0 * ALERTS{CLUSTER, `+ourSubjects+`},
+    "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)")`) + `)`
 	return table("Alerts", "The alerts of the core or of the full set, also silenced ones. pending: the fault has not yet lasted long enough for a message.",
 		[]Key{
-			{Label: "severity", Title: "Severity", Width: 85, Colours: map[string]string{"critical": red, "warning": orange, "info": blue}},
+			{Label: "severity", Title: "Severity", Width: 75, Colours: map[string]string{"critical": red, "warning": orange, "info": blue}},
 			{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
-			{Label: "id", Title: "Guest", Width: 80, guest: true},
-			{Label: "where", Title: "Where", Width: 170},
+			{Label: "id", Title: "Guest", Width: 70, guest: true},
+			{Label: "where", Title: "Where", Width: 125},
 		},
 		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
 	).none("no alert, or no rules are loaded").ascending("Severity").thenDescending("State").shows(WhileAlerting)
 }
 
-// nodeUpdatesTable lists the nodes that are down first, and then those with the most updates.
-func nodeUpdatesTable() Panel {
-	const about = "Each node with the number of its packages with an update. After an installation of packages, " +
-		"that is unknown until the next daily check. A reboot is pending if it would start another kernel. Both need Quorate's package."
-	ofNode := func(metric string) string {
-		return `max by (cluster, node) (quorate_node_info{CLUSTER} * ignoring (node) group_left () ` + metric + unlessDown + `)`
+// nodeOverviewTable lists the nodes that are down first, and then those with the most updates.
+func nodeOverviewTable() Panel {
+	const about = "Each node with its load, and the number of its running guests. With the package, it also has the number of " +
+		"packages with an update, which is unknown from an installation until the next daily check. " +
+		"A reboot is pending if it would start another kernel."
+	// asLabel makes a label of a value that only the package has. Grafana shows a column for an empty query, but none for a missing label.
+	asLabel := func(label, metric string) string {
+		return `count_values by (cluster, node) ("` + label + `",
+  max by (cluster, node) (quorate_node_info{CLUSTER} * ignoring (node) group_left () ` + metric + unlessDown + `)
+  or ` + unknownNodes + `)`
+	}
+	keys := []Key{
+		{Label: "node", Title: "Node", Link: uidGuests, minPixels: 52},
+		{Label: "updates", Title: "Updates", Width: 74, isLast: true, words: []Word{unknownWord()}},
+		{Label: "reboot", Title: "Reboot", Width: 74, isLast: true, words: []Word{unknownWord(), {0, "no", green, ""}, {1, "pending", grey, ""}}},
 	}
 
-	return table("Nodes, updates and reboots", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
+	return table("State and load of nodes", about, keys,
 		Column{Title: "State", Expr: nodeStates(".+"), Words: nodeWords()},
-		Column{Title: "Updates", Expr: ofNode("quorate_updates_pending") + "\nor " + unknownNodes, Words: []Word{unknownWord()}, Plain: true},
-		Column{Title: "Reboot", Expr: ofNode("quorate_reboot_pending") + "\nor " + unknownNodes, Plain: true,
-			Words: []Word{unknownWord(), {0, "no", green, ""}, {1, "pending", grey, ""}}},
-	).none("unknown").ascending("State").thenDescending("Updates")
+		Column{Title: "Guests", Expr: runningGuests(`pve_guest_info{CLUSTER}`), pixels: 66},
+		Column{Title: "CPU", Expr: nodeLoad(".+", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true, pixels: 72, grows: true},
+		Column{Title: "Memory", Expr: nodeLoad(".+", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true, pixels: 72, grows: true},
+		Column{Expr: asLabel("updates", "quorate_updates_pending")},
+		Column{Expr: asLabel("reboot", "quorate_reboot_pending")},
+	).none("unknown").ascending("State").thenDescending("Updates").detail(uidGuests)
+}
+
+func highestLoadGraph() Panel {
+	const ofOnlineNodes = ` and pve_up{id=~"node/.+"} == 1`
+	return graph("Highest load of a node", "The used share of CPU and of memory, each on the online node where it is the highest.", "percentunit",
+		coloured(cpu, `max by (cluster) (pve_cpu_usage_ratio{CLUSTER, id=~"node/.+"}`+ofOnlineNodes+`)`, "CPU {{cluster}}"),
+		coloured(memory, `max by (cluster) (pve_memory_usage_bytes{CLUSTER, id=~"node/.+"} / pve_memory_size_bytes{id=~"node/.+"}`+ofOnlineNodes+`)`, "memory {{cluster}}"),
+	)
 }
 
 // unknownNodes has -1 for each node of a cluster.
 const unknownNodes = `-group by (cluster, node) (corosync_member_up{CLUSTER})`
 
 func oldestBackupsTable() Panel {
-	const about = "The age of the last good backup of each guest. none known: no node that answers has the log of such a backup. " +
-		"Quorate does not check that a backup still exists."
-	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template!="1"} and on (cluster) quorate_node_info)`
+	const about = "The age of the last good backup of each guest. none known: no node that has answered in the last day has the log of such a " +
+		"backup, or the exporter has just started. Quorate does not check that a backup still exists."
+	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template!="1"})`
 	return table("Oldest backups", about, guestKeys(),
 		Column{
 			Title: "Last backup", Unit: "dateTimeFromNow", Words: []Word{{0, "none known", purple, ""}}, Plain: true,
-			Expr: `1000 * max by (cluster, id) (quorate_guest_backup_timestamp_seconds{CLUSTER}) and ` + guests + `
+			Expr: `1000 * max by (cluster, id) (last_over_time(quorate_guest_backup_timestamp_seconds{CLUSTER}[1d])) and ` + guests + `
 or 0 * ` + guests,
 		},
 		Column{Expr: guests + named},
-	).none("unknown").ascending("Last backup").runbooks("GuestBackupOld", "BackupFailed").needsPackage()
+	).none("unknown").ascending("Last backup").runbooks("GuestBackupOld", "BackupFailed")
 }
 
 func fullestStoragesTable() Panel {

@@ -12,11 +12,11 @@ import (
 // A line of Grafana's grid takes 38 pixels, and its bars at the top take about 130 of the 900 of a laptop.
 func TestTheMorningsQuestionsAreOnTheFirstScreen(t *testing.T) {
 	var want []string
-	for _, p := range []Panel{alertTable(), reportedOffTable(), nodeUpdatesTable(), oldestBackupsTable(), fullestStoragesTable()} {
+	for _, p := range []Panel{alertTable(), reportedOffTable(), nodeOverviewTable(), oldestBackupsTable(), fullestStoragesTable()} {
 		want = append(want, uidCluster+": "+p.Title)
 	}
 	eachDrawn(t, func(where string, d drawn) {
-		if bottom := d.GridPos.Y + d.GridPos.H; slices.Contains(want, where) && bottom > 20 {
+		if bottom := d.GridPos.Y + d.GridPos.H; slices.Contains(want, where) && bottom > firstScreen {
 			t.Errorf("%s ends at line %d", where, bottom)
 		}
 	})
@@ -203,8 +203,8 @@ func TestUpdatesThatWereNotReadAreUnknown(t *testing.T) {
 		`quorate_reboot_pending{cluster="a",instance="pve1:9921"}`:        "1",
 	})
 	promtool(t, inputs, []exprTest{
-		columnTest(nodeUpdatesTable(), 1, sample{`{node="pve1"}`, 14}, sample{`{node="pve2"}`, -1}),
-		columnTest(nodeUpdatesTable(), 2, sample{`{node="pve1"}`, 1}, sample{`{node="pve2"}`, -1}),
+		columnTest(nodeOverviewTable(), 4, sample{`{node="pve1",updates="14"}`, 1}, sample{`{node="pve2",updates="-1"}`, 1}),
+		columnTest(nodeOverviewTable(), 5, sample{`{node="pve1",reboot="1"}`, 1}, sample{`{node="pve2",reboot="-1"}`, 1}),
 	})
 }
 

@@ -21,19 +21,10 @@ func guestsAndNodes() Dashboard {
 			tileRow("Current state", guestTiles()...),
 			{Title: "Nodes", Panels: []Panel{
 				nodeTable(),
-				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeLoad("pve_cpu_usage_ratio", ""), "{{node}}")),
+				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeLoad("$node", "pve_cpu_usage_ratio", ""), "{{node}}")),
 				graph("Memory of nodes", "Used share of the memory. If a node fails, the other nodes need memory for its HA guests.", "percentunit",
-					line(nodeLoad("pve_memory_usage_bytes", "pve_memory_size_bytes"), "{{node}}")),
+					line(nodeLoad("$node", "pve_memory_usage_bytes", "pve_memory_size_bytes"), "{{node}}")),
 			}},
-			{Title: "Disks and temperatures", Collapsed: true, Panels: fromPackage(
-				diskTable(),
-				zfsPoolTable(),
-				thinPoolTable(),
-				mdArrayTable(),
-				graph("Temperatures of nodes", "Hottest sensor of each node, without disks.", "celsius",
-					line(`max by (cluster, node) (node_hwmon_temp_celsius{CLUSTER}`+onChosenNodes+`)`, "{{node}}")).
-					runbooks("TemperatureCritical", "TemperatureUnusual").size(24, 8).shows(WithHardware),
-			)},
 			{Title: "Guests", Panels: []Panel{
 				guestTable(),
 				topGuests("CPU of guests", "Number of used CPUs", "none", `pve_cpu_usage_ratio{CLUSTER} * pve_cpu_usage_limit`),
@@ -50,12 +41,21 @@ func guestsAndNodes() Dashboard {
 				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
 					Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`}).size(24, 6).runbooks("GuestNotBackedUp", "GuestBackupOld"),
 			}},
-			{Title: "Replication and failed tasks", Collapsed: true, Panels: fromPackage(
+			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
 				replicationTable(),
-				graph("Failed tasks", "Tasks of Proxmox VE that ended with an error, by type.", "none",
-					line(`sum by (cluster, node, type) ((`+newEvents(`pve_task_failed_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`) > 0`, "{{node}} {{type}}")).
+				graph("Failed tasks", "Tasks of Proxmox VE that ended with an error, by type. With only a token, they are those of all nodes.", "none",
+					line(`sum by (cluster, node, type) ((`+newEvents(`pve_task_failed_total{CLUSTER}`, "$__interval")+`)`+onChosenNodesOrAll+`) > 0`, "{{node}} {{type}}")).
 					bars().runbooks("BackupFailed").shows(AfterTaskFailure),
-			)},
+			}},
+			Row{Title: "Disks and temperatures", Collapsed: true, Panels: []Panel{
+				diskTable(),
+				zfsPoolTable(),
+				thinPoolTable(),
+				mdArrayTable(),
+				graph("Temperatures of nodes", "Hottest sensor of each node, without disks.", "celsius",
+					line(`max by (cluster, node) (node_hwmon_temp_celsius{CLUSTER}`+onChosenNodes+`)`, "{{node}}")).
+					runbooks("TemperatureCritical", "TemperatureUnusual").size(24, 8).shows(WithHardware),
+			}}.needsPackage(),
 		},
 	}
 }
@@ -88,14 +88,14 @@ func guestTiles() []Panel {
 	const guests = `pve_guest_info{CLUSTER, template!="1"}`
 	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + ` or 0 * ` + guests + withQuorum + `)`
 	return sized(6, 4,
-		nodesOnlineTile(),
+		nodesDownTile(),
 		tile("Guests running", "Guests that run on an online node. That includes VMs that are paused, or stopped by an error. Templates are not counted.",
 			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+guests+withQuorum+`))`).runbooks("VMStoppedByError"),
 		tile("Not backed up", "Guests that are in no enabled backup job.",
 			`count by (cluster) (group by (cluster, id) (`+notBackedUp+`))
 or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp"),
 		tile("Failed backups", "Backup tasks that failed in the selected time range.",
-			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed").needsPackage(),
+			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed"),
 	)
 }
 
@@ -111,13 +111,18 @@ func guestTable() Panel {
 		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`)},
 		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes"},
-		Column{Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit", Words: []Word{{0, "-", grey, ""}}, Plain: true},
+		Column{Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit", Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true},
 		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},
 		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s"},
-		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node, name) (` + chosenGuests + unlessOutvoted + `))`},
+		Column{Expr: guestsWithNames},
 		Column{Expr: guestCauses},
 	).size(24, 10).none("unknown").ascending("Guest")
 }
+
+// guestsWithNames has the labels node and name for each chosen guest. Proxmox VE forgets the names on a lost node after 5 minutes, so
+// those of quorate_guest_lost_info win.
+const guestsWithNames = `topk by (cluster, id) (1, max by (cluster, id, node, name) ((` + chosenGuests + `
+  or 2 * quorate_guest_lost_info{CLUSTER, node=~"$node", id=~"$guest", name!=""})` + unlessOutvoted + `))`
 
 func guestStateColumn() Column {
 	// The highest value wins, and pve_up supplies 0 and 1.

@@ -2,21 +2,30 @@ package dashboards
 
 // These expressions have the guests that do not run, as the exporters report them. Each series has the labels id, name and node.
 const (
+	// lostGuests and stillOff keep only series with a recent sample. If a series ends while Prometheus restarts, its last value stays for
+	// 5 minutes.
+	lostGuests = `quorate_guest_lost_info{CLUSTER} and present_over_time(quorate_guest_lost_info[90s])`
+	stillOff   = ` and present_over_time(quorate_guest_off_timestamp_seconds[90s])`
+
 	// reportedLost has the guests that ran on a node that is not a member, unless the node was shut down or still runs guests.
-	reportedLost = `quorate_guest_lost_info{CLUSTER}
+	reportedLost = lostGuests + `
     unless on (cluster, node) (max by (cluster, node) (quorate_node_failed) == 0 or quorate_guests_running > 0` + unlessDown + `)`
 
 	// offOnOwnNode has the guests that should run and are off, as their own node reports it, also without quorum.
-	offOnOwnNode = `clamp_max(quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"onboot|oom_kill|interrupted"} > 0, 1)` + unlessDown
+	offOnOwnNode = `clamp_max(quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"onboot|oom_kill|interrupted"} > 0, 1)
+ ` + stillOff + unlessDown
 
 	// reportedOff has those that any node reports. A guest that HA moves is off for a moment. Without pvestatd, other nodes do not see a
 	// start, so the process counts.
-	reportedOff = `quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"ha|node_lost"} > 0 < time() - 30 unless on (cluster, id) quorate_guest_process_up == 1`
+	reportedOff = `quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"ha|node_lost"} > 0 < time() - 30
+   ` + stillOff + ` unless on (cluster, id) quorate_guest_process_up == 1`
 
-	// offWithoutQuorum has the HA guests that reportedOff lacks without quorum: HA had given them up, or their node has been reset.
+	// offWithoutQuorum has the HA guests that reportedOff lacks without quorum: HA had given them up, or their node has been reset. A node
+	// that has not joined since its boot still lists the guests that HA has moved away.
 	offWithoutQuorum = `pve_guest_info{CLUSTER} and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
     and on (cluster, instance, id) (pve_ha_state{state="error"} == 1 unless ignoring (state) pve_up == 1
-      or pve_ha_service_node_info and on (cluster, node) quorate_node_not_joined == 1)`
+      or pve_ha_service_node_info and on (cluster, node) quorate_node_not_joined == 1
+      unless on (cluster, id) (pve_ha_service_node_info and on (cluster, node) quorate_guests_running > 0))`
 
 	// haltedVMs has the VMs that QEMU or Proxmox VE reports as halted.
 	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) (quorate_guest_status{status=~".+-error|guest-panicked|watchdog"} or ` + haltedInQEMU + `)`
@@ -38,8 +47,8 @@ const haltedInQEMU = `label_replace(
 
 func reportedOffTile() Panel {
 	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
-		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)).
-		steps(fromOne(red, "GuestDown")).needsPackage()
+		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)+orZeroIfAllTasksAreRead).
+		steps(fromOne(red, "GuestDown"))
 }
 
 // reportedOffTable lists the guests that do not run. Unlike guestsOffTable it needs no rules, and so has only what an exporter reports now.
@@ -50,5 +59,5 @@ func reportedOffTable() Panel {
 		Column{Title: "State", Expr: reportedOffStates, Words: []Word{
 			{1, "off", red, "GuestDown"}, {2, "lost", red, "NodeDown"}, {3, "halted", red, "VMStoppedByError"},
 		}},
-	).ascending("Guest").shows(WhileAlerting).needsPackage()
+	).ascending("Guest").shows(WhileAlerting)
 }

@@ -22,7 +22,6 @@ func ha() Dashboard {
 					haNodes, "{{node}}", haNodeWords()...).size(24, 5).runbooks("HAMaintenanceLeftOn"),
 			}},
 			{Title: "HA guests", Panels: []Panel{haTable()}},
-			{Title: "Forecast", Panels: []Panel{forecastTable().needsPackage()}},
 			{Title: "Failovers", Collapsed: true, Panels: []Panel{
 				graph("Duration of failovers", "Mean time from the loss of a node until its guests run on another node.", "s",
 					coloured(blue, `max by (cluster) (
@@ -37,6 +36,7 @@ func ha() Dashboard {
 					coloured(orange, haEventsPerStep("pve_ha_failover_failed_total", "cluster"), "failed {{cluster}}")).
 					bars().runbooks("HAFenceNotConfirmed", "HAFailoverFailed"),
 			}},
+			Row{Title: "Forecast", Panels: []Panel{forecastTable()}}.needsPackage(),
 		},
 	}
 }
@@ -52,7 +52,7 @@ const haNodes = `max by (cluster, node) (label_replace((
 
 // haStates has series for each HA guest that is not stopped. The highest value is its state, which haWords translates. HA's own state is
 // not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. After 330 s, the
-// alert HAFailoverFailed takes a failover for failed. read is current or highest.
+// alert HAFailoverFailed takes a failover for failed. Without a master, HA has no node for a guest. read is current or highest.
 func haStates(read func(selector string) string) string {
 	return `
   6 * ` + read(`pve_ha_state{CLUSTER, state="error"}`) + ` > 0
@@ -61,13 +61,13 @@ func haStates(read func(selector string) string) string {
   or 2 * pve_ha_state{CLUSTER, state=~"migrate|relocate"} > 0
   or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 - 2 * pve_up{CLUSTER}
     or 5 * pve_ha_service_node_info{CLUSTER} and on (cluster, id) ` + haltedInQEMU + `
-    or 3 * ` + haOnOfflineNodes + `
+    or 3 * (pve_ha_service_node_info or on (cluster, instance, id) pve_guest_info)` + onOfflineNodes + `
   ) and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
 `
 }
 
-// haOnOfflineNodes has 1 for each HA guest whose node is offline. HA itself notices the loss of its master only after two minutes.
-const haOnOfflineNodes = `pve_ha_service_node_info and on (cluster, instance, node) label_replace(pve_up{CLUSTER} == 0, "node", "$1", "id", "node/(.+)")`
+// onOfflineNodes keeps the guests whose node is offline. HA itself notices the loss of its master only after two minutes.
+const onOfflineNodes = ` and on (cluster, instance, node) label_replace(pve_up{CLUSTER} == 0, "node", "$1", "id", "node/(.+)")`
 
 // haStopped has 1 for each HA guest that is stopped.
 const haStopped = `(pve_ha_state{CLUSTER, state="stopped"} == 1)`
@@ -108,7 +108,7 @@ or on (cluster) label_replace(group by (cluster) (up{CLUSTER}), "node", "no HA d
 			count(`pve_ha_state{CLUSTER, state="error"}`)).of(guests).steps(fromOne(red, "HAServiceError")).none("no HA data"),
 		tile("Failovers now", "Guests of lost nodes that do not run on another node yet.",
 			count(`pve_ha_failover_in_progress_seconds{CLUSTER} > bool 0
-  or `+haOnOfflineNodes+`
+  or pve_ha_service_node_info`+onOfflineNodes+`
     and on (cluster, instance, id) pve_ha_state{state=~"started|fence|recovery"} == 1`)).none("no HA data"),
 		tile("Maintenance", "Nodes in HA maintenance mode.",
 			`sum by (cluster) (max by (cluster, id) (pve_ha_state{CLUSTER, state="maintenance"}`+withQuorum+`))`).

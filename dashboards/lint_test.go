@@ -47,17 +47,18 @@ type link struct{ Title, Type, URL string }
 
 // A drawn panel is one as Grafana gets it.
 type drawn struct {
-	ID          int
-	Type, Title string
-	Description string
-	Collapsed   bool
-	Repeat      string
-	Panels      []drawn
-	Datasource  *struct{ Type, UID string }
-	GridPos     struct{ X, Y, W, H int }
-	Links       []link
-	Options     map[string]any
-	FieldConfig struct {
+	ID              int
+	Type, Title     string
+	Description     string
+	Collapsed       bool
+	Repeat          string
+	Panels          []drawn
+	Datasource      *struct{ Type, UID string }
+	GridPos         struct{ X, Y, W, H int }
+	Links           []link
+	Options         map[string]any
+	Transformations []struct{ ID string }
+	FieldConfig     struct {
 		Defaults struct {
 			Unit, NoValue string
 			Color         struct{ Mode string }

@@ -19,7 +19,7 @@ func eachDrawn(t *testing.T, do func(where string, d drawn)) {
 	t.Helper()
 	for _, p := range pages(t) {
 		for _, d := range p.all() {
-			do(p.UID+": "+strings.TrimSuffix(d.Title, " $"+packageSuffix), d)
+			do(p.UID+": "+d.Title, d)
 		}
 	}
 }
@@ -49,6 +49,28 @@ func TestTimelinesHaveTheColoursOfTheirWords(t *testing.T) {
 		}
 		if d.Options["perPage"] != 0.0 { // absent is 20
 			t.Errorf("%s has a pager", where)
+		}
+	})
+}
+
+// For an empty result, a timeline gets a frame without fields, and shows an error in place of its text for no data.
+func TestTimelinesDropEmptyFrames(t *testing.T) {
+	eachDrawn(t, func(where string, d drawn) {
+		if d.Type == string(Timeline) && !slices.Contains(d.Transformations, struct{ ID string }{"filterFieldsByName"}) {
+			t.Errorf("%s has the transformations %v", where, d.Transformations)
+		}
+	})
+}
+
+func TestNoProblemOfPGsHasALineAtZero(t *testing.T) {
+	eachDrawn(t, func(where string, d drawn) {
+		if d.Title != pgGraph().Title {
+			return
+		}
+		for i, q := range pgGraph().Queries {
+			if q.Colour != blue && d.property(refID(i), "custom.lineWidth") != 0.0 {
+				t.Errorf("%s: %q has a line", where, q.Legend)
+			}
 		}
 	})
 }

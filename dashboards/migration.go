@@ -10,17 +10,16 @@ func migration() Dashboard {
 			{Name: "vmid", Label: "Guest", Query: `label_values(quorate_migration_start_timestamp_seconds{CLUSTER}, vmid)`},
 		},
 		Rows: []Row{
-			tileRow("Current state", fromPackage(migrationTiles()...)...),
-			tileRow("Selected time range", fromPackage(migrationRangeTiles()...)...),
-			{Title: "Running and finished migrations", Panels: fromPackage(
+			tileRow("Current state", migrationTiles()...),
+			tileRow("Selected time range", migrationRangeTiles()...),
+			{Title: "Running and finished migrations", Panels: []Panel{
 				runningTable().size(24, 5),
-				graph("Memory left to send", "Falls to zero when the migration succeeds. If it rises and falls again and again, the guest changes its memory as fast as the network can copy it.", "bytes",
-					vmLines(`qemu_migration_ram_remaining_bytes`+chosenVMs)).size(12, 6).atMostPoints(timelinePoints).shows(WhileMigrating),
-				graph("Memory changed minus memory sent", "Above zero, the guest changes its memory faster than the network can copy it. The migration then makes no progress.", "Bps",
-					vmLines(`qemu_migration_dirty_bytes_per_second`+chosenVMs+` - qemu_migration_throughput_bytes_per_second`)).
-					withNegativeValues().size(12, 6).atMostPoints(timelinePoints).runbooks("MigrationNotConverging").shows(WhileMigrating),
-				finishedTable().size(24, 12),
-			)},
+				finishedTable().size(24, 8),
+				transferGraph(),
+				convergenceGraph(),
+			}},
+			Row{Title: "Progress in QEMU", Panels: []Panel{remainingMemoryGraph()}}.needsPackage(),
+			tileRow("Target nodes", pausedTile()).needsPackage(),
 		},
 	}
 }
@@ -31,43 +30,90 @@ const (
 	// runningTasks has the start of each running migration. Unlike QEMU's metrics, it includes the copy of disks and the pause.
 	runningTasks = `quorate_migration_start_timestamp_seconds{CLUSTER, vmid=~"$vmid", result="running"}`
 
-	// withoutProgress has 0 for a migration that has made no progress at some time in the last minute. The metric itself often changes.
-	withoutProgress = `min_over_time(qemu_migration_converging` + chosenVMs + `[1m]) == 0 and qemu_migration_active`
+	// withoutProgress has 0 for a migration that has made no progress at some time in the last minute. The metric of QEMU often changes.
+	// That of the task log already covers some time.
+	withoutProgress = `min_over_time(qemu_migration_converging` + chosenVMs + `[1m]) == 0 and qemu_migration_active
+  or quorate_migration_converging` + chosenVMs + ` == 0`
 )
 
 // ofVM drops the labels of the exporter.
 func ofVM(expr string) string { return `max by (cluster, vmid) (` + expr + `)` }
 
-// vmLines returns a query with a line for each VM. Without the list of guests, a line has no name.
-func vmLines(expr string) Query {
-	vms := `max by (cluster, id) (label_replace(` + expr + `, "id", "qemu/$1", "vmid", "(.+)"))`
-	return line(vms+`
+// vmLines returns a query with a line for each VM, from QEMU's metrics or from those of the task log. fromLog may be empty. Without the
+// list of guests, a line of QEMU has no name.
+func vmLines(fromQEMU, fromLog string) Query {
+	byID := `label_replace(` + fromQEMU + `, "id", "qemu/$1", "vmid", "(.+)")`
+	all := byID
+	if fromLog != "" {
+		all += "\n  or " + fromLog
+	}
+
+	return line(`max by (cluster, id) (`+all+`)
   * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info{CLUSTER} @ end())
-or on (cluster, id) `+vms, guestLegend)
+or on (cluster, id) max by (cluster, id) (`+byID+`)`, guestLegend)
+}
+
+func transferGraph() Panel {
+	return graph("Transfer rate", "Data that each migration sends. With only a token, it is from the task log, and empty memory counts too.", "Bps",
+		vmLines(`qemu_migration_throughput_bytes_per_second`+chosenVMs, `quorate_migration_rate_bytes_per_second`+chosenVMs)).
+		size(12, 6).atMostPoints(timelinePoints).shows(WhileMigrating)
+}
+
+func convergenceGraph() Panel {
+	const about = "Above zero, the guest changes its memory faster than the network can copy it. The migration then makes no progress. " +
+		"With only a token, there are values only near or above zero."
+	return graph("Memory changed minus memory sent", about, "Bps",
+		vmLines(`qemu_migration_dirty_bytes_per_second`+chosenVMs+` - qemu_migration_throughput_bytes_per_second`,
+			`quorate_migration_dirty_bytes_per_second`+chosenVMs+` - quorate_migration_rate_bytes_per_second`)).
+		withNegativeValues().size(12, 6).atMostPoints(timelinePoints).runbooks("MigrationNotConverging").shows(WhileMigrating)
+}
+
+func remainingMemoryGraph() Panel {
+	const about = "Falls to zero when the migration succeeds. " +
+		"If it rises and falls again and again, the guest changes its memory as fast as the network can copy it."
+	return graph("Memory left to send", about, "bytes", vmLines(`qemu_migration_ram_remaining_bytes`+chosenVMs, "")).
+		size(24, 6).atMostPoints(timelinePoints).shows(WhileMigrating)
+}
+
+// orZeroIfQEMUIsRead completes a count of the faults that the exporters read from QEMU.
+func orZeroIfQEMUIsRead() string {
+	return orZeroIfAllAnswer(`quorate_scrape_collector_success{collector="migration"} == 1`)
 }
 
 func migrationTiles() []Panel {
-	orZero := orZeroIfAllAnswer(`quorate_scrape_collector_success{collector="migration"} == 1`)
-	return sized(8, 3,
+	return sized(12, 3,
 		tile("Migrations", "Migrations that are running, also while they copy local disks.",
 			`count by (cluster) (`+ofVM(runningTasks+` or qemu_migration_active`+chosenVMs)+`)
-or 0 * group by (cluster) (qemu_migrations_total{CLUSTER})`),
+or 0 * group by (cluster) (qemu_migrations_total{CLUSTER})
+or 0 * group by (cluster) (quorate_guest_tasks_running{CLUSTER})`),
 		tile("Without progress", "Migrations that send no memory, or whose guest changes its memory faster than the network can copy it.",
-			`count by (cluster) (`+withoutProgress+`)`+orZero).steps(fromOne(orange, "MigrationNotConverging")),
-		tile("Paused after migration", "How long a guest has waited to be resumed after its migration. 0 means that no guest waits.",
-			`max by (cluster) (qemu_paused_after_migration_seconds{CLUSTER})`+orZero).unit("s").steps(from(30, red, "VMPausedAfterMigration")),
+			`count by (cluster) (`+ofVM(withoutProgress)+`)`+orZeroIfQEMUIsRead()+orZeroIfAllTasksAreRead).steps(fromOne(orange, "MigrationNotConverging")),
 	)
+}
+
+func pausedTile() Panel {
+	return tile("Paused after migration", "How long a guest has waited to be resumed after its migration. 0 means that no guest waits.",
+		`max by (cluster) (qemu_paused_after_migration_seconds{CLUSTER})`+orZeroIfQEMUIsRead()).
+		unit("s").steps(from(30, red, "VMPausedAfterMigration")).size(24, 3)
 }
 
 func runningTable() Panel {
 	const about = "The progress can go back if the guest changes its memory. Downtime if now: QEMU's estimate for its part of the pause, " +
-		"from the second pass on. target waits: a node waits for the VM, but no node reports that it sends it."
-	// The first line that has the VM wins.
-	const states = `max by (cluster, vmid) (` + withoutProgress + `)
-or group by (cluster, vmid) (qemu_migration_active` + chosenVMs + `)
-or 2 * group by (cluster, vmid) (` + runningTasks + `)
-or 3 * group by (cluster, vmid) (qemu_migration_incoming` + chosenVMs + `)`
+		"from the second pass on. target waits: a node waits for the VM, but no node reports that it sends it. " +
+		"With only a token, Sent is of the current disk or of the memory, and passes 100% if changed memory is sent again. " +
+		"The last three columns need the package."
+	const inPhase = `quorate_migration_phase{CLUSTER, vmid=~"$vmid", phase=~`
+	// The lowest value wins.
+	const states = `min by (cluster, vmid) (` + withoutProgress + `
+  or -` + inPhase + `"unknown"}
+  or ` + inPhase + `"memory|changes"}
+  or qemu_migration_active` + chosenVMs + `
+  or 2 + 0 * ` + runningTasks + `
+  or 3 * qemu_migration_incoming` + chosenVMs + `)`
+	const sent = `1 - qemu_migration_ram_remaining_bytes` + chosenVMs + ` / qemu_migration_ram_total_bytes
+  or quorate_migration_sent_bytes` + chosenVMs + ` / (quorate_migration_size_bytes > 0)`
 	value := func(metric string) string { return ofVM(metric + chosenVMs) }
+	either := func(ofQEMU, ofLog string) string { return ofVM(ofQEMU + chosenVMs + ` or ` + ofLog + chosenVMs) }
 
 	return table("Running now", about,
 		[]Key{
@@ -76,11 +122,12 @@ or 3 * group by (cluster, vmid) (qemu_migration_incoming` + chosenVMs + `)`
 		},
 		Column{Title: "State", Expr: states, pixels: 135, Words: []Word{
 			{0, "no progress", orange, "MigrationNotConverging"}, {1, "sends memory", blue, ""}, {2, "disks, start or end", blue, ""}, {3, "target waits", purple, ""},
+			unknownWord(),
 		}},
 		Column{Title: "Duration", Expr: ofVM(`time() - ` + runningTasks + ` > 0 or qemu_migration_elapsed_seconds` + chosenVMs), Unit: "s"},
-		Column{Title: "Sent", Expr: ofVM(`1 - qemu_migration_ram_remaining_bytes` + chosenVMs + ` / qemu_migration_ram_total_bytes`), Unit: "percentunit", Bar: true},
-		Column{Title: "Modified", Expr: value("qemu_migration_dirty_bytes_per_second"), Unit: "Bps"},
-		Column{Title: "Transfer", Expr: value("qemu_migration_throughput_bytes_per_second"), Unit: "Bps"},
+		Column{Title: "Sent", Expr: ofVM(sent), Unit: "percentunit", Bar: true},
+		Column{Title: "Modified", Expr: either("qemu_migration_dirty_bytes_per_second", "quorate_migration_dirty_bytes_per_second"), Unit: "Bps"},
+		Column{Title: "Transfer", Expr: either("qemu_migration_throughput_bytes_per_second", "quorate_migration_rate_bytes_per_second"), Unit: "Bps"},
 		Column{Title: "Downtime if now", Expr: ofVM(`qemu_migration_expected_downtime_seconds` + chosenVMs + ` and qemu_migration_iterations > 1`), Unit: "s"},
 		Column{Title: "Pass", Expr: value("qemu_migration_iterations"), pixels: 55},
 		Column{Title: "Throttle", Expr: value("qemu_migration_cpu_throttle_ratio"), Unit: "percentunit"},

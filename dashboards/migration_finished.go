@@ -25,7 +25,7 @@ func finished(metric, matchers string) string {
 
 func finishedTable() Panel {
 	const about = "Migrations that ended in the selected time range. Pause: how long a VM did not run. The downtime is its first part. " +
-		"The pause is missing for a container, if the target did not measure its part, or if the VM soon moved on: then zoom in."
+		"The pause is missing with only a token, for a container, if the target did not measure its part, or if the VM soon moved on: then zoom in."
 	const chosen = `vmid=~"$vmid", result!="running"`
 	ofTask := func(expr string) string { return `max by (cluster, id, task) (` + expr + `)` }
 	starts := finished("quorate_migration_start_timestamp_seconds", chosen)
@@ -45,11 +45,12 @@ func finishedTable() Panel {
 // migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current
 // fault.
 func migrationRangeTiles() []Panel {
-	// The counter supplies the 0. It also has the live migrations of an exporter that lists no tasks.
+	// The counters supply the 0. That of QEMU also has the live migrations of an exporter that lists no tasks.
 	count := func(result string) string {
 		tasks := finished("quorate_migration_start_timestamp_seconds", `result="`+result+`"`)
 		return `sum by (cluster) (count by (cluster, instance) (group by (cluster, instance, task) (` + tasks + `))
-or sum by (cluster, instance) (round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range]))))`
+or sum by (cluster, instance) (round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range]))))
+or 0 * group by (cluster) (pve_vm_migrate_total{CLUSTER})`
 	}
 
 	return sized(6, 3,
@@ -73,6 +74,7 @@ func longestPauseTile() Panel {
 or label_replace(max by (cluster) ((
   max by (cluster, vmid) (`+longest("qemu_migration_resume_wait_seconds")+`)
   or `+longest("qemu_migration_longest_pause_seconds")+`
+  or `+longest("quorate_migration_downtime_seconds")+`
 ) unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])), "note", "at least", "", ""))`)
 	p.Queries[0].Legend = noteLegend
 	return p.unit("s").none("none measured").atMostPoints(pausePoints).runbooks("MigrationLongPause").shows(AfterMigration)

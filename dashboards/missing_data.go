@@ -8,23 +8,16 @@ const tokenOnly = `quorate_remote_up{CLUSTER} unless on (cluster) quorate_node_i
 // unknownWord shows "unknown" for -1, which the queries return in place of a missing value.
 func unknownWord() Word { return Word{-1, "unknown", purple, ""} }
 
-// needsPackage marks a panel for which an exporter with only an API token has no data. A tile then says so in place of its value, and
-// another panel in its title. Call it after words.
-func (p Panel) needsPackage() Panel {
-	p.onlyOnNodes = true
-	if p.Kind == Tile {
-		p.Queries[0].Expr += "\nor -2 * group by (cluster) (" + tokenOnly + ")"
-		p.Words = append(p.Words, Word{-2, needsPackageText, transparent, ""})
+// needsPackage marks a row for which an exporter with only an API token has no data. Its title then says so, and its tiles show "-".
+func (r Row) needsPackage() Row {
+	r.onlyOnNodes = true
+	for i := range r.Panels {
+		if p := &r.Panels[i]; p.Kind == Tile {
+			p.Queries[0].Expr += "\nor -2 * group by (cluster) (" + tokenOnly + ")"
+			p.Words = append(p.Words, Word{-2, "-", transparent, ""})
+		}
 	}
-	return p
-}
-
-// fromPackage applies needsPackage to all the panels.
-func fromPackage(panels ...Panel) []Panel {
-	for i := range panels {
-		panels[i] = panels[i].needsPackage()
-	}
-	return panels
+	return r
 }
 
 // orZeroIfAllAnswer completes a count of faults that each exporter reports for its own node. It supplies the 0 only if each target of the
@@ -33,3 +26,9 @@ func orZeroIfAllAnswer(proof string) string {
 	return `
 or 0 * (min by (cluster) (up{CLUSTER, job="proxmox"} and on (cluster, instance) ` + proof + ` or 0 * up{CLUSTER, job="proxmox"}) == 1)`
 }
+
+// orZeroIfAllTasksAreRead is orZeroIfAllAnswer for an exporter with only a token. It supplies the 0 only if each node is online, and its
+// tasks are current.
+const orZeroIfAllTasksAreRead = `
+or 0 * (min by (cluster) ((quorate_remote_node_up{CLUSTER} and ignoring (kind) quorate_guest_tasks_running
+  or 0 * quorate_remote_node_up{CLUSTER})` + unlessDown + `) == 1)`

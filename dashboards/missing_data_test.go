@@ -97,15 +97,6 @@ func TestALostNodeHasNoLoadAndNoRunningGuests(t *testing.T) {
 	withoutRules(t, inputs, tests...)
 }
 
-func TestWithOnlyATokenTilesSayThatTheyNeedThePackage(t *testing.T) {
-	withoutRules(t, append(lostNode(), input{`quorate_remote_up{cluster="a"}`, "1"}),
-		wantTile(t, uidQuorum, "Quorum", "a", 1),
-		wantTile(t, uidQuorum, "Links down", "a", -2),
-		wantTile(t, uidCluster, "Guests off/lost", "a", -2),
-		wantTile(t, uidMigration, "Without progress", "a", -2),
-		wantTile(t, uidMigration, "Failed", "a", -2))
-}
-
 // A store can keep fewer samples than the rules write.
 func TestPastProblemsDependOnTimeAndNotOnSamples(t *testing.T) {
 	var inputs []input

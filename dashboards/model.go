@@ -34,7 +34,8 @@ type Row struct {
 	Collapsed bool
 	Panels    []Panel
 
-	perCluster bool // Grafana repeats the row for each chosen cluster
+	perCluster  bool // Grafana repeats the row for each chosen cluster
+	onlyOnNodes bool // an exporter with only an API token has no data for the row
 }
 
 // A Kind is Grafana's name for a type of panel.
@@ -74,11 +75,12 @@ type Panel struct {
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
 
-	secondSort  string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
-	maxPoints   int    // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
-	hasTotal    bool   // of a tile: the second query is shown beside the first, as in "2 of 6"
-	onlyOnNodes bool   // an exporter with only an API token has no data for the panel
-	signed      bool   // of a graph: values can be below zero
+	secondSort string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
+	maxPoints  int    // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
+	hasTotal   bool   // of a tile: the second query is shown beside the first, as in "2 of 6"
+	decimals   int    // the digits after the point; with 0, Grafana shows three significant digits
+	hidesZeros bool   // of a graph: the queries after the first are areas without a line
+	signed     bool   // of a graph: values can be below zero
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
@@ -112,8 +114,11 @@ type Key struct {
 	Colours      map[string]string        // of the cell, by value; may be nil
 	Width        int                      // in pixels; with 0, the column gets the space that the others leave
 
-	guest    bool // the label is the ID of a guest, which is shown as vm:100
-	mayBeCut bool // the column may be narrower than the longest of Texts
+	guest     bool   // the label is the ID of a guest, which is shown as vm:100
+	mayBeCut  bool   // the column may be narrower than the longest of Texts
+	minPixels int    // the least width of a column without Width; with 0, it follows from Texts
+	isLast    bool   // the column follows those of the values
+	words     []Word // texts and their colours, for a label that is a number
 }
 
 // cellPadding is the sum of the space left and right of the text in a table's cell, in pixels.
@@ -126,6 +131,10 @@ func (k Key) minWidth() int {
 		minCutCharacters   = 20 // of a sentence
 		pixelsPerCharacter = 7
 	)
+	if k.minPixels > 0 {
+		return k.minPixels
+	}
+
 	longest := minCharacters
 	switch {
 	case k.mayBeCut:
@@ -149,6 +158,7 @@ type Column struct {
 	Plain bool // the colours of Words are those of the text, not of the cell
 
 	whole  bool // shown without decimals
+	grows  bool // the width is only the least one, and the column shares the space that the others leave
 	pixels int  // the width; with 0, it follows from the title and the longest value
 }
 
@@ -232,17 +242,16 @@ func Annotations() []Annotation {
 	// Mark only the start of an alert. A mark for its whole duration would also tint the graphs of all that is healthy.
 	starts := func(severity string) string {
 		firing := `ALERTS{CLUSTER, alertstate="firing", severity="` + severity + `", ` + ourSubjects + `}`
-		return `group by (cluster, alertname, node, name) (
-  last_over_time(` + firing + `[$__interval])
-  unless ` + firing + ` offset $__interval
-)`
+		return `group by (cluster, alertname, where) (` + withWhere(`
+  last_over_time(`+firing+`[$__interval])
+  unless `+firing+` offset $__interval`) + `)`
 	}
 
 	return []Annotation{
 		{Name: "Fenced nodes", Colour: yellow, Expr: haEventsPerStep("pve_ha_fence_total", "cluster, node") + ` > 0`, Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
-		{Name: "Critical problems", Colour: red, Expr: starts("critical"), Title: "{{alertname}}", Text: "{{node}} {{name}}", Shows: WhilePaging, On: true},
+		{Name: "Critical problems", Colour: red, Expr: starts("critical"), Title: "{{alertname}}", Text: "{{where}}", Shows: WhilePaging, On: true},
 		{Name: "Failovers", Colour: blue, Expr: `count by (cluster) (` + failovers + `)`, Title: "HA restarts guests", Shows: WhileFailingOver},
-		{Name: "Warnings", Colour: orange, Expr: starts("warning"), Title: "{{alertname}}", Text: "{{node}} {{name}}", Shows: WhileAlerting},
+		{Name: "Warnings", Colour: orange, Expr: starts("warning"), Title: "{{alertname}}", Text: "{{where}}", Shows: WhileAlerting},
 	}
 }
 

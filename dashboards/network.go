@@ -17,7 +17,7 @@ func networkRow() Row {
 	// onPorts adds the label node to a node_network_* series, and keeps only the ports of the chosen nodes.
 	const onPorts = ` * ignoring (node) group_right () (quorate_network_port_up{node=~"$node"} >= bool 0)`
 
-	return Row{Title: "Ports and the networks of Ceph", Panels: fromPackage(
+	return Row{Title: "Ports and the networks of Ceph", Panels: []Panel{
 		timeline("Networks of Ceph", "Nodes that had no working port in a network of Ceph, or reached no other node there.",
 			cephNetworkStates, "{{node}} {{network}}",
 			append(upWords("up", "DOWN", red, "CephNetworkDown"), Word{3, "only small packets", orange, "CephNetworkMTUWrong"})...).
@@ -40,5 +40,5 @@ func networkRow() Row {
 			Column{Title: "Errors", Unit: "none", Expr: `max by (cluster, node, device) (
 round(increase(node_network_receive_errs_total{CLUSTER}[$__range]) + increase(node_network_transmit_errs_total[$__range]))` + onPorts + `)`},
 		).runbooks("NetworkPortSlow", "NetworkPortMTUWrong", "CephNetworkMTUWrong"),
-	)}
+	}}.needsPackage()
 }

@@ -42,37 +42,38 @@ or min by (cluster, node) ((`+members+`
 or 3 + max by (cluster, node) (`+members+`)`, "{{node}}", words...)
 }
 
-func nodesOnlineTile() Panel {
-	return tile("Nodes online", "Nodes that are members of the cluster. Without quorum, the number is unknown.", `sum by (cluster) (`+nodeUp+`)`).
-		of(nodeCount).runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown")
-}
-
 func nodesDownTile() Panel {
-	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. With the package, a node that was shut down, or was empty and in maintenance, does not count.",
-		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`)`).of(nodeCount).steps(fromOne(red, "NodeDown"))
+	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. A node that was shut down, or was empty and in maintenance, does not count.",
+		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`)`).of(nodeCount).steps(fromOne(red, "NodeDown")).
+		runbooks("StandaloneNodeDown", "NodeStatusUnknown")
 }
 
-// nodeLoad returns a metric of Proxmox VE for the chosen nodes, divided by the metric size unless that is empty. Lost nodes are left out,
-// because Proxmox VE repeats their last values for 5 minutes.
-func nodeLoad(metric, size string) string {
-	expr := metric + `{CLUSTER, id=~"node/$node"}`
+// nodeLoad returns a metric of Proxmox VE for the nodes that match a regular expression, divided by the metric size unless that is empty.
+// Lost nodes are left out, because Proxmox VE repeats their last values for 5 minutes.
+func nodeLoad(nodes, metric, size string) string {
+	expr := metric + `{CLUSTER, id=~"node/` + nodes + `"}`
 	if size != "" {
 		expr += ` / ` + size + `{id=~"node/.+"}`
 	}
 	return `max by (cluster, node) (` + nodeFromID(expr+` and pve_up{id=~"node/.+"} == 1`) + `)`
 }
 
+// runningGuests counts the guests that run on each online node, among those of a selector of pve_guest_info.
+func runningGuests(guests string) string {
+	return `sum by (cluster, node) (max by (cluster, node, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + `))`
+}
+
 func nodeTable() Panel {
 	return table("Nodes", "Each node with its load, and the number of its running guests.",
 		[]Key{{Label: "node", Title: "Node", Link: uidGuests}},
 		Column{Title: "State", Expr: nodeStates("$node"), Words: nodeWords()},
-		Column{Title: "Guests up", Expr: `sum by (cluster, node) (max by (cluster, node, id) (pve_up{CLUSTER}` + ofOnlineGuests + `))`},
-		Column{Title: "CPU", Expr: nodeLoad("pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true},
-		Column{Title: "CPUs", Expr: nodeLoad("pve_cpu_usage_limit", "")},
-		Column{Title: "Memory", Expr: nodeLoad("pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: nodeLoad("pve_memory_size_bytes", ""), Unit: "bytes"},
-		Column{Title: "Root disk", Expr: nodeLoad("pve_disk_usage_bytes", "pve_disk_size_bytes"), Unit: "percentunit", Bar: true},
-		Column{Title: "Uptime", Expr: nodeLoad("pve_uptime_seconds", ""), Unit: "s"},
+		Column{Title: "Guests up", Expr: runningGuests(chosenGuests)},
+		Column{Title: "CPU", Expr: nodeLoad("$node", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true},
+		Column{Title: "CPUs", Expr: nodeLoad("$node", "pve_cpu_usage_limit", "")},
+		Column{Title: "Memory", Expr: nodeLoad("$node", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
+		Column{Title: "Size", Expr: nodeLoad("$node", "pve_memory_size_bytes", ""), Unit: "bytes"},
+		Column{Title: "Root disk", Expr: nodeLoad("$node", "pve_disk_usage_bytes", "pve_disk_size_bytes"), Unit: "percentunit", Bar: true},
+		Column{Title: "Uptime", Expr: nodeLoad("$node", "pve_uptime_seconds", ""), Unit: "s"},
 	).size(24, 6).ascending("State") // nodes that are down first
 }
 

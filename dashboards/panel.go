@@ -82,6 +82,8 @@ func (p Panel) shows(w When) Panel              { p.Shows = w; return p }
 func (p Panel) points() Panel                   { p.Points = true; return p }
 func (p Panel) atMostPoints(n int) Panel        { p.maxPoints = n; return p }
 func (p Panel) withNegativeValues() Panel       { p.signed = true; return p }
+func (p Panel) withDecimals(n int) Panel        { p.decimals = n; return p }
+func (p Panel) withoutZeroLines() Panel         { p.hidesZeros = true; return p }
 func (p Panel) matrix() Panel                   { p.Matrix = true; return p }
 
 // bars makes a graph show numbers of events. The bars of one step are stacked, so that none covers another.

@@ -26,6 +26,18 @@ const (
 // onChosenNodes adds the label node to the series of an exporter, and keeps only the nodes that the user has chosen in the menu.
 const onChosenNodes = ` * on (cluster, instance) group_left (node) topk by (cluster, instance) (1, quorate_node_info{node=~"$node"})`
 
+// onChosenNodesOrAll also keeps the series of an exporter with only a token, which are about all nodes.
+const onChosenNodesOrAll = ` * on (cluster, instance) group_left (node)
+  topk by (cluster, instance) (1, quorate_node_info{node=~"$node"} or quorate_remote_up >= bool 0)`
+
+// withWhere adds the label where to alerts. It has the labels that name their object, or "-". A mark cannot list these labels itself,
+// because Grafana prints the name of one that is missing.
+func withWhere(alerts string) string {
+	return `label_replace(label_join(` + alerts + `,
+  "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "link", "source", "node", "hostname", "instance"
+), "where", "-", "where", " +")`
+}
+
 // lowest returns the lowest value of a selector since the previous point of a graph, so that a long time range hides no short fault.
 func lowest(selector string) string { return `min_over_time(` + selector + `[$__rate_interval])` }
 

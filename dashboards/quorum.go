@@ -5,24 +5,28 @@ func quorum() Dashboard {
 	return Dashboard{
 		UID: uidQuorum, Title: "Quorum and links",
 		Question: "Can all nodes reach each other, and which node or corosync link has a problem?",
-		First:    "Quorum on each node",
+		First:    "Node states",
 		Variables: []Variable{
 			nodeMenu(),
 		},
 		Rows: []Row{
-			tileRow("Current state", voteTiles()...),
+			tileRow("Current state", sized(6, 4, quorumTile(), canLoseNode(), nodesDownTile(), quorumDeviceTile())...),
 			{Title: "Offline nodes and guests", Panels: []Panel{offlineTable().size(14, 5), reportedOffTable().size(10, 5)}},
 			{Title: "Membership", Panels: []Panel{
-				timeline("Quorum on each node", "unknown: the node gave no data, for example because it was off.",
-					quorumOfNodes, "{{node}}", append(quorumWords(), unknownWord())...).needsPackage(),
-				nodeTimeline("Node states", "$node").runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
-				membershipMatrix().needsPackage(),
-				graph("Lost tokens", "How often each node lost the token. A lost token can mean a slow network or an overloaded node.", "none",
-					line(`max by (cluster, node) ((`+newEvents(`corosync_token_lost_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`)`, "{{node}}")).
-					bars().runbooks("CorosyncTokenLosses").needsPackage(),
+				quorumTimeline().size(8, 6),
+				nodeTimeline("Node states", "$node").size(16, 6).runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
 			}},
 			bootRow(),
-			{Title: "Links", Panels: fromPackage(
+			tileRow("Corosync", corosyncTiles()...).needsPackage(),
+			Row{Title: "Membership on each node", Panels: []Panel{
+				timeline("Quorum on each node", "unknown: the node gave no data, for example because it was off.",
+					quorumOfNodes, "{{node}}", append(quorumWords(), unknownWord())...).size(24, 6),
+				membershipMatrix(),
+				graph("Lost tokens", "How often each node lost the token. A lost token can mean a slow network or an overloaded node.", "none",
+					line(`max by (cluster, node) ((`+newEvents(`corosync_token_lost_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`)`, "{{node}}")).
+					bars().runbooks("CorosyncTokenLosses"),
+			}}.needsPackage(),
+			Row{Title: "Links", Panels: []Panel{
 				timeline("Links that were down", "A link has its own bar while most of the nodes with quorum do not reach the node on it.",
 					linkStates, "{{peer}} {{link}}", upWords("up", "down", orange, "CorosyncLinkDown")...).size(24, 6).runbooks("CorosyncLinkFlapping"),
 				graph("Round-trip time", "95% of the test packets to the node in 5 minutes were faster than this, measured from the node with the worst connection. An alert fires above the line.", "s",
@@ -35,10 +39,17 @@ func quorum() Dashboard {
 					line(`max by (cluster, peer, link) (rate(corosync_link_probe_lost_total{CLUSTER, peer=~"$node"}[$__rate_interval])
   / (rate(corosync_link_probe_sent_total[$__rate_interval]) > 0))`, "{{peer}} link {{link}}")).
 					steps(from(0.01, orange, "CorosyncLinkLossy")).runbooks("QuorateLinksNotMeasured"),
-			)},
+			}}.needsPackage(),
 			networkRow(),
 		},
 	}
+}
+
+func quorumTimeline() Panel {
+	const about = "LOST: each exporter that has answered since the previous point has reported a loss of quorum in that time. " +
+		"A gap means that none has answered all the time."
+	return timeline("Quorum of the cluster", about,
+		`max by (cluster) (`+lowest(`pve_cluster_quorum{CLUSTER}`)+upInStep+`)`, "quorum {{cluster}}", quorumWords()...)
 }
 
 // quorumOfNodes is 0 for a node that has lacked quorum in a step, 1 if it had quorum all the time, and -1 if it gave no data.
@@ -58,7 +69,7 @@ or on (cluster, peer) group by (cluster, peer) (corosync_link_connected{CLUSTER,
 func offlineTable() Panel {
 	fact := func(expr string) string { return `max by (cluster, node) (` + expr + unlessOutvoted + `)` }
 	const about = "Nodes that have left the cluster. A node that still answers on a network of Ceph can still run its guests. " +
-		"Guests: those that ran there, also if HA has moved them since the failure. The details need the package."
+		"Guests: those that ran there, also if HA has moved them since the failure."
 	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
 		Column{
 			Title: "How it left", Expr: fact(`(quorate_node_failed{CLUSTER} or (corosync_member_up{CLUSTER} or ` + nodeFromID(`pve_up{CLUSTER, id=~"node/.+"}`) + `) - 1 < 0)`), Plain: true,
@@ -71,38 +82,53 @@ func offlineTable() Panel {
 }
 
 func quorumTile() Panel {
-	return tile("Quorum", "LOST: no node that answers has quorum. MIXED: several clusters have the same label cluster, or none, so all panels are unreliable.",
+	const about = "LOST: no node that answers has quorum. MIXED: several clusters have the same label cluster, or none, so all panels are unreliable."
+	// A node without corosync cannot see the others. So it is no witness while one of them does not answer Prometheus.
+	const unlessBlind = `
+  unless on (cluster, instance) (quorate_source_up{source="corosync"} == 0 and on (cluster) up{job="proxmox"} == 0)`
+
+	return tile("Quorum", about,
 		`clamp_max(count by (cluster) (group by (cluster, id) (pve_up{CLUSTER, id=~"cluster/.+"})) > 1, 2)
-or max by (cluster) (pve_cluster_quorum{CLUSTER}`+unlessDown+`)`).
+or max by (cluster) (pve_cluster_quorum{CLUSTER}`+unlessDown+unlessBlind+`)`).
 		words(append(quorumWords(), Word{2, "MIXED", orange, "QuorateClustersMixed"})...)
 }
 
-// canLoseNode gives a cluster without a forecast the value of corosync_quorate: "unknown" with quorum, and "NO" without.
+// canLoseNode gives a cluster without a forecast the value of corosync_quorate: "unknown" with quorum, and "NO" without. The last two lines
+// are for a token. Its metrics do not show whether two nodes have a quorum device.
 func canLoseNode() Panel {
-	return tile("Can lose a node", "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. `quorate status` shows the reasons.",
+	const about = "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. " +
+		"`quorate status` shows the reasons. With only a token, it shows only whether missing votes put the quorum at risk."
+	return tile("Can lose a node", about,
 		`2 * min by (cluster) (quorate_node_loss_tolerated{CLUSTER}`+withQuorum+`)
-or max by (cluster) (corosync_quorate{CLUSTER}`+unlessDown+`)`).words(nodeLossWords()...).needsPackage()
+or max by (cluster) (corosync_quorate{CLUSTER}`+unlessDown+`)
+or 0 * group by (cluster) ((quorate_quorum_at_risk{CLUSTER} == 1 or pve_cluster_quorum{CLUSTER} == 0)`+unlessDown+`)
+or 3 + (max by (cluster) (sum by (cluster, instance) (quorate_remote_node_up{CLUSTER}`+unlessDown+`)) > bool 2)`).words(nodeLossWords()...)
 }
 
-func voteTiles() []Panel {
+// quorumDeviceTile cannot say "votes" with a token, because quorate_qdevice_lost is also 0 without a device.
+func quorumDeviceTile() Panel {
+	const about = "NO VOTE means that at least one node does not get the vote of the quorum device (QDevice). " +
+		"no fault: with only a token, the device votes, or there is none."
+	return tile("Quorum device", about,
+		`min by (cluster) (corosync_qdevice_cast_vote{CLUSTER} and corosync_qdevice_configured == 1`+withQuorum+`)
+or 2 - 2 * max by (cluster) (quorate_qdevice_lost{CLUSTER} and quorate_remote_up`+withQuorum+`)`).
+		words(append(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost"), Word{2, "no fault", transparent, ""})...).
+		none("none reported").shows(WithQDevice).runbooks("CorosyncQdeviceFlapping")
+}
+
+func corosyncTiles() []Panel {
 	const links = `corosync_link_connected{CLUSTER} unless corosync_link_enabled == 0` + unlessDown
-	return []Panel{
-		quorumTile().size(3, 4),
-		canLoseNode(),
-		nodesOnlineTile(),
+	return sized(8, 3,
 		tile("Votes", "Votes of the largest group of connected nodes, and of the quorum device, if there is one.",
 			`max by (cluster) (corosync_total_votes{CLUSTER}`+unlessDown+`)`).
-			of(`max by (cluster) (corosync_configured_votes{CLUSTER}`+unlessDown+`)`).runbooks("ClusterQuorumAtRisk").size(3, 4).needsPackage(),
+			of(`max by (cluster) (corosync_configured_votes{CLUSTER}`+unlessDown+`)`).runbooks("ClusterQuorumAtRisk"),
 		// Each group of nodes has its own ring leader, so this counts the different leaders among the nodes with quorum.
 		tile("Split brain", "YES means that two or more groups of nodes have quorum at the same time and do not see each other.",
 			`count by (cluster) (count_values by (cluster) ("leader", corosync_ring_leader_node_id{CLUSTER}`+withQuorum+`))`).
-			words(Word{1, "no", green, ""}, Word{2, "YES", red, "ClusterSplitView"}).steps(from(2, red, "ClusterSplitView")).size(3, 4).needsPackage(),
+			words(Word{1, "no", green, ""}, Word{2, "YES", red, "ClusterSplitView"}).steps(from(2, red, "ClusterSplitView")),
 		tile("Links down", "Each node that answers counts its corosync links to each other node, also to an offline one.",
-			`sum by (cluster) (1 - `+links+`)`).of(`count by (cluster) (`+links+`)`).steps(fromOne(orange, "CorosyncLinkDown")).size(3, 4).needsPackage(),
-		tile("Quorum device", "NO VOTE means that at least one node does not get the vote of the quorum device (QDevice).",
-			`min by (cluster) (corosync_qdevice_cast_vote{CLUSTER} and corosync_qdevice_configured == 1`+withQuorum+`)`).
-			words(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost")...).none("none reported").shows(WithQDevice).runbooks("CorosyncQdeviceFlapping").needsPackage(),
-	}
+			`sum by (cluster) (1 - `+links+`)`).of(`count by (cluster) (`+links+`)`).steps(fromOne(orange, "CorosyncLinkDown")),
+	)
 }
 
 // membershipMatrix shows which nodes each node sees as members, and so reveals a split brain. A matrix has no column for the cluster, so

@@ -45,9 +45,9 @@ func (d Dashboard) JSON() ([]byte, error) {
 	}
 
 	for _, r := range d.Rows {
-		row := dashboard.NewRowBuilder(r.Title).Collapsed(r.Collapsed)
+		row := dashboard.NewRowBuilder(r.heading()).Collapsed(r.Collapsed)
 		if r.perCluster {
-			row.Title(r.Title + ": $cluster").Repeat("cluster")
+			row.Repeat("cluster")
 		}
 		if r.Collapsed { // only a collapsed row contains its panels
 			for _, p := range r.Panels {
@@ -73,6 +73,18 @@ func (d Dashboard) JSON() ([]byte, error) {
 		return nil, fmt.Errorf("dashboard %s: %w", d.UID, err)
 	}
 	return formatJSON(text)
+}
+
+// heading returns the title of a row with its variables.
+func (r Row) heading() string {
+	title := r.Title
+	if r.perCluster {
+		title += ": $cluster"
+	}
+	if r.onlyOnNodes {
+		title += " $" + packageSuffix
+	}
+	return title
 }
 
 // formatJSON sorts the keys and indents. It also undoes the SDK's escaping of < and >, which makes queries hard to read.
@@ -203,7 +215,7 @@ func (d Dashboard) clusterNameVariable() cog.Builder[dashboard.VariableModel] {
 		Hide(dashboard.VariableHideHideVariable)
 }
 
-// packageVariable returns the hidden variable that ends the title of a panel whose data only an exporter on a node has. Its value says
+// packageVariable returns the hidden variable that ends the title of a row whose data only an exporter on a node has. Its value says
 // that if a chosen cluster is read with only a token, and is invisible otherwise.
 func (d Dashboard) packageVariable() cog.Builder[dashboard.VariableModel] {
 	found := Resolve(d.withJobs(`group(` + tokenOnly + `)`))

@@ -42,9 +42,16 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 	}
 
 	for i, q := range p.Queries {
+		var own []property
 		if q.Colour != "" {
-			fixed := dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(q.Colour)}
-			b.OverrideByQuery(refID(i), []property{{Id: "color", Value: fixed}})
+			own = append(own, property{Id: "color", Value: dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(q.Colour)}})
+		}
+		if p.hidesZeros && i > 0 {
+			own = append(own, property{Id: "custom.lineWidth", Value: 0}, property{Id: "custom.fillOpacity", Value: 100})
+		}
+
+		if own != nil {
+			b.OverrideByQuery(refID(i), own)
 		}
 	}
 	return b

@@ -39,6 +39,7 @@ type panelBuilder[B any] interface {
 	Height(uint32) B
 	Unit(string) B
 	NoValue(string) B
+	Decimals(float64) B
 	MaxDataPoints(float64) B
 	WithTransformation(dashboard.DataTransformerConfig) B
 }
@@ -53,17 +54,16 @@ func newPanel[B panelBuilder[B]](b B, p Panel) B {
 	if p.maxPoints > 0 {
 		b.MaxDataPoints(float64(p.maxPoints))
 	}
+	if p.decimals > 0 {
+		b.Decimals(float64(p.decimals))
+	}
 	if len(p.Queries) > 0 && p.Queries[0].Legend == guestLegend {
 		for _, rename := range guestRenames() {
 			b.WithTransformation(dashboard.DataTransformerConfig{Id: "renameByRegex", Options: rename})
 		}
 	}
 
-	title := p.Title
-	if p.onlyOnNodes && p.Kind != Tile {
-		title += " $" + packageSuffix
-	}
-	return b.Title(title).
+	return b.Title(p.Title).
 		Description(p.About).
 		Datasource(dataSource()).
 		Targets(p.targets()).
@@ -106,6 +106,7 @@ func (p Panel) renderTile() cog.Builder[dashboard.Panel] {
 // the values by threshold and ignore their texts.
 func (p Panel) renderTimeline() cog.Builder[dashboard.Panel] {
 	return newPanel(statetimeline.NewPanelBuilder(), p).
+		WithTransformation(dropEmptyFrames()).
 		Links(p.links()).
 		Mappings(wordMap(p.Words)).
 		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdFixed).FixedColor(grey)).
@@ -117,6 +118,21 @@ func (p Panel) renderTimeline() cog.Builder[dashboard.Panel] {
 		PerPage(0).
 		Legend(legendBelow()).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeSingle).Sort(common.SortOrderNone))
+}
+
+// fieldFilterOptions are the options of Grafana's transformation filterFieldsByName.
+type fieldFilterOptions struct {
+	Include fieldPattern `json:"include"`
+}
+
+type fieldPattern struct {
+	Pattern string `json:"pattern"`
+}
+
+// dropEmptyFrames returns a transformation that keeps all fields. For an empty result, Grafana's data source returns a frame without
+// fields. With that frame, a timeline shows "Data does not have a time field" in place of Panel.None.
+func dropEmptyFrames() dashboard.DataTransformerConfig {
+	return dashboard.DataTransformerConfig{Id: "filterFieldsByName", Options: fieldFilterOptions{Include: fieldPattern{"/.*/"}}}
 }
 
 // targets returns the panel's queries for Grafana. A legend that contains a label gets the cluster's name if several clusters are shown.

@@ -89,12 +89,19 @@ func (p Panel) organizeColumns() organizeOptions {
 		Hidden: map[string]bool{"Time": true, "__name__": true}, // VictoriaMetrics often keeps __name__ in a result
 	}
 	for _, k := range p.Keys {
-		o.add(k.Label, k.Title)
+		if !k.isLast {
+			o.add(k.Label, k.Title)
+		}
 	}
 	for i, c := range p.Columns {
 		o.add("Value #"+refID(i), c.Title)
 		if len(p.Columns) == 1 {
 			o.add("Value", c.Title) // with a single query, Grafana omits "#A" from the name
+		}
+	}
+	for _, k := range p.Keys {
+		if k.isLast {
+			o.add(k.Label, k.Title)
 		}
 	}
 	o.add("cluster", clusterColumn)
@@ -145,6 +152,9 @@ func (k Key) properties() []property {
 		all = append(all, property{Id: "mappings", Value: valueMap(results)})
 	}
 
+	if k.words != nil {
+		all = append(all, property{Id: "mappings", Value: wordMap(k.words)}, colouredText())
+	}
 	if k.guest {
 		all = append(all, property{Id: "mappings", Value: k.guestMappings()})
 	}
@@ -170,7 +180,7 @@ func (c Column) properties() []property {
 	if len(c.Words) > 0 {
 		cell := colouredCell()
 		if c.Plain {
-			cell.Value = common.NewTableColorTextCellOptions()
+			cell = colouredText()
 		} else {
 			all = append(all, noColour())
 		}
@@ -181,7 +191,7 @@ func (c Column) properties() []property {
 		thresholds := dashboard.ThresholdsConfig{Mode: dashboard.ThresholdsModeAbsolute, Steps: thresholdSteps(grey, c.Steps)}
 		all = append(all, property{Id: "thresholds", Value: thresholds})
 		if !c.Bar {
-			all = append(all, property{Id: "custom.cellOptions", Value: common.NewTableColorTextCellOptions()})
+			all = append(all, colouredText())
 		}
 	}
 
@@ -190,6 +200,9 @@ func (c Column) properties() []property {
 	}
 	if c.Bar {
 		all = append(all, property{Id: "min", Value: 0}, property{Id: "max", Value: 1}, barCell())
+	}
+	if c.grows {
+		return append(all, property{Id: "custom.minWidth", Value: c.width()})
 	}
 	return append(all, width(c.width()))
 }
@@ -207,6 +220,10 @@ func colouredCell() property {
 		Type: common.TableCellDisplayModeColorBackground,
 		Mode: new(common.TableCellBackgroundDisplayModeBasic),
 	}}
+}
+
+func colouredText() property {
+	return property{Id: "custom.cellOptions", Value: common.NewTableColorTextCellOptions()}
 }
 
 func barCell() property {

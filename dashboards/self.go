@@ -34,10 +34,12 @@ func exporters() Dashboard {
 					line(ofExporters(`process_resident_memory_bytes{CLUSTER}`), "{{instance}}")),
 				graph("CPU", "CPU time that each exporter uses. 1 is one full CPU.", "none",
 					line(ofExporters(`rate(process_cpu_seconds_total{CLUSTER}[$__rate_interval])`), "{{instance}}")),
+			}},
+			Row{Title: "QEMU", Collapsed: true, Panels: []Panel{
 				graph("QEMU monitors", "Requests to QEMU monitors that were busy or did not answer in time.", "cps",
 					coloured(grey, `sum by (cluster) (rate(quorate_qmp_busy_total{CLUSTER}[$__rate_interval]))`, "busy {{cluster}}"),
-					coloured(orange, `sum by (cluster) (rate(quorate_qmp_timeouts_total{CLUSTER}[$__rate_interval]))`, "timeouts {{cluster}}")).needsPackage(),
-			}},
+					coloured(orange, `sum by (cluster) (rate(quorate_qmp_timeouts_total{CLUSTER}[$__rate_interval]))`, "timeouts {{cluster}}")).size(24, 8),
+			}}.needsPackage(),
 		},
 	}
 }

@@ -14,6 +14,8 @@ const (
 	yellow = "yellow"     // the cluster is repairing a fault by itself
 	read   = "light-blue" // data that is read from a storage
 	write  = "dark-blue"  // data that is written to a storage
+	cpu    = "super-light-blue"
+	memory = "semi-dark-blue"
 )
 
 const (
@@ -31,7 +33,10 @@ func quorumWords() []Word {
 }
 
 func nodeLossWords() []Word {
-	return []Word{{0, "NO", orange, "ClusterQuorumAtRisk"}, {1, "unknown", purple, ""}, {2, "yes", green, ""}}
+	return []Word{
+		{0, "NO", orange, "ClusterQuorumAtRisk"}, {1, "unknown", purple, ""}, {2, "yes", green, ""},
+		{3, "not checked", transparent, ""}, {4, "no known risk", transparent, ""},
+	}
 }
 
 func nodeWords() []Word {

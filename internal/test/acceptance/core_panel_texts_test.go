@@ -37,6 +37,7 @@ func healthyPanels() paneltext.Texts {
 	return paneltext.Texts{
 		"quorum: Quorum":                       "yes (green)",
 		"quorum: Can lose a node":              "yes (green)",
+		"quorum: Quorum of the cluster":        "quorum = yes (green)",
 		"quorum: Votes":                        "3; of 3",
 		"quorum: Split brain":                  "no (green)",
 		"quorum: Links down":                   "0 (green); of 12",
@@ -56,7 +57,7 @@ func healthyPanels() paneltext.Texts {
 		"quorum: Loss on the networks of Ceph": "ceph-… pve1 = #; …pve2 = #; …pve3 = #",
 		"quorum: CRC errors":                   "… pve1 = 0…",
 		"quorum: Ports":                        "…Carrier … pve1 = yes (green); …MTU … pve1 = +…",
-		"quorum: Nodes online":                 "3; of 3",
+		"quorum: Nodes down":                   "0 (green); of 3",
 
 		"ceph: Health":                            "OK (green)",
 		"ceph: OSDs down":                         "0 (green); of 3",
@@ -105,6 +106,7 @@ func healthyPanels() paneltext.Texts {
 		"migration: Failed":                           "0",
 		"migration: Running now":                      "",
 		"migration: Memory left to send":              "",
+		"migration: Transfer rate":                    "",
 		"migration: Memory changed minus memory sent": "",
 		"migration: Completed":                        "0",
 		"migration: Cancelled":                        "0",
@@ -119,6 +121,7 @@ func stuckMigrationPanels() paneltext.Texts {
 		"migration: Without progress":                 "1 (orange)",
 		"migration: Running now":                      "…State 111 = no progress (orange); …busy 111 = 1; pve1 pve2 111 = 1",
 		"migration: Memory left to send":              "qemu/111 busy = +",
+		"migration: Transfer rate":                    "qemu/111 busy = #",
 		"migration: Memory changed minus memory sent": "qemu/111 busy = …#",
 	}
 }
@@ -160,7 +163,7 @@ func failedFailoverPanels() paneltext.Texts {
 		"quorum: Round-trip time":              "0 pve1 = +; 0 pve2 = +; 1 pve1 = +; 1 pve2 = +",
 		"quorum: Networks of Ceph":             "pve1 = up (green); pve2 = up (green)",
 		"quorum: Ports that were down":         "pve1 = up (green); pve2 = up (green)",
-		"quorum: Nodes online":                 "2; of 3",
+		"quorum: Nodes down":                   "1 (red); of 3",
 		"quorum: Lost tokens":                  "pve1 = #; pve2 = #",
 		"quorum: Loss on the networks of Ceph": "ceph-… pve1 = #; …pve2 = #",
 
@@ -187,6 +190,7 @@ func failedFailoverPanels() paneltext.Texts {
 func lostQuorumPanels() paneltext.Texts {
 	return paneltext.Texts{
 		"quorum: Quorum":                       "LOST (red)",
+		"quorum: Quorum of the cluster":        "quorum = LOST (red)",
 		"quorum: Votes":                        "1; of 3",
 		"quorum: Split brain":                  "",
 		"quorum: Links down":                   "4 (orange); of 4",
@@ -200,7 +204,7 @@ func lostQuorumPanels() paneltext.Texts {
 		"quorum: Round-trip time":              "",
 		"quorum: Networks of Ceph":             "pve1 = up (green)",
 		"quorum: Ports that were down":         "pve1 = up (green)",
-		"quorum: Nodes online":                 "",
+		"quorum: Nodes down":                   "",
 		"quorum: Packet loss":                  "0 pve2 = 1; 0 pve3 = 1; 1 pve2 = 1; 1 pve3 = 1",
 		"quorum: Loss on the networks of Ceph": "",
 

@@ -71,7 +71,9 @@ func (s greenSpot) isAboutCluster() bool {
 func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
 	testkit.Slow(t)
 	// The nodes with quorum know these facts of the whole cluster. Each other summary needs the dead node.
-	knownWithQuorum := []string{"Quorum", "Split brain", "Manager", "Fullest pool", "Guests in error", "HA armed", "PGs inactive", "Failed failovers"}
+	knownWithQuorum := []string{
+		"Quorum", "Quorum of the cluster", "Split brain", "Manager", "Fullest pool", "Guests in error", "HA armed", "PGs inactive", "Failed failovers",
+	}
 	b := testBundle(t)
 	for _, si := range situations() {
 		t.Run(si.name, func(t *testing.T) {

@@ -18,7 +18,7 @@ type tile struct {
 
 const (
 	guestsTile = "Guests off/lost"
-	offTable   = "Guests that are off or lost $package"
+	offTable   = "Guests that are off or lost"
 )
 
 // couldBe returns a test for the troubles that a tile may count now.

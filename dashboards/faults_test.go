@@ -1,0 +1,88 @@
+package dashboards
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// wantNoValue expects that a tile of the cluster "a" has no value after 15 s.
+func wantNoValue(t *testing.T, uid, title string) exprTest {
+	t.Helper()
+	return exprTest{Expr: of(panelQuery(t, uid, title), "a"), At: at(5)}
+}
+
+// Without a master, HA reports only the requested states.
+func TestAnHAGuestOfALostNodeIsNotOKWithoutAMaster(t *testing.T) {
+	inputs := append(lostNode(),
+		guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
+		guestInfo(`cluster="a",id="qemu/300",node="pve3"`, "1"),
+		input{`pve_ha_requested_state{cluster="a",id="qemu/100",state="started"}`, "1"},
+		input{`pve_ha_requested_state{cluster="a",id="qemu/300",state="started"}`, "1"})
+	withoutRules(t, inputs, wantTile(t, uidCluster, "HA guests", "a", 3))
+}
+
+func TestANodeWithoutCorosyncIsNoWitnessOfALostQuorumWhileAnotherIsSilent(t *testing.T) {
+	blindBeside := func(up string) []input {
+		return constant(map[string]string{
+			`up{cluster="a",instance="pve1"}`:                                  up,
+			`up{cluster="a",instance="pve2"}`:                                  "1",
+			`pve_cluster_quorum{cluster="a",instance="pve2"}`:                  "0",
+			`quorate_source_up{cluster="a",instance="pve2",source="corosync"}`: "0",
+		})
+	}
+	withoutRules(t, blindBeside("0"), wantNoValue(t, uidCluster, "Quorum"))
+	withoutRules(t, blindBeside("1"), wantTile(t, uidCluster, "Quorum", "a", 0))
+}
+
+// A series that ends while Prometheus restarts is not marked as stale.
+func TestGuestsThatCameBackDuringARestartOfPrometheusAreNotOff(t *testing.T) {
+	inputs := []input{
+		{`up{cluster="a"}`, "1x50"},
+		{`pve_cluster_quorum{cluster="a"}`, "1x50"},
+		{`quorate_guest_lost_info{cluster="a",id="qemu/100",node="pve3"}`, "1"},
+		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/101",cause="ha"}`, "1"},
+		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/102",cause="onboot"}`, "1"},
+		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/103",cause="onboot"}`, "1x50"},
+	}
+	before, after := wantTile(t, uidCluster, "Guests off/lost", "a", 4), wantTile(t, uidCluster, "Guests off/lost", "a", 1)
+	before.At = "1m"
+	after.At = "2m"
+	withoutRules(t, inputs, before, after)
+}
+
+// pve1 has booted without quorum, and still has the files from before HA moved vm:100 to pve2.
+func TestAGuestThatHAHasMovedIsNotOffOnItsOldNode(t *testing.T) {
+	inputs := constant(map[string]string{
+		`quorate_node_not_joined{cluster="a",instance="pve1",node="pve1"}`:                "1",
+		`quorate_guests_running{cluster="a",instance="pve2",node="pve2"}`:                 "1",
+		`pve_ha_service_node_info{cluster="a",instance="pve2",id="qemu/100",node="pve2"}`: "1",
+	})
+	for _, id := range []string{"qemu/100", "qemu/101"} {
+		labels := fmt.Sprintf(`cluster="a",instance="pve1",id=%q`, id)
+		inputs = append(inputs, guestInfo(labels+`,node="pve1"`, "1"), input{`pve_ha_service_node_info{` + labels + `,node="pve1"}`, "1"},
+			input{`pve_ha_requested_state{` + labels + `,state="started"}`, "1"})
+	}
+	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/101",node="pve1"}`, 1}))
+}
+
+func TestAGuestOfALostNodeKeepsItsNameAndItsLastBackup(t *testing.T) {
+	inputs := append(lostNode(),
+		input{`pve_guest_info{cluster="a",id="qemu/300",node="pve3"}`, "1"},
+		input{`quorate_guest_lost_info{cluster="a",id="qemu/300",node="pve3",name="mail"}`, "1"},
+		input{`quorate_guest_backup_timestamp_seconds{cluster="a",instance="pve3",id="qemu/300"}`, "7 stale"})
+	withoutRules(t, inputs,
+		columnTest(oldestBackupsTable(), 0, sample{`{id="qemu/300"}`, 7000}),
+		exprTest{"group by (name) (" + of(guestsWithNames, "a") + ")", at(5), []sample{{`{name="mail"}`, 1}}})
+}
+
+// Grafana prints the name of a label that the series of a mark lacks.
+func TestEachMarkOfAnAlertHasTheLabelOfItsText(t *testing.T) {
+	const firing = `ALERTS{cluster="a",alertstate="firing",severity="critical",subject="quorum",`
+	inputs := []input{{firing + `alertname="NodeDown",node="pve3"}`, "_x4 1x5"}, {firing + `alertname="ClusterQuorumLost"}`, "_x4 1x5"}}
+
+	marks := Annotations()[1]
+	label := strings.Trim(marks.Text, "{}")
+	trimmed := fmt.Sprintf(`label_replace(%s, "text", "$1", %q, " *([^ ]+) *")`, of(marks.Expr, "a"), label)
+	withoutRules(t, inputs, exprTest{"group by (text) (" + trimmed + ")", at(5), []sample{{`{text="pve3"}`, 1}, {`{text="-"}`, 1}}})
+}

@@ -1,0 +1,84 @@
+package dashboards
+
+import (
+	"strings"
+	"testing"
+)
+
+// firstScreen is the number of lines of Grafana's grid on a laptop.
+const firstScreen = 20
+
+func TestRowsThatNeedThePackageAreLastAndBelowTheFirstScreen(t *testing.T) {
+	for _, p := range pages(t) {
+		var first string // of these rows
+		for _, d := range p.Panels {
+			needsPackage := strings.HasSuffix(d.Title, "$"+packageSuffix)
+			switch {
+			case needsPackage && d.Type != "row":
+				t.Errorf("%s: the title of the panel %q names the package", p.UID, d.Title)
+			case needsPackage && d.GridPos.Y < firstScreen:
+				t.Errorf("%s: the row %q is at line %d", p.UID, d.Title, d.GridPos.Y)
+			case needsPackage && first == "":
+				first = d.Title
+			case !needsPackage && first != "" && d.Type == "row":
+				t.Errorf("%s: the row %q follows %q", p.UID, d.Title, first)
+			}
+		}
+	}
+}
+
+// withToken returns an exporter with only a token and with quorum, which has read the tasks of these nodes.
+func withToken(nodes ...string) []input {
+	values := map[string]string{`up{cluster="a"}`: "1", `quorate_remote_up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1"}
+	for _, node := range nodes {
+		values[`quorate_remote_node_up{cluster="a",node="`+node+`"}`] = "1"
+		values[`quorate_guest_tasks_running{cluster="a",kind="other",node="`+node+`"}`] = "0"
+	}
+	return constant(values)
+}
+
+func TestWithATokenACountIsZeroOnlyIfTheTasksOfAllNodesAreRead(t *testing.T) {
+	inputs := append(withToken("pve1"), input{`quorate_remote_node_up{cluster="a",node="pve2"}`, "1"})
+	withoutRules(t, inputs, wantNoValue(t, uidCluster, "Guests off/lost"), wantNoValue(t, uidMigration, "Without progress"))
+}
+
+func TestATokenShowsNoMoreOfTheVotesThanItHas(t *testing.T) {
+	twoNodes := append(withToken("pve1", "pve2"), input{`quorate_quorum_at_risk{cluster="a"}`, "0"}, input{`quorate_qdevice_lost{cluster="a"}`, "0"})
+	withoutRules(t, twoNodes, wantTile(t, uidQuorum, "Can lose a node", "a", 3), wantTile(t, uidQuorum, "Quorum device", "a", 2))
+
+	lostDevice := append(withToken("pve1", "pve2"), input{`quorate_quorum_at_risk{cluster="a"}`, "1"}, input{`quorate_qdevice_lost{cluster="a"}`, "1"})
+	withoutRules(t, lostDevice, wantTile(t, uidQuorum, "Can lose a node", "a", 0), wantTile(t, uidQuorum, "Quorum device", "a", 0))
+}
+
+func TestATokenShowsMigrationsFromTheirLogs(t *testing.T) {
+	of100 := func(metric, value string) input {
+		return input{metric + `{cluster="a",id="qemu/100",vmid="100"}`, value}
+	}
+	inputs := append(withToken("pve1"),
+		guestInfo(`cluster="a",id="qemu/100",name="mail"`, "1"),
+		of100("quorate_migration_converging", "0"),
+		of100("quorate_migration_sent_bytes", "6"),
+		of100("quorate_migration_size_bytes", "4"),
+		of100("quorate_migration_rate_bytes_per_second", "10"),
+		of100("quorate_migration_dirty_bytes_per_second", "12"),
+		input{`quorate_migration_downtime_seconds{cluster="a",vmid="99",result="completed"}`, "0.25"})
+	for vmid, phase := range map[string]string{"100": "changes", "101": "memory", "102": "disk", "103": "unknown"} {
+		labels := `cluster="a",vmid="` + vmid + `"`
+		inputs = append(inputs, input{`quorate_migration_start_timestamp_seconds{` + labels + `,result="running"}`, "1"},
+			input{`quorate_migration_phase{` + labels + `,phase="` + phase + `"}`, "1"})
+	}
+
+	line := func(p Panel, value float64) exprTest {
+		return exprTest{of(p.Queries[0].Expr, "a"), at(5), []sample{{`{cluster="a",id="qemu/100",name="mail"}`, value}}}
+	}
+	withoutRules(t, inputs,
+		wantTile(t, uidMigration, "Migrations", "a", 4),
+		wantTile(t, uidMigration, "Without progress", "a", 1),
+		exprTest{of(panelQuery(t, uidMigration, "Longest pause"), "a"), at(5), []sample{{`{cluster="a",note="at least"}`, 0.25}}},
+		columnTest(runningTable(), 0, sample{`{vmid="100"}`, 0}, sample{`{vmid="101"}`, 1}, sample{`{vmid="102"}`, 2}, sample{`{vmid="103"}`, -1}),
+		columnTest(runningTable(), 2, sample{`{vmid="100"}`, 1.5}),
+		columnTest(runningTable(), 3, sample{`{vmid="100"}`, 12}),
+		columnTest(runningTable(), 4, sample{`{vmid="100"}`, 10}),
+		line(transferGraph(), 10),
+		line(convergenceGraph(), 2))
+}
