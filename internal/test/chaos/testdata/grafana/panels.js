@@ -13,6 +13,7 @@ for (const name of ['window', 'self', 'document', 'navigator', 'location', 'loca
 }
 const grafana = requireHere('@grafana/data');
 
+const hasRows = (frame) => frame.length > 0;
 const theme = grafana.createTheme();
 const context = { theme, timeZone: 'utc', replaceVariables: (text) => text };
 const isGreen = (shown) => shown.color === theme.visualization.getColorByName('green');
@@ -63,7 +64,11 @@ async function framesOf(panel, data) {
     if (!result) {
       throw new Error(`no result for a query of ${panel.title}: run make dashboards`);
     }
-    if (target.format !== 'table' || result.length === 0) {
+    // An empty result is a frame without fields. In a table with several queries, it still has its column.
+    if (result.length === 0 && (target.format !== 'table' || panel.targets.length === 1)) {
+      return { refId: target.refId, fields: [], length: 0 };
+    }
+    if (target.format !== 'table') {
       return result.map((series) => seriesFrame(target, series));
     }
     return tableFrame(target, result, panel.targets.length > 1 ? `Value #${target.refId}` : 'Value');
@@ -86,12 +91,12 @@ function* checkTile(panel, frames) {
   if (values.length > panel.targets.length) {
     yield `has ${values.length} values`;
   }
-  if (frames[0]?.refId === 'B') {
+  if (frames.find(hasRows)?.refId === 'B') {
     yield 'has only its total';
   }
   const shown = values[0].display;
   yield* checkText(shown.text);
-  if (frames.length === 0 && (isGreen(shown) || shown.text !== fieldConfig.defaults.noValue)) {
+  if (!frames.some(hasRows) && (isGreen(shown) || shown.text !== fieldConfig.defaults.noValue)) {
     yield `has no data, and shows "${shown.text}" in ${shown.color}`;
   }
 }
@@ -107,7 +112,8 @@ function* checkLegend(frames) {
   }
 }
 
-function* checkGraph(panel, frames) {
+function* checkGraph(panel, all) {
+  const frames = all.filter(hasRows);
   yield* checkLegend(frames);
   const colours = frames.map((frame) => grafana.getFieldSeriesColor(frame.fields[1], theme).color);
   if (new Set(colours).size < colours.length) {
@@ -116,6 +122,11 @@ function* checkGraph(panel, frames) {
 }
 
 function* checkTimeline(panel, frames) {
+  if (!frames.every(hasRows)) {
+    yield 'has a frame without a time field';
+    return;
+  }
+
   yield* checkLegend(frames);
   for (const field of frames.map((frame) => frame.fields[1])) {
     for (const value of new Set(field.values)) {
@@ -157,7 +168,7 @@ async function main(dir, ...dataFiles) {
     for (const panel of panels) {
       panel.fieldConfig.overrides ??= [];
       const frames = await framesOf(panel, data);
-      if (frames.length > 0) {
+      if (frames.some(hasRows)) {
         neverFilled.delete(panel);
       }
       for (const fault of checks[panel.type](panel, frames)) {

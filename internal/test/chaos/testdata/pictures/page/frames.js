@@ -57,13 +57,20 @@ function tableFrame({ refId, series }, valueName) {
   });
 }
 
-export async function framesOf({ type, results, transformations = [], fieldConfig }) {
-  const frames = results.flatMap((result) => {
-    if (type === 'table' && result.series.length > 0) {
+// resultFrames returns what Grafana's data source makes of the results. An empty result is a frame without fields. In a table with several
+// queries, it still has its column.
+function resultFrames(type, results) {
+  return results.flatMap((result) => {
+    const isEmpty = result.series.length === 0;
+    if (type === 'table' && (!isEmpty || results.length > 1)) {
       return tableFrame(result, results.length > 1 ? `Value #${result.refId}` : 'Value');
     }
-    return result.series.map((series) => seriesFrame(result, series));
+    return isEmpty ? { refId: result.refId, fields: [], length: 0 } : result.series.map((series) => seriesFrame(result, series));
   });
+}
+
+export async function framesOf({ type, results, transformations = [], fieldConfig }) {
+  const frames = resultFrames(type, results);
   if (frames.length === 0) {
     return [];
   }

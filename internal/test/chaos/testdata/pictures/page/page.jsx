@@ -6,6 +6,9 @@ import { createRoot } from 'react-dom/client';
 import { context, framesOf, theme } from './frames.js';
 import { clock, Timeline } from './timeline.jsx';
 
+const hasRows = (frame) => frame.length > 0;
+const hasFields = (frame) => frame.fields.length > 0;
+
 function Tile({ panel: { fieldConfig, options }, frames, width, height }) {
   const values = getFieldDisplayValues({ ...context, data: frames, fieldConfig, reduceOptions: options.reduceOptions });
   return (
@@ -17,28 +20,47 @@ function Tile({ panel: { fieldConfig, options }, frames, width, height }) {
 
 function Graph({ page, panel, frames, width, height }) {
   const raw = { from: dateTime(1000 * page.range.from), to: dateTime(1000 * page.range.to) };
-  const withGaps = frames.map((frame) => applyNullInsertThreshold({ frame }));
+  const withGaps = frames.filter(hasRows).map((frame) => applyNullInsertThreshold({ frame }));
   const legend = { calcs: [], ...panel.options.legend };
   return <TimeSeries frames={withGaps} timeRange={{ ...raw, raw }} timeZone="utc" width={width} height={height} legend={legend} />;
 }
 
-function SortedTable({ panel: { options }, frames, width, height }) {
-  return <Table data={frames[0]} width={width} height={height} cellHeight={options.cellHeight} initialSortBy={options.sortBy} />;
+function SortedTable({ panel: { options, fieldConfig }, frames, width, height }) {
+  const { cellHeight, sortBy } = options;
+  return <Table data={frames[0]} fieldConfig={fieldConfig} width={width} height={height} cellHeight={cellHeight} initialSortBy={sortBy} />;
 }
 
-function NoData({ panel, height }) {
+function Message({ text, height }) {
   const style = { height, display: 'grid', placeItems: 'center', fontSize: 18, color: theme.colors.text.secondary };
-  return <div style={style}>{panel.fieldConfig.defaults.noValue}</div>;
+  return <div style={style}>{text}</div>;
 }
 
-const bodies = { stat: Tile, timeseries: Graph, table: SortedTable, 'state-timeline': Timeline };
+const NoData = ({ panel, height }) => <Message text={panel.fieldConfig.defaults.noValue} height={height} />;
+const NoTimeField = ({ height }) => <Message text="Data does not have a time field" height={height} />;
+
+// bodyOf follows Grafana's panels, which differ in what they do with empty frames.
+function bodyOf(type, frames) {
+  switch (type) {
+    case 'stat':
+      return Tile;
+    case 'timeseries':
+      return frames.some(hasRows) ? Graph : NoData;
+    case 'table':
+      return frames.some(hasFields) ? SortedTable : NoData;
+  }
+
+  if (frames.length === 0) {
+    return NoData;
+  }
+  return frames.some(hasFields) ? Timeline : NoTimeField;
+}
 
 function Panel({ page, panel, frames }) {
   if (panel.type === 'row') {
     return <h5 style={{ paddingTop: 5 }}>{panel.collapsed ? '▸' : '▾'} {panel.title}</h5>;
   }
 
-  const Body = frames.length > 0 || panel.type === 'stat' ? bodies[panel.type] : NoData;
+  const Body = bodyOf(panel.type, frames);
   const padding = ['stat', 'table'].includes(panel.type) ? 'none' : 'md';
   return (
     <PanelChrome title={panel.title} width={panel.box.width} height={panel.box.height} padding={padding}>
