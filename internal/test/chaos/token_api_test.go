@@ -39,6 +39,9 @@ type tokenAPI struct {
 	fault       func(via *node, path string) error
 	tokenExpiry time.Time // zero if it never expires
 
+	// amend returns an answer of the model with changes. It can be nil.
+	amend func(path string, answer any) any
+
 	requests sync.WaitGroup
 }
 
@@ -135,6 +138,9 @@ func (a *tokenAPI) serve(conn net.Conn, n *node) {
 	request.URL.Path = strings.TrimPrefix(request.URL.Path, "/api2/json")
 	a.mu.RLock()
 	data, err := a.answer(viewpoint{a.world, n}, request.URL)
+	if a.amend != nil && err == nil {
+		data = a.amend(request.URL.Path, data)
+	}
 	body, _ := json.Marshal(object{"data": data}) // the model has only plain values
 	a.mu.RUnlock()
 
@@ -270,6 +276,9 @@ func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, 
 		return processRows(v, what), nil
 	case what == "subscription":
 		return object{"status": "notfound"}, nil
+	case strings.HasPrefix(what, "tasks/"):
+		start, _ := strconv.Atoi(query.Get("start")) // 0 without it
+		return logRows(v.taskLog(what), start), nil
 	case what == "tasks":
 		since, _ := strconv.ParseInt(query.Get("since"), 10, 64) // 0 without it
 		return slices.DeleteFunc(v.taskRows(""), func(row object) bool {
@@ -283,6 +292,15 @@ func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, 
 		}
 	}
 	return v.nodeAnswer(what, query)
+}
+
+// logRows returns the lines of a task log, without the first start lines.
+func logRows(log string, start int) []object {
+	rows := []object{}
+	for line := range strings.Lines(log) {
+		rows = append(rows, object{"t": strings.TrimSuffix(line, "\n")})
+	}
+	return rows[min(start, len(rows)):]
 }
 
 // processRows returns the guests of one kind as their node lists them. It looks at the processes, and does not need pvestatd.
