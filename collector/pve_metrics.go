@@ -111,7 +111,7 @@ func pveClusterFamilies() []*Family {
 	return slices.Concat([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
 		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
-		remoteUp, remoteNodeUp,
+		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes,
 	}, pveNumbers.families, logFamilies())
 }
 

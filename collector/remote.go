@@ -15,6 +15,10 @@ var (
 		"1 if a URL of the API answers and accepts the token, else 0. Only from an exporter that is not on a node.")
 	remoteNodeUp = NewGauge("quorate_remote_node_up",
 		"1 if a node with quorum reports this node as online, else 0. Only from an exporter that is not on a node. Absent without quorum.", "node")
+	remoteVotes = NewGauge("quorate_remote_votes",
+		"Votes of the online nodes and of the quorum device, calculated from the API. Only from an exporter that is not on a node. Absent without quorum.")
+	remoteConfiguredVotes = NewGauge("quorate_remote_configured_votes",
+		"Like quorate_remote_votes, for all nodes of corosync.conf and the quorum device.")
 )
 
 // addRemote adds what an exporter on a node would get from corosync.

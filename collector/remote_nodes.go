@@ -54,6 +54,8 @@ func (r *RemoteNodes) collect(ctx context.Context, m *Metrics, d pveData, isComp
 	}
 	if facts.votes != nil {
 		m.addVoteRisks(*facts.votes, facts.votes.Expected)
+		m.Add(remoteVotes, float64(facts.votes.Present))
+		m.Add(remoteConfiguredVotes, float64(facts.votes.Expected))
 	}
 
 	switch {

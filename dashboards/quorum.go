@@ -10,7 +10,8 @@ func quorum() Dashboard {
 			nodeMenu(),
 		},
 		Rows: []Row{
-			tileRow("Current state", sized(6, 4, quorumTile(), canLoseNode(), nodesDownTile(), quorumDeviceTile())...),
+			tileRow("Current state",
+				quorumTile().size(5, 4), canLoseNode().size(5, 4), nodesDownTile().size(5, 4), votesTile().size(5, 4), quorumDeviceTile().size(4, 4)),
 			{Title: "Offline nodes and guests", Panels: []Panel{offlineTable().size(14, 5), reportedOffTable().size(10, 5)}},
 			{Title: "Membership", Panels: []Panel{
 				quorumTimeline().size(8, 6),
@@ -116,12 +117,16 @@ or 2 - 2 * max by (cluster) (quorate_qdevice_lost{CLUSTER} and quorate_remote_up
 		none("none reported").shows(WithQDevice).runbooks("CorosyncQdeviceFlapping")
 }
 
+func votesTile() Panel {
+	return tile("Votes", "Votes of the largest group of connected nodes, and of the quorum device, if there is one. With only a token, it needs quorum.",
+		`max by (cluster) ((corosync_total_votes{CLUSTER} or quorate_remote_votes{CLUSTER})`+unlessDown+`)`).
+		of(`max by (cluster) ((corosync_configured_votes{CLUSTER} or quorate_remote_configured_votes{CLUSTER})` + unlessDown + `)`).
+		runbooks("ClusterQuorumAtRisk")
+}
+
 func corosyncTiles() []Panel {
 	const links = `corosync_link_connected{CLUSTER} unless corosync_link_enabled == 0` + unlessDown
-	return sized(8, 3,
-		tile("Votes", "Votes of the largest group of connected nodes, and of the quorum device, if there is one.",
-			`max by (cluster) (corosync_total_votes{CLUSTER}`+unlessDown+`)`).
-			of(`max by (cluster) (corosync_configured_votes{CLUSTER}`+unlessDown+`)`).runbooks("ClusterQuorumAtRisk"),
+	return sized(12, 3,
 		// Each group of nodes has its own ring leader, so this counts the different leaders among the nodes with quorum.
 		tile("Split brain", "YES means that two or more groups of nodes have quorum at the same time and do not see each other.",
 			`count by (cluster) (count_values by (cluster) ("leader", corosync_ring_leader_node_id{CLUSTER}`+withQuorum+`))`).

@@ -103,7 +103,6 @@ cat "$root/go.sum" >>go.sum
 mkdir internal/test/cluster
 cp internal/test/acceptance/size_cluster_test.go internal/test/cluster
 cp "$root/internal/test/acceptance/testdata/earlier_pager_test.go.txt" internal/test/cluster/serve_test.go
-export CGO_ENABLED=1
 go build -mod=mod -o "$dir.new/" ./cmd/quorate
 go test -mod=mod -c -vet=off -o "$dir.new/cluster" ./internal/test/cluster
 mv "$dir.new" "$dir"

@@ -26,6 +26,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
 			"quorum: Last boot":                 "Booted …pve1 …",
+			"quorum: Votes":                     "3; of 3",
 			"quorum: Links down":                "- (transparent)",
 			"migration: Without progress":       "0 (green)",
 			"migration: Completed":              "2",
@@ -49,6 +50,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Guests off/lost":             "+ (red)",
 			"cluster: HA guests":                   "recovering (orange)",
 			"cluster: Guests that are off or lost": "State … pve3 = lost (red)",
+			"quorum: Votes":                        "2; of 3",
 			"quorum: Offline nodes":                "Guests pve3 = +; How it left pve3 = failed (red); Last contact pve3 = +…",
 			"migration: Without progress":          "",
 		})
