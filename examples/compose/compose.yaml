@@ -1,0 +1,84 @@
+# The exporter with only an API token, Prometheus, Alertmanager and Grafana, for a Linux machine outside the cluster.
+# It needs a clone of Quorate's source, from which it builds the exporter, and mounts the alerts and the dashboards.
+# Run in this directory of the clone:
+#   install -m 600 env.example .env
+#   editor .env
+#   docker compose up -d
+# After a change of .env or of the clone: docker compose up -d --build --force-recreate
+#
+# Grafana listens on port 3000 of all addresses, without TLS. The others listen on 127.0.0.1 only.
+name: quorate-stack
+
+services:
+  exporter:
+    build: ../..
+    network_mode: host # uses the name resolution of this machine
+    restart: unless-stopped
+    command:
+      - serve
+      - '@flags'
+      - --pve.token-file=token
+      - --state.dir=/state # without it, a restart can fire false alerts
+      - --web.listen-address=127.0.0.1:9921
+    working_dir: /run/secrets
+    secrets: [flags, token, ca.pem]
+    volumes:
+      - exporter:/state
+    cap_drop: [ALL]
+    security_opt: ['no-new-privileges:true']
+
+  prometheus:
+    image: prom/prometheus:v3.5.0
+    network_mode: host
+    restart: unless-stopped
+    command:
+      - --config.file=/etc/prometheus/prometheus.yml
+      - --storage.tsdb.path=/prometheus
+      - --storage.tsdb.retention.time=90d
+      - --rules.alert.for-grace-period=0s # alerts do not begin again after a restart
+      - --web.listen-address=127.0.0.1:9090
+    volumes:
+      - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ../../alerts/core.yaml:/etc/prometheus/core.yaml:ro
+      - prometheus:/prometheus
+
+  alertmanager:
+    image: prom/alertmanager:v0.28.1
+    network_mode: host
+    restart: unless-stopped
+    # Alertmanager reads only one file, so the shell joins the inhibitions and the receivers.
+    entrypoint: [sh, -ec]
+    command:
+      - |
+        cat /etc/alertmanager/core-inhibit-rules.yml /run/secrets/alertmanager.yml >/tmp/alertmanager.yml
+        exec alertmanager --config.file=/tmp/alertmanager.yml --storage.path=/alertmanager \
+          --web.listen-address=127.0.0.1:9093 --cluster.listen-address=
+    secrets: [alertmanager.yml]
+    volumes:
+      - ../../alerts/core-inhibit-rules.yml:/etc/alertmanager/core-inhibit-rules.yml:ro
+      - alertmanager:/alertmanager
+
+  grafana:
+    image: grafana/grafana:13.2.3
+    network_mode: host
+    restart: unless-stopped
+    environment:
+      GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?copy env.example to .env, and fill it in}
+    volumes:
+      - ../../dashboards/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro
+      - ../../dashboards/provisioning/datasources:/etc/grafana/provisioning/datasources:ro
+      - ../../dashboards/json:/etc/prometheus/quorate/dashboards:ro
+      - grafana:/var/lib/grafana
+
+# Compose copies these values of .env into files below /run/secrets. It cannot do that in a container with read_only.
+secrets:
+  flags: {environment: QUORATE_FLAGS}
+  token: {environment: QUORATE_PVE_TOKEN}
+  ca.pem: {environment: QUORATE_PVE_CA}
+  alertmanager.yml: {environment: ALERTMANAGER_CONFIG}
+
+volumes:
+  exporter:
+  prometheus:
+  alertmanager:
+  grafana:

@@ -1,0 +1,12 @@
+# A whole configuration of Prometheus, for the core alerts and an exporter with only an API token.
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ['localhost:9093']
+
+rule_files: [core.yaml]
+scrape_configs:
+  - job_name: quorate
+    scrape_interval: 15s
+    static_configs:
+      - targets: ['localhost:9921']
