@@ -2,7 +2,7 @@
 # A build needs only Go. As root, the demo and the tests install their Debian packages with .ci/deps (apt).
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down build deb release check test test-all release-check soak bench docs clean
+.PHONY: help demo demo-down build install deb release check test test-all release-check soak bench docs clean
 
 include .ci/settings.mk .ci/tests.mk .ci/tools.mk
 
@@ -21,6 +21,13 @@ build: ## build bin/quorate and bin/quorate-lab
 	$(BUILD) ./cmd/*/
 	@! bin/quorate-sim status >/dev/null 2>&1 || \
 	  echo 'The simulated demo is still running. Its commands now begin with bin/quorate-sim, not bin/quorate-lab.'
+
+# Only the command line sets this. Without it, `make install` builds the program.
+PROGRAM :=
+
+install: ## as root, install the service quorate@ for an exporter with only a token: make install [PROGRAM=FILE] (docs/02-install.md)
+	@[ -n '$(IS_ROOT)$(DESTDIR)' ] || { echo 'Run "make install" as root.' >&2; exit 1; }
+	@$(PACKAGING) .ci/install '$(PROGRAM)' '$(DESTDIR)'
 
 # Only the command line sets this, because some shells export the ARCH of their own machine.
 ARCH := amd64

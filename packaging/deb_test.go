@@ -134,6 +134,12 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 	for _, file := range append(nutExamples, "../examples/nut/quorate") {
 		want = append(want, "/usr/share/doc/quorate/"+strings.TrimPrefix(file, "../"))
 	}
+	for _, name := range []string{
+		"alertmanager.yml", "systemd/quorate@.service", "systemd/flags", "kubernetes/exporter.yaml",
+		"compose/compose.yaml", "compose/env.example", "compose/prometheus.yml",
+	} {
+		want = append(want, "/usr/share/doc/quorate/examples/"+name)
+	}
 	for name, text := range manual.Files() {
 		want = append(want, "/usr/share/doc/quorate/"+name)
 		if have, err := os.ReadFile(root + "/usr/share/doc/quorate/" + name); err != nil || !slices.Equal(have, text) {

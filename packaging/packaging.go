@@ -24,7 +24,7 @@ import (
 )
 
 //go:embed */*.yml compose/compose.yaml
-var examples embed.FS
+var configurations embed.FS
 
 // The examples by their names in Examples.
 const (
@@ -33,7 +33,7 @@ const (
 )
 
 // Examples returns the example configurations, and compose/compose.yaml, which runs the bundle in containers.
-func Examples() fs.FS { return examples }
+func Examples() fs.FS { return configurations }
 
 //go:embed systemd/quorate.service
 var unit string
@@ -123,7 +123,7 @@ func (d Deb) installedFiles() ([]debFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	nutExamples, err := nutFiles()
+	examples, err := exampleFiles()
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +131,9 @@ func (d Deb) installedFiles() ([]debFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	data = slices.Concat(data, completions, manPages, nutExamples)
-	data = append(data, debFile{"usr/share/doc/quorate/examples/" + alerts.CoreFile, 0o644, coreAlerts})
-	data = append(data, debFile{"usr/share/doc/quorate/examples/" + alerts.CoreInhibitionsFile, 0o644, alerts.CoreInhibitions()})
+	data = slices.Concat(data, completions, manPages, examples)
+	data = append(data, debFile{examplesDir + "/" + alerts.CoreFile, 0o644, coreAlerts})
+	data = append(data, debFile{examplesDir + "/" + alerts.CoreInhibitionsFile, 0o644, alerts.CoreInhibitions()})
 
 	pages := manual.Files()
 	for _, name := range manual.Names() {
