@@ -18,6 +18,28 @@ func TestTheFileOfAPackageKeepsItsNameInARelease(t *testing.T) {
 	}
 }
 
+// containerRecipes returns the section of the manual with the commands `docker run`.
+func containerRecipes(t *testing.T) string {
+	t.Helper()
+	page, err := os.ReadFile("../docs/reference/installation.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	section := regexp.MustCompile(`(?s)## Run the exporter in a container\n.*?\n## `).Find(page)
+	if section == nil {
+		t.Fatal("the manual has no section about containers")
+	}
+	return string(section)
+}
+
+// With -v, Docker creates a missing source as a directory. Below /etc/pve, that directory would appear on all nodes.
+func TestTheDockerExamplesCreateNoDirectoryOnTheHost(t *testing.T) {
+	if found := regexp.MustCompile(` (-v|--volume)[ =]\S+`).FindAllString(containerRecipes(t), -1); found != nil {
+		t.Errorf("use --mount for %q", found)
+	}
+}
+
 // On a node, /etc/ceph/ceph.conf is a link to /etc/pve/ceph.conf, which a mount of /etc/ceph does not contain.
 func TestTheDockerExampleHasWhatTheExporterReads(t *testing.T) {
 	text, err := os.ReadFile("../Dockerfile")
@@ -25,7 +47,7 @@ func TestTheDockerExampleHasWhatTheExporterReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	sources := map[string]string{} // by the path in the container
-	for _, mount := range regexp.MustCompile(`-v (/[^:]+):([^:]+):ro`).FindAllStringSubmatch(string(text), -1) {
+	for _, mount := range regexp.MustCompile(`--mount type=bind,src=([^,]+),dst=([^,]+),readonly`).FindAllStringSubmatch(containerRecipes(t), -1) {
 		sources[mount[2]] = mount[1]
 	}
 	const keyring = "/etc/ceph/ceph.client.quorate.keyring"
