@@ -78,13 +78,3 @@ func TestTheManualNamesThePackageOfThisVersion(t *testing.T) {
 		}
 	}
 }
-
-// TestLabTheCoreAlone starts a Prometheus with the example of chapter 4. In the README, its target is an exporter with only a token.
-func TestTheREADMEHasThePrometheusExampleOfChapter4(t *testing.T) {
-	pages := manualPages(t)
-	job, _, _ := strings.Cut(yamlExamples(pages["docs/04-prometheus.md"])[0], "['pve1:9921'")
-	want := job + "['localhost:9921']\n"
-	if got := yamlExamples(pages["README.md"]); !slices.Contains(got, want) {
-		t.Errorf("the README has %q, want %q", got, want)
-	}
-}

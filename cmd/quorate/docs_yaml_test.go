@@ -66,7 +66,7 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 	case strings.HasPrefix(example, "# yaml-language-server:"):
 		validateExample(t, example+cluster)
 	case key == "    scheme": // further settings of the core's job
-		checkPrometheusExample(t, testkit.CoreConfig(t, "../../README.md")+example)
+		checkPrometheusExample(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md")+example)
 	case strings.HasPrefix(key, "  "): // a section of spec
 		validateExample(t, cluster+example)
 	case key == "nics":

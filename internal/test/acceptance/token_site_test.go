@@ -27,6 +27,7 @@ import (
 // A tokenSite is a simulated cluster for which a user has followed the section "With only a token" of the manual.
 type tokenSite struct {
 	*pvesim.Cluster
+	token      string
 	flags      []string // of `quorate serve`
 	job        string   // for prometheus.yml
 	exporter   *exporter
@@ -45,15 +46,16 @@ func newTokenSite(t *testing.T, o pvesim.Options, guests int) *tokenSite {
 	section := manualFrom(t, "02-install.md", "With only a token")
 	blocks := regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(section, 3)
 	s := &tokenSite{Cluster: c, job: blocks[2][1]}
+	s.token = s.pveum(t, blocks[0][1])
 
 	places := map[string]string{
-		"token":           write(t, "token", s.pveum(t, blocks[0][1])),
+		"token":           write(t, "token", s.token),
 		"pve-root-ca.pem": write(t, "ca.pem", string(c.CAPEM())),
 	}
 	for i := range 3 {
 		places[fmt.Sprintf("https://pve%d:8006", i+1)] = "https://" + c.Node(1+i%o.Nodes).Addr()
 	}
-	for word := range strings.FieldsSeq(strings.TrimPrefix(blocks[1][1], "quorate serve")) {
+	for word := range strings.FieldsSeq(strings.TrimPrefix(manualBlock(t, "02-install.md", "Without systemd"), "quorate serve")) {
 		if word == "--web.listen-address=localhost:9921" { // each test has its own port
 			continue
 		}

@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// coreAloneBundle returns the setup of the README: its scrape job, and no rule of the full set. Each target has the label node.
+// coreAloneBundle returns the setup of chapter 4: its scrape job for the nodes, and no rule of the full set. Each target has the label node.
 func coreAloneBundle(t *testing.T) *bundle {
 	t.Helper()
 	var config struct {
 		Jobs []scrapeJob `yaml:"scrape_configs"`
 	}
-	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../../../README.md")), &config); err != nil {
+	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../../../docs/04-prometheus.md")), &config); err != nil {
 		t.Fatal(err)
 	}
 	for _, rule := range config.Jobs[0].Metrics {

@@ -88,12 +88,12 @@ type coreJob struct {
 	hostLabels []string // target labels with the name of the node
 }
 
-func jobOfTheREADME(t *testing.T) coreJob {
+func jobOfTheManual(t *testing.T) coreJob {
 	t.Helper()
 	var config struct {
 		Jobs []coreJob `yaml:"scrape_configs"`
 	}
-	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../../../README.md")), &config); err != nil {
+	if err := yaml.Unmarshal([]byte(testkit.CoreConfig(t, "../../../docs/04-prometheus.md")), &config); err != nil {
 		t.Fatal(err)
 	}
 	return config.Jobs[0]
@@ -110,7 +110,7 @@ func (j coreJob) stored(own labels.Labels, node string) labels.Labels {
 	return all.Labels()
 }
 
-// Each case runs twice. The first run has the job of the README with usual target labels, and no label cluster. The second has a plain
+// Each case runs twice. The first run has the job of the manual with usual target labels, and no label cluster. The second has a plain
 // job of another name, beside a healthy cluster with the same names. If the case fires alerts, it evaluates only those, and the one
 // for mixed clusters.
 func TestCorePassesItsCases(t *testing.T) {
@@ -118,7 +118,7 @@ func TestCorePassesItsCases(t *testing.T) {
 	for _, c := range all.Cases {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			usual := jobOfTheREADME(t)
+			usual := jobOfTheManual(t)
 			usual.hostLabels = []string{"node", "hostname"}
 			c.test(t, all, usual).run(t)
 

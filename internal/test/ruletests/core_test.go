@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -212,29 +211,16 @@ func TestCoreReadsDocumentedMetricsOfAnyJobAndKeepsClustersApart(t *testing.T) {
 	}
 }
 
-// The README shows the job for an exporter with only a token, and then the targets for the package.
-func TestCoreHasOneJobInAllDocuments(t *testing.T) {
-	readme, err := os.ReadFile("../../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	nodes := regexp.MustCompile("change the job's targets to `(.*?)`").FindSubmatch(readme)
-	job, isLocal := strings.CutSuffix(testkit.CoreConfig(t, "../../../README.md"), "['localhost:9921']\n")
-	if nodes == nil || !isLocal {
-		t.Fatal("the README lacks the targets for a token, or those for the package")
-	}
-
-	want := job + string(nodes[1]) + "\n"
-	for _, file := range []string{"../../../alerts/core.yaml", "../../../docs/04-prometheus.md"} {
-		if got := testkit.CoreConfig(t, file); got != want {
-			t.Errorf("%s has\n%s\nbut the README has\n%s", file, got, want)
-		}
+func TestCoreAndTheManualHaveOneJobForTheNodes(t *testing.T) {
+	want := testkit.CoreConfig(t, "../../../docs/04-prometheus.md")
+	if got := testkit.CoreConfig(t, "../../../alerts/core.yaml"); got != want {
+		t.Errorf("core.yaml has\n%s\nbut chapter 4 has\n%s", got, want)
 	}
 }
 
 // With honor_labels, all nodes would write into the same series of such a metric, and Prometheus would count errors.
 func TestCoreJobDropsMetricsWithTheLabelsOfATarget(t *testing.T) {
-	drop := regexp.MustCompile(`regex: '(.*)', action: drop`).FindStringSubmatch(testkit.CoreConfig(t, "../../../README.md"))
+	drop := regexp.MustCompile(`regex: '(.*)', action: drop`).FindStringSubmatch(testkit.CoreConfig(t, "../../../docs/04-prometheus.md"))
 	if drop == nil {
 		t.Fatal("the job drops no metric")
 	}

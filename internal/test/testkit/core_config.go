@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// CoreConfig returns the entries for prometheus.yml that a document shows for the core alerts, without their indentation.
+// CoreConfig returns the first entries for prometheus.yml that a document shows for the core alerts, without their indentation.
 func CoreConfig(t testing.TB, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
@@ -15,7 +15,7 @@ func CoreConfig(t testing.TB, file string) string {
 		t.Fatal(err)
 	}
 
-	found := regexp.MustCompile(`(?ms)^([# ]*)(rule_files: \[core\.yaml\]\n.*?- targets: .*?\n)`).FindStringSubmatch(string(text))
+	found := regexp.MustCompile(`(?ms)^([# ]*)(rule_files: \[core\.yaml\]\n.*?targets: .*?\n)`).FindStringSubmatch(string(text))
 	if found == nil {
 		t.Fatalf("%s has no scrape job for core.yaml", file)
 	}

@@ -64,8 +64,8 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 		"failed job name: no metrics of Quorate from .* in job one",
 		"unknown nodes: no data from pve3")
 
-	run("the job of the README with the label node, beside an exporter whose rule it breaks", func(s *site) {
-		_, job, _ := strings.Cut(testkit.CoreConfig(s, "../../../../README.md"), "scrape_configs:")
+	run("the job of the manual with the label node, beside an exporter whose rule it breaks", func(s *site) {
+		_, job, _ := strings.Cut(testkit.CoreConfig(s, "../../../../docs/04-prometheus.md"), "scrape_configs:")
 		job, _, _ = strings.Cut(strings.ReplaceAll(job, "\n  ", "\n"), "- targets:")
 		s.moreJobs = job + "- {labels: {node: x}, targets: ['" + strings.Join(s.jobs[0].Static[0].Targets, "', '") + "']}\n"
 
