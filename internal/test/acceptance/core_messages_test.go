@@ -60,14 +60,20 @@ receivers: [{name: chat, slack_configs: [{api_url: %q, send_resolved: true}]}]
 	return c
 }
 
-func writePaced(t *testing.T, name, text string) string {
+// paced returns a file of Prometheus or Alertmanager at workstationPace.
+func paced(t *testing.T, text string) string {
 	t.Helper()
 	file, fileErr := workstationPace.File([]byte(text))
-	paced, err := yaml.Marshal(file)
+	result, err := yaml.Marshal(file)
 	if err := errors.Join(fileErr, err); err != nil {
 		t.Fatal(err)
 	}
-	return write(t, name, string(paced))
+	return string(result)
+}
+
+func writePaced(t *testing.T, name, text string) string {
+	t.Helper()
+	return write(t, name, paced(t, text))
 }
 
 // startDaemon runs the program of a Debian package of the same name until the end of the test.

@@ -1,0 +1,134 @@
+package acceptance
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+const composeDir = examplesDir + "/compose"
+
+// A composeFile has the parts of compose.yaml that say what runs in a container.
+type composeFile struct {
+	Services map[string]composeService
+	Secrets  map[string]struct{ Environment string }
+	Volumes  map[string]struct{}
+}
+
+type composeService struct {
+	Entrypoint, Command []string
+	WorkingDir          string `yaml:"working_dir"`
+	NetworkMode         string `yaml:"network_mode"`
+	Secrets, Volumes    []string
+}
+
+func readComposeFile(t *testing.T) (file composeFile) {
+	t.Helper()
+	if err := yaml.Unmarshal([]byte(readExample(t, "compose/compose.yaml")), &file); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// envValues returns the variables of a file .env whose values are all in single quotes.
+func envValues(text string) map[string]string {
+	values := map[string]string{}
+	for _, found := range regexp.MustCompile(`(?m)^(\w+)='([^']*)'$`).FindAllStringSubmatch(text, -1) {
+		values[found[1]] = found[2]
+	}
+	return values
+}
+
+// A bareCompose runs the services of compose.yaml without containers, at workstationPace. Each service has a directory in place of its
+// root file system, and each port is replaced by a free one.
+type bareCompose struct {
+	composeFile
+	env   map[string]string
+	ports *strings.Replacer
+	bin   string // has the programs, under their names in the images
+}
+
+func newBareCompose(t *testing.T, env string) bareCompose {
+	t.Helper()
+	c := bareCompose{composeFile: readComposeFile(t), env: envValues(env), bin: t.TempDir()}
+
+	var pairs []string
+	for _, port := range []string{"9921", "9090", "9093"} {
+		address := testkit.Address(t)
+		pairs = append(pairs, "127.0.0.1:"+port, address, "localhost:"+port, address)
+	}
+	c.ports = strings.NewReplacer(pairs...)
+
+	for service, path := range map[string]string{
+		"exporter":     program(t),
+		"prometheus":   testkit.Program(t, "prometheus", "prometheus"),
+		"alertmanager": testkit.Program(t, "prometheus-alertmanager", "prometheus-alertmanager"),
+	} {
+		if err := os.Symlink(path, filepath.Join(c.bin, service)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return c
+}
+
+// start runs a service until the end of the test.
+func (c bareCompose) start(t *testing.T, name string) {
+	t.Helper()
+	service := c.Services[name]
+	if service.NetworkMode != "host" {
+		t.Fatalf("%s would not reach the other services at localhost", name)
+	}
+	root := c.mount(t, service)
+
+	entrypoint := service.Entrypoint
+	if entrypoint == nil {
+		entrypoint = []string{filepath.Join(c.bin, name)}
+	}
+	argv := slices.Clone(entrypoint)
+	for _, argument := range service.Command {
+		argv = append(argv, c.ports.Replace(belowRoot(root, argument)))
+	}
+	startInDir(t, root+service.WorkingDir, argv, "PATH="+c.bin+":"+os.Getenv("PATH"))
+}
+
+// mount returns a new directory with the volumes and the secrets of a service.
+func (c bareCompose) mount(t *testing.T, service composeService) (root string) {
+	t.Helper()
+	root = t.TempDir()
+	makeDir(t, root+"/tmp")
+
+	for _, volume := range service.Volumes {
+		parts := strings.Split(volume, ":")
+		source, target := parts[0], root+parts[1]
+		if _, isNamed := c.Volumes[source]; isNamed {
+			makeDir(t, target)
+		} else {
+			c.put(t, target, readExample(t, "compose/"+source))
+		}
+	}
+
+	for _, name := range service.Secrets {
+		value, isSet := c.env[c.Secrets[name].Environment]
+		if !isSet {
+			t.Fatalf("env.example has no variable for the secret %s", name)
+		}
+		c.put(t, root+"/run/secrets/"+name, value)
+	}
+	return root
+}
+
+// put writes a file of a service. A YAML file gets the pace and the ports of the test.
+func (c bareCompose) put(t *testing.T, path, text string) {
+	t.Helper()
+	if extension := filepath.Ext(path); extension == ".yml" || extension == ".yaml" {
+		text = paced(t, c.ports.Replace(text))
+	}
+	writeBelow(t, path, text)
+}
