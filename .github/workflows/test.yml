@@ -21,6 +21,8 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --init # the tests start real daemons in network namespaces, and leave orphans
+    env:
+      GOCACHE: /root/.cache/go-build # in a container, GitHub sets HOME to /github/home, so Go would use another directory
     steps:
       - uses: actions/checkout@v5
         with:
