@@ -1,7 +1,7 @@
 # The rare targets: single generators, further tests and measurements, and pictures.
 
 GO_TOOLS := rules dashboards reference api-snapshot chaos-alerts chaos-operations mutants fuzz goceph bench-more \
-            pictures page-pictures dashboards-table test-alert
+            pictures page-pictures dashboards-table test-alert test-docker
 
 .PHONY: $(GO_TOOLS) help-all demo-empty chaos test-on recordings
 $(GO_TOOLS): export GOFLAGS = $(TESTFLAGS)
@@ -79,6 +79,10 @@ goceph: ## test the build with go-ceph in place of the own binding of librados
 	@.ci/deps headers lab
 	CGO_ENABLED=1 $(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
 	CGO_ENABLED=1 QUORATE_SOAK=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
+
+test-docker: ## run examples/compose against the simulator, and import the dashboards into a Grafana; needs Docker on Linux
+	QUORATE_DOCKER=1 $(SELECT) -vet=off -count=1 -v -timeout 25m -run '^TestComposeRunsInDocker$$' ./internal/test/acceptance
+	.ci/with-grafana $(SELECT) -vet=off -count=1 -v -run '^TestGrafanaImportsThePages$$' ./dashboards
 
 test-on: bin/gotestsum ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
 	@[ -n "$(RELEASE)" ] || { echo "usage: make test-on RELEASE=bookworm|trixie|forky [PACKAGES=./internal/test/lab]"; exit 2; }
