@@ -5,11 +5,13 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
 	remoteapi "github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
@@ -74,6 +76,21 @@ func (f *PVEConfig) RemoteCluster(ctx context.Context, root *privsep.Client, log
 	return remoteapi.New(*config)
 }
 
+// CAFileFault says why the CA file that the user has named has no effect: it "does not exist", or it "is empty". Otherwise it returns "".
+func (f *PVEConfig) CAFileFault() string {
+	if !f.CAGiven || f.CAFile == "" {
+		return ""
+	}
+
+	switch info, err := os.Stat(f.CAFile); {
+	case errors.Is(err, fs.ErrNotExist):
+		return "does not exist"
+	case err == nil && info.Mode().IsRegular() && info.Size() == 0:
+		return "is empty"
+	}
+	return ""
+}
+
 // openRemote opens the sources of a remote exporter, for the collectors that are on.
 func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Client, on func(collector string) bool, log *slog.Logger) error {
 	cluster, err := f.PVE.RemoteCluster(ctx, root, log)
@@ -84,13 +101,13 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 	if err != nil {
 		return err
 	}
-	if f.PVE.CAGiven && !Exists(f.PVE.CAFile) {
-		log.Warn("the file of --pve.ca-file does not exist; the CAs of the system are used", "file", f.PVE.CAFile)
+	if fault := f.PVE.CAFileFault(); fault != "" {
+		log.Warn("the file of --pve.ca-file "+fault+"; the CAs of the system are used", "file", f.PVE.CAFile)
 	}
 
 	s.ReadThroughAPI(cluster, on, log)
 	if s.PVE != nil {
-		s.PVE.API = sizedAPI{cluster, limitMemory}
+		s.PVE.API = sizedAPI{cluster, limitRemoteMemory}
 		s.PVE.FullStateSets = f.PVE.FullSets
 	}
 	return nil
@@ -113,7 +130,10 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		nodes := watch.NewClusterWatch(cluster, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
-		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status)
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus)
+		if on("migration") {
+			s.PVE.Nodes.Migrations = migration.NewWatch(cluster, time.Now)
+		}
 	}
 
 	if on("ha") {

@@ -33,6 +33,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
 
+	var checked lastCheck
 	return &http.Transport{
 		DialContext: dial,
 		DialTLSContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -45,7 +46,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			verify, err := c.TLS.verifier(ctx, host)
+			verify, err := c.TLS.verifier(ctx, host, &checked)
 			if err != nil {
 				return nil, &handshakeError{err}
 			}
@@ -80,7 +81,7 @@ type handshakeError struct{ error }
 func (e *handshakeError) Unwrap() error { return e.error }
 
 // verifier returns the function that checks the certificate of host in a handshake. The function is nil if any certificate is accepted.
-func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.ConnectionState) error, error) {
+func (c TLSConfig) verifier(ctx context.Context, host string, checked *lastCheck) (func(tls.ConnectionState) error, error) {
 	if c.Verify != nil || c.Insecure {
 		return c.Verify, nil
 	}
@@ -108,20 +109,29 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 			return nil
 		}
 
+		now := time.Now()
+		if checked.covers(host, fingerprint, trusted.CAs, now) {
+			return nil
+		}
+
 		o := x509.VerifyOptions{Roots: cas, Intermediates: x509.NewCertPool(), DNSName: host}
 		for _, c := range s.PeerCertificates[1:] {
 			o.Intermediates.AddCert(c)
 		}
-		if _, err := leaf.Verify(o); err != nil {
-			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Err: err}
+		chains, err := leaf.Verify(o)
+		if err != nil {
+			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Chain: s.PeerCertificates, Err: err}
 		}
+
+		checked.remember(host, fingerprint, trusted.CAs, chains[0], now)
 		return nil
 	}, nil
 }
 
 // An UntrustedError means that the certificate of a server is neither pinned nor valid.
 type UntrustedError struct {
-	Fingerprint string // of the certificate that the server has shown
+	Fingerprint string              // of the certificate that the server has shown
+	Chain       []*x509.Certificate // as the server has sent it, with its own certificate first
 	Err         error
 }
 
