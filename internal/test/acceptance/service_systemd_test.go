@@ -122,7 +122,7 @@ func TestLabSystemdRunsAnExporterForEachCluster(t *testing.T) {
 		t.Error("both instances have the same user")
 	}
 
-	// The API does not show which guests ran on a lost node, so after a restart only the saved state has their number.
+	// The sandbox lets the exporter save a lost node, and it reports the same after a restart.
 	const lostGuests = `quorate_node_lost_guests\{node="pve3"\} 2`
 	if err := first.site.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)
