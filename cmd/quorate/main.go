@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/common/promslog"
 	promslogflag "github.com/prometheus/common/promslog/flag"
 
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
@@ -27,6 +28,7 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 // run is main with the arguments and the outputs as parameters, so that tests can call it. It returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
 	setDefaultVersion()
+	args = privsep.Arguments(args)
 	app, all := newApplication()
 	switch {
 	case len(args) == 0:

@@ -248,6 +248,31 @@ func traced(pid int) error {
 	return syscall.PtraceDetach(pid)
 }
 
+func TestAsRootItReadsAPrivateFileOfFlags(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root, because only then the exporter changes its user")
+	}
+	outer := filepath.Join(t.TempDir(), "flags")
+	inner := filepath.Join(t.TempDir(), "flags")
+	if err := errors.Join(
+		os.WriteFile(outer, []byte("# a comment\n@"+inner+"\n"), 0o600),
+		os.WriteFile(inner, []byte("--web.prometheus-url=http://admin:hunter2@"+testkit.Address(t)+"\n--no-collector.corosync\n--no-collector.disk\n"), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+
+	p := start(t, "@"+outer)
+	if text := p.get(t, "/metrics"); strings.Contains(text, `collector="disk"`) || !strings.Contains(text, "quorate_scrape_collector_success") {
+		t.Errorf("the flags of the file have no effect:\n%s", text)
+	}
+
+	// `quorate check` finds the flags of the service in this list.
+	arguments, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.cmd.Process.Pid))
+	if err != nil || bytes.Contains(arguments, []byte("hunter2")) || !bytes.Contains(arguments, []byte("@"+outer)) {
+		t.Errorf("want the name of the file in the argument list, and not its password: %q, %v", arguments, err)
+	}
+}
+
 func TestWhoTakesOverTheHalfWithoutRightsGetsNoFurther(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root's rights, to see that they are given up")

@@ -8,8 +8,10 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
+	"github.com/alecthomas/kingpin/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/secure"
@@ -57,7 +59,13 @@ func execUnprivileged(web *os.File, flag string) error {
 		return fmt.Errorf("keep the socket: %w", err)
 	}
 
-	err := setIDs(secure.ExporterID)
+	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(fd))
+	env, err := webEnvironment(args[1:])
+	if err != nil {
+		return err
+	}
+
+	err = setIDs(secure.ExporterID)
 	if errors.Is(err, syscall.EINVAL) {
 		err = setIDs(nobody) // a container's user namespace usually does not map that ID
 	}
@@ -65,9 +73,42 @@ func execUnprivileged(web *os.File, flag string) error {
 		return fmt.Errorf("drop root privileges (give the exporter CAP_SETUID and CAP_SETGID, or run it as another user): %w", err)
 	}
 
-	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(fd))
-	err = syscall.Exec(self, args, os.Environ())
+	err = syscall.Exec(self, args, env)
 	return fmt.Errorf("start the unprivileged process (all users need permission to execute this program): %w", err)
+}
+
+// webEnvironment returns the environment for a web process with these arguments.
+func webEnvironment(args []string) ([]string, error) {
+	expanded, err := expandFiles(args)
+	if err != nil {
+		return nil, err
+	}
+
+	if slices.Equal(expanded, args) {
+		return os.Environ(), nil
+	}
+	return append(os.Environ(), argumentsVariable+"="+strings.Join(expanded, "\n")), nil
+}
+
+// expandFiles replaces each @FILE by its arguments, as the parser does.
+func expandFiles(args []string) (all []string, err error) {
+	for _, arg := range args {
+		file, isFile := strings.CutPrefix(arg, "@")
+		if !isFile {
+			all = append(all, arg)
+			continue
+		}
+
+		lines, err := kingpin.ExpandArgsFromFile(file)
+		if err != nil {
+			return nil, err
+		}
+		if lines, err = expandFiles(lines); err != nil {
+			return nil, err
+		}
+		all = append(all, lines...)
+	}
+	return all, nil
 }
 
 // setIDs changes the user and group to id, without other groups.

@@ -46,12 +46,11 @@ func makeDir(t *testing.T, path string) {
 	}
 }
 
-// writeBelow writes a file, and creates its directory. All users can read it, because an exporter that starts as root reads its @FILE
-// again as another user.
+// writeBelow writes a file, and creates its directory.
 func writeBelow(t *testing.T, path, text string) {
 	t.Helper()
 	makeDir(t, filepath.Dir(path))
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
