@@ -3,6 +3,7 @@ package packaging
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-const tokenUnit = "/etc/systemd/system/quorate@.service"
+const tokenUnit = "/usr/local/lib/systemd/system/quorate@.service"
 
 // makeInstall installs a stand-in for the program below root, and returns what make prints.
 func makeInstall(t *testing.T, root string) string {
@@ -21,6 +22,24 @@ func makeInstall(t *testing.T, root string) string {
 		t.Skip("the service is for Linux")
 	}
 	return command(t, testkit.Program(t, "make", "make"), "-C", "..", "install", "PROGRAM=/bin/true", "DESTDIR="+root)
+}
+
+// writeOwnFile writes a file that `make install` must not change.
+func writeOwnFile(t *testing.T, path string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte("mine"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantOwnFile(t *testing.T, path string) {
+	t.Helper()
+	if text, err := os.ReadFile(path); err != nil || string(text) != "mine" {
+		t.Errorf("%s has %.40q, %v", path, text, err)
+	}
 }
 
 func TestMakeInstallKeepsTheTokenFromOtherUsers(t *testing.T) {
@@ -48,21 +67,39 @@ func TestMakeInstallKeepsTheSettingsInAnUpgrade(t *testing.T) {
 	for _, instance := range []string{"pve", "lab"} {
 		root := t.TempDir()
 		flags := "/etc/quorate/" + instance + "/flags"
-		if err := os.MkdirAll(filepath.Dir(root+flags), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(root+flags, []byte("mine"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeOwnFile(t, root+flags)
 
 		if out := makeInstall(t, root); !strings.Contains(out, "systemctl restart 'quorate@*'") {
 			t.Errorf("make does not say how to use the new program:\n%s", out)
 		}
-		if text, err := os.ReadFile(root + flags); err != nil || string(text) != "mine" {
-			t.Errorf("%s has %q, %v", flags, text, err)
-		}
-		if got, want := found(t, root, "/usr"), []string{flags, tokenUnit}; !slices.Equal(got, want) {
+		wantOwnFile(t, root+flags)
+		if got, want := found(t, root, "/usr"), []string{flags}; !slices.Equal(got, want) {
 			t.Errorf("got the files %q, want %q", got, want)
+		}
+	}
+}
+
+// `systemctl edit --full` writes this file.
+func TestMakeInstallKeepsAnEditedUnit(t *testing.T) {
+	root := t.TempDir()
+	edited := root + "/etc/systemd/system/quorate@.service"
+	writeOwnFile(t, edited)
+
+	makeInstall(t, root)
+	wantOwnFile(t, edited)
+}
+
+func TestMakeInstallKeepsTheProgramOfANode(t *testing.T) {
+	for _, installed := range []string{"/usr/bin/quorate", "/etc/systemd/system/quorate.service"} {
+		root := t.TempDir()
+		writeOwnFile(t, root+installed)
+
+		out, err := exec.Command(testkit.Program(t, "make", "make"), "-C", "..", "install", "PROGRAM=/bin/true", "DESTDIR="+root).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), installed+" exists") {
+			t.Errorf("make does not refuse beside %s: %v\n%s", installed, err, out)
+		}
+		if got := found(t, root, installed); len(got) > 0 {
+			t.Errorf("make has written %q", got)
 		}
 	}
 }
