@@ -24,8 +24,10 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 
 	var items []Item
 	if fault := p.Sources.PVE.CAFileFault(); fault != "" {
-		found := p.Sources.PVE.CAFile + " " + fault + ", so the system's CAs are used"
-		items = append(items, Item{"CA file", Warning, found, "copy /etc/pve/pve-root-ca.pem from a node; for certificates of a public CA, leave out --pve.ca-file"})
+		found := p.Sources.PVE.CAFile + " " + fault + ", so this check uses the system's CAs"
+		repair := "copy /etc/pve/pve-root-ca.pem from a node; for certificates of a public CA, leave out --pve.ca-file; " +
+			"then restart the exporter (the unit quorate@ reads nothing while the file is missing)"
+		items = append(items, Item{"CA file", Warning, found, repair})
 	}
 
 	views := cluster.Views()

@@ -186,8 +186,8 @@ func TestOffTheNodesACAFileWithoutEffectIsAWarning(t *testing.T) {
 	}
 
 	for file, want := range map[string]string{
-		empty:          empty + " is empty, so the system's CAs are used",
-		empty + ".old": empty + ".old does not exist, so the system's CAs are used",
+		empty:          empty + " is empty, so this check uses the system's CAs",
+		empty + ".old": empty + ".old does not exist, so this check uses the system's CAs",
 		"":             "",
 	} {
 		p.Sources.PVE.CAFile = file

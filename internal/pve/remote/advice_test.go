@@ -37,6 +37,16 @@ func TestTheAdviceForAllURLsIsOneLineOfTheLog(t *testing.T) {
 	}
 }
 
+func TestUnderTheUnitTheLogSaysHowToApplyTheAdvice(t *testing.T) {
+	t.Setenv("CREDENTIALS_DIRECTORY", "/run/credentials/quorate@pve.service")
+	c := connect(t, withCAFile([]byte("missing")), server{url: "pve1", certificate: sign(t, serverTemplate("pve1"), nil)})
+
+	const want = `leave out --pve.ca-file; after a change of the token, the CA or the flags (one in each line), restart this service"` + "\n"
+	if got := runLogged(t, c).next(t); !strings.HasSuffix(got, want) {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+}
+
 func TestAURLIsLoggedOnlyWhenItChanges(t *testing.T) {
 	t.Parallel()
 	var status atomic.Int32

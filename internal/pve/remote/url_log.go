@@ -2,6 +2,7 @@ package remote
 
 import (
 	"log/slog"
+	"os"
 
 	"github.com/quorate/quorate/internal/source"
 )
@@ -42,8 +43,16 @@ func (l *urlLog) report(views []View) {
 	}
 
 	if len(changed) > 0 {
-		l.log.Warn("cannot use these URLs", "reason", source.Reason(changed), "err", changed.withAdvice())
+		l.log.Warn("cannot use these URLs", "reason", source.Reason(changed), "err", changed.withAdvice()+serviceAdvice())
 	}
+}
+
+// serviceAdvice returns the last step of each repair under the unit quorate@, whose files systemd copies only at its start.
+func serviceAdvice() string {
+	if os.Getenv("CREDENTIALS_DIRECTORY") == "" {
+		return ""
+	}
+	return "; after a change of the token, the CA or the flags (one in each line), restart this service"
 }
 
 // reportShared warns once of each address at which different nodes have answered.
