@@ -86,3 +86,10 @@ func TestEachMarkOfAnAlertHasTheLabelOfItsText(t *testing.T) {
 	trimmed := fmt.Sprintf(`label_replace(%s, "text", "$1", %q, " *([^ ]+) *")`, of(marks.Expr, "a"), label)
 	withoutRules(t, inputs, exprTest{"group by (text) (" + trimmed + ")", at(5), []sample{{`{text="pve3"}`, 1}, {`{text="-"}`, 1}}})
 }
+
+func TestANodeThatWasShutDownIsNeitherOnlineNorDown(t *testing.T) {
+	inputs := append(lostNode(), input{`quorate_node_failed{cluster="a",node="pve3"}`, "0"})
+	for _, uid := range []string{uidQuorum, uidGuests} {
+		withoutRules(t, inputs, wantTile(t, uid, "Nodes online", "a", 1), wantTile(t, uid, "Nodes down", "a", 0))
+	}
+}

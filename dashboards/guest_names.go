@@ -26,8 +26,9 @@ func guestRenames() []renameOptions {
 // from quorate_guest_lost_info.
 const guestNames = `topk by (cluster, id) (1, pve_guest_info{CLUSTER, name!=""} or quorate_guest_lost_info{CLUSTER, name!=""})`
 
-// named adds the label name to series with the label id. It drops a guest whose name is unknown, so a table uses it in a further column.
-const named = ` * on (cluster, id) group_left (name) ` + guestNames
+// named adds the label name to series with the label id, from the same metrics as guestNames. It drops a guest whose name is unknown, so a
+// table uses it in a further column.
+const named = ` * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info{name!=""} or quorate_guest_lost_info{name!=""})`
 
 // ifOneCluster returns a filter to append to series that have the value 1. It compares that 1 with the number of clusters in expr. So it
 // keeps the series if expr has exactly one cluster, and drops them otherwise.

@@ -87,16 +87,17 @@ func topGuests(title, what, unit, expr string) Panel {
 func guestTiles() []Panel {
 	const guests = `pve_guest_info{CLUSTER, template!="1"}`
 	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + ` or 0 * ` + guests + withQuorum + `)`
-	return sized(6, 4,
-		nodesDownTile(),
+	return []Panel{
+		nodesOnlineTile().size(5, 4),
+		nodesDownTile().size(5, 4),
 		tile("Guests running", "Guests that run on an online node. That includes VMs that are paused, or stopped by an error. Templates are not counted.",
-			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+guests+withQuorum+`))`).runbooks("VMStoppedByError"),
+			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+guests+withQuorum+`))`).runbooks("VMStoppedByError").size(6, 4),
 		tile("Not backed up", "Guests that are in no enabled backup job.",
 			`count by (cluster) (group by (cluster, id) (`+notBackedUp+`))
-or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp"),
+or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp").size(4, 4),
 		tile("Failed backups", "Backup tasks that failed in the selected time range.",
-			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed"),
-	)
+			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed").size(4, 4),
+	}
 }
 
 func guestTable() Panel {

@@ -105,7 +105,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			1:  {rowKind, "Current state"},
 			2:  {Tile, "Quorum"},
 			3:  {Tile, "Can lose a node"},
-			4:  {Tile, "Nodes down"},
+			4:  {Tile, "Nodes online"},
 			5:  {Tile, "Votes"},
 			6:  {Tile, "Split brain"},
 			7:  {Tile, "Links down"},
@@ -133,6 +133,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			29: {rowKind, "Corosync"},
 			30: {rowKind, "Membership on each node"},
 			31: {Timeline, "Quorum of the cluster"},
+			32: {Tile, "Nodes down"},
 		},
 		uidCeph: {
 			1:  {rowKind, "Current state"},
@@ -212,7 +213,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 		},
 		uidGuests: {
 			1:  {rowKind, "Current state"},
-			2:  {Tile, "Nodes down"},
+			2:  {Tile, "Nodes online"},
 			3:  {Tile, "Guests running"},
 			4:  {Tile, "Not backed up"},
 			5:  {Tile, "Failed backups"},
@@ -239,6 +240,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			26: {rowKind, "Replication and failed tasks"},
 			27: {Table, "Replication"},
 			28: {Graph, "Failed tasks"},
+			29: {Tile, "Nodes down"},
 		},
 		uidSelf: {
 			1:  {rowKind, "Current state"},

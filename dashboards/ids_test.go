@@ -14,8 +14,8 @@ func (d drawn) plainTitle() string {
 }
 
 func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
-	// These answer the same question under another title.
-	renamed := strings.NewReplacer("stat Nodes online", "stat Nodes down", "table Nodes, updates and reboots", "table State and load of nodes")
+	// This table answers the same question under another title.
+	renamed := strings.NewReplacer("table Nodes, updates and reboots", "table State and load of nodes")
 
 	var have []string
 	for _, p := range pages(t) {

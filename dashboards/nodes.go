@@ -42,10 +42,15 @@ or min by (cluster, node) ((`+members+`
 or 3 + max by (cluster, node) (`+members+`)`, "{{node}}", words...)
 }
 
+// nodesOnlineTile has no colour, because a node can be off on purpose. nodesDownTile, which has one, belongs beside it.
+func nodesOnlineTile() Panel {
+	return tile("Nodes online", "Nodes that are members of the cluster. Without quorum, the number is unknown.", `sum by (cluster) (`+nodeUp+`)`).
+		of(nodeCount).runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown")
+}
+
 func nodesDownTile() Panel {
 	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. A node that was shut down, or was empty and in maintenance, does not count.",
-		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`)`).of(nodeCount).steps(fromOne(red, "NodeDown")).
-		runbooks("StandaloneNodeDown", "NodeStatusUnknown")
+		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`)`).of(nodeCount).steps(fromOne(red, "NodeDown"))
 }
 
 // nodeLoad returns a metric of Proxmox VE for the nodes that match a regular expression, divided by the metric size unless that is empty.

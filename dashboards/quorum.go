@@ -10,7 +10,7 @@ func quorum() Dashboard {
 			nodeMenu(),
 		},
 		Rows: []Row{
-			tileRow("Current state", sized(6, 4, quorumTile(), canLoseNode(), nodesDownTile(), quorumDeviceTile())...),
+			tileRow("Current state", append(sized(5, 4, quorumTile(), canLoseNode(), nodesOnlineTile(), nodesDownTile()), quorumDeviceTile().size(4, 4))...),
 			{Title: "Offline nodes and guests", Panels: []Panel{offlineTable().size(14, 5), reportedOffTable().size(10, 5)}},
 			{Title: "Membership", Panels: []Panel{
 				quorumTimeline().size(8, 6),
