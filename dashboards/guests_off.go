@@ -45,9 +45,15 @@ const haltedInQEMU = `label_replace(
     qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_paused_after_migration_seconds > 30
     unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
 
+// allGuestsAreRead has an exporter with only a token, if it can tell for each guest whether it is off by mistake. For one that does not
+// run, that depends on its configuration, which is read in the background.
+const allGuestsAreRead = allTasksAreRead + `
+  unless on (cluster) quorate_node_status_unknown == 1
+  unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) (pve_up == 1 or pve_onboot_status))`
+
 func reportedOffTile() Panel {
 	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
-		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)+orZeroIfAllTasksAreRead).
+		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`(quorate_guests_running or `+allGuestsAreRead+`) and pve_cluster_quorum == 1`)).
 		steps(fromOne(red, "GuestDown"))
 }
 

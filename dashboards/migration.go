@@ -30,10 +30,9 @@ const (
 	// runningTasks has the start of each running migration. Unlike QEMU's metrics, it includes the copy of disks and the pause.
 	runningTasks = `quorate_migration_start_timestamp_seconds{CLUSTER, vmid=~"$vmid", result="running"}`
 
-	// withoutProgress has 0 for a migration that has made no progress at some time in the last minute. The metric of QEMU often changes.
-	// That of the task log already covers some time.
+	// withoutProgress has 0 for a migration that has made no progress at some time in the last minute. Both metrics often change.
 	withoutProgress = `min_over_time(qemu_migration_converging` + chosenVMs + `[1m]) == 0 and qemu_migration_active
-  or quorate_migration_converging` + chosenVMs + ` == 0`
+  or min_over_time(quorate_migration_converging` + chosenVMs + `[1m]) == 0 and quorate_migration_converging`
 )
 
 // ofVM drops the labels of the exporter.
@@ -75,25 +74,28 @@ func remainingMemoryGraph() Panel {
 		size(24, 6).atMostPoints(timelinePoints).shows(WhileMigrating)
 }
 
-// orZeroIfQEMUIsRead completes a count of the faults that the exporters read from QEMU.
-func orZeroIfQEMUIsRead() string {
-	return orZeroIfAllAnswer(`quorate_scrape_collector_success{collector="migration"} == 1`)
-}
+// These proofs for orZeroIfAllAnswer have the exporters that can read the progress of each migration.
+const (
+	qemuIsRead     = `quorate_scrape_collector_success{collector="migration"} == 1`
+	allLogsAreRead = allTasksAreRead + ` unless on (cluster) quorate_migration_phase{phase="unknown"}`
+)
 
 func migrationTiles() []Panel {
 	return sized(12, 3,
 		tile("Migrations", "Migrations that are running, also while they copy local disks.",
 			`count by (cluster) (`+ofVM(runningTasks+` or qemu_migration_active`+chosenVMs)+`)
 or 0 * group by (cluster) (qemu_migrations_total{CLUSTER})
-or 0 * group by (cluster) (quorate_guest_tasks_running{CLUSTER})`),
+or 0 * group by (cluster) (quorate_guest_tasks_running{CLUSTER})
+  unless on (cluster) (quorate_remote_node_up == 1 unless ignoring (kind) quorate_guest_tasks_running)`),
 		tile("Without progress", "Migrations that send no memory, or whose guest changes its memory faster than the network can copy it.",
-			`count by (cluster) (`+ofVM(withoutProgress)+`)`+orZeroIfQEMUIsRead()+orZeroIfAllTasksAreRead).steps(fromOne(orange, "MigrationNotConverging")),
+			`count by (cluster) (`+withoutProgress+`)`+orZeroIfAllAnswer(`(`+qemuIsRead+` or `+allLogsAreRead+`)`)).
+			steps(fromOne(orange, "MigrationNotConverging")),
 	)
 }
 
 func pausedTile() Panel {
 	return tile("Paused after migration", "How long a guest has waited to be resumed after its migration. 0 means that no guest waits.",
-		`max by (cluster) (qemu_paused_after_migration_seconds{CLUSTER})`+orZeroIfQEMUIsRead()).
+		`max by (cluster) (qemu_paused_after_migration_seconds{CLUSTER})`+orZeroIfAllAnswer(qemuIsRead)).
 		unit("s").steps(from(30, red, "VMPausedAfterMigration")).size(24, 3)
 }
 

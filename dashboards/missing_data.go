@@ -27,8 +27,7 @@ func orZeroIfAllAnswer(proof string) string {
 or 0 * (min by (cluster) (up{CLUSTER, job="proxmox"} and on (cluster, instance) ` + proof + ` or 0 * up{CLUSTER, job="proxmox"}) == 1)`
 }
 
-// orZeroIfAllTasksAreRead is orZeroIfAllAnswer for an exporter with only a token. It supplies the 0 only if each node is online, and its
-// tasks are current.
-const orZeroIfAllTasksAreRead = `
-or 0 * (min by (cluster) ((quorate_remote_node_up{CLUSTER} and ignoring (kind) quorate_guest_tasks_running
-  or 0 * quorate_remote_node_up{CLUSTER})` + unlessDown + `) == 1)`
+// allTasksAreRead is a proof for orZeroIfAllAnswer. It has an exporter with only a token, if the tasks of each node are current. Those of
+// an offline node are not.
+const allTasksAreRead = `quorate_remote_node_up
+  unless on (cluster) (quorate_remote_node_up unless ignoring (kind) quorate_guest_tasks_running)`

@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -81,4 +82,48 @@ func TestATokenShowsMigrationsFromTheirLogs(t *testing.T) {
 		columnTest(runningTable(), 4, sample{`{vmid="100"}`, 10}),
 		line(transferGraph(), 10),
 		line(convergenceGraph(), 2))
+}
+
+// A task log shows the rate of changes only in some of its lines, so the metric is 1 now and then.
+func TestAMigrationThatHadNoProgressInTheLastMinuteIsNotShownAsFine(t *testing.T) {
+	inputs := append(withToken("pve1"),
+		input{`quorate_migration_converging{cluster="a",vmid="100"}`, "0 0 1x5"},
+		input{`quorate_migration_converging{cluster="a",vmid="101"}`, "0 0 stale"})
+	withoutRules(t, inputs, wantTile(t, uidMigration, "Without progress", "a", 1), columnTest(runningTable(), 0, sample{`{vmid="100"}`, 0}))
+}
+
+func TestProgressIsUnknownIfATaskLogIsNotRead(t *testing.T) {
+	withoutRules(t, withToken("pve1"), wantTile(t, uidMigration, "Without progress", "a", 0))
+
+	inputs := append(withToken("pve1"), input{`quorate_migration_phase{cluster="a",vmid="100",phase="unknown"}`, "1"})
+	withoutRules(t, inputs, wantNoValue(t, uidMigration, "Without progress"))
+}
+
+func TestMigrationsAreCountedOnlyIfTheTasksOfAllOnlineNodesAreRead(t *testing.T) {
+	beside := func(online string) []input {
+		return append(withToken("pve1"), input{`quorate_remote_node_up{cluster="a",node="pve2"}`, online})
+	}
+	withoutRules(t, beside("0"), wantTile(t, uidMigration, "Migrations", "a", 0))
+	withoutRules(t, beside("1"), wantNoValue(t, uidMigration, "Migrations"))
+}
+
+func TestWithATokenNoGuestIsOffOnlyIfTheStatesAndTheSettingsAreRead(t *testing.T) {
+	stopped := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "0"})
+	withoutRules(t, stopped, wantNoValue(t, uidCluster, "Guests off/lost"))
+
+	read := slices.Concat(stopped, []input{
+		{`pve_onboot_status{cluster="a",id="qemu/100"}`, "0"},
+		guestInfo(`cluster="a",id="qemu/101"`, "1"), {`pve_up{cluster="a",id="qemu/101"}`, "1"},
+		{`pve_guest_info{cluster="a",id="qemu/900",template="1"}`, "1"},
+	})
+	withoutRules(t, read, wantTile(t, uidCluster, "Guests off/lost", "a", 0))
+
+	withoutPvestatd := append(read, input{`quorate_node_status_unknown{cluster="a",node="pve1"}`, "1"})
+	withoutRules(t, withoutPvestatd, wantNoValue(t, uidCluster, "Guests off/lost"))
+}
+
+func TestTheLossOfANodeIsNotCheckedIfTheVotesAreNotRead(t *testing.T) {
+	inputs := withToken("pve1", "pve2", "pve3")
+	withoutRules(t, inputs, wantTile(t, uidQuorum, "Can lose a node", "a", 3))
+	withoutRules(t, append(inputs, input{`quorate_quorum_at_risk{cluster="a"}`, "0"}), wantTile(t, uidQuorum, "Can lose a node", "a", 4))
 }
