@@ -87,6 +87,20 @@ func TestEachMarkOfAnAlertHasTheLabelOfItsText(t *testing.T) {
 	withoutRules(t, inputs, exprTest{"group by (text) (" + trimmed + ")", at(5), []sample{{`{text="pve3"}`, 1}, {`{text="-"}`, 1}}})
 }
 
+func TestGuestsStayOffBetweenTwoRareScrapes(t *testing.T) {
+	inputs := []input{
+		{`up{cluster="a"}`, "1x2"},
+		{`pve_cluster_quorum{cluster="a"}`, "1x2"},
+		{`quorate_guests_running{cluster="a",node="pve1"}`, "1x2"},
+		{`quorate_guest_lost_info{cluster="a",id="qemu/100",node="pve3"}`, "1x2"},
+		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/101",cause="ha"}`, "1x2"},
+		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/102",cause="onboot"}`, "1x2"},
+	}
+	want := wantTile(t, uidCluster, "Guests off/lost", "a", 3)
+	want.At = "230s"
+	runPromtool(t, nil, "2m", inputs, []exprTest{want})
+}
+
 func TestANodeThatWasShutDownIsNeitherOnlineNorDown(t *testing.T) {
 	inputs := append(lostNode(), input{`quorate_node_failed{cluster="a",node="pve3"}`, "0"})
 	for _, uid := range []string{uidQuorum, uidGuests} {

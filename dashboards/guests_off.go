@@ -2,10 +2,13 @@ package dashboards
 
 // These expressions have the guests that do not run, as the exporters report them. Each series has the labels id, name and node.
 const (
-	// lostGuests and stillOff keep only series with a recent sample. If a series ends while Prometheus restarts, its last value stays for
-	// 5 minutes.
-	lostGuests = `quorate_guest_lost_info{CLUSTER} and present_over_time(quorate_guest_lost_info[90s])`
-	stillOff   = ` and present_over_time(quorate_guest_off_timestamp_seconds[90s])`
+	// lostGuests and stillOff drop the series that later scrapes have lacked. If a series ends while Prometheus restarts, its last value
+	// stays for 5 minutes. The age is compared with that of up, because the scrape interval is unknown.
+	lostGuests = `quorate_guest_lost_info{CLUSTER} unless timestamp(quorate_guest_lost_info)` + beforeLastScrape
+	stillOff   = ` unless timestamp(quorate_guest_off_timestamp_seconds)` + beforeLastScrape
+
+	// beforeLastScrape leaves a minute for samples that reach a remote store later than up.
+	beforeLastScrape = ` < ignoring (node, id, name, outcome, cause) group_left () timestamp(up) - 60`
 
 	// reportedLost has the guests that ran on a node that is not a member, unless the node was shut down or still runs guests.
 	reportedLost = lostGuests + `
