@@ -45,11 +45,13 @@ func finishedTable() Panel {
 // migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current
 // fault.
 func migrationRangeTiles() []Panel {
-	// The counters supply the 0. That of QEMU also has the live migrations of an exporter that lists no tasks.
+	// The counters supply the 0. That of QEMU also has the live migrations of an exporter that lists no tasks. Two targets can list the
+	// same task, for example after the exporter has got another address.
 	count := func(result string) string {
 		tasks := finished("quorate_migration_start_timestamp_seconds", `result="`+result+`"`)
-		return `sum by (cluster) (count by (cluster, instance) (group by (cluster, instance, task) (` + tasks + `))
-or sum by (cluster, instance) (round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range]))))
+		return `sum by (cluster) (group by (cluster, id, task) (` + tasks + `)
+or round(increase(qemu_migrations_total{CLUSTER, direction="outgoing", result="` + result + `"}[$__range]))
+  unless on (cluster, instance) last_over_time(quorate_migration_start_timestamp_seconds{result="` + result + `"}[$__range]))
 or 0 * group by (cluster) (pve_vm_migrate_total{CLUSTER})`
 	}
 

@@ -127,3 +127,17 @@ func TestTheLossOfANodeIsNotCheckedIfTheVotesAreNotRead(t *testing.T) {
 	withoutRules(t, inputs, wantTile(t, uidQuorum, "Can lose a node", "a", 3))
 	withoutRules(t, append(inputs, input{`quorate_quorum_at_risk{cluster="a"}`, "0"}), wantTile(t, uidQuorum, "Can lose a node", "a", 4))
 }
+
+// The exporter gets another address in the minute 90, and then lists the tasks of the last hour again. pve2 has no list of tasks.
+func TestAMigrationThatTwoTargetsListIsCountedOnce(t *testing.T) {
+	v := views()[0]
+	const task = `quorate_migration_start_timestamp_seconds{node="pve1",id="qemu/100",task="1",result="completed",instance=`
+	const counter = `qemu_migrations_total{direction="outgoing",result="completed",instance=`
+	inputs := []input{
+		v.input(task+`"monitor"}`, changes{70: "1", 90: "stale"}),
+		v.input(task+`"pve1"}`, changes{90: "1"}),
+		v.input(counter+`"pve1"}`, changes{0: "0", 70: "1"}),
+		v.input(counter+`"pve2"}`, changes{0: "0", 80: "2"}),
+	}
+	v.check(t, inputs, v.want(panelQuery(t, uidMigration, "Completed"), sample{"{}", 3}))
+}
