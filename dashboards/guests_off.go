@@ -2,10 +2,13 @@ package dashboards
 
 // These expressions have the guests that do not run, as the exporters report them. Each series has the labels id, name and node.
 const (
-	// lostGuests and stillOff keep only series with a recent sample. If a series ends while Prometheus restarts, its last value stays for
-	// 5 minutes.
-	lostGuests = `quorate_guest_lost_info{CLUSTER} and present_over_time(quorate_guest_lost_info[90s])`
-	stillOff   = ` and present_over_time(quorate_guest_off_timestamp_seconds[90s])`
+	// lostGuests and stillOff drop the series that later scrapes have lacked. If a series ends while Prometheus restarts, its last value
+	// stays for 5 minutes. The age is compared with that of up, because the scrape interval is unknown.
+	lostGuests = `quorate_guest_lost_info{CLUSTER} unless timestamp(quorate_guest_lost_info)` + beforeLastScrape
+	stillOff   = ` unless timestamp(quorate_guest_off_timestamp_seconds)` + beforeLastScrape
+
+	// beforeLastScrape leaves a minute for samples that reach a remote store later than up.
+	beforeLastScrape = ` < ignoring (node, id, name, outcome, cause) group_left () timestamp(up) - 60`
 
 	// reportedLost has the guests that ran on a node that is not a member, unless the node was shut down or still runs guests.
 	reportedLost = lostGuests + `
@@ -45,9 +48,15 @@ const haltedInQEMU = `label_replace(
     qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_paused_after_migration_seconds > 30
     unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
 
+// allGuestsAreRead has an exporter with only a token, if it can tell for each guest whether it is off by mistake. For one that does not
+// run, that depends on its configuration, which is read in the background.
+const allGuestsAreRead = allTasksAreRead + `
+  unless on (cluster) quorate_node_status_unknown == 1
+  unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) (pve_up == 1 or pve_onboot_status))`
+
 func reportedOffTile() Panel {
 	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
-		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`quorate_guests_running and pve_cluster_quorum == 1`)+orZeroIfAllTasksAreRead).
+		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`(quorate_guests_running or `+allGuestsAreRead+`) and pve_cluster_quorum == 1`)).
 		steps(fromOne(red, "GuestDown"))
 }
 
