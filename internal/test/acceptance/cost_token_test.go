@@ -14,9 +14,11 @@ import (
 // A tokenCost is what an exporter with only a token needs in each scrape interval.
 type tokenCost struct{ cpuMS, memoryMiB, requests float64 }
 
-// A tokenTarget is an exporter of one release, with its own simulated cluster.
+// A tokenTarget is an exporter of one release. It has its own token, by which its requests are counted.
 type tokenTarget struct {
+	*exporter
 	site   *tokenSite
+	token  string // its ID
 	guests int
 }
 
@@ -26,7 +28,8 @@ func (b *bench) token(t *testing.T) {
 	sizes := []clusterSize{smallSize(), mediumSize(), largeSize()}
 	var targets []tokenTarget
 	for _, size := range sizes {
-		targets = append(targets, startTokenTarget(t, b.releases.last, size), startTokenTarget(t, b.releases.now, size))
+		site := newBusySite(t, size)
+		targets = append(targets, site.startTarget(t, "last", b.releases.last, size), site.startTarget(t, "now", b.releases.now, size))
 	}
 
 	for i := 1; i < len(targets); i += 2 {
@@ -56,9 +59,11 @@ func (b *bench) token(t *testing.T) {
 	}
 }
 
-// startTokenTarget gives half of the guests to HA, and each node a full list of tasks with a week of backups. One guest is replicated.
-func startTokenTarget(t *testing.T, r release, size clusterSize) tokenTarget {
-	s := newTokenSiteWithHA(t, pvesim.Options{Nodes: size.nodes}, size.guests, func(guest int) bool { return guest%2 == 0 }).withCeph(t)
+// newBusySite gives each node a full list of tasks with a week of backups. One guest is replicated. Half of the first 500 guests are under
+// HA; with more, the simulator would need a whole core.
+func newBusySite(t *testing.T, size clusterSize) *tokenSite {
+	underHA := func(guest int) bool { return guest%2 == 0 && guest < 500 }
+	s := newTokenSiteWithHA(t, pvesim.Options{Nodes: size.nodes}, size.guests, underHA).withCeph(t)
 	s.AddReplication(101, 1, time.Now().Unix())
 	for node := 1; node <= size.nodes; node++ {
 		log := []string{"INFO: starting new backup job: vzdump --all 1 --storage local"}
@@ -78,9 +83,27 @@ func startTokenTarget(t *testing.T, r release, size clusterSize) tokenTarget {
 			}
 		}
 	}
+	return s
+}
 
-	s.exporter = startAlone(t, asNormalUser(t, r.program), s.flags...)
-	return tokenTarget{site: s, guests: size.guests}
+func (s *tokenSite) startTarget(t *testing.T, name string, r release, size clusterSize) tokenTarget {
+	token := s.pveum(t, "pveum user token add monitor@pve "+name+" --privsep 0")
+	flags := []string{"--pve.token-file=" + write(t, "token", token), "--pve.ca-file=" + write(t, "ca.pem", string(s.CAPEM()))}
+	for node := 1; node <= 3; node++ {
+		flags = append(flags, "--pve.url=https://"+s.Node(node).Addr())
+	}
+
+	x := startAlone(t, asNormalUser(t, r.program), flags...)
+	return tokenTarget{exporter: x, site: s, token: "monitor@pve!" + name, guests: size.guests}
+}
+
+func (x tokenTarget) requests() (n int) {
+	for _, call := range x.site.Calls() {
+		if call.Identity == x.token {
+			n++
+		}
+	}
+	return n
 }
 
 // asNormalUser returns a script that runs a program without root, as the manual does. It can still read the files of the test.
@@ -94,7 +117,7 @@ func asNormalUser(t *testing.T, program string) string {
 
 // hasReadAll reports whether each guest has its configuration and its last backup.
 func (x tokenTarget) hasReadAll(t *testing.T) bool {
-	a, err := x.site.exporter.scrape(t.Context(), "/metrics")
+	a, err := x.scrape(t.Context(), "/metrics")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +136,7 @@ func scrapeInTurn(t *testing.T, targets []tokenTarget) {
 	turn := time.NewTicker(scrapeInterval / time.Duration(len(targets)))
 	defer turn.Stop()
 	for _, x := range targets {
-		x.site.exporter.mustScrape(t, "/metrics", seriesSums{"pve_guest_info{": float64(x.guests), "pve_ha_quorate{": 1})
+		x.mustScrape(t, "/metrics", seriesSums{"pve_guest_info{": float64(x.guests), "pve_ha_quorate{": 1})
 		<-turn.C
 	}
 }
@@ -122,8 +145,8 @@ func measureInTurn(t *testing.T, targets []tokenTarget, intervals int) (costs []
 	var cpu []func() time.Duration
 	var calls []int
 	for _, x := range targets {
-		cpu = append(cpu, meterCPU(t, x.site.exporter.pids(t)))
-		calls = append(calls, len(x.site.Calls()))
+		cpu = append(cpu, meterCPU(t, x.pids(t)))
+		calls = append(calls, x.requests())
 	}
 
 	for range intervals {
@@ -133,8 +156,8 @@ func measureInTurn(t *testing.T, targets []tokenTarget, intervals int) (costs []
 	for i, x := range targets {
 		costs = append(costs, tokenCost{
 			cpuMS:     ms(cpu[i]()) / float64(intervals),
-			memoryMiB: x.site.exporter.memoryMiB(t),
-			requests:  float64(len(x.site.Calls())-calls[i]) / float64(intervals),
+			memoryMiB: x.memoryMiB(t),
+			requests:  float64(x.requests()-calls[i]) / float64(intervals),
 		})
 	}
 	return costs
