@@ -15,6 +15,7 @@ receivers:
         from: alertmanager@example.com
         smarthost: mail.example.com:587
         send_resolved: true
+        headers: {Subject: "[{{ .Status }}] {{ or .CommonAnnotations.summary .CommonLabels.alertname }}{{ with .CommonLabels.cluster }} ({{ . }}){{ end }}"}
         # For a server without TLS, such as localhost:25:
         # require_tls: false
         # For a login. Only the user of Alertmanager should be able to read the file.

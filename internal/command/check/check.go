@@ -106,7 +106,7 @@ func (m Machine) Collectors(ctx context.Context) (items []Item) {
 			found = []Item{{title(c.Name), Failed, notReadByRunning, "systemctl restart quorate"}}
 		case found[0].State == Absent && m.Running.isRemote() && m.Running.Errors[c.Name] != nil:
 			// Only the flags of that exporter say where its cluster is.
-			found = []Item{{title(c.Name), Failed, m.Running.Errors[c.Name].Error(), "quorate check --pve.url URL ...   # with all flags --pve.* of the exporter"}}
+			found = []Item{{title(c.Name), Failed, m.Running.Errors[c.Name].Error(), RemoteRepair}}
 		}
 		items = append(items, found...)
 	}

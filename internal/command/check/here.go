@@ -239,12 +239,12 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 			s.Errors[collector] = errors.New("the running exporter cannot read it")
 		}
 	}
-	return s, append(items, e.checkScraped(ctx, address))
+	return s, append(items, e.checkScraped(ctx, address, s.isNewRemote()))
 }
 
 // checkScraped checks that a Prometheus has scraped the exporter recently. The exporter's /-/scraped has the time and the client of that
 // scrape.
-func (e Exporters) checkScraped(ctx context.Context, address string) Item {
+func (e Exporters) checkScraped(ctx context.Context, address string, mayBeUnscraped bool) Item {
 	i := Item{Name: "Prometheus", State: Unknown}
 	text, _, err := e.fetch(ctx, address, "/-/scraped")
 	if err != nil {
@@ -254,6 +254,9 @@ func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 
 	at, by, _ := strings.Cut(strings.TrimSpace(text), " ")
 	last, err := time.Parse(time.RFC3339, at)
+	if err != nil && mayBeUnscraped {
+		return Item{i.Name, Warning, "the exporter has just started, and is not scraped yet; check again in a minute", ""}
+	}
 	if err != nil {
 		i.State = Failed
 		i.Found = "no Prometheus has scraped this exporter since it started"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter"
@@ -12,6 +13,10 @@ import (
 	"github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/text/human"
 )
+
+// RemoteRepair says how to find out why a running exporter with only a token does not read its cluster.
+const RemoteRepair = "read its log, or run `quorate check` with its flags; for the unit quorate@pve: " +
+	"`journalctl -u quorate@pve`, or `cd /etc/quorate/pve && quorate check -- @flags`"
 
 // checkRemote checks what an exporter with the flags of p reads from a cluster of which this machine is not a node.
 func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, m Machine, log *slog.Logger) []Item {
@@ -156,4 +161,10 @@ func remoteCollectors(ctx context.Context, m Machine) []Item {
 		}
 	}
 	return items
+}
+
+// isNewRemote reports whether the scrape is of an exporter with only a token that is younger than the longest scrape interval.
+func (s Scrape) isNewRemote() bool {
+	started, known := s.One("process_start_time_seconds")
+	return known && s.isRemote() && time.Since(time.Unix(int64(started), 0)) < time.Minute
 }

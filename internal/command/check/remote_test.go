@@ -112,6 +112,20 @@ func TestOffTheNodesARunningExporterThatDoesNotReadTheClusterFails(t *testing.T)
 	}
 }
 
+func TestOffTheNodesOnlyANewExporterMayBeUnscraped(t *testing.T) {
+	for age, failed := range map[time.Duration][]string{0: nil, 2 * time.Minute: {"Prometheus"}} {
+		running := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/metrics" {
+				fmt.Fprintln(w, "quorate_scrape_collector_success{collector=\"pve\"} 1\npve_up{id=\"node/a\"} 1\nquorate_remote_up 1")
+				fmt.Fprintln(w, "process_start_time_seconds", time.Now().Add(-age).Unix())
+			}
+		}))
+		defer running.Close()
+
+		wantFailedItems(t, remoteProgram(t, time.Now().AddDate(1, 0, 0), running.Listener.Addr().String()), failed...)
+	}
+}
+
 func TestOffTheNodesNoAccessIsAWarningWithItsRepair(t *testing.T) {
 	sim, p := simulateRemote(t, time.Now().AddDate(1, 0, 0), testkit.Address(t))
 	sim.AddUser("other@pve", "")

@@ -122,16 +122,18 @@ func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show f
 		Show:  show,
 	}
 	var readErr error
+	var began time.Time // on the clock of Prometheus
 	wasSettled := false
 	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		s, readErr = readSnapshot(ctx, p, shipped)
-		pending := s.pending()
+		began = cmp.Or(began, s.now)
+		pending := cmp.Or(s.pending(), s.pendingRemote(began))
 		isSettled := pending == ""
 
-		// Prometheus shows a target as up before it has stored its samples. So after a recent reload, two snapshots in a row
-		// must be settled.
+		// Prometheus shows a target as up before it has stored its samples. So after a recent reload or a new scrape, two
+		// snapshots in a row must be settled.
 		isReloadOld := s.now.Sub(s.loadedAt) > poll.Limit
-		hasSamples := wasSettled || isReloadOld
+		hasSamples := wasSettled || isReloadOld && !cluster(s.targets).hasRemote()
 		wasSettled = isSettled
 		return isSettled && hasSamples, cmp.Or(pending, "the samples of the first scrapes"), readErr
 	})

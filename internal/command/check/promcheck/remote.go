@@ -2,6 +2,9 @@ package promcheck
 
 import (
 	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/command/check"
 )
@@ -9,6 +12,22 @@ import (
 // hasRemote reports whether a target is an exporter that reads the cluster through its API.
 func (c cluster) hasRemote() bool {
 	return slices.ContainsFunc(c, func(t target) bool { return t.isRemote })
+}
+
+// pendingRemote names the exporters with only a token that were not scraped since a time. A user checks right after a restart with new
+// flags, and the samples of the earlier process would hide a mistake in them.
+func (s snapshot) pendingRemote(since time.Time) string {
+	var unscraped []string
+	for _, t := range s.targets {
+		if t.isRemote && t.ScrapeInterval <= model.Duration(maxInterval) && t.LastScrape.Before(since) {
+			unscraped = append(unscraped, t.instance)
+		}
+	}
+
+	if unscraped == nil {
+		return ""
+	}
+	return "the next scrape of " + list(unscraped)
 }
 
 // checkRemote checks a cluster with an exporter that is not on a node. That exporter must be the only kind, and needs the core alerts.
@@ -35,7 +54,7 @@ func (s snapshot) checkRemote(name string, c cluster) (items []check.Item) {
 			"load core.yaml instead, or install the package on the nodes and scrape those"))
 	}
 	if blind != nil {
-		items = append(items, failed(name, "no node answers the exporter at "+list(blind), "run `quorate check` there, with the flags of `quorate serve`"))
+		items = append(items, failed(name, "no node answers the exporter at "+list(blind), check.RemoteRepair))
 	}
 	return orGood(items, name, list(c.members())+", read through the API")
 }
