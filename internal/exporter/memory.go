@@ -40,13 +40,13 @@ const (
 // A remote exporter takes no memory from guests, so it trades some for CPU time. It is one process that mostly waits for the API.
 const (
 	remoteCores     = 1
-	maxRemoteGrowth = 200
+	maxRemoteGrowth = 140 // with 200, it would need more memory than prometheus-pve-exporter
 	// smallCluster is the number of resources up to which the heap grows by maxRemoteGrowth.
 	smallCluster = 750
 )
 
 // remoteGrowth returns the growth of the heap of a remote exporter. It falls towards webGrowth in a large cluster, so that the trade never
-// takes more than about 10 MiB.
+// takes more than about 6 MiB.
 func remoteGrowth(resources int) int {
 	return webGrowth + (maxRemoteGrowth-webGrowth)*smallCluster/max(resources, smallCluster)
 }

@@ -39,7 +39,7 @@ func TestTheMemoryLimitFollowsTheSizeOfTheCluster(t *testing.T) {
 }
 
 func TestARemoteExporterTradesLessMemoryForTimeInALargeCluster(t *testing.T) {
-	for resources, want := range map[int]int{0: 200, 50: 200, 750: 200, 1500: 135, 5120: 89, 1 << 20: 70} {
+	for resources, want := range map[int]int{0: 140, 50: 140, 750: 140, 1500: 105, 5120: 80, 1 << 20: 70} {
 		if got := remoteGrowth(resources); got != want {
 			t.Errorf("%d resources: the heap grows by %d %%, want %d", resources, got, want)
 		}
