@@ -113,7 +113,13 @@ func TestOffTheNodesARunningExporterThatDoesNotReadTheClusterFails(t *testing.T)
 }
 
 func TestOffTheNodesOnlyANewExporterMayBeUnscraped(t *testing.T) {
-	for age, failed := range map[time.Duration][]string{0: nil, 2 * time.Minute: {"Prometheus"}} {
+	for age, want := range map[time.Duration]Item{
+		0: {Name: "Prometheus", State: Warning, Found: "the exporter has just started, and is not scraped yet; check again in a minute"},
+		2 * time.Minute: {
+			Name: "Prometheus", State: Failed, Found: "no Prometheus has scraped this exporter since it started",
+			Repair: "read the log of the exporter, and check its job on the page Targets of your Prometheus",
+		},
+	} {
 		running := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/metrics" {
 				fmt.Fprintln(w, "quorate_scrape_collector_success{collector=\"pve\"} 1\npve_up{id=\"node/a\"} 1\nquorate_remote_up 1")
@@ -122,7 +128,10 @@ func TestOffTheNodesOnlyANewExporterMayBeUnscraped(t *testing.T) {
 		}))
 		defer running.Close()
 
-		wantFailedItems(t, remoteProgram(t, time.Now().AddDate(1, 0, 0), running.Listener.Addr().String()), failed...)
+		r, err := Here(t.Context(), remoteProgram(t, time.Now().AddDate(1, 0, 0), running.Listener.Addr().String()))
+		if err != nil || !slices.Contains(r.Items, want) {
+			t.Errorf("after %s, got %v:\n%s", age, err, r.Text())
+		}
 	}
 }
 

@@ -168,7 +168,7 @@ func TestWithOnlyATokenTheAdviceOfCheckLeadsToSuccess(t *testing.T) {
 	check(token, "none for pve2.*HEALTH_OK.*3 nodes, 6 guests", 0)
 
 	flags[len(flags)-1] = "--web.listen-address=" + strings.TrimPrefix(s.exporter.url, "http://")
-	check(token, "no Prometheus has scraped.*page Targets", 6)
+	check(token, "warn Prometheus +the exporter has just started", 0)
 
 	flags = append(flags, "--pve.token-file", token)
 	check("", "takes the name of a file", 6)
