@@ -46,6 +46,8 @@ type Program struct {
 	Alertmanager           string // URL, for the silences of the status page; "" for none
 	PagerUnit              string // unit file that exists if this node has a pager; "" if Prometheus is the user's own
 	Half                   string // value of HalfFlag
+
+	ReadArguments privsep.ArgumentReader
 }
 
 // Run serves until SIGTERM or SIGINT.
@@ -79,7 +81,7 @@ func (p *Program) Run(log *slog.Logger) error {
 		if os.Getenv("MALLOC_ARENA_MAX") == "" {
 			_ = os.Setenv("MALLOC_ARENA_MAX", "1") // by default, glibc keeps a heap for each thread of the C libraries
 		}
-		return privsep.Divide(HalfFlag)
+		return privsep.Divide(HalfFlag, p.ReadArguments)
 	}
 
 	// Without root's rights, both parts run in this process.
