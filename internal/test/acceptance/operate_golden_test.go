@@ -23,9 +23,9 @@ import (
 
 // TestLabTheGoldenPath runs `quorate drill golden-path` with real corosync, Ceph, QEMU, Prometheus and Alertmanager,
 // all patience ten times as short: a guest keeps its data though its node is lost, and somebody is told.
+// It runs alone, because its Prometheus does ten times the usual work, and the drill waits only the usual 5 s for an answer.
 func TestLabTheGoldenPath(t *testing.T) {
 	onItsTurn(t)
-	t.Parallel()
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Token: time.Second, HAPace: 10})
 	p := startPagingOf(t, l, 10, rulesForARealCeph(t), l.Nodes())
 	ssh, note := labSSH(t, l)
