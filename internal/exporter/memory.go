@@ -45,8 +45,8 @@ const (
 	smallCluster = 750
 )
 
-// remoteGrowth returns the growth of the heap of a remote exporter. It falls towards webGrowth in a large cluster, so that the trade never
-// takes more than about 6 MiB.
+// remoteGrowth returns the growth of the heap of a remote exporter. It falls towards webGrowth in a large cluster, where the same
+// percentage would take much more memory.
 func remoteGrowth(resources int) int {
 	return webGrowth + (maxRemoteGrowth-webGrowth)*smallCluster/max(resources, smallCluster)
 }
