@@ -181,12 +181,10 @@ func TestWrongValueOfAStorageIsUnknownOnThePage(t *testing.T) {
 }
 
 func TestWrongValueFromCeph(t *testing.T) {
-	states := []string{"../internal/source/ceph/testdata/osd1_down"}
-	if !testkit.Quick() {
-		states = append(states, "../internal/source/ceph/testdata/healthy")
-		for _, file := range answerFiles(t, testkit.Recordings(t, "ceph")+"/*/status.json") {
-			states = append(states, filepath.Dir(file))
-		}
+	testkit.Slow(t)
+	states := []string{"../internal/source/ceph/testdata/osd1_down", "../internal/source/ceph/testdata/healthy"}
+	for _, file := range answerFiles(t, testkit.Recordings(t, "ceph")+"/*/status.json") {
+		states = append(states, filepath.Dir(file))
 	}
 	tried := map[string]map[string]bool{} // by command
 	for _, state := range states {

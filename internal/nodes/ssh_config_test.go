@@ -89,6 +89,7 @@ func TestALoginShellThatRunsNoCommand(t *testing.T) {
 
 // OpenSSH refuses a client after six keys.
 func TestLoginWithManyKeys(t *testing.T) {
+	testkit.Slow(t)
 	key, pub := newSSHKey(t)
 	s := newSSHD(t, pub)
 	private, err := ssh.ParseRawPrivateKey(key)

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // wantRefusal checks the reasons against a maintenance of pve1, a drill with it, and a drill with its osd.0. "" is none.
@@ -86,6 +87,7 @@ func TestEachFlagOfAGroupInTheChecksOfOperations(t *testing.T) {
 
 // The tests of package cluster have the expected value of each row. Here it must arrive in each operation.
 func TestEachHealthCheckInTheChecksOfOperations(t *testing.T) {
+	testkit.Slow(t)
 	l := operatelab.New(t, pvesim.V92)
 	for _, row := range append(cephhealth.Checks(), cephhealth.Check{Code: "A_NEW_CHECK"}) {
 		if row.Code == "OSD_FLAGS" { // it needs details

@@ -64,12 +64,10 @@ func (n replayedNode) Run(ctx context.Context, c nodes.Command) (nodes.Output, e
 
 // If a node must not go down, no wrong value in an answer of the API allows it. If it may, no unused measurement prevents it.
 func TestWrongValueNeverAllowsAnOperation(t *testing.T) {
+	testkit.Slow(t)
 	unused := strings.Fields("cpu disk maxdisk netin netout diskread diskwrite uptime degraded_objects write_bytes_sec")
 	for _, tt := range lossCases {
 		t.Run(tt.name, func(t *testing.T) {
-			if tt.name != "no memory for an HA guest" {
-				testkit.Slow(t)
-			}
 			l := operatelab.New(t, pvesim.V92)
 			if tt.do != nil {
 				tt.do(t, l)

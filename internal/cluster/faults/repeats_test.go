@@ -3,6 +3,8 @@ package faults
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // scrapeParts shows the parts once a minute.
@@ -23,6 +25,7 @@ func (n *node) periodsOf(p Part) int {
 }
 
 func TestFailuresCountByPeriodsAndNormalWorkDoesNot(t *testing.T) {
+	testkit.Slow(t)
 	osd := Part{Kind: CephDaemon, Name: "osd.3"}
 	port := Part{Kind: Port, Name: "eno2"}
 	down := PartState{Part: osd}

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -84,6 +85,7 @@ func TestBackupContainsAllFilesAndNeedsItsKey(t *testing.T) {
 }
 
 func TestIncompleteBackupRemovesNoArchive(t *testing.T) {
+	testkit.Slow(t)
 	l, dir := operatelab.New(t, pvesim.V92), t.TempDir()
 	b, ids := newBackup(t, dir, 2)
 	var whole []string

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func parseRules(t *testing.T, files map[string][]byte) (all []rule) {
@@ -24,6 +25,7 @@ func parseRules(t *testing.T, files map[string][]byte) (all []rule) {
 }
 
 func TestRulesWithOtherNamesTimesAndThresholdsAreCurrent(t *testing.T) {
+	testkit.Slow(t)
 	shipped := must(shippedRules())
 	want := rulegen.Names{NodeJob: "a.b", OtherJobs: []string{"c/d"}, Prefix: "my_"}
 	for _, change := range []rulegen.Change{{}, {For: "0s"}, {For: "3d", Threshold: new(7.0)}} {
