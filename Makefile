@@ -2,7 +2,7 @@
 # A build needs only Go. As root, the demo and the tests install their Debian packages with .ci/deps (apt).
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down build install deb release check test test-all release-check soak bench docs clean
+.PHONY: help demo demo-down build install deb release check test test-all release-check bench docs clean
 
 include .ci/settings.mk .ci/tests.mk .ci/tools.mk
 
@@ -58,12 +58,9 @@ test-all: needs-root ## run this before you push: `make test`, lint, the slow te
 	@.ci/deps headers lab
 	$(call STAGES,$(ALL_STAGES))
 
-release-check: needs-root ## run this before a release: all fixed seeds, an upgrade, and further labs, for at most 90 minutes
-	@.ci/deps headers lab soak
-	$(call STAGES,seeds release-static release-upgrade release-core release-grafana release-labs)
-
-soak: ## run the tests that take hours: fuzzing, a real kernel, every fault of the lab, a killed apply
-	$(call STAGES,soak-fuzz soak-vm soak-tests soak-simulations soak-kill soak-repeat)
+release-check: needs-root ## run all tests that CI does not run, in two parts: make release-check [PART=main|rest] [ONLY=regexp]
+	@.ci/deps headers lab release
+	@GO='$(GO)' $(TIED) .ci/release-check '$(value ONLY)' $(or $(PART),main rest)
 
 bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
 	@.ci/deps headers lab

@@ -1,12 +1,11 @@
-# The stages of `make test`, `make check`, `make test-all`, `make release-check` and `make soak`. Each can also run alone.
+# The stages of `make test`, `make check` and `make test-all`. Each can also run alone. .ci/release-tests lists those of `make release-check`.
 
 RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long other-labs race-packages \
-                 race-scenarios seeds release-upgrade release-core release-grafana release-labs soak-tests soak-simulations \
-                 soak-kill soak-repeat test-simulated release-static
-TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race soak-fuzz soak-vm test-vm
+                 race-scenarios seeds test-simulated test-static
+TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race test-vm
 
-.PHONY: $(TEST_STAGES) needs-root python
-$(TEST_STAGES) bench bin/gotestsum: export GOFLAGS = $(TESTFLAGS)
+.PHONY: $(TEST_STAGES) needs-root python vm-image
+$(TEST_STAGES) release-check bench bin/gotestsum: export GOFLAGS = $(TESTFLAGS)
 $(RUNNER_STAGES): bin/gotestsum
 
 bin/gotestsum: .ci/settings.mk
@@ -141,7 +140,6 @@ CONCURRENCY := ^\s*go [a-z]|sync\.(Mutex|RWMutex|WaitGroup|Map|Cond)|"sync/atomi
 CONCURRENT   = $(filter $(TESTED),$(call PACKAGES_WITH,$(CONCURRENCY),--include='*.go' --exclude='*_test.go'))
 
 # The detector makes tests several times slower. These packages play whole operations, so only some of their tests run with it.
-# `make soak` runs all.
 SCENARIOS    := ./cmd/quorate ./internal/test/provisionproof $(addprefix ./internal/command/,rolling drill shutdown)
 RACEWHOLE    := ^Test(ApplyBuildsTheHomelab|AnInstalledPager)
 RACEUPDATES  := ^TestRollingUpdate(|ChecksAllNodesFirst|RebootsOnceAfterAnInterrupt|ContinuesAfterTheRebootOfItsOwnNode)$$
@@ -154,65 +152,20 @@ race-packages:
 race-scenarios:
 	CGO_ENABLED=1 $(LAB) $(RUNSOME) $(LABFLAGS) -race -run '$(RACEWHOLE)|$(RACEUPDATES)|$(RACEDRILLS)|$(RACESHUTDOWN)' $(SCENARIOS)
 
-# ---- make release-check
-
-LAST_RELEASE := 55a90ee8
-SOAK         := QUORATE_SOAK=1 $(LAB)
+# ---- Parts of make release-check that also run alone
 
 seeds: ## play all fixed seeds; run it after a change of rules, tracker, verdict or relay: make seeds [UPDATE=1]
-	$(SOAK) $(RUNSOME) -count=1 -timeout 30m -run '^TestFixedSeeds' ./internal/test/chaos $(if $(UPDATE),-update)
+	QUORATE_RELEASE=1 $(LAB) $(RUNSOME) -count=1 -timeout 60m -run '^TestFixedSeeds' ./internal/test/chaos $(if $(UPDATE),-update)
 
-release-static:
+test-static:
 	$(RUNSOME) -tags static -run '^Test(Help|Wrong|Check|It|AStaticBuild)' ./cmd/quorate ./internal/source/corosync
-
-release-upgrade:
-	$(SOAK) $(RUNSOME) -count=1 -timeout 20m -run '^TestLabSystemdUpgrade$$/^$(LAST_RELEASE)$$' ./internal/test/acceptance
-
-release-core:
-	$(SOAK) $(RUNSOME) -count=1 -timeout 40m -run '^TestLabTheCore(Alone|WithAToken)$$' ./internal/test/acceptance
-
-release-grafana:
-	$(SOAK) $(RUNSOME) -count=1 -timeout 15m -run '^TestPanelsInTheLibrariesOfGrafana$$' ./internal/test/chaos
-
-# The stages above have run the first two. Each of the others would take most of the time.
-NOT_FURTHER := ^TestLab(SystemdUpgrade|TheCoreAlone|TheCoreWithAToken|QuietHour|Chaos|Commands|Incidents|NetworkFaults|MigrationsPause)
-
-# The minutes count from the start of make.
-MINUTES ?= 89
-BEGUN   := $(or $(BEGUN),$(shell date +%s 2>/dev/null))
-release-check: export BEGUN := $(BEGUN)
-
-release-labs:
-	$(SOAK) .ci/further-labs $$(($(BEGUN) + 60 * $(MINUTES))) '$(NOT_FURTHER)' $(RUNSOME) -count=1 -timeout 30m
-
-# ---- make soak
-
-soak-fuzz:
-	@$(TIED) bash .ci/fuzz $(or $(FUZZTIME),5m)
-
-soak-vm: test-vm
 
 # Outside internal/test, a name that begins with TestVM is about a guest, and needs no virtual machine.
 VMPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestVM' ./internal/test)))
 
-test-vm: needs-root ## test on a real kernel in a virtual machine, whose disks, pools and ports fail (docs/dev/vm.md)
+test-vm: vm-image ## test on a real kernel in a virtual machine, whose disks, pools and ports fail (docs/dev/vm.md)
+	QUORATE_RELEASE=1 $(TIED) $(SELECT) -vet=off -count=1 -p 1 -v -timeout 2h -run '^TestVM' $(VMPACKAGES)
+
+vm-image: needs-root
 	@.ci/deps vm
 	@$(TIED) internal/test/vm/image.sh programs zfs >/dev/null
-	QUORATE_VM=1 QUORATE_SLOW=1 $(TIED) $(SELECT) -vet=off -count=1 -p 1 -v -timeout 2h -run '^TestVM' $(VMPACKAGES)
-
-# With the race detector, these would take hours.
-SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|SingleFaults|StoredPlans)
-
-soak-tests:
-	@.ci/deps headers lab soak
-	CGO_ENABLED=1 $(SOAK) $(RUNNER) -race -timeout 5h -skip '$(SIMULATIONS)' ./...
-
-soak-simulations:
-	QUORATE_SOAK=1 $(TIED) $(RUNSOME) -timeout 2h -run '$(SIMULATIONS)' ./internal/test/chaos
-
-soak-kill:
-	QUORATE_SOAK=1 QUORATE_PROOF=1 $(TIED) $(RUNSOME) -timeout 4h -run '^TestKilledAnywhere' ./internal/test/provisionproof
-
-soak-repeat:
-	@.ci/deps headers lab
-	QUORATE_LAB=required $(TIED) $(RUNNER) -count=10 -timeout 4h ./internal/test/acceptance/...

@@ -1,6 +1,6 @@
 # The rare targets: single generators, further tests and measurements, and pictures.
 
-GO_TOOLS := rules dashboards reference api-snapshot chaos-alerts chaos-operations mutants fuzz goceph bench-more \
+GO_TOOLS := rules dashboards reference api-snapshot chaos-alerts chaos-operations fuzz goceph bench-more \
             pictures page-pictures dashboards-table test-alert test-docker
 
 .PHONY: $(GO_TOOLS) help-all demo-empty chaos test-on recordings
@@ -67,18 +67,14 @@ chaos-alerts:
 chaos-operations:
 	$(call CHAOS,./internal/test/opchaos)
 
-# Without a package among its arguments, go test prints each line at once.
-mutants: ## plant faults one at a time, and list which of them the random-fault test finds: make mutants [ONLY=regexp] SEED=1 RUNS=100 JOBS=1
-	@$(TIED) $(SELECT) -C internal/test/mutants -vet=off -timeout 0 -run '^Test(Mutants|EachFaultCompilesOrLoads)$$' -args -plant -only '$(value ONLY)' \
-	  -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' -jobs '$(or $(JOBS),1)'
-
-fuzz: ## run each fuzz target for FUZZTIME (default 5s)
-	@$(TIED) bash .ci/fuzz $(or $(FUZZTIME),5s)
+fuzz: ## run each fuzz target for FUZZTIME (default 10s)
+	@$(TIED) bash .ci/fuzz $(or $(FUZZTIME),10s)
 
 goceph: ## test the build with go-ceph in place of the own binding of librados
 	@.ci/deps headers lab
 	CGO_ENABLED=1 $(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
-	CGO_ENABLED=1 QUORATE_SOAK=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
+	CGO_ENABLED=1 $(LAB) $(GO) test $(LABFLAGS) -tags goceph ./internal/source/ceph
+	CGO_ENABLED=1 GOFLAGS="$$GOFLAGS -tags=goceph" $(LAB) $(SELECT) $(LABFLAGS) -count=1 -run '^TestLabCeph$$' ./internal/test/acceptance
 
 test-docker: ## run examples/compose against the simulator, and import the dashboards into a Grafana; needs Docker on Linux
 	QUORATE_DOCKER=1 $(SELECT) -vet=off -count=1 -v -timeout 25m -run '^TestComposeRunsInDocker$$' ./internal/test/acceptance
@@ -107,9 +103,9 @@ pictures: ## draw the status page and the dashboards of the simulated demo in do
 
 page-pictures: ## check the layout of the status page in Chromium, and draw it without a lab: make page-pictures TO=DIR
 	@.ci/deps pictures
-	QUORATE_SOAK=1 QUORATE_PICTURES="$(abspath $(or $(TO),bin/pictures))" \
+	QUORATE_RELEASE=1 QUORATE_PICTURES="$(abspath $(or $(TO),bin/pictures))" \
 	  $(SELECT) -count=1 -run '^TestBrowserLayout' ./internal/exporter/statuspage
 
 dashboards-table: ## run the queries of each panel in a healthy and in a broken lab, and print the results
 	@.ci/deps headers lab
-	QUORATE_LAB=required QUORATE_SOAK=1 $(SELECT) -count=1 -v -run '^TestLabDashboards$$' ./internal/test/acceptance
+	QUORATE_LAB=required QUORATE_RELEASE=1 $(SELECT) -count=1 -v -run '^TestLabDashboards$$' ./internal/test/acceptance

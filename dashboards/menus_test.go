@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // ofAll is of for all clusters.
@@ -99,7 +99,7 @@ func TestNodesOfTwoClustersDoNotShareARow(t *testing.T) {
 }
 
 func TestNoQueryFailsWhileExportersDisagreeAboutGuests(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	w := readWalk(t)
 	movedAndRenamed := strings.NewReplacer(`name="`, `name="new-`, `node="pve1"`, `node="pve2"`, `node="pve2"`, `node="pve3"`, `node="pve3"`, `node="pve1"`)
 	var inputs []input

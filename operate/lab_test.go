@@ -50,7 +50,7 @@ func newGuestLab(t *testing.T, v pvesim.Version, change ...func(*pvesim.Options)
 	return &guestLab{Lab: sim, c: exported(sim.Cluster)}
 }
 
-// onSampledReleases runs a test on one release of Proxmox VE, or on all of them in the soak test.
+// onSampledReleases runs a test on the release of Proxmox VE that the commit chooses.
 func onSampledReleases(t *testing.T, do func(t *testing.T, w *guestLab)) {
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) { do(t, newGuestLab(t, v)) })

@@ -15,7 +15,7 @@ func TestTheLabIsRefusedOnAProxmoxNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
-	for _, group := range []string{"demo", "lab", "soak"} {
+	for _, group := range []string{"demo", "lab", "release"} {
 		out, err := exec.CommandContext(t.Context(), "../.ci/deps", "headers", group).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), "this is a Proxmox VE node") {
 			t.Errorf("group %s: %v: %s", group, err, out)

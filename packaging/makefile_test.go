@@ -135,24 +135,6 @@ func TestChaosGivesItsListToTheTest(t *testing.T) {
 	}
 }
 
-// make passes a phony target that has no rule.
-func TestEachStageOfSoakRunsSomethingEachWeek(t *testing.T) {
-	weekly := strings.Split(strings.Join(findInFiles(t, `part: \[(.*)\]`, ".github/workflows/soak.yml"), ""), ", ")
-	parts := findInFiles(t, `soak-([a-z]+)`, "Makefile")
-	if len(parts) == 0 {
-		t.Fatal("make soak has no stage")
-	}
-
-	for _, part := range parts {
-		if !slices.Contains(weekly, part) {
-			t.Errorf("the parts in .github/workflows/soak.yml lack %s", part)
-		}
-		if commandsOf(t, "--silent", "soak-"+part) == "" {
-			t.Errorf("make soak-%s does nothing", part)
-		}
-	}
-}
-
 func TestGitHubRunsEachStageOfCI(t *testing.T) {
 	stages := strings.Fields(strings.Join(findInFiles(t, `ALL_STAGES := (.*)`, ".ci/tests.mk"), ""))
 	jobs := strings.Split(strings.Join(findInFiles(t, `stage: \[(.*)\]`, ".github/workflows/test.yml"), ""), ", ")

@@ -6,9 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
-
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // inProbe runs a line of the shell in a directory with our scripts and some files. It checks the exit code, and patterns of the output.
@@ -27,7 +26,7 @@ func inProbe(t *testing.T, files map[string]string, line string, code int, patte
 
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", line)
 	cmd.Dir = dir
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH")} // without the variables of the stage that runs this test
+	cmd.Env = slices.DeleteFunc(os.Environ(), isOfAStage)
 	out, err := cmd.CombinedOutput()
 
 	if cmd.ProcessState.ExitCode() != code {
@@ -38,6 +37,11 @@ func inProbe(t *testing.T, files map[string]string, line string, code int, patte
 			t.Errorf("%s: nothing matches %s:\n%s", line, pattern, out)
 		}
 	}
+}
+
+// isOfAStage returns whether a variable belongs to the make command that runs this test.
+func isOfAStage(variable string) bool {
+	return regexp.MustCompile(`^(QUORATE_|GOTESTSUM_|MAKE|MFLAGS=)`).MatchString(variable)
 }
 
 func TestStagesGoOnAfterAFailureAndEndWithOneReport(t *testing.T) {
@@ -62,21 +66,4 @@ func TestStagesGoOnAfterAFailureAndEndWithOneReport(t *testing.T) {
 func TestAStageFailsIfItSkipsAllItsTests(t *testing.T) {
 	inProbe(t, nil, ".ci/tests-ran echo 'DONE 2 tests, 2 skipped in 1s'", 1, "all were skipped")
 	inProbe(t, nil, ".ci/tests-ran echo 'DONE 12 tests, 2 skipped in 1s'", 0)
-}
-
-func TestFurtherLabsRunUntilTheDeadline(t *testing.T) {
-	testkit.Program(t, "setsid", "util-linux")
-	files := map[string]string{
-		"p/a_test.go": "func TestLabOfCI(t *T) {\n}\nfunc TestLabRare(t *T) {\n\tlab.Soak(t)\n}\nfunc TestLabLong(t *T) {\n\tlab.Soak(t)\n}\n",
-	}
-
-	inProbe(t, files, ".ci/further-labs 9999999999 Long echo", 0,
-		`^(-- TestLabRare\n-run \^TestLabRare\$ ./p\n|This stage leaves out TestLabLong.\n){2}$`)
-	inProbe(t, files, ".ci/further-labs 9999999999 Long false", 1)
-	inProbe(t, files, ".ci/further-labs 1 Long false", 0, `No time was left for TestLabRare in ./p.`)
-
-	// This lab ends with the exit code of timeout.
-	files["cut"] = "#!/bin/sh\necho \"{\\\"Action\\\":\\\"$1\\\"}\" >$GOTESTSUM_JSONFILE\nexit 124\n"
-	inProbe(t, files, ".ci/further-labs 9999999999 Long ./cut pass", 0, "cut off TestLabRare")
-	inProbe(t, files, ".ci/further-labs 9999999999 Long ./cut fail", 1, "cut off TestLabRare")
 }

@@ -18,8 +18,8 @@ func TestEachCommandIsRunInTheDemo(t *testing.T) {
 	}
 	for _, e := range democheck.Entries() {
 		checked = append(checked, e.Command)
-		if !slices.Contains(commands, e.Command) || e.Run == nil {
-			t.Errorf("the entry %q in internal/test/democheck has no command of this name, or no Run", e.Name())
+		if !slices.Contains(commands, e.Command) || (e.Run == nil) == (e.Lab == "") {
+			t.Errorf("the entry %q in internal/test/democheck has no command of this name, or not one of Run and Lab", e.Name())
 		}
 	}
 	for _, command := range commands {

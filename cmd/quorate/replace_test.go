@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/source/clib"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -28,7 +28,7 @@ func TestWrongArgumentsOfReplacements(t *testing.T) {
 
 // TestADiskAndANodeAreReplacedFromTheCommandLine uses a file without monitoring, so the commands find that of `quorate setup`.
 func TestADiskAndANodeAreReplacedFromTheCommandLine(t *testing.T) {
-	lab.Soak(t)
+	testkit.Slow(t)
 	if !clib.Supported {
 		t.Skip("setup refuses a static build")
 	}

@@ -39,17 +39,13 @@ func TestLabQuorumDeviceVotesForTheOtherNode(t *testing.T) {
 		way         string
 		cut         nodes.Command
 		down, other int
-		soak        bool
 	}{
-		{WayIsolate, nodes.CutCorosync(), 1, 2, false},
-		{WayIsolate, nodes.CutCorosync(), 2, 1, true},
-		{WayDisconnect, nodes.Disconnect(), 1, 2, true},
-		{WayDisconnect, nodes.Disconnect(), 2, 1, true},
+		{WayIsolate, nodes.CutCorosync(), 1, 2},
+		{WayIsolate, nodes.CutCorosync(), 2, 1},
+		{WayDisconnect, nodes.Disconnect(), 1, 2},
+		{WayDisconnect, nodes.Disconnect(), 2, 1},
 	} {
 		t.Run(fmt.Sprint(tt.way, " ", lab.NodeName(tt.down)), func(t *testing.T) {
-			if tt.soak {
-				lab.Soak(t)
-			}
 			awaitQuorum(t, l, tt.down, 2, 3)
 			awaitQuorum(t, l, tt.other, 2, 3)
 			labShell{l, tt.down}.must(t, tt.cut)

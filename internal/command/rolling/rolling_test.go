@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -179,15 +179,12 @@ func TestRollingUpdatePlan(t *testing.T) {
 	}
 }
 
-// The next run continues. QUORATE_SOAK=1 interrupts a run after each write.
+// The next run continues.
 func TestRollingUpdateContinuesAfterAnyWrite(t *testing.T) {
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
-			every := map[pvesim.Version]int{pvesim.V84: 23, pvesim.V92: 11}[v]
-			if os.Getenv("QUORATE_SOAK") != "" {
-				every = 1
-			}
+			every := map[pvesim.Version]int{pvesim.V84: 23, pvesim.V92: 11}[v] / testkit.Effort()
 			for k := 1; ; k += every {
 				l := newRollingLab(t, v)
 				w := l.watch()
@@ -408,12 +405,9 @@ func TestNotRecovered(t *testing.T) {
 	}
 }
 
-// A run that is killed during a request does not know its result. QUORATE_SOAK=1 interrupts many more requests.
+// A run that is killed during a request does not know its result.
 func TestRollingUpdateContinuesAfterALostReply(t *testing.T) {
-	tries := 4
-	if os.Getenv("QUORATE_SOAK") != "" {
-		tries = 200
-	}
+	tries := 4 * testkit.Effort()
 	l := newRollingLab(t, pvesim.V92)
 	before := l.Fake.Requests()
 	if _, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto}); err != nil {

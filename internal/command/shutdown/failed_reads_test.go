@@ -2,7 +2,6 @@ package shutdown
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -79,12 +78,9 @@ func TestOnlyStateThatCannotBeReadIsNotTakenForNone(t *testing.T) {
 	}
 }
 
-// Each read of a shutdown and of the start after it fails once. `make soak` takes all of them.
+// Some reads of a shutdown and of the start after it fail once.
 func TestAnyReadCanFailOnce(t *testing.T) {
-	stride := 37
-	if os.Getenv("QUORATE_SOAK") != "" {
-		stride = 1
-	}
+	stride := 37 / testkit.Effort()
 	testkit.Slow(t)
 	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		for first := 1; ; first += stride {

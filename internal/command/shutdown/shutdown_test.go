@@ -3,7 +3,6 @@ package shutdown
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -165,14 +165,11 @@ func TestShutdownInThreeMinutes(t *testing.T) {
 	l.asBefore()
 }
 
-// A shutdown that was killed after any write can be run again, and taken back. QUORATE_SOAK=1 kills it after each write.
+// A shutdown that was killed after any write can be run again, and taken back.
 func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
-			every := 9
-			if os.Getenv("QUORATE_SOAK") != "" {
-				every = 1
-			}
+			every := 9 / testkit.Effort()
 			points := 0
 			for k := 1; ; k += every {
 				for _, undo := range []bool{false, true} {

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -29,7 +28,7 @@ type browser struct {
 
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	program, err := exec.LookPath("chromium")
 	if err != nil {
 		t.Skipf("%v (Debian package chromium)", err)

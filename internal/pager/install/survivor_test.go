@@ -27,7 +27,6 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -304,7 +303,7 @@ quorate_pager_alert_sent_timestamp_seconds{alertname="NodeDown",fingerprint="012
 // Two of three nodes lose power, and the third is reset 60 s later. The trials run side by side: the third node in each place among
 // the Alertmanagers, and the cut at ten moments of the scrape interval.
 func TestTheLastNodeReportsTheLossOfQuorumBeforeItsReset(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	const count = 30
 	var trials, starting sync.WaitGroup
 	starting.Add(count)
@@ -333,7 +332,7 @@ func TestTheLastNodeReportsTheLossOfQuorumBeforeItsReset(t *testing.T) {
 
 // The same, but the message cannot leave before the reset, as if the router were a guest of a dead node.
 func TestTheLastNodeReportsTheLossOfQuorumAfterItsReset(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	const late = "CRITICAL Quorum was lost on pve3, and the cluster has quorum now (home)"
 	var trials sync.WaitGroup
 	for i, c := range []struct {

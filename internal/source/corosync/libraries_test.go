@@ -83,7 +83,6 @@ func TestADamagedLibraryIsAnErrorThatNamesItsPackage(t *testing.T) {
 
 // purego panics at its 2,001st callback.
 func TestLabMoreConnectionsThanCallbacks(t *testing.T) {
-	lab.Soak(t)
 	t.Setenv("GOGC", "10") // for the reader, so that garbage does not count as a leak
 	r := inNode(t, startLab(t, lab.Options{Nodes: 1}), 1)
 

@@ -19,13 +19,15 @@ import (
 )
 
 // The test kills corosync on one or two nodes, and compares the quorum and the votes of the others with the forecast.
-// With QUORATE_RECORD=1 it writes the recordings.
+// It plays two setups. With QUORATE_RECORD=1, it plays all, and writes the recordings that the quick tests read.
 func TestLabForecastEqualsCorosync(t *testing.T) {
+	isRecording := os.Getenv("QUORATE_RECORD") != ""
 	for _, s := range quorumSetups() {
+		if !isRecording && s.name != "tie-2" && s.name != "ffsplit-2" {
+			continue
+		}
+
 		t.Run(s.name, func(t *testing.T) {
-			if s.name != "tie-2" && s.name != "ffsplit-2" {
-				lab.Soak(t)
-			}
 			c := newVotingCluster(t, s)
 			record := lossRecord{Results: map[string]string{}}
 			for _, lost := range s.losses() {
@@ -36,7 +38,7 @@ func TestLabForecastEqualsCorosync(t *testing.T) {
 				record.Results[fmt.Sprint(lost)] = result
 				s.wantForecast(t, votes, lost, result)
 			}
-			if os.Getenv("QUORATE_RECORD") != "" {
+			if isRecording {
 				text, err := json.MarshalIndent(record, "", " ")
 				c.must(err)
 				c.must(os.WriteFile(s.file(), append(text, '\n'), 0o644))

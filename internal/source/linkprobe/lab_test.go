@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // Each node of the lab has its own network namespace. Therefore the test binary runs in each of them, as an exporter.
@@ -267,7 +268,7 @@ func TestLabLinkProbeMeasuresDelayAndLoss(t *testing.T) {
 		check(t, 60, 40*time.Millisecond, 0)
 	})
 	t.Run("20 % each way", func(t *testing.T) {
-		lab.Soak(t)
+		testkit.ReleaseOnly(t)
 		fault(t, "link-loss", "3", "0", "20")
 		check(t, 240, 0, 1-0.8*0.8)
 	})
@@ -285,7 +286,7 @@ func TestLabLinkProbeMeasuresDelayAndLoss(t *testing.T) {
 		check(t, 60, 40*time.Millisecond, 0)
 	})
 	t.Run("no exporter on pve3, 20 % each way", func(t *testing.T) {
-		lab.Soak(t)
+		testkit.ReleaseOnly(t)
 		fault(t, "link-loss", "3", "0", "20")
 		check(t, 240, 0, 1-0.8*0.8)
 	})
@@ -294,7 +295,7 @@ func TestLabLinkProbeMeasuresDelayAndLoss(t *testing.T) {
 		check(t, 50, 0, 0)
 	})
 	t.Run("own address gone and back", func(t *testing.T) {
-		lab.Soak(t)
+		testkit.ReleaseOnly(t)
 		loseAddress(t, l, exporters[1], far)
 	})
 }

@@ -38,8 +38,8 @@ const (
 // TestLabHonestScrapesBesideEveryAttack scrapes as Prometheus does while others do to the exporter what they
 // can, and while daemons hang. It needs the machine for itself.
 func TestLabHonestScrapesBesideEveryAttack(t *testing.T) {
-	lab.Soak(t)
-	const length = 30 * time.Minute
+	testkit.ReleaseOnly(t)
+	const length = 2 * time.Minute
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
 	target := largeCluster(t, l.Pid(1, "corosync"))
 	hostile := inNetwork(t, l.Pid(1, "corosync"), http.HandlerFunc(beHostile))

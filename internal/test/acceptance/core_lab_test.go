@@ -20,7 +20,7 @@ import (
 // TestLabTheCoreAlone follows the shortest way of chapter 4: a scrape job without labels, a copy of core.yaml, and no bundle. Each
 // incident must fire exactly one alert of its name. It must also fire that alert in a Prometheus that has the files of 0.10.0.
 func TestLabTheCoreAlone(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
 	w := startWorkstation(t, l, 4)

@@ -18,7 +18,6 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	pagerclient "github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -197,7 +196,7 @@ func TestTheCoreResolvesNothingWhenASecondNodeDies(t *testing.T) {
 }
 
 func TestTheCoreReportsADeadOSDWhileRequestsForCephFail(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	site, s := startTokenStack(t, pvesim.Options{Nodes: 3})
 
@@ -223,7 +222,7 @@ func TestTheCoreReportsADeadOSDWhileRequestsForCephFail(t *testing.T) {
 }
 
 func TestTheCoreSendsNothingForAReboot(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	site, s := startTokenStack(t, pvesim.Options{Nodes: 3, BootTime: 80 * time.Second}) // longer than the wait for a dead OSD
 

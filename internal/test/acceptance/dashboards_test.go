@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A boardState is a state of the lab, and what the dashboards must show in it: all panels that always
@@ -294,7 +295,7 @@ func TestTheStatesOfTheDashboardsNameTilesThatExist(t *testing.T) {
 }
 
 func TestLabDashboards(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	if err := lab.VMRequirements(); err != nil && os.Getenv("QUORATE_LAB") != "required" {
 		t.Skip(err)
 	}

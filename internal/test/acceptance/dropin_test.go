@@ -13,49 +13,21 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// proveDropIn scrapes /ceph and the mgr module of the same cluster and compares them series by series, in
-// a healthy cluster; make soak adds four faults.
-func proveDropIn(t *testing.T, l *lab.Lab, x *exporter) {
-	states := []struct {
-		name   string
-		fault  string
-		settle []string
-	}{
-		{"healthy", "", []string{`pve1: ceph_health_status == 0`}},
-		{"OSD down", "osd-down 0", []string{`pve1: ceph_osd_up{ceph_daemon="osd.0"} == 0`, `pve1: ceph_health_detail{name="PG_DEGRADED"} == 1`}},
-		{"5 PGs undersized", "pgs-undersized 5", []string{`pve1: sum ceph_pg_undersized == 5`}},
-		{"MON down", "mon-down 3", []string{`pve1: sum ceph_mon_quorum_status == 2`, `pve1: ceph_health_detail{name="MON_DOWN"} == 1`}},
-		{"flags", "flags noout nobackfill", []string{`pve1: ceph_osd_flag_noout == 1`, `pve1: ceph_health_detail{name="OSDMAP_FLAGS"} == 1`}},
-	}
-	for _, s := range states {
-		t.Run("like the mgr module: "+s.name, func(t *testing.T) {
-			if s.fault != "" {
-				lab.Soak(t)
-				words := strings.Fields(s.fault)
-				if err := l.Inject(t.Context(), words[0], words[1:]...); err != nil {
-					t.Fatal(err)
-				}
-				defer func() {
-					if err := l.Heal(t.Context()); err != nil {
-						t.Error(err)
-					}
-				}()
-			}
-			settle(t, []*exporter{x}, claims(t, s.settle), nil)
-			// The module's values are up to one of its intervals old: compare until both have the same.
-			poll := testkit.Poll{Every: time.Second, Limit: patience}
-			poll.Eventually(t, func() error {
-				left, equal, known := compareOnce(t, l, x)
-				if len(left) > 0 {
-					return fmt.Errorf("differences from the manager module:\n%v", left)
-				}
-				if equal < 4*known {
-					t.Errorf("%d series are equal and %d differ for known reasons", equal, known)
-				}
-				return nil
-			})
-		})
-	}
+// wantLikeTheModule compares /ceph with the mgr module of the same cluster, series by series. The module's values are up to one of its
+// intervals old, so it compares until both have the same.
+func wantLikeTheModule(t *testing.T, l *lab.Lab, x *exporter) {
+	t.Helper()
+	poll := testkit.Poll{Every: time.Second, Limit: patience}
+	poll.Eventually(t, func() error {
+		left, equal, known := compareOnce(t, l, x)
+		if len(left) > 0 {
+			return fmt.Errorf("differences from the manager module:\n%v", left)
+		}
+		if equal < 4*known {
+			t.Errorf("%d series are equal and %d differ for known reasons", equal, known)
+		}
+		return nil
+	})
 }
 
 // compareOnce returns the differences that have no known reason and did not change meanwhile, the number of series that are

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-var programs = &testkit.Build{Programs: []string{"..."}}
+var programs = &testkit.Build{Programs: []string{"quorate", "quorate-lab"}}
 
 func TestMain(m *testing.M) {
 	lab.Setup()
@@ -34,14 +34,4 @@ func newLab(t testing.TB, o lab.Options) *lab.Lab {
 	lab.Need(t, o.Ceph)
 	o.Self = labProgram(t)
 	return lab.New(t, o)
-}
-
-// onItsTurn runs one of the labs that overlap with the main job and the tour, which always run.
-func onItsTurn(t *testing.T) {
-	t.Helper()
-	testkit.InTurn(t, 1,
-		"TestLabTheGoldenPath",
-		"TestLabPagerTellsPeople",
-		"TestLabProvisionEndsWithARealQuorumAndARealHealthyCeph",
-	)
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -34,7 +33,7 @@ systemctl start witness`
 
 // The fault is a mount whose server is off, under a real systemd.
 func TestLabSystemdKeepsOwnMountsUntilTheNodeGoesOff(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	result := t.TempDir()
 	b := bootMachine(t, "pve1", exec.Command, "--private-network", "--bind=/dev/fuse", "--bind="+result+":/result")
 	b.sh(t, deadMount)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // labSSH is the ssh of a lab, whose nodes have no such server: it gives commands inside the node. One that resets
@@ -126,7 +127,7 @@ func TestLabOperateDrillNetworkCutsARealLink(t *testing.T) {
 	ssh, _ := labSSH(t, l)
 	file := sshFile(t, ssh)
 	links := []string{"0"}
-	if soaking() {
+	if testkit.InReleaseCheck() {
 		links = append(links, "1")
 	}
 	for _, link := range links {
@@ -161,7 +162,7 @@ func needNFT(t *testing.T) {
 // TestLabOperateDrillIsolateCutsARealNodeOff cuts a real corosync off on all links: the HA manager recovers what
 // ran there, and afterwards the node is a member again.
 func TestLabOperateDrillIsolateCutsARealNodeOff(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	needNFT(t)
 	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: time.Second, HAPace: 10})
 	ssh, _ := labSSH(t, l)
@@ -187,7 +188,7 @@ func TestLabOperateDrillIsolateCutsARealNodeOff(t *testing.T) {
 // TestLabOperateDrillNodeDownSeesARealNodeGo resets a node of a lab with `quorate drill node-down`: its real
 // corosync dies, the others' real corosync notices, and the HA manager follows that, at ten times its pace.
 func TestLabOperateDrillNodeDownSeesARealNodeGo(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	const token = time.Second
 	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: token, HAPace: 10})
 	ssh, note := labSSH(t, l)

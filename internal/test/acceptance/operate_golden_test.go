@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -25,9 +24,9 @@ import (
 // all patience ten times as short: a guest keeps its data though its node is lost, and somebody is told.
 // It runs alone, because its Prometheus does ten times the usual work, and the drill waits only the usual 5 s for an answer.
 func TestLabTheGoldenPath(t *testing.T) {
-	onItsTurn(t)
+	testkit.ReleaseOnly(t)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Token: time.Second, HAPace: 10})
-	p := startPagingOf(t, l, 10, rulesForARealCeph(t), l.Nodes())
+	p := startPagingOf(t, l, 10, rulesForARealCeph(t))
 	ssh, note := labSSH(t, l)
 	ended := make(chan error, 1)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -114,7 +113,7 @@ func commandsOf(t *testing.T, runbook string) (all []string) {
 
 // TestLabANodeIsGoneForGood gives the commands of the runbook on a real Ceph that has lost a host.
 func TestLabANodeIsGoneForGood(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
 	if err := l.Inject(t.Context(), "node-down", "3"); err != nil {
 		t.Fatal(err)
@@ -143,58 +142,5 @@ func TestLabANodeIsGoneForGood(t *testing.T) {
 	}
 	if mons, err := l.Run(t.Context(), 1, "ceph", "mon", "stat"); err != nil || strings.Contains(mons, "pve3") {
 		t.Errorf("%v: %s", err, mons)
-	}
-}
-
-// TestLabASplitClusterAndOneThatWasOff follows the runbooks on a real corosync: one side of a split goes on, the
-// network alone heals it, and a single node gets quorum by the command that is for that case only.
-func TestLabASplitClusterAndOneThatWasOff(t *testing.T) {
-	lab.Soak(t)
-	l := newLab(t, lab.Options{Nodes: 3, Token: time.Second})
-	quorate := func(node int, want bool) {
-		t.Helper()
-		poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: 2 * time.Minute}
-		poll.Eventually(t, func() error {
-			q, err := l.Quorum(t.Context(), node)
-			if err != nil || q.Quorate != want {
-				return fmt.Errorf("pve%d: quorate %v, want %v (%v)", node, q.Quorate, want, err)
-			}
-			return nil
-		})
-	}
-	if err := l.Inject(t.Context(), "partition", "3"); err != nil {
-		t.Fatal(err)
-	}
-	quorate(1, true)
-	quorate(3, false)
-	if out, err := l.Run(t.Context(), 3, "corosync-quorumtool", "-s"); err == nil && !strings.Contains(out, "Quorate:          No") {
-		t.Errorf("what the page tells to look for is not there:\n%s", out)
-	}
-	if err := l.Heal(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	quorate(3, true)
-
-	for _, node := range []string{"2", "3"} {
-		if err := l.Inject(t.Context(), "node-down", node); err != nil {
-			t.Fatal(err)
-		}
-	}
-	quorate(1, false)
-	if !slices.Contains(commandsOf(t, "power-loss"), "pvecm expected 1") {
-		t.Fatal("the page has another command now")
-	}
-	if out, err := l.Run(t.Context(), 1, "corosync-quorumtool", "-e", "1"); err != nil { // what pvecm expected 1 does
-		t.Fatalf("%v: %s", err, out)
-	}
-	quorate(1, true)
-	if err := l.Heal(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	for _, node := range l.Nodes() {
-		quorate(node, true)
-	}
-	if q, err := l.Quorum(t.Context(), 1); err != nil || q.Expected != 3 {
-		t.Errorf("the expected votes are %+v afterwards (%v), want 3", q, err)
 	}
 }

@@ -6,16 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabShutdownAndStart switches a lab off with `quorate shutdown`, and gives it power again: real corosync, Ceph and QEMU.
 func TestLabShutdownAndStart(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	needVMs(t)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Token: time.Second})
 	if err := l.StartVM(t.Context(), 1, quietVM); err != nil {
@@ -120,4 +122,23 @@ func logTimes(t *testing.T, began time.Time, out string) {
 		}
 	}
 	t.Logf("%5.1f s  done", time.Since(began).Seconds())
+}
+
+type living struct {
+	l     *lab.Lab
+	flags []string
+}
+
+func (c living) run(t *testing.T, args ...string) (string, error) {
+	t.Helper()
+	return operates(t, c.l, 1, slices.Concat(args, c.flags)...)
+}
+
+func (c living) ceph(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := c.l.CephCLI(t.Context(), args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
 }

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // simulatedTools makes a booted machine the node pve1 of a simulated cluster. Its own sshd answers for all three nodes. systemd and
@@ -55,7 +55,7 @@ chmod 755 /usr/local/bin/pvesh && for tool in perl pvecm corosync-cmapctl ha-man
 
 // TestLabSystemdRunsAnOperation closes the terminal of an operation, kills its unit, and interrupts one from another machine.
 func TestLabSystemdRunsAnOperation(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	fake, err := pvesim.New(pvesim.Options{
 		ClusterName: "home", Machines: make([]pvesim.Machine, 3), Start: time.Now(), HAPace: 10,
 		Guests: []pvesim.Guest{{VMID: 100, Node: 2, Name: "dns"}},

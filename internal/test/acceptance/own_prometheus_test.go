@@ -70,7 +70,7 @@ type usersSetup struct {
 
 // The fault is the power of a node with guests. It is the first one in --nodes.
 func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	commands := manualCommands(t)
 	u := startUsersSetup(t)
 	own := u.nextOwnMessages(t)

@@ -11,12 +11,13 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 )
 
 // TestLabSystemdRunsThePackage installs the Debian package under a real systemd, upgrades and removes it.
 func TestLabSystemdRunsThePackage(t *testing.T) {
-	lab.Soak(t)
+	t.Parallel()
 	b := boot(t)
 	program, err := os.ReadFile(program(t))
 	if err != nil {
@@ -51,7 +52,7 @@ func TestLabSystemdRunsThePackage(t *testing.T) {
 
 // The sandbox of the unit forbids, among other things, memory that is both writable and executable. The libraries must load in it.
 func TestLabSystemdSandboxReadsCorosyncAndCeph(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	deb := runIn(t, "../../..", `cp "$(make --silent --no-print-directory deb ARCH=`+runtime.GOARCH+`)" "$0"`)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
 	onNode := func(name string, args ...string) *exec.Cmd {

@@ -37,11 +37,11 @@ type paging struct {
 
 func startPaging(t *testing.T, l *lab.Lab, pace lab.Pace) *paging {
 	t.Helper()
-	return startPagingOf(t, l, pace, alerts.Rules(), l.Nodes())
+	return startPagingOf(t, l, pace, alerts.Rules())
 }
 
-// startPagingOf runs these rules, with the exporters of these nodes as targets.
-func startPagingOf(t *testing.T, l *lab.Lab, pace lab.Pace, rules fs.FS, nodes []int) *paging {
+// startPagingOf runs these rules.
+func startPagingOf(t *testing.T, l *lab.Lab, pace lab.Pace, rules fs.FS) *paging {
 	t.Helper()
 	o := lab.PagingOptions{
 		Rules: rules, Prometheus: shipped(t, packaging.Prometheus), Alertmanager: shipped(t, packaging.Alertmanager),
@@ -53,9 +53,6 @@ func startPagingOf(t *testing.T, l *lab.Lab, pace lab.Pace, rules fs.FS, nodes [
 		prometheus: "http://" + o.ListenPrometheus, alerts: "http://" + o.ListenAlertmanager, pager: "http://" + o.ListenPager,
 	}
 	for _, x := range p.exporters {
-		if !slices.Contains(nodes, x.node) {
-			continue
-		}
 		o.Exporters[x.node] = strings.TrimPrefix(x.url, "http://")
 	}
 	if err := l.StartPaging(t.Context(), o); err != nil {

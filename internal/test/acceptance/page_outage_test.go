@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // An outage is a story of nodes that are lost and come back. People get each of these alerts once, and once
@@ -46,7 +47,7 @@ const quorumTold = 45 * time.Second
 // TestLabAnOutageIsOneAlert tells the stories in a hurry, in a cluster of corosync alone. With
 // QUORATE_OUTAGE_PACE=1 they take three quarters of an hour, with Ceph and HA, as in real life.
 func TestLabAnOutageIsOneAlert(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	pace, o := lab.Pace(rulePace), lab.Options{Nodes: 3, Token: time.Second}
 	if text := os.Getenv("QUORATE_OUTAGE_PACE"); text != "" {

@@ -6,20 +6,22 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// TestLabNothingPilesUp scrapes 500 times while the monitors go away and come back 20 times.
+// TestLabNothingPilesUp scrapes 500 times while the monitors go away and come back 20 times, and corosync 4 times. It looks for leaks and
+// crashes in the calls of C libraries. The garbage collector runs all the time, so that it would soon free memory that a library still uses.
 func TestLabNothingPilesUp(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	const (
 		outages = 20
 		scrapes = 500
 	)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
-	t.Setenv("GOGC", "") // make raises it for the compiler, and the exporter's garbage would count as a leak
+	t.Setenv("GOGC", "10")
 	x := startExporters(t, l, l.ExporterArgs()...)[0]
-	up, down := claims(t, []string{`pve1: quorate_source_up{source="ceph"} == 1`}), claims(t, []string{
-		`pve1: quorate_source_up{source="ceph"} == 0`, `pve1: ceph_* absent`})
+	up := claims(t, []string{`pve1: quorate_source_up{source="ceph"} == 1`, `pve1: corosync_total_votes == 3`, `pve1: go_gc_gogc_percent == 10`})
+	down := claims(t, []string{`pve1: quorate_source_up{source="ceph"} == 0`, `pve1: ceph_* absent`})
 	only := []*exporter{x}
 
 	done, slowest := 0, time.Duration(0)
@@ -45,13 +47,11 @@ func TestLabNothingPilesUp(t *testing.T) {
 			settle(t, only, up, count)
 			return
 		}
-		if err := l.Inject(t.Context(), "mons-down"); err != nil {
-			t.Fatal(err)
-		}
+
+		injectFault(t, l, "mons-down")
+		injectFault(t, l, "corosync-kill", "1")
 		settle(t, only, down, count)
-		if err := l.Heal(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		healFaults(t, l)
 		settle(t, only, up, count)
 	}
 
@@ -97,61 +97,5 @@ func checkNoGrowth(t *testing.T, before, after footprint) {
 		if held.after > held.before+held.more {
 			t.Errorf("%s grew from %.1f to %.1f", held.what, held.before, held.after)
 		}
-	}
-}
-
-// TestLabTenThousandScrapes looks for crashes and leaks in the calls of C libraries. The garbage collector runs all the time, so that
-// it would soon free memory that a library still uses.
-func TestLabTenThousandScrapes(t *testing.T) {
-	lab.Soak(t)
-	const (
-		rounds          = 5
-		scrapesPerRound = 2000
-		sharedFor       = 100 * time.Millisecond // scrapes that are closer together share one result
-	)
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, Token: time.Second})
-	t.Setenv("GOGC", "10")
-	all := startExporters(t, l, l.ExporterArgs()...)
-
-	settle(t, all, claims(t, []string{"pve1: go_gc_gogc_percent == 10"}), func(map[string]answer) {})
-
-	var healthy []string
-	for _, x := range all {
-		healthy = append(healthy, x.name()+`: quorate_source_up{source="ceph"} == 1`, x.name()+": corosync_total_votes == 3")
-	}
-	round := func(scrapes int) {
-		for _, fault := range [][]string{{"mons-down"}, {"corosync-kill", "1"}, {"corosync-kill", "2"}, {"corosync-stop", "3"}} {
-			if err := l.Inject(t.Context(), fault[0], fault[1:]...); err != nil {
-				t.Fatal(err)
-			}
-			scrapeAll(t, all)
-		}
-		if err := l.Heal(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		settle(t, all, claims(t, healthy), func(map[string]answer) {})
-
-		for done := 0; done < scrapes; done += len(all) {
-			if answers := scrapeAll(t, all); len(answers) != len(all) {
-				t.Fatalf("only %d exporters answer", len(answers))
-			}
-			time.Sleep(sharedFor)
-		}
-	}
-
-	round(scrapesPerRound / 4) // librados and the Go runtime fill their pools
-	var footprints []footprint
-	for _, x := range all {
-		footprints = append(footprints, x.footprint(t))
-	}
-	for range rounds {
-		round(scrapesPerRound)
-		for _, x := range all {
-			t.Logf("%s has %.1f MiB of private memory", x.name(), x.footprint(t).privateMiB)
-		}
-	}
-
-	for i, x := range all {
-		checkNoGrowth(t, footprints[i], x.footprint(t))
 	}
 }

@@ -12,7 +12,7 @@ import (
 // TestLabBrokenMonitorsHurtNobodyElse breaks the monitors of three VMs in three ways, migrates a
 // fourth beside them, and looks at what the exporter holds afterwards.
 func TestLabBrokenMonitorsHurtNobodyElse(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	vms := []lab.VMOptions{{ID: 140, Name: "hung"}, {ID: 141, Name: "held"}, {ID: 142, Name: "killed"}, {ID: 143, Name: "well"}}
 	l := vmLab(t, vms...)
 	// Without other collectors, which open and close connections of their own.

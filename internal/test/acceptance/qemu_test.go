@@ -225,17 +225,17 @@ func spread(values []time.Duration) string {
 }
 
 // TestLabMigrationsPauseNoLonger compares how long guests stand with exporters on all nodes and
-// without, in turns; 50 migrations under make bench-more. Its figures mean little on a machine that has
+// without, in turns, for 50 migrations. Its figures mean little on a machine that has
 // other work. The played Proxmox VE takes no reply but its own, so that a migration that was
 // disturbed fails.
 func TestLabMigrationsPauseNoLonger(t *testing.T) {
 	if !benching() {
-		lab.Soak(t)
+		t.Skip("a measurement: run make bench-more")
 	}
 	l := vmLab(t, quietVM)
-	block := benchOr(5, 2)
+	const block = 5
 	paused := map[bool][]time.Duration{}
-	for i := range benchOr(10, 2) {
+	for i := range 10 {
 		watched := i%2 == 1
 		if watched {
 			startWatchers(t, l)
@@ -260,12 +260,7 @@ func TestLabMigrationsPauseNoLonger(t *testing.T) {
 	differ := quantile(with, .5) - quantile(without, .5)
 	fmt.Fprintf(os.Stderr, "guest pause without exporters: %s; with: %s; medians differ by %s, half of those without lie within %s\n",
 		spread(without), spread(with), differ.Round(time.Millisecond), noise.Round(time.Millisecond))
-	limit := noise
-	if !benching() {
-		// Few, and beside other tests. A client that holds the monitor makes a guest stand for 9 s.
-		limit = 3 * time.Second
-	}
-	if differ > limit {
-		t.Errorf("guests stand %s longer with exporters (allowed: %s)", differ, limit)
+	if differ > noise {
+		t.Errorf("guests stand %s longer with exporters (allowed: %s)", differ, noise)
 	}
 }

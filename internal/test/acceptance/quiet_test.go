@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // quietPace is less than that of faults. Ceph's monitors keep their own time: to elect a leader and to be
@@ -25,7 +26,7 @@ const quietFor = time.Hour / quietPace
 // the HA manager at their pace: guests migrate all the time and are backed up, PGs are scrubbed, daemons are
 // restarted one after the other, and a node is taken down for maintenance as the manual says. No message may be sent.
 func TestLabQuietHour(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	needVMs(t)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, HAPace: quietPace, Token: time.Second})
 	for _, vm := range []lab.VMOptions{quietVM, pagedVM} {

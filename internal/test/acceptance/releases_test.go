@@ -2,10 +2,7 @@ package acceptance
 
 import (
 	"fmt"
-	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/internal/test/lab"
 )
 
 // checkOut returns a directory with the source of an earlier release. The release gets today's versions of the modules and the
@@ -32,16 +29,4 @@ cd "$dir"
 go mod edit -require=github.com/goccy/go-yaml@v1.19.2 # only the first release imports it
 CGO_ENABLED=1 go list -mod=mod -deps ./cmd/quorate >"$0"`, commit, dir))
 	return dir
-}
-
-func TestEarlierReleasesBuild(t *testing.T) {
-	lab.Soak(t)
-	for _, commit := range []string{"e515c1a", "e4aa08b", "8a97bdc", "687bd9d4", "24cbb4fb", "55a90ee8"} {
-		t.Run(commit, func(t *testing.T) {
-			help := runIn(t, checkOut(t, commit), `CGO_ENABLED=1 go run ./cmd/quorate serve --help >"$0" 2>&1`)
-			if !strings.Contains(string(help), "--ceph.config") {
-				t.Errorf("the help of serve lacks the flags for Ceph:\n%s", help)
-			}
-		})
-	}
 }

@@ -28,7 +28,7 @@ import (
 // TestLabTwoClustersWriteIntoOneStore has Debian's VictoriaMetrics with a login, and two clusters whose nodes and guests have the
 // same names. All three pagers of one cluster write.
 func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	lab.Need(t, false)
 	address := testkit.Address(t)
 	store := startProgram(t, nil, "victoria-metrics", "-httpListenAddr="+address, "-storageDataPath="+t.TempDir(),

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
@@ -24,7 +25,7 @@ import (
 
 // TestLabReplaceOSDs replaces OSDs of a real Ceph on three nodes, while a client writes. Proxmox VE and LVM are simulated.
 func TestLabReplaceOSDs(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	t.Run("one OSD on each node", func(t *testing.T) {
 		r := newRepairLab(t, 1, "pve1", 16)
 		r.stage("living, in place", func() {
@@ -70,7 +71,7 @@ func TestLabReplaceOSDs(t *testing.T) {
 // TestLabReplaceTheLargerOSD has OSDs of weight 4 and 1 on each of three nodes. With the larger one out, CRUSH finds no third OSD for
 // some placement groups, and `ceph osd safe-to-destroy` never agrees.
 func TestLabReplaceTheLargerOSD(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	r := newRepairLab(t, 2, "pve1", 128)
 	ceph := func(command string) {
 		if _, err := r.l.CephCLI(t.Context(), strings.Fields(command)...); err != nil {
@@ -112,7 +113,7 @@ func TestLabReplaceTheLargerOSD(t *testing.T) {
 
 // TestLabRemoveADeadNode removes a node with a monitor, a manager and an OSD from a real Ceph, while a client writes.
 func TestLabRemoveADeadNode(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	r := newRepairLab(t, 1, "pve1, pve2, pve3", 16)
 	r.osds, r.degraded = 2, true
 	remove := func() (int, string) {
@@ -184,7 +185,7 @@ spec:
 	}
 	r := &repairLab{t: t, l: newLab(t, lab.Options{Nodes: 3, Ceph: true, Bare: true}), osds: 3 * osds}
 	var c *coupling
-	r.w, c = coupled(t, r.l, cluster, pvesim.V92, func(o *pvesim.Options) { o.Real = 0 })
+	r.w, c = coupled(t, r.l, cluster)
 	r.w.Parallel = 1
 	if code, said, err := apply(t, r.w); code != engine.ExitOK {
 		t.Fatalf("apply: exit code %d, %v\n%s", code, err, said)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/internal/command/report"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -20,7 +19,7 @@ import (
 // by a kill after the lines of a fence, and by a kill that leaves a panic in pstore. A container has neither a watchdog nor a
 // kernel, so a service plays watchdog-mux, and the real systemd-pstore reads a prepared directory.
 func TestLabReportReadsARealJournal(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	flags := []string{"--private-network", "--uuid=0b1c2d3e111142228333444455556666", "--link-journal=no", "--bind=" + t.TempDir() + ":/var/log/journal"}
 	start := func() booted { return bootMachine(t, "pve1", exec.Command, flags...) }
 	// end sends a signal to the machine's systemd, and waits until the machine has ended.

@@ -17,12 +17,13 @@ import (
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabSystemdSecure runs `quorate setup --secure` under real systemd, on another node than the first setup, and then uses the
 // cluster as a stranger and as its owner.
 func TestLabSystemdSecure(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	c := bootCluster(t)
 	first, second := c.machines[0], c.machines[1]
 	installPackage(t, "../../..", "", first)

@@ -106,7 +106,7 @@ func (u unitInstance) user(t *testing.T) string {
 }
 
 func TestLabSystemdRunsAnExporterForEachCluster(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	source, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)

@@ -20,8 +20,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/test/lab"
-
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -94,32 +92,14 @@ type stockCase struct {
 // stockFlapping is an OSD that dies and comes back with each scrape.
 var stockFlapping = stockCase{name: "healthy and osd1_down in turn", states: []string{"healthy", "osd1_down"}}
 
-// stockUnmade are the checks that no fault here raises, with what they would take. That the alert
-// fires if Ceph raises the check is shown on a recording with the check added.
-var stockUnmade = map[string]struct{ check, why string }{
-	"CephOSDInternalDiskSizeMismatch":       {"BLUESTORE_DISK_SIZE_MISMATCH", "takes a disk that changed its size"},
-	"CephOSDReadErrors":                     {"BLUESTORE_SPURIOUS_READ_ERRORS", "takes a disk with read errors that go away"},
-	"CephDeviceFailurePredicted":            {"DEVICE_HEALTH", "takes a disk whose SMART data foretell its end"},
-	"CephDeviceFailurePredictionTooHigh":    {"DEVICE_HEALTH_TOOMANY", "takes several such disks"},
-	"CephDeviceFailureRelocationIncomplete": {"DEVICE_HEALTH_IN_USE", "takes such a disk that cannot be emptied"},
-	"CephFilesystemDamaged":                 {"MDS_DAMAGE", "takes an MDS with damaged metadata"},
-	"CephFilesystemReadOnly":                {"MDS_HEALTH_READ_ONLY", "takes an MDS that cannot write"},
-	"CephPGRecoveryAtRisk":                  {"PG_RECOVERY_FULL", "takes an OSD that gets full by recovery"},
-	"CephMgrModuleCrash":                    {"RECENT_MGR_MODULE_CRASH", "takes Ceph 17: the lab's 16 has no such check"},
-	"CephObjectMissing":                     {"OBJECT_UNFOUND", "takes objects that were lost although every OSD is up"},
-	"CephPoolNearFull":                      {"POOL_NEAR_FULL", "takes a pool between its threshold and its quota"},
-	"HardwareStorageError":                  {"HARDWARE_STORAGE", hardwareWatch},
-	"HardwareMemoryError":                   {"HARDWARE_MEMORY", hardwareWatch},
-	"HardwareProcessorError":                {"HARDWARE_PROCESSOR", hardwareWatch},
-	"HardwareNetworkError":                  {"HARDWARE_NETWORK", hardwareWatch},
-	"HardwarePowerError":                    {"HARDWARE_POWER", hardwareWatch},
-	"HardwareFanError":                      {"HARDWARE_FANS", hardwareWatch},
-	"CephadmUpgradeFailed":                  {"UPGRADE_EXCEPTION", "cephadm, which Proxmox VE does not use"},
-	"CephadmDaemonFailed":                   {"CEPHADM_FAILED_DAEMON", "cephadm, which Proxmox VE does not use"},
-	"CephadmPaused":                         {"CEPHADM_PAUSED", "cephadm, which Proxmox VE does not use"},
+// healthCheck returns the first health check that an alert reads, or "".
+func (a stockAlert) healthCheck() string {
+	found := regexp.MustCompile(`ceph_health_detail\{name="(\w+)"`).FindStringSubmatch(a.Expr)
+	if found == nil {
+		return ""
+	}
+	return found[1]
 }
-
-const hardwareWatch = "the hardware watch of cephadm, from Ceph 18 on, which Proxmox VE does not use"
 
 // stockNever are the alerts that cannot fire, with the reason.
 var stockNever = map[string]string{
@@ -127,7 +107,7 @@ var stockNever = map[string]string{
 }
 
 func TestStockCephRulesFireOnOurSeries(t *testing.T) {
-	lab.Soak(t) // hundreds of evaluations
+	testkit.ReleaseOnly(t) // hundreds of evaluations
 	t.Parallel()
 	promtool := testkit.Program(t, "promtool", "prometheus")
 	alerts := stockAlerts(t)
@@ -156,10 +136,10 @@ func TestStockCephRulesFireOnOurSeries(t *testing.T) {
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	count := map[string]int{}
 	for _, a := range alerts {
-		kind, how := stockVerdict(a.Name, seen[a.Name])
+		kind, how := stockVerdict(a, seen[a.Name])
 		count[kind]++
 		if kind == "check" {
-			c := stockCase{name: a.Name, states: []string{"healthy"}, check: stockUnmade[a.Name].check}
+			c := stockCase{name: a.Name, states: []string{"healthy"}, check: a.healthCheck()}
 			if names, err := c.firing(t, promtool, 1, a); err != nil || len(names) != 1 {
 				t.Errorf("%s: with health check %s fires %v, %v", a.Name, c.check, names, err)
 			}
@@ -172,30 +152,26 @@ func TestStockCephRulesFireOnOurSeries(t *testing.T) {
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\n", a.Name, kind, how)
 		if kind == "unknown" {
-			t.Errorf("%s: neither a fault that raises it nor a reason", a.Name)
+			t.Errorf("%s: it fires in no recording, reads no health check, and is not in stockNever", a.Name)
 		}
 	}
 	w.Flush()
 	t.Logf("\n%s\n%v", &table, count)
 	delete(count, "check") // later releases have more of these
-	want := map[string]int{"recorded": 18, "lab": 18, "never": 1, "one target only": 4}
+	want := map[string]int{"recorded": 18, "never": 1, "one target only": 5}
 	if !maps.Equal(count, want) {
 		t.Errorf("got %v, want %v", count, want)
 	}
 }
 
 // stockVerdict says how it is known that an alert fires, or why it does not.
-func stockVerdict(name string, recorded []string) (kind, how string) {
-	reason, never := stockNever[name]
-	unmade, check := stockUnmade[name]
-	i := slices.IndexFunc(stockFaults, func(f stockFault) bool { return slices.Contains(f.alerts, name) })
+func stockVerdict(a stockAlert, recorded []string) (kind, how string) {
+	reason, never := stockNever[a.Name]
 	switch {
 	case len(recorded) > 0:
 		return "recorded", strings.Join(recorded, ", ")
-	case i >= 0:
-		return "lab", stockFaults[i].name
-	case check:
-		return "check", unmade.check + ": " + unmade.why
+	case a.healthCheck() != "":
+		return "check", a.healthCheck()
 	case never:
 		return "never", reason
 	}

@@ -223,7 +223,7 @@ func (b booted) startMailServer(t *testing.T) (senders func() []string) {
 // TestLabSystemdRunsThePager starts the units that `quorate pager install` writes under a real systemd, with their
 // own users, sandboxes and credentials, and sends a real alert through them.
 func TestLabSystemdRunsThePager(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	b := boot(t)
 	b.install(t)
 	notify, err := relay.Addresses([]string{"list"}, "", func(string) ([]byte, error) {
@@ -291,7 +291,7 @@ exit 1`)
 // TestLabSystemdKeepsTheConfiguration has `quorate backup timer` make its first archive under a real systemd, by a
 // node that reaches itself by a real SSH server.
 func TestLabSystemdKeepsTheConfiguration(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	b := boot(t)
 	b.install(t)
 	// What a node of Proxmox VE has, and this machine has not.

@@ -10,12 +10,13 @@ import (
 
 	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // TestLabTheCoreWithAToken follows the README on a machine beside a cluster with real corosync and Ceph. The three main alerts must also
 // fire in a Prometheus that has the files of 0.11.0.
 func TestLabTheCoreWithAToken(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
 	w := startWorkstation(t, l, 4)

@@ -17,21 +17,44 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// TestLabSystemdUpgrade installs a release with three pagers under real systemd, upgrades it as the README says, and loses a
-// node. It builds the releases from the history of the repository.
+// An earlierRelease is built from the history of the repository.
+type earlierRelease struct {
+	commit  string
+	version string // of its package; "" if it had none
+	needsCC bool
+}
+
+// releasesToUpgrade returns the oldest release, the last one, and one in between that the commit chooses.
+func releasesToUpgrade(t *testing.T) []earlierRelease {
+	all := []earlierRelease{
+		{commit: "e515c1a", needsCC: true},
+		{commit: "e4aa08b", version: "e4aa08b", needsCC: true},
+		{commit: "8a97bdc", version: "8a97bdc", needsCC: true},
+		{commit: "687bd9d4", version: "687bd9d4", needsCC: true},
+		{commit: "24cbb4fb", version: "0.9.0", needsCC: true},
+		{commit: "55a90ee8", version: "0.10.0", needsCC: true},
+		{commit: "0241b854", version: "0.11.0"},
+	}
+	last := len(all) - 1
+	return slices.Concat(all[last:], all[:1], testkit.Sample(t, all[1:last], 1))
+}
+
+func (r earlierRelease) install(t *testing.T, source string, first booted) {
+	t.Helper()
+	switch {
+	case r.version == "":
+		installProgram(t, source, first)
+	case r.needsCC:
+		installPackage(t, source, "CGO_ENABLED=1 version="+r.version, first)
+	default:
+		installPackage(t, source, "CGO_ENABLED=0 version="+r.version, first)
+	}
+}
+
+// TestLabSystemdUpgrade installs a release with three pagers under real systemd, upgrades it as the manual says, and loses a node.
 func TestLabSystemdUpgrade(t *testing.T) {
-	lab.Soak(t)
-	for _, release := range []struct {
-		commit  string
-		install func(t *testing.T, source string, first booted)
-	}{
-		{"e515c1a", installProgram},
-		{"e4aa08b", func(t *testing.T, source string, first booted) { installPackage(t, source, "e4aa08b", first) }},
-		{"8a97bdc", func(t *testing.T, source string, first booted) { installPackage(t, source, "8a97bdc", first) }},
-		{"687bd9d4", func(t *testing.T, source string, first booted) { installPackage(t, source, "687bd9d4", first) }},
-		{"24cbb4fb", func(t *testing.T, source string, first booted) { installPackage(t, source, "0.9.0", first) }},
-		{"55a90ee8", func(t *testing.T, source string, first booted) { installPackage(t, source, "0.10.0", first) }},
-	} {
+	testkit.ReleaseOnly(t)
+	for _, release := range releasesToUpgrade(t) {
 		t.Run(release.commit, func(t *testing.T) {
 			source := checkOut(t, release.commit)
 			c := bootCluster(t)
@@ -44,8 +67,9 @@ quorate pager install --auto-approve --notify /root/notify --heartbeat http://12
 			first.until(t, "data", query("count(quorate:node_up)", "")+` | grep -q '"3"'`)
 			before := time.Now()
 			stored := c.storeData(t)
+			t.Logf("before the upgrade, the pager lacks %d of today's rules", len(first.missingRules(t)))
 
-			installPackage(t, "../../..", "", first)
+			installPackage(t, "../../..", "CGO_ENABLED=0 version=$(.ci/version)", first)
 			out := first.sh(t, `quorate setup --auto-approve`)
 			t.Log(out)
 			if !strings.Contains(out, "pve1: keep a copy of the installed") || strings.Contains(out, "pve1: install quorate_") {
@@ -108,14 +132,10 @@ func installProgram(t *testing.T, source string, first booted) {
 	first.do(t, nodes.WriteFile("/usr/local/bin/quorate", "0755", runIn(t, source, `CGO_ENABLED=1 go build -trimpath -ldflags '-s -w' -o "$0" ./cmd/quorate`)))
 }
 
-// installPackage builds the package of a source tree, and installs it with apt. Without a version, it has that of the checkout.
-func installPackage(t *testing.T, source, version string, first booted) {
+// installPackage builds the package of a source tree, and installs it with apt. settings are variables of the shell.
+func installPackage(t *testing.T, source, settings string, first booted) {
 	t.Helper()
-	settings := "export CGO_ENABLED=1 version=" + version // the releases up to 0.10.0 need cgo
-	if version == "" {
-		settings = "export CGO_ENABLED=0 version=$(.ci/version)"
-	}
-	deb := runIn(t, source, settings+`
+	deb := runIn(t, source, "export "+settings+`
 go build -trimpath -ldflags "-s -w -X github.com/prometheus/common/version.Version=$version" -o "$0.bin/" ./cmd/quorate ./cmd/quorate-deb
 "$0.bin/quorate-deb" "$0.bin/quorate" LICENSE "$version" "$0.bin"
 mv "$0".bin/*.deb "$0"`)
@@ -164,7 +184,7 @@ ssh-keygen -A; systemctl start ssh`)
 // receive starts a mail server and a webhook on a node.
 func (c bootedCluster) receive(t *testing.T, node int) {
 	t.Helper()
-	(&machines{t: t, l: c.lab}).listen(node, "127.0.0.1:25", c.people.mail(lab.NodeName(node)))
+	listenIn(t, c.lab, node, "127.0.0.1:25", c.people.mail(lab.NodeName(node)))
 	at, err := c.lab.Listen(t.Context(), node, "tcp4", "127.0.0.1:8080")
 	if err != nil {
 		t.Fatal(err)
@@ -189,7 +209,7 @@ func (c bootedCluster) checkUpgraded(t *testing.T, before time.Time) {
 			t.Errorf("the addresses of %s are\n%s", lab.NodeName(i+1), got)
 		}
 		b.until(t, "the old silence", amtool+" silence query | grep -q Kept")
-		b.until(t, "the new rules", "curl -sf http://127.0.0.1:9922/api/v1/rules | grep -q CephDaemonsAway")
+		b.awaitShippedRules(t)
 	}
 	c.machines[0].until(t, "the old data", query("count(quorate:node_up)", fmt.Sprint(before.Unix()+1))+` | grep -q '"3"'`)
 	if out := c.machines[0].sh(t, "quorate setup --auto-approve"); !strings.Contains(out, "0 changes") {

@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"regexp"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -52,14 +51,7 @@ func testBundle(t *testing.T) *bundle {
 	if err != nil {
 		t.Fatal(err)
 	}
-	collectSeldom(t)
 	return b
-}
-
-// collectSeldom changes the garbage collector. A sequence keeps little memory, so it would run all the time.
-func collectSeldom(t *testing.T) {
-	before := debug.SetGCPercent(1000)
-	t.Cleanup(func() { debug.SetGCPercent(before) })
 }
 
 func play(t *testing.T, b *bundle, p plan, o options) *sequence {
@@ -176,6 +168,7 @@ func seedsFrom(first uint64, n int) (all []uint64) {
 // Scrapes and evaluations are left out if their result is known. That must change no alert and no message.
 func TestShortcutsChangeNothing(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	b := testBundle(t)
 	p := plan{seed: 2, aftermath: longAftermath, shape: shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 1, links: 2, ha: true, master: 1, bootTime: time.Minute}}
 	for i, name := range []string{"master-power-loss", "prometheus-restart", "link-flaps", "osd-fails", "guest-crash", "blackout", "reboot"} {

@@ -120,6 +120,7 @@ func wantCoreAlerts(t *testing.T, s *sequence, want ...string) {
 
 func TestSingleFaultsWithTheCoreAlone(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	b := coreAloneBundle(t)
 	for _, row := range singleFaults() {
 		t.Run(row.name(), func(t *testing.T) {
@@ -145,6 +146,7 @@ func TestTheCoreReportsAQuickReset(t *testing.T) {
 
 func TestTheCoreSurvivesTheLossOfANodeThatExportsTheCluster(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	row := singleFault{cluster: rowCluster{large: true, ceph: true}, onset: 8 * time.Minute, begin: func(w *world) {
 		w.haGuest().broken = true
 		w.cutPower(w.faultyNode(), never)

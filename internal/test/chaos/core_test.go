@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // checkCore checks that the core alone fires a critical alert for a guest that stays off, and none where the full set has none.
@@ -23,7 +23,8 @@ func (r *rowResult) checkCore(t *testing.T) {
 
 // These faults of storages make guests hang.
 func TestTheCoreReportsGuestsThatHang(t *testing.T) {
-	lab.Soak(t)
+	testkit.Slow(t)
+	t.Parallel()
 	b := testBundle(t)
 	for fault, want := range map[kind]string{
 		pgsPeering:  "CephPGsInactive",

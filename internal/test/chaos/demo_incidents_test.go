@@ -52,6 +52,7 @@ func (d playedDemo) playIncident(i incidents.Incident) {
 
 func TestEachIncidentOfTheDemoFiresItsAlert(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for _, i := range incidents.All() {
 		t.Run(i.Name+" in a healthy cluster", func(t *testing.T) { playDemo(t).playIncident(i) })
 
@@ -71,6 +72,7 @@ func TestEachIncidentOfTheDemoFiresItsAlert(t *testing.T) {
 
 func TestTheDemoSaysHowToFailASecondFailover(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	d := playDemo(t)
 	d.must(d.Inject("node-down", "3"))
 	d.pass(5 * time.Minute)
@@ -87,6 +89,7 @@ func TestTheDemoSaysHowToFailASecondFailover(t *testing.T) {
 
 func TestTheDemoAnswersEachRequestOfWhatIf(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	d := playDemo(t)
 	check := func(lost ...string) {
 		t.Helper()

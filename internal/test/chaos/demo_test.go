@@ -76,6 +76,7 @@ func TestDemoMigratesAndRecoversFromALostNode(t *testing.T) {
 
 func TestEachPageOfTheDemoShowsThatAMigrationConverges(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	d := playDemo(t)
 	_, err := d.Migrate("mail", "2")
 	d.must(err)
@@ -94,6 +95,7 @@ func TestEachPageOfTheDemoShowsThatAMigrationConverges(t *testing.T) {
 
 func TestThePageHasTheBackupsOfALostNodeAfterTheFailover(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	d := playDemo(t)
 	d.must(d.Inject("node-down", "3"))
 	d.after(20 * time.Minute)
@@ -114,6 +116,7 @@ func TestThePageHasTheBackupsOfALostNodeAfterTheFailover(t *testing.T) {
 
 func TestEachFaultOfTheDemoIsShownAndRepaired(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	examples := strings.NewReplacer("NODE", "2", "LINK", "1", "OSD", "0", "VMID", "110")
 	for _, f := range DemoFaults() {
 		if f.Name == incidents.MigrationStuck {

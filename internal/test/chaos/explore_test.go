@@ -72,7 +72,6 @@ func (q *queue) finish(i int, r result) {
 // playAll plays sequences on all cores.
 func (e explorer) playAll(t *testing.T, plans []plan) []result {
 	t.Helper()
-	collectSeldom(t)
 	q := &queue{plans: plans}
 
 	t.Run("sequences", func(t *testing.T) {

@@ -226,7 +226,6 @@ func (w *world) startByHand(g *guest) {
 		case g.running || !g.wanted:
 		case !g.ha:
 			w.note("%s is started by hand", g.id())
-			g.startsByHand++
 			w.start(g)
 		case g.haState == "error" && g.haRequested != "disabled":
 			w.note("%s is disabled and started again", g.id())

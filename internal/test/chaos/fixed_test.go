@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -41,8 +40,9 @@ func compareSeed(r result, baseline []string) (added, gone []string) {
 // Each seed must have exactly its violations of the baseline. `make seeds` plays all seeds.
 func TestFixedSeedsGetNoWorse(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	plans := plansFrom(firstFixedSeed, fixedSeeds)
-	if !*update {
+	if !testkit.InReleaseCheck() && !*update {
 		plans = testkit.Sample(t, plans, sampledSeeds)
 	}
 
@@ -69,9 +69,7 @@ func TestFixedSeedsGetNoWorse(t *testing.T) {
 
 // These sequences had harm with one or two faults: messages omitted guests, or an alert ended too early.
 func TestFixedSeedsThatWereRepairedHaveNoHarm(t *testing.T) {
-	if os.Getenv("QUORATE_SOAK") == "" {
-		t.Skip("takes a minute: set QUORATE_SOAK=1")
-	}
+	testkit.ReleaseOnly(t)
 
 	var plans []plan
 	for _, seed := range []uint64{930033, 7100031, 7100046, 7100078, 7100098, 7100127} {

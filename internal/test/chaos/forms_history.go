@@ -97,7 +97,7 @@ func eventBegan(s *sentence) {
 
 // watchdogHasReset asserts that a boot of the nodes since the start of an event followed a reset by the watchdog.
 func watchdogHasReset(s *sentence) {
-	for _, n := range where(s.nodes, func(*node) bool { return s.hosts != nil }) { // a lab has no such journal
+	for _, n := range s.nodes {
 		from := s.event.Start.Sub(s.start) - settleTime
 		if !slices.ContainsFunc(n.journal.history, func(b *bootTruth) bool { return b.at >= from && b.reason == byWatchdog }) {
 			s.isFalse("the watchdog has reset a node that it has not", n.name+" had no such boot then")
@@ -258,7 +258,7 @@ func cephWasUnread(s *sentence) {
 
 func alertHasFired(s *sentence) {
 	name := alertName.FindStringSubmatch(s.text)[1]
-	if _, fired := s.coverage[name]; !fired && s.hosts != nil { // a lab has no coverage
+	if _, fired := s.coverage[name]; !fired {
 		s.isFalse("an alert has fired that has not", "no Prometheus has sent it")
 	}
 	if strings.Contains(s.text, "sent by") && s.messages == nil {

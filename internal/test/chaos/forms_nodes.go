@@ -216,10 +216,6 @@ func nodesHaveBooted(s *sentence) {
 
 // nodesBootedAt asserts that each node has booted at the time in the sentence.
 func nodesBootedAt(s *sentence) {
-	if s.hosts == nil { // a lab has no such journal
-		return
-	}
-
 	at, precision := s.clock(0)
 	isThen := func(b *bootTruth) bool { return (b.at - at).Abs() <= precision+s.plan.shape.clockAhead+s.slack() }
 	for _, n := range s.nodes {

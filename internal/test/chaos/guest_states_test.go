@@ -42,6 +42,7 @@ func wantMessages(t *testing.T, got []string, phrases ...string) {
 
 func TestAHaltedVMIsNotReportedAsCrashed(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for status, want := range map[string][]string{
 		"paused":          nil,
 		"io-error":        {"was stopped by an error"},
@@ -59,6 +60,7 @@ func TestAHaltedVMIsNotReportedAsCrashed(t *testing.T) {
 // The task of a shutdown fails after 60 s. A slow guest goes off later, and another one has ignored the request.
 func TestTheEndOfAGuestAfterAShutdownHasTimedOut(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for later, want := range map[time.Duration][]string{
 		30 * time.Second: nil,
 		17 * time.Minute: {"does not run"},

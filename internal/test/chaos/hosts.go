@@ -24,7 +24,7 @@ func (s *sequence) hasNeighbour() bool {
 	return s.plan.shape.setup == outsidePlain && s.plan.shape.nodes == 1
 }
 
-// hostOf returns the host of a node. It is nil in a lab.
+// hostOf returns the host of a node. It is nil until the node has one.
 func (s *sequence) hostOf(n *node) *host {
 	for _, h := range s.hosts {
 		if h.self == n {

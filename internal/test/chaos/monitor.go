@@ -21,7 +21,7 @@ type monitor struct {
 	client   *http.Client // of the programs on this machine
 
 	installs     int
-	prometheus   *prometheus // nil before the first installation, and in a lab
+	prometheus   *prometheus // nil before the first installation
 	coreWatch    *coreWatch  // nil without the option core
 	targets      []*target
 	ended        []sentAlert   // by Prometheus in the last minute

@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/dashboards"
-	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 var panelDataDir = flag.String("panel-data", "", "keep the results of the dashboards' queries in this directory, given as an absolute path")
 
 func TestPanelsInTheLibrariesOfGrafana(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	work := t.TempDir()
 	if err := os.CopyFS(work, os.DirFS("testdata/grafana")); err != nil {
 		t.Fatal(err)

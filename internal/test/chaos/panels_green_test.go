@@ -70,6 +70,7 @@ func (s greenSpot) isAboutCluster() bool {
 
 func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	// The nodes with quorum know these facts of the whole cluster. Each other summary needs the dead node.
 	knownWithQuorum := []string{
 		"Quorum", "Quorum of the cluster", "Split brain", "Manager", "Fullest pool", "Guests in error", "HA armed", "PGs inactive", "Failed failovers",

@@ -94,6 +94,7 @@ func TestPanelsIgnoreTheOldValuesOfANodeWithoutQuorum(t *testing.T) {
 
 func TestTimelinesShowAFaultThatEndedWithinOneStep(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	b := testBundle(t)
 	for _, c := range []struct {
 		action string

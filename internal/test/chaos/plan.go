@@ -30,7 +30,6 @@ type shape struct {
 	master                            int           // index of the node that is the first HA master
 	bootTime                          time.Duration // from a reset until the services start
 	clockAhead                        time.Duration // of Prometheus, compared with the nodes
-	littleData                        bool          // in Ceph, as in a lab: a backfill takes seconds
 	setup                             setup
 	secondWayOut                      bool // messages also leave a node without its management network
 

@@ -180,7 +180,7 @@ func (r *reader) noteTold(i *incident) {
 func (r *reader) checkGuestReason(a relay.Alert) {
 	name, text := a.Labels["alertname"], a.Annotations["description"]
 	i := slices.IndexFunc(r.world.guests, func(g *guest) bool { return g.id() == a.Labels["id"] })
-	if i < 0 || r.hosts == nil || name != "GuestDown" && name != "HAServiceError" { // a lab has no journal of the model
+	if i < 0 || name != "GuestDown" && name != "HAServiceError" {
 		return
 	}
 	g, now := r.world.guests[i], r.world.now
@@ -239,7 +239,7 @@ func (b *bootTruth) sentence() string {
 func (s viewer) checkBootOnPage(row string) {
 	for _, n := range s.world.members() {
 		all := n.journal.history
-		if s.hosts == nil || all == nil || !strings.HasPrefix(row, "|"+n.name+"|online|") || !s.steady(n) {
+		if all == nil || !strings.HasPrefix(row, "|"+n.name+"|online|") || !s.steady(n) {
 			continue
 		}
 		last := all[len(all)-1]
@@ -253,7 +253,7 @@ func (s viewer) checkBootOnPage(row string) {
 
 // checkBootsInHistory checks that the events have each unexpected boot that Prometheus has seen, and no wrong one.
 func (s viewer) checkBootsInHistory(report history.Report) {
-	for _, n := range where(s.world.nodes, func(*node) bool { return s.hosts != nil }) {
+	for _, n := range s.world.nodes {
 		shown := where(report.Events, func(e history.Event) bool { return strings.HasPrefix(e.Text, n.name+" booted: ") })
 		for _, b := range n.journal.history {
 			i := slices.IndexFunc(shown, func(e history.Event) bool {

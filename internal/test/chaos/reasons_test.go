@@ -12,6 +12,7 @@ import (
 // The numbers are those of docs/dev/outages.md.
 func TestMessagesNameTheReason(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	const minute = time.Minute
 	const fence, reboot, nearMiss = "was reset by the HA watchdog", "Node pve1 rebooted", "nearly reset node pve1"
 	cluster := shape{nodes: 3, guestsPerNode: 1, links: 1, ha: true, bootTime: 30 * time.Second}

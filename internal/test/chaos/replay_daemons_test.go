@@ -27,7 +27,7 @@ func needRuleEngines(t *testing.T) {
 		case os.Getenv("QUORATE_LAB") == "required":
 			t.Fatalf("QUORATE_LAB=required: %v", err)
 		default:
-			t.Skipf("%v: run .ci/deps lab soak", err)
+			t.Skipf("%v: run .ci/deps lab release", err)
 		}
 	}
 }

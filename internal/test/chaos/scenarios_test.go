@@ -12,6 +12,7 @@ import (
 // Random plans have these sequences seldom or never.
 func TestSequencesThatMustSendAMessage(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	const minute = time.Minute
 	plain := shape{nodes: 3, guestsPerNode: 3, links: 2, bootTime: 2 * minute, setup: onNodes}
 	watchedFromOutside := plain

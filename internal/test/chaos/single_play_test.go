@@ -3,7 +3,6 @@ package chaos
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +25,7 @@ const (
 // TestSingleFaults plays each row of the table. With -v, it prints the messages.
 func TestSingleFaults(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 
 	b := testBundle(t)
 	for _, row := range singleFaults() {
@@ -34,9 +34,7 @@ func TestSingleFaults(t *testing.T) {
 }
 
 func TestSingleFaultsWithPagersOnTheNodes(t *testing.T) {
-	if os.Getenv("QUORATE_SOAK") == "" {
-		t.Skip("three pagers take three times as long: set QUORATE_SOAK=1")
-	}
+	testkit.ReleaseOnly(t)
 
 	b := testBundle(t)
 	for _, row := range singleFaults() {

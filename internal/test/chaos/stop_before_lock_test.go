@@ -11,6 +11,7 @@ import (
 // One of the three delays puts a scrape between the stop and the lock.
 func TestAGuestThatATaskStopsBeforeItsLockHasNotCrashed(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	const workTime = 6 * time.Minute
 	migrate := func(w *world, g *guest) {
 		g.copyTime = workTime

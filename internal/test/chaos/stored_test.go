@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,14 +17,19 @@ import (
 // timings is the number of timings of the rule groups with which each stored plan must pass.
 const timings = 3
 
-// Each plan gets one of the timings, and `make soak` plays all.
+// sampledPlans is the number of stored plans that CI plays.
+const sampledPlans = 20
+
+// CI plays a sample, with one timing for each plan. The release check plays all plans with all timings.
 func TestStoredPlansHaveNoNewViolation(t *testing.T) {
-	plans := storedPlans(t)
-	if testkit.Quick() {
+	plans, allTimings := storedPlans(t), testkit.InReleaseCheck()
+	switch {
+	case testkit.Quick():
 		plans = plans[len(plans)-2:]
+	case !allTimings:
+		plans = testkit.Sample(t, plans, sampledPlans)
 	}
 
-	allTimings := os.Getenv("QUORATE_SOAK") != ""
 	var timed []plan
 	for _, p := range plans {
 		for p.timing = range timings {

@@ -24,6 +24,7 @@ const unexpectedBoot = "NodeRebootedUnexpectedly"
 // TestSingleFaultsWithAToken plays each row of the table as the README sets Quorate up.
 func TestSingleFaultsWithAToken(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	b := coreAloneBundle(t)
 	for _, row := range singleFaults() {
 		t.Run(row.name(), func(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/sites"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -42,7 +41,7 @@ func playTokenWeek(t *testing.T, site sites.Site, end time.Duration, plan func(*
 }
 
 func TestAnOrdinaryWeekWithATokenFiresNoAlert(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
 		t.Run(site.Name, func(t *testing.T) {
 			wantUpdates(t, playTokenWeek(t, site, cmp.Or(*until, wholeWeek), (*week).planWork), 2)
@@ -52,6 +51,7 @@ func TestAnOrdinaryWeekWithATokenFiresNoAlert(t *testing.T) {
 
 func TestAnUpdateWithATokenFiresNoAlert(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
 		t.Run(site.Name, func(t *testing.T) {
 			k := playTokenWeek(t, site, 110*time.Minute, func(k *week) error {

@@ -57,6 +57,7 @@ func threeNodes(osds int) shape {
 
 func TestSilenceIsHarmOnlyAboutAnOutage(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for _, tt := range []struct {
 		name   string
 		events []event
@@ -144,6 +145,7 @@ func (d draft) fromPager(i int) draft {
 
 func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	nodeDown := draft{alert: "NodeDown", node: "pve3", severity: "critical", summary: "Node pve3 is down"}
 	nodeDownWithGuest := nodeDown.with("The state of 1 guest is unknown: vm:102 (srv-ac).")
 	noQuorum := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -27,7 +27,7 @@ func vmalertDifferences() []toleratedDifference {
 
 // TestVmalertGivesTheAlertsOfPrometheus replays five incidents in real time to Prometheus, and to VictoriaMetrics with vmalert.
 func TestVmalertGivesTheAlertsOfPrometheus(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	needRuleEngines(t)
 	simulated := simulatedAlerts(t)
 	if len(simulated) == 0 {

@@ -22,6 +22,7 @@ func withTwoOSDs(site sites.Site) sites.Site {
 
 func TestADeadDiskAndItsOSDAreOneMessage(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	const (
 		dies     = 90 * time.Minute
 		repaired = dies + 40*time.Minute

@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/sites"
 	"github.com/quorate/quorate/internal/test/sites/siteaudit"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -108,11 +107,28 @@ func monitoringOf(site sites.Site) setup {
 	return onNodes
 }
 
+// planBusyDay has the updates of a week on its first day.
+func (k *week) planBusyDay() error {
+	k.after(on(time.Monday, 11), k.importData)
+	k.after(on(time.Monday, 12), func() { k.move(k.someGuest()) })
+	k.after(on(time.Monday, 13), func() { k.eachNode(k.updatePackages) })
+	k.after(on(time.Monday, 16), func() { k.eachNode(k.updateKernel) })
+	return k.planBackups()
+}
+
 func TestAnOrdinaryWeekSendsNoMessage(t *testing.T) {
-	lab.Soak(t)
-	for _, site := range sites.All() {
-		t.Run(site.Name, func(t *testing.T) {
-			k := playWeekWith(t, options{core: true}, site, monitoringOf(site), cmp.Or(*until, wholeWeek), (*week).planWork)
+	testkit.ReleaseOnly(t)
+	for _, tt := range []struct {
+		site  sites.Site
+		lasts time.Duration
+		plan  func(*week) error
+	}{
+		{sites.MiniPCs(), wholeWeek, (*week).planWork},
+		{sites.OldServers(), wholeWeek, (*week).planWork},
+		{sites.Company(), day, (*week).planBusyDay}, // a week with its 300 guests takes half an hour
+	} {
+		t.Run(tt.site.Name, func(t *testing.T) {
+			k := playWeekWith(t, options{core: true}, tt.site, monitoringOf(tt.site), cmp.Or(*until, tt.lasts), tt.plan)
 			wantNoCriticalCoreAlert(t, k)
 			wantNoMessage(t, k)
 			wantUpdates(t, k, 2)
@@ -123,6 +139,7 @@ func TestAnOrdinaryWeekSendsNoMessage(t *testing.T) {
 
 func TestAnUpdateOfAnOrdinaryClusterSendsNoMessage(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
 		t.Run(site.Name, func(t *testing.T) {
 			k := playWeekWith(t, options{core: true}, site, monitoringOf(site), 170*time.Minute, func(k *week) error {
@@ -161,8 +178,9 @@ func TestASlowFaultOfAnOrdinaryClusterGetsItsMessage(t *testing.T) {
 		}, 26 * time.Hour, "TemperatureUnusual"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if testkit.Quick() || tt.within > day {
-				lab.Soak(t)
+			testkit.Slow(t)
+			if tt.within > day {
+				testkit.ReleaseOnly(t)
 			}
 			const begin = 90 * time.Minute
 			k := playWeek(t, tt.site, outsideWithRelay, begin+tt.within, func(k *week) error {
@@ -179,6 +197,7 @@ func TestASlowFaultOfAnOrdinaryClusterGetsItsMessage(t *testing.T) {
 
 func TestAFailedBackupNamesItsGuestAndEndsWithTheNextOne(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	const again = time.Hour
 	k := playWeek(t, sites.MiniPCs(), onNodes, again+30*time.Minute, func(k *week) error {
 		run := func() { k.runJob(k.nodes[0], k.site.Jobs[0]) }

@@ -148,7 +148,7 @@ type guest struct {
 
 	cannotMove, pausesLong, staysPaused bool // in its next migration
 
-	crashes, startsByHand int // for a lab that follows the world
+	crashes int
 }
 
 type guestState struct {

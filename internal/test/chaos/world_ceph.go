@@ -180,7 +180,7 @@ func (c *cephCluster) step() {
 		wanted := pg.placement()
 		needs := wanted&up&^pg.holders != 0 && pg.copies(up) > 0
 		if needs && !pg.backfills {
-			pg.backfillEnds = now + c.backfillLasts()
+			pg.backfillEnds = now + backfillTime
 		}
 		pg.backfills = needs
 		if needs && now >= pg.backfillEnds {
@@ -188,13 +188,6 @@ func (c *cephCluster) step() {
 			pg.backfills = false
 		}
 	}
-}
-
-func (c *cephCluster) backfillLasts() time.Duration {
-	if c.world.shape.littleData {
-		return 2 * tick
-	}
-	return backfillTime
 }
 
 // canMarkOut returns whether the monitors mark a further OSD out by themselves.

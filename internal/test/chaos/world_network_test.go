@@ -11,6 +11,7 @@ import (
 
 func TestANetworkFaultSendsOneMessageAndItsEnd(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	b := testBundle(t)
 	const noCarrier = "CRITICAL Guests hang: The Ceph network of pve1 is down: eno1 has no carrier, eno2 has no carrier"
 	for action, want := range map[string][]string{

@@ -10,7 +10,7 @@ import (
 type setup int
 
 const (
-	outsideWithRelay setup = iota // one pager on another machine, as a lab has it
+	outsideWithRelay setup = iota // one pager on another machine
 	onNodes                       // three pagers, as `quorate pager install` makes them
 	outsidePlain                  // one Prometheus on another machine, and an Alertmanager without the relay
 )

@@ -17,6 +17,7 @@ func repeatPlans() (all []plan) {
 
 func TestAFaultThatComesAndGoesSendsOneStartAndOneEnd(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	for _, p := range repeatPlans() {
 		if r := play(t, testBundle(t), p, options{skipViews: true}); len(r.messages) != 2 || len(r.violations) > 0 {
 			t.Errorf("%s: messages %v, violations %v", p.events[0].action, r.messages, r.violations)

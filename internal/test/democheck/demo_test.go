@@ -57,14 +57,16 @@ func TestLabTour(t *testing.T) {
 
 // TestLabCommands runs all entries. With QUORATE_DEMO_DIR it uses the demo there, and the programs in bin/ of the checkout.
 func TestLabCommands(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
+	entries := slices.DeleteFunc(Entries(), func(e Entry) bool { return e.Lab != "" })
+
 	if dir := os.Getenv("QUORATE_DEMO_DIR"); dir != "" {
 		bin, err := filepath.Abs("../../../bin")
 		if err != nil {
 			t.Fatal(err)
 		}
 		d := Open(t, bin, dir)
-		for _, e := range Entries() {
+		for _, e := range entries {
 			t.Run(e.Name(), func(t *testing.T) { d.Check(t, e) })
 		}
 		return
@@ -75,7 +77,7 @@ func TestLabCommands(t *testing.T) {
 		flags []string
 		stop  = func() {}
 	)
-	for _, e := range Entries() {
+	for _, e := range entries {
 		t.Run(e.Name(), func(entry *testing.T) { // it does not run if -run leaves it out
 			if d == nil || !slices.Equal(e.Flags, flags) {
 				stop()
@@ -103,6 +105,28 @@ func TestTheManualHasTheTour(t *testing.T) {
 	for _, step := range lab.Tour() {
 		if Lacks(string(text), step.Command+" # "+step.Comment) != nil {
 			t.Errorf("%s lacks the line: %s # %s", name, step.Command, step.Comment)
+		}
+	}
+}
+
+func TestEachLabOfAnEntryExists(t *testing.T) {
+	files, err := filepath.Glob("../acceptance/*_test.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var source strings.Builder
+	for _, name := range files {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		source.Write(text)
+	}
+
+	for _, e := range Entries() {
+		if e.Lab != "" && !strings.Contains(source.String(), "\nfunc "+e.Lab+"(") {
+			t.Errorf("no test proves %q any more: package acceptance lacks %s", e.Name(), e.Lab)
 		}
 	}
 }

@@ -2,12 +2,8 @@ package democheck
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/quorate/quorate/internal/test/lab"
 )
 
 // drillEntries are those of the drills.
@@ -15,10 +11,12 @@ func drillEntries() []Entry {
 	all := []Entry{
 		{Command: "drill osd", Run: checkDrillOSD},
 		{Command: "drill osd", Variant: "killed", Run: checkKilledDrill},
-		{Command: "drill network", Run: checkDrillNetwork},
-		{Command: "drill golden-path", Run: checkGoldenPath},
+		{Command: "drill network", Lab: "TestLabOperateDrillNetworkCutsARealLink"},
+		{Command: "drill golden-path", Lab: "TestLabTheGoldenPath"},
+		{Command: "drill node-down", Variant: "hard", Lab: "TestLabOperateDrillNodeDownSeesARealNodeGo"},
+		{Command: "drill node-down", Variant: "isolate", Lab: "TestLabOperateDrillIsolateCutsARealNodeOff"},
 	}
-	for _, way := range []string{"hard", "isolate", "poweroff", "manual"} {
+	for _, way := range []string{"poweroff", "manual"} {
 		run := func(t *testing.T, d *Demo) { checkNodeDown(t, d, way) }
 		all = append(all, Entry{Command: "drill node-down", Variant: way, Run: run, Flags: quickHA()})
 	}
@@ -45,43 +43,7 @@ func checkKilledDrill(t *testing.T, d *Demo) {
 	d.WaitHealthy(t)
 }
 
-func checkDrillNetwork(t *testing.T, d *Demo) {
-	for _, link := range []int{lab.Link0, lab.Link1} {
-		connected := func() bool {
-			links, err := d.Lab.Links(t.Context(), 1)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return links[lab.KnetLink{Peer: 3, Link: link}]
-		}
-		running := d.background(t, 1, "drill", "network", "pve3", strconv.Itoa(link))
-		running.until(t, "corosync to lose the link", func() bool { return !connected() })
-		running.wait().Want(t, 0, "the link is up again")
-		if !connected() {
-			t.Errorf("link %d is still down", link)
-		}
-	}
-}
-
-func checkGoldenPath(t *testing.T, d *Demo) {
-	const image = "vm-107-disk-0"
-	hasImage := func() bool { return strings.Contains(d.onNode(t, 1, "rbd", "ls"), image) }
-	began := time.Now()
-	restarted := d.watchRestart(t, 3, "corosync", "mon.pve3", "osd.4")
-	running := d.background(t, 1, "drill", "golden-path", "pve3", "--i-understand", "pve3", "--lose-guests")
-	running.until(t, "pve3 to go off", func() bool { return !d.Lab.Running(3, "corosync") })
-	if !hasImage() {
-		t.Error("the test VM has no image in Ceph")
-	}
-	running.wait().Want(t, 0, "the SHA-256 of image rbd/"+image+" is unchanged", "NodeDown")
-	restarted()
-	d.WaitMessage(t, began, "CRITICAL Node pve3 ")
-	if hasImage() {
-		t.Error("the image of the test VM is left")
-	}
-}
-
-// checkNodeDown uses a test VM, because an earlier drill may have moved all HA guests away.
+// checkNodeDown is for the ways that leave the node off. It uses a test VM, because an earlier drill may have moved all HA guests away.
 func checkNodeDown(t *testing.T, d *Demo, way string) {
 	restarted := d.watchRestart(t, 3, "corosync", "osd.4")
 	running := d.background(t, 1, "drill", "node-down", "pve3", "--i-understand", "pve3", "--lose-guests", "--vm", "--way", way)
@@ -94,10 +56,8 @@ func checkNodeDown(t *testing.T, d *Demo, way string) {
 		return err == nil && slices.Equal(q.Members, []int{1, 2})
 	})
 	running.wait().Want(t, 0, "all HA guests of the node run again")
-	if slices.Contains([]string{"poweroff", "manual"}, way) {
-		d.wantOff(t, 3)
-		d.Tool(t, "heal").Want(t, 0)
-	}
+	d.wantOff(t, 3)
+	d.Tool(t, "heal").Want(t, 0)
 	restarted()
 	d.wantMembers(t, 1, 2, 3)
 	d.WaitHealthy(t)

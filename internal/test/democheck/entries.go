@@ -1,9 +1,9 @@
 // Package democheck runs each command of quorate in the demo, as a user would, and checks its effect.
 //
 // Entries has the checks, with one file for each group of commands. A test of cmd/quorate fails if a command has none. The tests of
-// this package run the tour (make test) and all entries (make soak). To run one entry in a demo that runs already:
+// this package run the tour (make test) and all entries (make release-check). To run one entry in a demo that runs already:
 //
-//	QUORATE_SOAK=1 QUORATE_DEMO_DIR=/var/tmp/quorate-lab go test ./internal/test/democheck -run 'TestLabCommands/silence_add'
+//	QUORATE_RELEASE=1 QUORATE_DEMO_DIR=/var/tmp/quorate-lab go test ./internal/test/democheck -run 'TestLabCommands/silence_add'
 package democheck
 
 import (
@@ -17,6 +17,8 @@ type Entry struct {
 	Variant string // distinguishes the entries of a command, such as "--undo"
 	// Run runs the command and checks its effect. It gets a healthy demo, and has to take back what `quorate-lab heal` does not.
 	Run func(t *testing.T, d *Demo)
+	// Lab replaces Run. It names a test of package acceptance that runs the command on real daemons.
+	Lab string
 
 	Flags    []string // of `quorate-lab demo`. Entries that follow each other with the same flags share a demo
 	Last     bool     // it leaves the demo changed, so the next entry gets a new one

@@ -19,7 +19,7 @@ func operationEntries() []Entry {
 		{Command: "operation run", Run: checkOperationRun, Indirect: true},
 		{Command: "rolling-update", Run: checkRollingUpdate},
 		{Command: "operation follow", Run: checkUpdateOfOwnNode},
-		{Command: "shutdown", Run: checkShutdown},
+		{Command: "shutdown", Lab: "TestLabShutdownAndStart"},
 		{Command: "shutdown", Variant: "--undo", Run: checkShutdownUndo},
 		{Command: "osd replace", Run: checkOSDReplace},
 		{Command: "node add", Run: checkNodeAdd},
@@ -127,17 +127,6 @@ func checkUpdateOfOwnNode(t *testing.T, d *Demo) {
 	d.QuorateOn(t, 2, "operation", "follow").Want(t, 0, "6.14.11-1-pve")
 	restarted()
 	d.wantCeph(t, "health", "HEALTH_OK")
-}
-
-func checkShutdown(t *testing.T, d *Demo) {
-	d.Quorate(t, "shutdown", "--yes").Want(t, 0)
-	poll.Eventually(t, func() error { return Lacks(d.Tool(t, "status").Stdout, "pve1 is off", "pve2 is off", "pve3 is off") })
-	for _, node := range d.Lab.Nodes() {
-		d.wantOff(t, node)
-	}
-	d.Quorate(t, "status").Want(t, 1, "pve1 is off")
-	d.Tool(t, "power-on").Want(t, 0)
-	d.waitStarted(t)
 }
 
 // waitStarted waits until the start after a shutdown has started the real VM and removed the flag noout.

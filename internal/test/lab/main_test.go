@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,14 +29,6 @@ func labOptions(t *testing.T, o Options) Options {
 		}
 	})
 	return o
-}
-
-// soak skips the faults that the tests of the program make as well, unless this is make soak.
-func soak(t *testing.T) {
-	t.Helper()
-	if os.Getenv("QUORATE_SOAK") == "" {
-		t.Skip("the acceptance tests make these faults too: set QUORATE_SOAK=1, or run `make soak`")
-	}
 }
 
 func startLab(t *testing.T, o Options) *Lab {
@@ -141,4 +134,18 @@ func onItsTurn(t *testing.T) {
 		"TestLabEndsWithWhoeverWasStartingIt",
 		"TestLabIsRemovedByTheNextStartWhenItsKeeperWasKilledToo",
 	)
+}
+
+// fact is what corosync's own tools show while a fault is in effect.
+type fact func(ctx context.Context, l *Lab) error
+
+// sees claims what one node says of the cluster.
+func sees(node int, quorate bool, total int, members ...int) fact {
+	return func(ctx context.Context, l *Lab) error {
+		q, err := l.Quorum(ctx, node)
+		if err == nil && (q.Quorate != quorate || q.Total != total || !slices.Equal(q.Members, members)) {
+			err = fmt.Errorf("%s: quorate %t, %d votes, members %v", NodeName(node), q.Quorate, q.Total, q.Members)
+		}
+		return err
+	}
 }

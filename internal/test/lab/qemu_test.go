@@ -17,13 +17,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestGuestSectorIsWhatNasmMakesOfItsSource(t *testing.T) {
-	nasm, err := exec.LookPath("nasm")
-	if err != nil {
-		t.Skip("nasm is not installed")
-	}
+	nasm := testkit.Program(t, "nasm", "nasm")
 	out := filepath.Join(t.TempDir(), "guest.bin")
 	if text, err := exec.Command(nasm, "-f", "bin", "qemuguest/guest.asm", "-o", out).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, text)

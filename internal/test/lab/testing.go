@@ -44,14 +44,6 @@ func Need(t testing.TB, ceph bool) {
 	testkit.Need(t, requirements(Options{Ceph: ceph}))
 }
 
-// Soak skips a test that takes long and is covered by quicker tests, unless QUORATE_SOAK is set (make soak).
-func Soak(t testing.TB) {
-	t.Helper()
-	if os.Getenv("QUORATE_SOAK") == "" {
-		t.Skip("takes long: set QUORATE_SOAK=1, or run `make soak`")
-	}
-}
-
 // TestDir is a new directory for the lab of a test. Paths of sockets below t.TempDir would be too long.
 func TestDir() string { return filepath.Join("/var/tmp", "quorate-test-"+rand.Text()[:10]) }
 

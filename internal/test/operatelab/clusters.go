@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// SampledReleases returns one release of Proxmox VE, which depends on the commit, or all releases in the soak test.
+// SampledReleases returns one release of Proxmox VE, which depends on the commit.
 func SampledReleases(t *testing.T) []pvesim.Version {
 	t.Helper()
 	return testkit.Sample(t, []pvesim.Version{pvesim.V84, pvesim.V92}, 1)

@@ -99,10 +99,7 @@ func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T
 	w.Program = built("0")
 	applied(t, w, "first apply", -1)
 	w.Target = []string{"exporter"}
-	points, every := 0, 5
-	if soak() {
-		every = 1
-	}
+	points, every := 0, 5/testkit.Effort()
 	for k := 1; ; k += every {
 		w.Program = built(fmt.Sprint(k))
 		killed := false

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -201,7 +200,7 @@ type scenario struct {
 }
 
 // proveKills kills the command of a scenario after one of its requests, runs it again, and compares the result with that of a run in
-// peace. It takes a few requests that change something; with QUORATE_SOAK all of these, and with QUORATE_PROOF every request.
+// peace. It takes a few requests that change something.
 func proveKills(t *testing.T, s scenario) {
 	w := s.world(t)
 	begun := w.Fake.Requests()
@@ -214,13 +213,7 @@ func proveKills(t *testing.T, s scenario) {
 	}).must(t, engine.ExitOK)
 	requests := w.Fake.Requests() - begun
 	want := s.end(t, w)
-	if os.Getenv("QUORATE_PROOF") != "" {
-		points = nil
-		for k := range requests {
-			points = append(points, k+1)
-		}
-	}
-	for _, k := range testkit.Sample(t, points, 2) {
+	for _, k := range testkit.Sample(t, points, 2*testkit.Effort()) {
 		t.Run(fmt.Sprintf("after request %d of %d", k, requests), func(t *testing.T) {
 			t.Parallel()
 			w := s.world(t)
@@ -244,7 +237,7 @@ func proveKills(t *testing.T, s scenario) {
 }
 
 // proveFailedReads lets each read of a command fail from some moment on. After the first failure, nothing may be destroyed. It takes a
-// few reads that come shortly before such a change; with QUORATE_SOAK each kind of read before each of them.
+// few reads that come shortly before such a change.
 func proveFailedReads(t *testing.T, s scenario, destroys ...string) {
 	type read struct {
 		what string

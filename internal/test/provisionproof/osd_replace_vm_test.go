@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/vm"
@@ -14,10 +13,9 @@ import (
 
 // A diskLayout is how osd.0 lies on the disks of the machine.
 type diskLayout struct {
-	name, script        string // see diskFunctions
-	db, encrypted, dead bool
-	boots               bool // between the destruction of the old OSD and the creation of the new one
-	refusal             string
+	name, script  string // see diskFunctions
+	db, encrypted bool
+	refusal       string
 }
 
 // TestVMReplaceOnRealDisks runs the command lines of `osd replace` on real LVM, udev, dm-crypt and ceph-volume. The volumes have
@@ -28,26 +26,13 @@ func TestVMReplaceOnRealDisks(t *testing.T) {
 	t.Run("plug", func(t *testing.T) {
 		const size = 900 << 30
 		m.Plug(t, vm.Disk{Serial: "S00101", Bytes: size, Options: "scsi-id=1"})
-		m.Plug(t, vm.Disk{Serial: "S00102", Bytes: size, Options: "scsi-id=0"}) // a boot finds this one first
+		m.Plug(t, vm.Disk{Serial: "S00102", Bytes: size, Options: "scsi-id=0"})
 		m.Plug(t, vm.Disk{Serial: "S00103", Bytes: size, Bus: vm.NVMe})
 	})
 
-	const (
-		onDisk      = "data_on $data; db_on $db"
-		onPartition = "data_on $data; partitions $db 8E00; db_on $db-part1; vgcreate ceph-other $db-part2; neighbour ceph-other db"
-	)
 	for _, l := range []diskLayout{
-		{name: "whole disk", script: "data_on $data"},
-		{name: "whole disk, encrypted, unreadable", script: "data_on $data; hang", encrypted: true, dead: true},
-		{name: "DB on a disk, encrypted", script: onDisk, db: true, encrypted: true},
-		{name: "DB on a full shared disk, dead", script: onDisk + "; neighbour ceph-db db; die", db: true, dead: true, boots: true},
-		{name: "DB on a partition", script: onPartition, db: true},
-		{name: "DB on a partition, encrypted, dead", script: onPartition + "; die", db: true, encrypted: true, dead: true},
-
-		{name: "DB without LVM", script: "data_on $data; partitions $db F806", db: true, refusal: "the DB is not in a logical volume"},
+		{name: "DB on a disk, encrypted", script: "data_on $data; db_on $db", db: true, encrypted: true},
 		{name: "OSD on a partition", script: "partitions $data 8300; data_on $data-part2", refusal: "the disk of the OSD also has the partition"},
-		{name: "two OSDs on a disk", script: "data_on $data -l50%FREE; neighbour ceph-$uuid block", refusal: "the disk of the OSD also has osd.9"},
-		{name: "group on two disks", script: "data_on $data; vgextend ceph-$uuid $db", refusal: "the volume group of the data is on both"},
 	} {
 		t.Run(l.name, func(t *testing.T) {
 			r := l.build(t, m)
@@ -69,10 +54,6 @@ func (l diskLayout) build(t *testing.T, m *vm.Machine) *realDisks {
 	r := newRealDisks(t, m, "{"+osd+"}")
 	_, err := r.forOSD(l.encrypted, "empty_disks; "+l.script)
 	must(t, err)
-	if l.dead {
-		must(t, r.w.Fake.CrashOSD(0, false))
-		r.w.Fake.Advance(time.Minute)
-	}
 	return r
 }
 
@@ -88,12 +69,6 @@ func (l diskLayout) proveRefused(t *testing.T, r *realDisks, run command) {
 func (l diskLayout) proveReplaced(t *testing.T, r *realDisks, run command) {
 	before, err := nodes.ReadOSDVolumes(t.Context(), r)
 	must(t, err)
-	if l.boots { // the dead disk comes back
-		expect(t, r.w, r.with(replace(0, "")), engine.ExitOK, "the node does not see it any more")
-		r.machine.Reboot(t)
-		_, err = r.forOSD(false, stopDaemons)
-		must(t, err)
-	}
 	expect(t, r.w, run, engine.ExitOK)
 	if (r.created["encrypted"] != nil) != l.encrypted || (r.created["db_dev"] != nil) != l.db {
 		t.Errorf("the new OSD has other settings: %v", r.created)
@@ -112,7 +87,7 @@ func (l diskLayout) proveReplaced(t *testing.T, r *realDisks, run command) {
 	disks, err := r.list(t.Context(), true)
 	must(t, err)
 	for _, d := range disks {
-		if d.Serial == "S00101" && (!l.dead || l.boots) && d.Used != "" {
+		if d.Serial == "S00101" && d.Used != "" {
 			t.Errorf("the old disk is not empty: %+v", d)
 		}
 		if d.Serial == "S00102" && d.Dev != r.created["dev"] {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,9 +17,8 @@ import (
 )
 
 // proveCrashes kills an apply of the file after one of its requests, runs apply again, and compares the cluster with that of
-// a run in peace. It does so for some of the requests, others in each run; with QUORATE_SOAK for every nth, and with
-// QUORATE_PROOF for all.
-func proveCrashes(t *testing.T, c *spec.Cluster, v pvesim.Version, some, every int) {
+// a run in peace. It does so for some of the requests, which the commit chooses.
+func proveCrashes(t *testing.T, c *spec.Cluster, v pvesim.Version, some int) {
 	t.Helper()
 	testkit.Slow(t)
 	w, err := NewWorld(c, v)
@@ -36,14 +34,11 @@ func proveCrashes(t *testing.T, c *spec.Cluster, v pvesim.Version, some, every i
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !soak() || os.Getenv("QUORATE_PROOF") != "" {
-		every = 1
-	}
 	var points []int
-	for k := 1; k <= first.Requests; k += every {
+	for k := 1; k <= first.Requests; k++ {
 		points = append(points, k)
 	}
-	for _, k := range testkit.Sample(t, points, some) {
+	for _, k := range testkit.Sample(t, points, some*testkit.Effort()) {
 		t.Run(fmt.Sprintf("after request %d of %d", k, first.Requests), func(t *testing.T) {
 			t.Parallel()
 			if err := crashAt(t.Context(), c, v, k, want); err != nil {

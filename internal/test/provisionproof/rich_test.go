@@ -83,7 +83,7 @@ func TestKilledAnywhereAFileThatSaysMoreConvergesToo(t *testing.T) {
 				t.Fatal(err)
 			}
 			enrich(c, v)
-			proveCrashes(t, c, v, 1, 13)
+			proveCrashes(t, c, v, 1)
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -70,10 +71,10 @@ func (b boundedAPI) Do(ctx context.Context, method, path string, p pve.Params, o
 	return b.API.Do(ctx, method, path, p, out)
 }
 
-// With QUORATE_SOAK there are 20 nodes with 10 disks each.
+// In the release check, the cluster has 20 nodes with 10 disks each.
 func TestALargeClusterIsBuilt(t *testing.T) {
 	count, disks := 8, 3
-	if soak() {
+	if testkit.InReleaseCheck() {
 		count, disks = 20, 10
 	}
 	w, err := NewWorld(big(t, count, disks), pvesim.V92)

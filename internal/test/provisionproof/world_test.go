@@ -2,7 +2,6 @@ package provisionproof
 
 import (
 	"bytes"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -194,9 +193,6 @@ func TestVerifyTellsWhatIsWrong(t *testing.T) {
 	}
 }
 
-// soak says that time is no matter.
-func soak() bool { return os.Getenv("QUORATE_SOAK") != "" }
-
 func TestKilledAnywhereApplyConverges(t *testing.T) {
 	for _, v := range testkit.Sample(t, versions, 1) {
 		t.Run(string(v), func(t *testing.T) {
@@ -204,7 +200,7 @@ func TestKilledAnywhereApplyConverges(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			proveCrashes(t, c, v, 2, 7)
+			proveCrashes(t, c, v, 2)
 		})
 	}
 }

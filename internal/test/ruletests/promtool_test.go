@@ -17,8 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// Each case gets only the rules on which its checks depend, which is several times quicker. With QUORATE_SOAK=1, each gets all rules
-// of its files, which also shows that no other rule fails on its series.
+// Each case gets only the rules on which its checks depend, which is several times quicker.
 func TestRulesPassTheirTests(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")
 	graph := ruleGraph(t)
@@ -88,9 +87,6 @@ func rulesOfCase(t *testing.T, c promtoolCase, loaded []*ruleNode, order []strin
 		wanted = slices.Concat(wanted, query.records, query.alerts)
 	}
 
-	if os.Getenv("QUORATE_SOAK") != "" {
-		wanted = loaded
-	}
 	return groupsOf(neededFor(loaded, wanted), withTexts, order)
 }
 
@@ -152,10 +148,7 @@ func groupsOf(rules, withTexts []*ruleNode, order []string) []alerts.Group {
 // writeCase is writeTest for one case. It leaves out the recording rules that have no input in this case.
 func writeCase(t *testing.T, groups []alerts.Group, step model.Duration, c promtoolCase) string {
 	t.Helper()
-	if os.Getenv("QUORATE_SOAK") == "" {
-		groups = withoutIdleRecords(t, groups, c.Input)
-	}
-	return writeTest(t, groups, step, c)
+	return writeTest(t, withoutIdleRecords(t, groups, c.Input), step, c)
 }
 
 // writeTest writes the rules and a test file for them, and returns the name of that.

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Sample returns n of all, in order, and all of them if QUORATE_SOAK is set. The choice depends on the commit and on the name of the
+// Sample returns n of all, in order. The choice depends on the commit and on the name of the
 // test: a second run repeats it, and the tests of one run do not all choose the same. QUORATE_SEED replaces the commit.
 func Sample[T any](t testing.TB, all []T, n int) []T {
 	t.Helper()
@@ -18,7 +18,7 @@ func Sample[T any](t testing.TB, all []T, n int) []T {
 }
 
 // InTurn skips a test unless it is among the n of its group that this commit runs. The group has the names of tests that overlap.
-// Only CI, which sets QUORATE_LAB=required, takes this sample.
+// Only CI, which sets QUORATE_LAB=required, takes this sample. The release check runs all.
 func InTurn(t testing.TB, n int, group ...string) {
 	t.Helper()
 	if !slices.Contains(group, t.Name()) {
@@ -26,15 +26,15 @@ func InTurn(t testing.TB, n int, group ...string) {
 	}
 
 	Slow(t)
-	if areDaemonsRequired() && !slices.Contains(sample(t, group[0], group, n), t.Name()) {
-		t.Skip("not in the sample of this commit: run it with QUORATE_SLOW=1, or run `make soak`")
+	if areDaemonsRequired() && !InReleaseCheck() && !slices.Contains(sample(t, group[0], group, n), t.Name()) {
+		t.Skip("not in the sample of this commit: run it with QUORATE_SLOW=1")
 	}
 }
 
 // sample makes the same choice for the same key.
 func sample[T any](t testing.TB, key string, all []T, n int) (some []T) {
 	t.Helper()
-	if os.Getenv("QUORATE_SOAK") != "" || n >= len(all) {
+	if n >= len(all) {
 		return all
 	}
 	seed, err := strconv.ParseUint(os.Getenv("QUORATE_SEED"), 10, 64)

@@ -7,7 +7,6 @@ import (
 )
 
 func TestSampleDependsOnlyOnCommitSeedAndTest(t *testing.T) {
-	t.Setenv("QUORATE_SOAK", "")
 	t.Setenv("QUORATE_SEED", "")
 	all := make([]int, 1000)
 	for i := range all {

@@ -8,9 +8,9 @@ import (
 )
 
 // Quick returns whether only the quick tests run, as with a plain `go test`. QUORATE_SLOW asks for the slow tests and the labs, and so
-// do QUORATE_SOAK and QUORATE_LAB=required. The flag -short overrides all three.
+// do QUORATE_RELEASE and QUORATE_LAB=required. The flag -short overrides all three.
 func Quick() bool {
-	isAsked := os.Getenv("QUORATE_SLOW") != "" || os.Getenv("QUORATE_SOAK") != "" || areDaemonsRequired()
+	isAsked := os.Getenv("QUORATE_SLOW") != "" || InReleaseCheck() || areDaemonsRequired()
 	return testing.Short() || !isAsked
 }
 

@@ -21,7 +21,7 @@ func (r *recordedTest) Fatalf(format string, args ...any) {
 }
 
 func clearTestSettings(t *testing.T) {
-	for _, name := range []string{"QUORATE_SLOW", "QUORATE_SOAK", "QUORATE_LAB"} {
+	for _, name := range []string{"QUORATE_SLOW", "QUORATE_RELEASE", "QUORATE_LAB"} {
 		t.Setenv(name, "")
 	}
 }
@@ -34,7 +34,7 @@ func TestASlowTestRunsOnlyIfAskedFor(t *testing.T) {
 		t.Errorf("a plain run gives %q", plain.result)
 	}
 
-	for name, value := range map[string]string{"QUORATE_SLOW": "1", "QUORATE_SOAK": "1", "QUORATE_LAB": "required"} {
+	for name, value := range map[string]string{"QUORATE_SLOW": "1", "QUORATE_RELEASE": "1", "QUORATE_LAB": "required"} {
 		clearTestSettings(t)
 		t.Setenv(name, value)
 		if Quick() != testing.Short() {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -15,7 +14,7 @@ var programs = &testkit.Build{Programs: []string{"quorate"}}
 func TestMain(m *testing.M) { programs.Main(m) }
 
 func TestExamplesOfTheDocs(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	if _, err := os.Stat("/lib/nut/dummy-ups"); err != nil || os.Geteuid() != 0 {
 		const why = "needs root, and the packages nut-server and nut-client"
 		if os.Getenv("QUORATE_LAB") == "required" {

@@ -39,9 +39,7 @@ func (h *Host) Main(m *testing.M) {
 // Start boots a machine that ends with the test, and waits for its exporter. qemuArgs add devices.
 func (h *Host) Start(t testing.TB, qemuArgs ...string) *Machine {
 	t.Helper()
-	if os.Getenv("QUORATE_VM") == "" {
-		t.Skip("needs a virtual machine: run `make test-vm`")
-	}
+	testkit.ReleaseOnly(t)
 	if dir := os.Getenv("QUORATE_VM_KEEP"); dir != "" {
 		return h.startKept(t, dir, qemuArgs)
 	}

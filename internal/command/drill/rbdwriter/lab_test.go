@@ -131,7 +131,7 @@ func (l cephLab) wantNothingLeft(t *testing.T) {
 }
 
 func TestLabWriter(t *testing.T) {
-	lab.Soak(t)
+	testkit.ReleaseOnly(t)
 	l := cephLab{lab.New(t, lab.Options{Nodes: 3, Ceph: true})}
 	for _, tt := range []struct {
 		name string

@@ -2,9 +2,7 @@ package acceptance
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -19,23 +17,7 @@ import (
 // runs at its own speed, so the higher the pace the longer the seconds of a failing node look to the rules.
 const rulePace = 10
 
-// A pageFault says who is paged for a fault: exactly these, and nobody twice.
-type pageFault struct {
-	name   string
-	faults []string // as on the command line of quorate-lab, in order; "paged NAME" waits in between
-	// pages are the alerts that arrive, as NAME{LABEL="VALUE"} with as many labels as matter; of NAME|NAME
-	// one or the other, or both.
-	pages []string
-	later []string // arrive as well if the fault stays, for which only the soak test waits
-	after []string // arrive when the fault is healed
-	stays string   // names of those that fire for long after the healing, with | between them
-	may   string   // name of one that may come, or several: NAME|NAME
-	most  int      // notifications; 0: as many as pages
-	// flickers names alerts, as NAME|NAME, that the fault may make pending again and again without making them fire.
-	flickers string
-}
-
-// noMoreFor is how long the soak test waits for more after the last expected page, and besides until no alert is
+// noMoreFor is how long a test waits for more after the last expected page, and besides until no alert is
 // pending that could still come.
 const noMoreFor = 6 * time.Second
 
@@ -55,60 +37,62 @@ type arrival struct {
 	active time.Time // when its expression became true for Prometheus
 }
 
-// prove makes the fault and holds what arrives against what shall.
-func (f pageFault) prove(t *testing.T, p *paging, table *pageTable) {
-	before := len(p.notifications(t))
-	t.Cleanup(func() { // also when something was wrong: the next fault needs a sound lab
-		if err := p.l.Heal(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	seen := &arrivals{p: p, from: before, active: map[string]time.Time{}}
+// prove makes the fault, and compares the metrics and the messages with the expected ones.
+func (f labFault) prove(t *testing.T, p *paging, healthy []string, table *pageTable) {
+	metrics := watchMetrics(t, p.exporters, healthy)
+	seen := &arrivals{p: p, from: len(p.notifications(t)), active: map[string]time.Time{}}
+	healAtTheEnd(t, p.l)
+
 	begun := time.Now()
 	f.inject(t, p, seen)
+	metrics.wantFault(t, f)
 	f.awaitPages(t, p, seen)
+	if f.likeModule {
+		wantLikeTheModule(t, p.l, p.exporters[0])
+	}
 
 	healing := time.Now()
-	if err := p.l.Heal(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	healFaults(t, p.l)
 	healed := time.Since(healing)
+	metrics.wantHealthy(t)
 	seen.await(t, f.after...)
 	p.stays = append(p.stays, strings.Split(f.stays, "|")...)
 	p.waitCalm(t)
+
 	seen.look(t)
-	wanted := slices.Concat(f.wanted(), f.after)
-	expected := slices.DeleteFunc(slices.Clone(seen.all), func(a arrival) bool {
-		// Beside other tests daemons starve, which is paged too, and rightly: only the soak test has the machine to itself.
-		return slices.Contains(strings.Split(f.may, "|"), a.Name()) || !soaking() && !slices.ContainsFunc(wanted, func(w string) bool { return matches(w, a.Labels) })
-	})
-	for _, wrong := range differences(wanted, expected) {
-		t.Error(wrong)
-	}
-	if most := cmp.Or(f.most, len(wanted)); soaking() && seen.notifications > most {
-		t.Errorf("%d notifications, at most %d were to be sent", seen.notifications, most)
-	}
+	f.checkPages(t, seen)
 	t.Log(table.add(f.name, begun, p.pace, seen, healed, time.Since(healing)))
 	p.rulesEvaluated(t)
 }
 
-func (f pageFault) inject(t *testing.T, p *paging, seen *arrivals) {
+// checkPages checks that exactly the expected alerts have arrived.
+func (f labFault) checkPages(t *testing.T, seen *arrivals) {
+	t.Helper()
+	wanted := slices.Concat(f.wanted(), f.after)
+	mayCome := func(a arrival) bool { return slices.Contains(strings.Split(f.may, "|"), a.Name()) }
+	for _, wrong := range differences(wanted, slices.DeleteFunc(slices.Clone(seen.all), mayCome)) {
+		t.Error(wrong)
+	}
+
+	if most := cmp.Or(f.most, len(wanted)); seen.notifications > most {
+		t.Errorf("%d notifications, at most %d were to be sent", seen.notifications, most)
+	}
+}
+
+func (f labFault) inject(t *testing.T, p *paging, seen *arrivals) {
 	t.Helper()
 	for _, fault := range f.faults {
 		if name, is := strings.CutPrefix(fault, "paged "); is {
 			seen.await(t, name)
 			continue
 		}
-		words := strings.Fields(fault)
-		if err := p.l.Inject(t.Context(), words[0], words[1:]...); err != nil {
-			t.Fatal(err)
-		}
+		injectLine(t, p.l, fault)
 		seen.look(t)
 	}
 }
 
 // awaitPages returns when all that shall come has come and nothing else can.
-func (f pageFault) awaitPages(t *testing.T, p *paging, seen *arrivals) {
+func (f labFault) awaitPages(t *testing.T, p *paging, seen *arrivals) {
 	t.Helper()
 	begun := time.Now()
 	var complete time.Time
@@ -123,9 +107,6 @@ func (f pageFault) awaitPages(t *testing.T, p *paging, seen *arrivals) {
 		}
 		if complete.IsZero() {
 			complete = time.Now()
-		}
-		if !soaking() {
-			return
 		}
 		pending := slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return r.State == "firing" || !p.comes(r) })
 		if len(pending) == 0 && time.Since(complete) > noMoreFor {
@@ -142,14 +123,9 @@ func (f pageFault) awaitPages(t *testing.T, p *paging, seen *arrivals) {
 }
 
 // wanted are the pages that shall come before the fault is healed.
-func (f pageFault) wanted() []string {
-	if soaking() {
-		return slices.Concat(f.pages, f.later)
-	}
-	return f.pages
-}
+func (f labFault) wanted() []string { return slices.Concat(f.pages, f.later) }
 
-func (f pageFault) allArrived(all []arrival) bool {
+func (f labFault) allArrived(all []arrival) bool {
 	for _, want := range f.wanted() {
 		if !slices.ContainsFunc(all, func(a arrival) bool { return matches(want, a.Labels) }) {
 			return false
@@ -241,8 +217,6 @@ func (s *arrivals) await(t *testing.T, alerts ...string) {
 	}
 }
 
-func soaking() bool { return os.Getenv("QUORATE_SOAK") != "" }
-
 func labelsKey(labels map[string]string) string { return fmt.Sprint(labels) }
 
 // pageTable is printed at the end: what came for which fault, and when.
@@ -281,8 +255,8 @@ func (table *pageTable) String() string {
 	return b.String()
 }
 
-// provePages runs faults in a lab, with these virtual machines on its first node, and prints the table.
-func provePages(t *testing.T, o lab.Options, vms []lab.VMOptions, faults []pageFault) *paging {
+// startPagingLab starts a lab at the pace of the rules, with these virtual machines on its first node.
+func startPagingLab(t *testing.T, o lab.Options, vms ...lab.VMOptions) *paging {
 	t.Helper()
 	o.HAPace, o.Token = rulePace, time.Second
 	l := newLab(t, o)
@@ -291,54 +265,20 @@ func provePages(t *testing.T, o lab.Options, vms []lab.VMOptions, faults []pageF
 			t.Fatal(err)
 		}
 	}
-	p := startPaging(t, l, rulePace)
+	return startPaging(t, l, rulePace)
+}
+
+// prove makes each fault, checks its metrics and messages, and prints a table of the messages.
+func (p *paging) prove(t *testing.T, healthy []string, faults []labFault) {
+	t.Helper()
 	table := &pageTable{}
 	defer func() { t.Log(table) }()
+
 	p.waitCalm(t)
 	for _, f := range faults {
-		if !t.Run(f.name, func(t *testing.T) { f.prove(t, p, table) }) {
+		if !t.Run(f.name, func(t *testing.T) { f.prove(t, p, healthy, table) }) {
 			p.waitCalm(t) // else all that follow fail too
 		}
 	}
 	p.waitResolved(t)
-	return p
-}
-
-// TestLabCeph shares one lab among all that looks at a real Ceph.
-func TestLabCeph(t *testing.T) {
-	t.Parallel()
-	p := provePages(t, lab.Options{Nodes: 3, Ceph: true}, nil, commonPages)
-
-	// An exporter shares a result between scrapes that are less than 100 ms apart. So with a second client, the first scrape of the test
-	// after a fault could get a result from just before it.
-	if err := p.l.StopPrometheus(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	proveAll(t, p.l, p.exporters, healthyCeph, cephTruths)
-	proveDropIn(t, p.l, p.exporters[0])
-}
-
-func TestLabCorosyncPagesSoak(t *testing.T) {
-	lab.Soak(t)
-	t.Parallel()
-	provePages(t, lab.Options{Nodes: 3}, nil, corosyncPages)
-}
-
-func TestLabCephPagesSoak(t *testing.T) {
-	lab.Soak(t)
-	t.Parallel()
-	provePages(t, lab.Options{Nodes: 3, Ceph: true}, nil, cephPages)
-}
-
-func TestLabQDevicePagesSoak(t *testing.T) {
-	lab.Soak(t)
-	t.Parallel()
-	provePages(t, lab.Options{Nodes: 2, QDevice: true}, nil, qdevicePages)
-}
-
-func TestLabProxmoxPagesSoak(t *testing.T) {
-	lab.Soak(t)
-	needVMs(t)
-	vms := []lab.VMOptions{pagedVM, brokenVM}
-	provePages(t, lab.Options{Nodes: 3, Ceph: true, PVE: true}, vms, slices.Concat(proxmoxPages, vmPages, backupPages, pausedPages))
 }
