@@ -63,7 +63,7 @@ func TestSwitchesRemoveAlertsAndTheirRecords(t *testing.T) {
 func TestEachSilentInhibitorHasItsSender(t *testing.T) {
 	// These stand for planned work, for old data, or for an alert that cannot be switched off.
 	independent := []string{"NodeAway", "CephDaemonsAway", "CephInOutage", "CephNotRead"}
-	routing, err := os.ReadFile("../../../../packaging/alertmanager/alertmanager.yml")
+	routing, err := os.ReadFile("../../packaging/alertmanager/alertmanager.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestEachSilentInhibitorHasItsSender(t *testing.T) {
 // The rule tests have the labels with which each alert fires.
 func TestExemptionsUseTheLabelsThatAlertsHave(t *testing.T) {
 	fired := map[string]string{} // the labels of all cases, by alert
-	for _, alert := range rulecases.Alerts(t, "../../../../alerts/tests") {
+	for _, alert := range rulecases.Alerts(t, "../../alerts/tests") {
 		fired[string(alert["alertname"])] += alert.String()
 	}
 

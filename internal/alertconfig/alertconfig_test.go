@@ -59,7 +59,7 @@ func applied(t *testing.T, text []byte) (map[string]string, error) {
 // example returns the example of the documentation.
 func example(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../../docs/03-alerts.md")
+	page, err := os.ReadFile("../../docs/03-alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
