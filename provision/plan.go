@@ -132,7 +132,7 @@ func (s *Session) applyFlags(p *engine.Plan) string {
 		flags += " --prune"
 	}
 
-	erasesDisk := slices.ContainsFunc(p.Changes(engine.Create), func(c engine.Change) bool { return c.Risk == engine.High })
+	erasesDisk := slices.ContainsFunc(p.Changes(engine.Create), func(c engine.Change) bool { return c.ErasesDisk })
 	if erasesDisk {
 		flags += " --allow-wipe"
 	}

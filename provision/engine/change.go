@@ -48,6 +48,9 @@ type Change struct {
 	// Plan.Matches then ignores the field To, because another version may have saved the plan.
 	ToOfProgram bool `json:"-"`
 
+	// ErasesDisk is true if Do erases a disk that has data. The risk High has other causes too.
+	ErasesDisk bool `json:"-"`
+
 	// Do makes the change. It returns when the change is complete.
 	Do func(ctx context.Context, report Reporter) error `json:"-"`
 }

@@ -62,8 +62,8 @@ func onlyFirstErasures(plan nodePlanner) nodePlanner {
 			first[node] = changes
 		}
 		for i, c := range changes {
-			isSame := func(f engine.Change) bool { return f.Path == c.Path && f.From == c.From && f.Risk == c.Risk }
-			if c.Risk == engine.High && !slices.ContainsFunc(first[node], isSame) {
+			isSame := func(f engine.Change) bool { return f.Path == c.Path && f.From == c.From && f.ErasesDisk }
+			if c.ErasesDisk && !slices.ContainsFunc(first[node], isSame) {
 				changes[i] = op.Forbidden(c, "the disks have changed since the plan; check the cluster file, and run the command again")
 			}
 		}
@@ -183,6 +183,7 @@ func planOSD(o *op.Op, node string, d pve.Disk, want spec.OSD) (engine.Change, e
 		prepare = erasure.Erase
 		c.From += "; disk " + erasure.Name // so that the plan does not match if a similar disk gets the device name
 		c.Risk = engine.High
+		c.ErasesDisk = true
 		c.Note = fmt.Sprintf("all data on the disk is destroyed: %s on %s", d.Used, erasure.Name)
 		c.Text = "erase " + name + " and create an OSD on it"
 		c.Summary = "erase " + d.Dev

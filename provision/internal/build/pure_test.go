@@ -121,8 +121,8 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 				_ = c.Do(t.Context(), engine.Reporter{}) // which ends at its first write
 			}
 			wipes := c.Writes() && strings.Contains(sent.first, "wipedisk")
-			if c.Action != tt.want || wipes != tt.wipes || wipes != (c.Risk == engine.High) {
-				t.Errorf("%s (risk %s), wipes %t; want %s, %t", c.Action, c.Risk, wipes, tt.want, tt.wipes)
+			if c.Action != tt.want || wipes != tt.wipes || wipes != c.ErasesDisk || wipes != (c.Risk == engine.High) {
+				t.Errorf("%s (risk %s, erases %t), wipes %t; want %s, %t", c.Action, c.Risk, c.ErasesDisk, wipes, tt.want, tt.wipes)
 			}
 		})
 	}

@@ -424,7 +424,7 @@ func (r *OSDReplacement) planErase(o *op.Op, v osdView) ([]engine.Change, error)
 	summary := "erase the volumes of " + cephop.OSDName(r.ID)
 	return []engine.Change{{
 		Node: v.Node, Text: summary + " (" + list + ")", Summary: summary, Path: cephop.OSDName(r.ID) + "/volumes",
-		From: list, To: "erased", Action: engine.Update, Risk: engine.High,
+		From: list, To: "erased", Action: engine.Update, Risk: engine.High, ErasesDisk: true,
 		Do: o.Do(func(o *op.Op) error { return r.erase(o, v) }),
 	}}, nil
 }
