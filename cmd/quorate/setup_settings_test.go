@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/testkit"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/alertconfig"
 )
 
 func (c Cluster) validateLabels() error {

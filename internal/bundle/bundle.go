@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/bundle/mimir"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/packaging"

@@ -9,8 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/packaging"

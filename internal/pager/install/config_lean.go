@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/packaging"

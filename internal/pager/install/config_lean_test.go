@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 

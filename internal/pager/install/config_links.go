@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/manual"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 )
 
 // linkRunbooks points the runbook links in rules or dashboards to the exporter of the node on which these files are installed, because that

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/alertconfig"
 )
 
 func TestAMetricThatNoPagerHasIsNamed(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing/fstest"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/alertconfig"
 )
 
 // A group without an interval takes the global one of its Prometheus, which is a minute by default. Rules that read each other

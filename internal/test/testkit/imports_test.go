@@ -17,7 +17,7 @@ var layers = [][]string{
 	{"internal/pager"},
 	{"internal/nodes", "collector"},
 	{"internal/cluster", "internal/ui", "dashboards"},
-	{"internal/pve", "internal/source", "internal/rulegen"},
+	{"internal/pve", "internal/source", "internal/rulegen", "internal/alertconfig"},
 	{"alerts", "examples", "packaging", "internal/secure"},
 	{"internal/text", "internal/wait", "internal/parallel", "internal/manual", "internal/artifact", "docs"},
 }

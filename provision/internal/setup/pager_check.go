@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/internal/op"
 )
