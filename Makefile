@@ -58,9 +58,9 @@ test-all: needs-root ## run this before you push: `make test`, lint, the slow te
 	@.ci/deps headers lab
 	$(call STAGES,$(ALL_STAGES))
 
-release-check: needs-root ## run all tests that CI does not run, in two parts: make release-check [PART=main|rest] [ONLY=regexp]
+release-check: needs-root ## run all tests that CI does not run, in three parts: make release-check [PART=main|operations|simulations] [ONLY=regexp]
 	@.ci/deps headers lab release
-	@GO='$(GO)' $(TIED) .ci/release-check '$(value ONLY)' $(or $(PART),main rest)
+	@GO='$(GO)' $(TIED) .ci/release-check '$(value ONLY)' $(or $(PART),$(notdir $(wildcard .ci/release-tests/*)))
 
 bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
 	@.ci/deps headers lab

@@ -31,11 +31,11 @@ func TestTheReleaseCheckPassesOnlyIfEachTestHasRunWhole(t *testing.T) {
 		code        int
 		result      string
 	}{
-		{"a target that passes", "simulations 5m make good", 0, "passed"},
+		{"a target that passes", "background 5m make good", 0, "passed"},
 		{"a target that fails", "other 5m make bad", 1, "FAILED"},
 		{"a hang", "ceph 1s p TestHangs", 1, "TIMED OUT"},
 		{"a skip", "alone 5m p TestSkips", 1, "SKIPPED"},
-		{"a skipped subtest", "simulations 5m p TestSkipsAPart", 1, "SKIPPED"},
+		{"a skipped subtest", "background 5m p TestSkipsAPart", 1, "SKIPPED"},
 		{"a failure", "other 5m p TestFails", 1, "FAILED"},
 		{"an exit in the middle", "other 5m p TestEndsEarly", 1, "FAILED"},
 		{"a renamed test", "other 5m p TestRenamed", 1, "NOT STARTED"},

@@ -82,6 +82,7 @@ mount -t tmpfs copy "$0"
 mkdir "$0/up" "$0/work" "$0/root"
 mount -t overlay copy -o "lowerdir=/,upperdir=$0/up,workdir=$0/work" "$0/root"
 rm -rf "$0"/root/etc/systemd/system/*.wants "$0"/root/etc/systemd/system/quorate* "$0/root/etc/pve"
+rm -f "$0/root/var/lib/man-db/auto-update" # else each installation of a package indexes all man pages
 echo "$name" >"$0/root/etc/hostname"
 exec unshare --cgroup sh -ec 'mount -t tmpfs none /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup; exec "$@"' sh \
 	env SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 systemd-nspawn --quiet --register=no --keep-unit --system-call-filter=bpf \
