@@ -1,6 +1,6 @@
 # The exporter, with the libraries of Ceph and corosync. Build it, or take the file of a release for `docker load`.
 #   docker build -t quorate .
-# See "Run the exporter in a container" in docs/reference/installation.md.
+# See "Run the exporter in a container" in docs/guides/containers.md.
 FROM golang:1.26-bookworm AS build
 WORKDIR /src
 COPY . .

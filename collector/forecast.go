@@ -35,8 +35,8 @@ var (
 func ForecastSpec() Spec {
 	return Spec{
 		Name: "forecast", Scope: Cluster, On: true,
-		Help: "Which HA guests start on other nodes if their node fails, see [Forecast and risks](../05-status.md#forecast-and-risks). The forecast is only in a " +
-			"scrape that also has the collectors `corosync`, `ha` and `pve`. The collector also has the results of the last [drills](../06-operate.md#last-results).",
+		Help: "Which HA guests start on other nodes if their node fails, see [Forecast and risks](../guides/forecast.md). The forecast is only in a " +
+			"scrape that also has the collectors `corosync`, `ha` and `pve`. The collector also has the results of the last [drills](../guides/operate.md#last-results).",
 		Families: []*Family{guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded,
 			guestStorage, riskAccepted, drillPassedAt, drillRunAt, drillPassed, drillWrites},
 		Has:   func(s Sources) bool { return s.Failover != nil },

@@ -79,7 +79,7 @@ func NetworkSpec() Spec {
 	return Spec{
 		Name: "network", Scope: Node, On: true,
 		Help: "The physical ports below the addresses of corosync, Ceph and migrations, and probes on the networks of Ceph, see " +
-			"[Ports and the networks of Ceph](../05-status.md#ports-and-the-networks-of-ceph). The metrics `node_*` have the names of node_exporter.",
+			"[Ports and the networks of Ceph](network.md). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{
 			networkRead, networkInfo, networkUp, networkFault, networkMTU, networkMTUFault, networkMTUFaultInfo,
 			portInfo, portUp, portLACPUp, portDirect, portMissing,

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 )
 
-//go:embed *.md reference/*.md pictures/*.png
+//go:embed *.md guides/*.md reference/*.md pictures/*.png
 var files embed.FS
 
 // Files are the pages for users and their pictures, without the runbooks.

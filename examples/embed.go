@@ -1,4 +1,4 @@
-// Package examples has the files that keep an exporter with only an API token running. docs/02-install.md explains them.
+// Package examples has the files that keep an exporter with only an API token running. docs/01-token.md explains them.
 package examples
 
 import (

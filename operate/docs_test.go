@@ -24,22 +24,22 @@ func TestDocsShowTheOutput(t *testing.T) {
 
 	l := newLab(t, pvesim.V92, operatelab.Homelab)
 	l.Name = "homelab"
-	shows("05-status.md", report(l.Status(t.Context())))
-	shows("06-operate.md", report(l.Migrate(t.Context(), Move{VMID: 200, Target: "pve3"})))
+	shows("reference/status.md", report(l.Status(t.Context())))
+	shows("guides/operate.md", report(l.Migrate(t.Context(), Move{VMID: 200, Target: "pve3"})))
 	down(3)(t, l)
 	problems, _, _ := strings.Cut(report(l.Status(t.Context())), "\n\n")
 	shows("05-status.md", problems+"\n")
 
 	l = newRollingLab(t, pvesim.V92, operatelab.Homelab)
 	l.Name = "homelab"
-	shows("06-operate.md", report(l.PlanRollingUpdate(t.Context(), RollingUpdate{Reboot: RebootAuto})))
-	shows("06-operate.md", report(l.EnableMaintenance(t.Context(), Maintenance{Node: "pve2"})))
+	shows("guides/operate.md", report(l.PlanRollingUpdate(t.Context(), RollingUpdate{Reboot: RebootAuto})))
+	shows("guides/operate.md", report(l.EnableMaintenance(t.Context(), Maintenance{Node: "pve2"})))
 	_, err := l.EnableMaintenance(t.Context(), Maintenance{Node: "pve1"})
 	if err == nil {
 		t.Fatal("a second node went into maintenance mode")
 	}
-	shows("06-operate.md", "quorate: "+err.Error()+"\n")
-	shows("06-operate.md", report(l.DisableMaintenance(t.Context(), Maintenance{Node: "pve2"})))
+	shows("guides/operate.md", "quorate: "+err.Error()+"\n")
+	shows("guides/operate.md", report(l.DisableMaintenance(t.Context(), Maintenance{Node: "pve2"})))
 }
 
 const newKernel = "6.14.11-3-pve"

@@ -21,7 +21,7 @@ func TestTheFileOfAPackageKeepsItsNameInARelease(t *testing.T) {
 // containerRecipes returns the section of the manual with the commands `docker run`.
 func containerRecipes(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/reference/installation.md")
+	page, err := os.ReadFile("../docs/guides/containers.md")
 	if err != nil {
 		t.Fatal(err)
 	}

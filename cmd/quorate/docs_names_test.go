@@ -32,7 +32,7 @@ func TestTheManualNamesMainMetricsThatExist(t *testing.T) {
 	}
 
 	pages := manualPages(t)
-	for _, name := range []string{"README.md", "docs/10-exporter.md"} {
+	for _, name := range []string{"README.md", "docs/guides/exporter-on-nodes.md"} {
 		for _, prefix := range []string{"corosync_", "ceph_", "pve_", "qemu_"} {
 			for _, metric := range mentions(t, pages[name], `\b(`+prefix+`\w+)`) {
 				if !exported[metric] {
@@ -56,7 +56,7 @@ func TestTheManualNamesMainAlertsOfTheCore(t *testing.T) {
 	}
 
 	pages := manualPages(t)
-	for _, name := range []string{"README.md", "docs/04-prometheus.md", "docs/10-exporter.md"} {
+	for _, name := range []string{"README.md", "docs/04-prometheus.md", "docs/05-status.md"} {
 		for _, alert := range mentions(t, pages[name], "\\[`?([A-Z]\\w+)`?\\]\\((?:docs/)?runbooks/") {
 			if !slices.Contains(core, alert) {
 				t.Errorf("%s: %s has no alert %s", name, alerts.CoreFile, alert)
@@ -68,6 +68,9 @@ func TestTheManualNamesMainAlertsOfTheCore(t *testing.T) {
 		if want := fmt.Sprintf(" %d alerts", len(core)); !strings.Contains(pages[name], want) {
 			t.Errorf("%s does not say that the core has%s", name, want)
 		}
+	}
+	if want := fmt.Sprintf(" %d core alerts loaded", len(core)); !strings.Contains(pages["docs/01-token.md"], want) {
+		t.Errorf("the output of the check in docs/01-token.md lacks%s", want)
 	}
 }
 

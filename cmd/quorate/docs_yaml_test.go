@@ -41,7 +41,7 @@ func yamlExamples(page string) (all []string) {
 
 func TestEachYAMLExampleOfTheManualIsValid(t *testing.T) {
 	pages := manualPages(t)
-	cluster := yamlExamples(pages["docs/09-provision.md"])[0]
+	cluster := yamlExamples(pages["docs/guides/build-cluster.md"])[0]
 
 	for name, page := range pages {
 		for _, example := range yamlExamples(page) {

@@ -23,7 +23,7 @@ func nodeFlags(c *kingpin.CmdClause) *replacement {
 }
 
 func newNodeRemove(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("remove", "Remove a living or a dead node from the cluster. Moves its guests and the data of its OSDs, replaces its Ceph monitor and its pager, and removes its keys. Shows the changes first and asks. After an interruption, run it again. If only its boot disk is dead, use `quorate node add` instead. docs/08-recover.md describes it.")
+	c := parent.Command("remove", "Remove a living or a dead node from the cluster. Moves its guests and the data of its OSDs, replaces its Ceph monitor and its pager, and removes its keys. Shows the changes first and asks. After an interruption, run it again. If only its boot disk is dead, use `quorate node add` instead. docs/guides/recover.md describes it.")
 	node := c.Arg("node", "Name of the node.").Required().String()
 	r := nodeFlags(c)
 	f := newJobFlags(c)
@@ -38,7 +38,7 @@ func newNodeRemove(parent *kingpin.CmdClause) subcommand {
 }
 
 func newNodeAdd(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("add", "Add a new machine, or one that was installed again. It gets the networks, the Ceph release and the monitoring of the other nodes. A machine with the name of a dead member keeps its OSDs and its guests. Shows the changes first and asks. After an interruption, run it again. The password of root is read from "+rootPasswordVariable+", or asked for. docs/08-recover.md describes it.")
+	c := parent.Command("add", "Add a new machine, or one that was installed again. It gets the networks, the Ceph release and the monitoring of the other nodes. A machine with the name of a dead member keeps its OSDs and its guests. Shows the changes first and asks. After an interruption, run it again. The password of root is read from "+rootPasswordVariable+", or asked for. docs/guides/recover.md describes it.")
 	address := c.Arg("address", "IP address of the machine, or ADDRESS:PORT if SSH does not use port 22.").Required().String()
 	chosen := c.Flag("nic", "Give the machine this address in a network of the cluster, and this port. Repeat the flag for each network. The default follows the other nodes.").PlaceHolder("ADDRESS[=PORT]").Strings()
 	r := nodeFlags(c)

@@ -19,7 +19,7 @@ import (
 )
 
 func newShutdownCommand(app *kingpin.Application) subcommand {
-	c := app.Command("shutdown", "Switch the whole cluster off: guests, Ceph and nodes. Shows the order and the longest time first, and asks. When the nodes start again, the same guests start. If the command was interrupted, run it again, or take it back with --undo. docs/07-power-off.md describes how a UPS can call it.")
+	c := app.Command("shutdown", "Switch the whole cluster off: guests, Ceph and nodes. Shows the order and the longest time first, and asks. When the nodes start again, the same guests start. If the command was interrupted, run it again, or take it back with --undo. docs/guides/power-off.md describes how a UPS can call it.")
 	f := newClusterChangeFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	limit := durationFlag(c.Flag("within", "Switch everything off within this time, for a UPS. Guests that do not stop in their part of it are stopped like by a power failure, and warnings do not end the shutdown.").PlaceHolder("8m"))
 	stay := c.Flag("stay-on", "Leave the node on that runs the command, so that it can switch off the UPS.").Bool()

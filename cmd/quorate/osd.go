@@ -13,7 +13,7 @@ import (
 
 func newOSDCommands(app *kingpin.Application) []subcommand {
 	parent := app.Command("osd", "Replace the disks of Ceph.")
-	c := parent.Command("replace", "Replace the failing or dead disk of an OSD. Moves its data to other OSDs first if it fits there, and else requires enough complete copies on other OSDs. Shows the changes first and asks. Run it again with --disk when the new disk is there, or after an interruption. docs/08-recover.md describes it.")
+	c := parent.Command("replace", "Replace the failing or dead disk of an OSD. Moves its data to other OSDs first if it fits there, and else requires enough complete copies on other OSDs. Shows the changes first and asks. Run it again with --disk when the new disk is there, or after an interruption. docs/guides/recover.md describes it.")
 	osd := c.Arg("id", "The OSD: 3 or osd.3.").Required().String()
 	disk := c.Flag("disk", "Create the new OSD on the empty disk with this serial number or path.").PlaceHolder("SERIAL").String()
 	db := c.Flag("db-disk", "Put the DB on this disk, if the disk with the old DB was replaced too.").PlaceHolder("SERIAL").String()

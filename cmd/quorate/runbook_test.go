@@ -12,13 +12,15 @@ func TestRunbook(t *testing.T) {
 		has  string
 	}{
 		{"", 0, "\nNodeDown\n"},
-		{"NodeDown", 0, "(`quorate runbook 08-recover`"},
+		{"NodeDown", 0, "(`quorate runbook recover`"},
 		{"replace-disk", 0, "# Replace the disk by hand\n"},
 		{"restore-configuration", 0, "# Restore the configuration\n"},
 		{"node-down", 0, "# NodeDown\n"},
 		{"http://192.0.2.1:9921/runbooks/NodeDown", 0, "# NodeDown\n"},
-		{"docs/02-install.md", 0, "# 2. Install\n"},
-		{"docs/pager.md", 0, "# 3. Get alerts\n"},
+		{"docs/02-install.md", 0, "# 2. Install on the nodes\n"},
+		{"docs/pager.md", 0, "# 3. Alerts without a Prometheus\n"},
+		{"03-alerts", 0, "# 3. Alerts without a Prometheus\n"},
+		{"08-recover", 0, "# Recover from failures\n"},
 		{"pager", 0, "# Special cases of the pagers\n"},
 		{"disaster", 0, "## Large failures\n"},
 		{"docs/README.md", 0, "# Manual\n"},

@@ -131,5 +131,5 @@ func printFirewallAdvice(ctx context.Context, w io.Writer, s *provisionSession) 
 
 // rotateCAFlag adds --rotate-ca. Each command that can give a node a certificate needs it.
 func rotateCAFlag(c *kingpin.CmdClause) *bool {
-	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/02-install.md describes it.").Bool()
+	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/guides/tls.md describes it.").Bool()
 }

@@ -1,4 +1,4 @@
-// Package nut has the example files for /etc/nut, with which a UPS runs `quorate shutdown`. docs/07-power-off.md explains them.
+// Package nut has the example files for /etc/nut, with which a UPS runs `quorate shutdown`. docs/guides/power-off.md explains them.
 package nut
 
 import (

@@ -30,6 +30,7 @@ func Names() (all []string) {
 	}
 	add("runbooks/", runbooks.Pages(), "*.md")
 	add("docs/", docs.Files(), "*.md")
+	add("docs/", docs.Files(), "guides/*.md")
 	add("docs/", docs.Files(), "reference/*.md")
 	add("docs/", docs.Files(), "pictures/*")
 	return all

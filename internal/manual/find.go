@@ -14,7 +14,7 @@ import (
 // Index is the page that lists the runbooks.
 const Index = "runbooks/README.md"
 
-// Contents is the page that lists the chapters.
+// Contents is the page that lists the chapters, the guides and the reference.
 const Contents = "docs/README.md"
 
 // A Topic is a page, or a section of a page.
@@ -34,10 +34,10 @@ func pagerAlerts() []Topic {
 		{"PagerRulesFail", "docs/03-alerts.md", "Alerts about the pagers"},
 		{"PagerMemoryLow", "docs/03-alerts.md", "Alerts about the pagers"},
 		{"RemoteWriteFails", "docs/03-alerts.md", "Alerts about the pagers"},
-		{"ClusterShutdown", "docs/07-power-off.md", "Switch off"},
-		{"ClusterOff", "docs/03-alerts.md", "If the cluster is off on purpose"},
-		{"ShutdownNotOver", "docs/07-power-off.md", "If the start waits"},
-		{"ClusterStarted", "docs/07-power-off.md", "When the power is back"},
+		{"ClusterShutdown", "docs/guides/power-off.md", "Switch off"},
+		{"ClusterOff", "docs/guides/power-off.md", "If the cluster is off on purpose"},
+		{"ShutdownNotOver", "docs/guides/power-off.md", "If the start waits"},
+		{"ClusterStarted", "docs/guides/power-off.md", "When the power is back"},
 	}
 }
 

@@ -14,17 +14,24 @@ type movedPage struct {
 
 func movedPages() []movedPage {
 	return []movedPage{
+		{"01-try", "docs/guides/demo.md", ""},
+		{"06-operate", "docs/guides/operate.md", ""},
+		{"07-power-off", "docs/guides/power-off.md", ""},
+		{"08-recover", "docs/guides/recover.md", ""},
+		{"09-provision", "docs/guides/build-cluster.md", ""},
+		{"10-exporter", "docs/guides/exporter-on-nodes.md", ""},
+		{"11-limits", "docs/06-limits.md", ""},
 		{"alerts", "docs/reference/alerts.md", ""},
-		{"backup", "docs/08-recover.md", "Back up the configuration of the cluster"},
-		{"demo", "docs/01-try.md", ""},
-		{"disaster", "docs/08-recover.md", "Large failures"},
-		{"exporter", "docs/10-exporter.md", ""},
-		{"operation", "docs/10-exporter.md", ""},
+		{"backup", "docs/guides/recover.md", "Back up the configuration of the cluster"},
+		{"demo", "docs/guides/demo.md", ""},
+		{"disaster", "docs/guides/recover.md", "Large failures"},
+		{"exporter", "docs/guides/exporter-on-nodes.md", ""},
+		{"operation", "docs/guides/exporter-on-nodes.md", ""},
 		{"pager", "docs/03-alerts.md", ""},
 		{"preflight", "docs/reference/preflight.md", ""},
-		{"reference/limits", "docs/11-limits.md", ""},
-		{"replace", "docs/08-recover.md", ""},
-		{"shutdown", "docs/07-power-off.md", ""},
+		{"reference/limits", "docs/06-limits.md", ""},
+		{"replace", "docs/guides/recover.md", ""},
+		{"shutdown", "docs/guides/power-off.md", ""},
 		{"spec", "docs/reference/spec.md", ""},
 	}
 }

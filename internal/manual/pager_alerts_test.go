@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"path"
 	"strings"
 	"testing"
 
@@ -31,7 +30,7 @@ func TestEachAlertOfThePagerIsInTheReferenceAndLeadsToASection(t *testing.T) {
 				t.Errorf("%s has no section in pagerAlerts", rule.Alert)
 				continue
 			}
-			link := path.Base(topic.File) + "#" + anchor
+			link := strings.TrimPrefix(topic.File, "docs/") + "#" + anchor
 			row := fmt.Sprintf("| [%s](../%s) | %s | %s |", rule.Alert, link, rule.Labels["severity"], cmp.Or(rule.For, "0s"))
 			if !strings.Contains(string(reference), row) {
 				t.Errorf("the reference lacks the row %s", row)

@@ -89,7 +89,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	otherCA := leaf.CheckSignatureFrom(ca) != nil // signing with a new CA could lock out clients that do not trust it yet
 	switch {
 	case otherCA && s.OldCAs != "":
-		return nil, errors.New("the replacement of the CA is not finished: run `quorate setup --drop-old-ca`, see docs/02-install.md")
+		return nil, errors.New("the replacement of the CA is not finished: run `quorate setup --drop-old-ca`, see docs/guides/tls.md")
 	case otherCA:
 		return nil, errors.New(KeyPairFile + " is not from the CA in " + SecretsFile + ": run `quorate setup`")
 	case start.Add(year + overlap).After(ca.NotAfter):

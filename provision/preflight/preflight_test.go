@@ -218,7 +218,7 @@ func TestChecksAreNamedOnceAndTheirLevelIsThatOfTheWorstFinding(t *testing.T) {
 
 // TestTypicalMistakes reads them as they would stand in the file.
 func TestTypicalMistakes(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/09-provision.md")
+	guide, err := os.ReadFile("../../docs/guides/build-cluster.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -269,7 +269,7 @@ func TestTypicalMistakes(t *testing.T) {
 		})
 	}
 	if shown != 2 {
-		t.Errorf("docs/09-provision.md shows %d of these messages as they are, not 2", shown)
+		t.Errorf("docs/guides/build-cluster.md shows %d of these messages as they are, not 2", shown)
 	}
 }
 
@@ -479,7 +479,7 @@ func FuzzSchedule(f *testing.F) {
 }
 
 func TestTheExampleInTheDocumentationIsAGoodCluster(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/09-provision.md")
+	guide, err := os.ReadFile("../../docs/guides/build-cluster.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -169,7 +169,7 @@ type Pager struct {
 	// message for each alert.
 	Nodes []string `yaml:"nodes" form:"host"`
 	// Where to send alerts: e-mail addresses, ntfy://HOST/TOPIC, or files on this machine with one address per
-	// line. Use a file for addresses with a secret. docs/03-alerts.md lists all forms.
+	// line. Use a file for addresses with a secret. docs/guides/addresses.md lists all forms.
 	Notify []string `yaml:"notify"`
 	// URL that the pager requests once a minute. The service at this URL informs you when the requests stop.
 	Heartbeat string `yaml:"heartbeat" form:"url"`

@@ -224,7 +224,7 @@ func TestSchemaIsCurrent(t *testing.T) {
 func TestSpecDocIsCurrent(t *testing.T) {
 	docs := comments(t)
 	var want bytes.Buffer
-	fmt.Fprint(&want, "# Fields of cluster.yaml\n`make docs` generates this page from the code. [Build a cluster from one file](../09-provision.md) explains how to use the file.\n\n"+
+	fmt.Fprint(&want, "# Fields of cluster.yaml\n`make docs` generates this page from the code. [Build a cluster from one file](../guides/build-cluster.md) explains how to use the file.\n\n"+
 		"- Fields in **bold** are required.\n"+
 		"- A size is a number of bytes, or a number with a unit. `8G` uses powers of 1024, `960GB` uses powers of 1000.\n"+
 		"- A secret is `{env: NAME}`, `{file: PATH}` or `{prompt: TEXT}`. The file never contains the secret itself.\n")

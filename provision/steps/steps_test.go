@@ -9,7 +9,7 @@ import (
 )
 
 func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
-	b, err := os.ReadFile("../../docs/09-provision.md")
+	b, err := os.ReadFile("../../docs/guides/build-cluster.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -17,7 +17,7 @@ func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
 	all := All(&Env{Spec: &spec.Cluster{}})
 	for _, s := range all {
 		if !strings.Contains(table, "`"+string(s.Name)+"`") {
-			t.Errorf("docs/09-provision.md does not list the step %s", s.Name)
+			t.Errorf("docs/guides/build-cluster.md does not list the step %s", s.Name)
 		}
 	}
 	for _, line := range strings.Split(table, "\n") {
@@ -32,7 +32,7 @@ func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
 			}
 			for _, n := range s.Needs {
 				if !strings.Contains(cells[2], "`"+string(n)+"`") {
-					t.Errorf("docs/09-provision.md does not say that %s needs %s", s.Name, n)
+					t.Errorf("docs/guides/build-cluster.md does not say that %s needs %s", s.Name, n)
 				}
 			}
 		}

@@ -105,7 +105,7 @@ func (p *program) start(ctx context.Context, s simdemo.Settings) error {
 		return err
 	}
 	fmt.Print(tour)
-	fmt.Printf(`The demo ends with "make demo-down", with its terminal, or after %.0f hours. docs/01-try.md has more.`+"\n", chaos.DemoLasts.Hours())
+	fmt.Printf(`The demo ends with "make demo-down", with its terminal, or after %.0f hours. docs/guides/demo.md has more.`+"\n", chaos.DemoLasts.Hours())
 	return nil
 }
 

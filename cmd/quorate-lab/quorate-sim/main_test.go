@@ -126,26 +126,27 @@ func (c checkout) addressOf(page, printed string) string {
 	return found[1]
 }
 
-// The README shows a message and some metrics of the demo, in the blocks that begin with these words.
+// The README shows some metrics of the demo, and chapter 3 its message, in the blocks that begin with these words.
 const (
 	readmeFile   = "../../../README.md"
+	messageFile  = "../../../docs/03-alerts.md"
 	messageStart = "CRITICAL "
 	metricsStart = "pve_cluster_quorum "
 )
 
-func (c checkout) readme() string {
+func (c checkout) page(file string) string {
 	c.Helper()
-	text, err := os.ReadFile(readmeFile)
+	text, err := os.ReadFile(file)
 	c.must(err)
 	return string(text)
 }
 
-// blockOfTheREADME returns the block of code that begins with a text.
-func (c checkout) blockOfTheREADME(first string) string {
+// blockOfPage returns the block of code that begins with a text.
+func (c checkout) blockOfPage(file, first string) string {
 	c.Helper()
-	found := regexp.MustCompile("(?s)```\n(" + first + ".*?)```").FindStringSubmatch(c.readme())
+	found := regexp.MustCompile("(?s)```\n(" + first + ".*?)```").FindStringSubmatch(c.page(file))
 	if found == nil {
-		c.Fatalf("the README has no block that begins with %q", first)
+		c.Fatalf("%s has no block that begins with %q", file, first)
 	}
 	return found[1]
 }
@@ -209,10 +210,10 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 			t.Errorf("%s is no page of the demo:\n%s", link, message)
 		}
 	}
-	c.contains("the message", withoutNumbers(message), []string{withoutNumbers(c.blockOfTheREADME(messageStart))})
+	c.contains("the message", withoutNumbers(message), []string{withoutNumbers(c.blockOfPage(messageFile, messageStart))})
 	c.run(tour[2], 0, "vm:110 (erp) migrates from pve1 to pve2")
 	c.get(second, http.StatusOK, "vm:110 (erp) from pve1 to pve2")
-	c.get(first+"metrics", http.StatusOK, strings.SplitAfter(c.blockOfTheREADME(metricsStart), "\n")...)
+	c.get(first+"metrics", http.StatusOK, strings.SplitAfter(c.blockOfPage(readmeFile, metricsStart), "\n")...)
 	c.run(tour[3], 0)
 	c.run("bin/quorate-lab status", 0, "node-down 3", "osd-down 0")
 	c.run("bin/quorate-lab fault host-down 1", exitError, "already killed osd.0")

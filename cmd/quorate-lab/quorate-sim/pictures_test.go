@@ -28,7 +28,7 @@ type picture struct {
 }
 
 // TestPictures writes the pictures of the status page into the directory QUORATE_PICTURES, and the message of the
-// same incident into the README: see make pictures.
+// same incident into chapter 3: see make pictures.
 func TestPictures(t *testing.T) {
 	dir := os.Getenv("QUORATE_PICTURES")
 	if dir == "" {
@@ -50,7 +50,7 @@ func TestPictures(t *testing.T) {
 	message := c.run("bin/quorate-lab messages --until 'pve3 is down'", 0, "CRITICAL")
 	draw(page, picture{"node-down", 1280, 695, false}, "alert NodeDown fires")
 	draw(page, picture{"node-down-phone", 390, 1160, true}, "alert NodeDown fires")
-	c.writeMessageOfTheREADME(strings.ReplaceAll(message, page, "http://127.0.0.1:19921/"))
+	c.writeMessageOfTheManual(strings.ReplaceAll(message, page, "http://127.0.0.1:19921/"))
 
 	page = c.addressOf("status page of pve1", c.run(start("--port 0 --healthy"), 0))
 	draw(page, picture{"healthy", 1280, 695, false}, "lab: healthy")
@@ -72,12 +72,12 @@ func (c checkout) waitForPage(url string, want ...string) {
 	})
 }
 
-// writeMessageOfTheREADME replaces the README's message with the one in the output of `quorate-lab messages`.
-func (c checkout) writeMessageOfTheREADME(output string) {
+// writeMessageOfTheManual replaces the manual's message with the one in the output of `quorate-lab messages`.
+func (c checkout) writeMessageOfTheManual(output string) {
 	c.Helper()
 	_, message, _ := strings.Cut(output, messageStart)
-	text := strings.Replace(c.readme(), c.blockOfTheREADME(messageStart), messageStart+strings.TrimSpace(message)+"\n", 1)
-	c.must(os.WriteFile(readmeFile, []byte(text), 0o644))
+	text := strings.Replace(c.page(messageFile), c.blockOfPage(messageFile, messageStart), messageStart+strings.TrimSpace(message)+"\n", 1)
+	c.must(os.WriteFile(messageFile, []byte(text), 0o644))
 }
 
 func (p picture) draw(ctx context.Context, browser, url, file, profile string) error {

@@ -17,5 +17,5 @@ func TestDocsShowTheReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	operatelab.WantInDocs(t, "../../../docs/06-operate.md", r.Text())
+	operatelab.WantInDocs(t, "../../../docs/guides/operate.md", r.Text())
 }

@@ -14,5 +14,5 @@ func TestDocsShowThePlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	operatelab.WantInDocs(t, "../../../docs/07-power-off.md", r.Text())
+	operatelab.WantInDocs(t, "../../../docs/guides/power-off.md", r.Text())
 }

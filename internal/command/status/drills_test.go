@@ -41,7 +41,7 @@ func TestStatusShowsTheLastDrills(t *testing.T) {
 	text, asJSON := status()
 	_, section, _ := strings.Cut(text, "\nDrills")
 	section, _, _ = strings.Cut(section, "Tasks")
-	operatelab.WantInDocs(t, "../../../docs/06-operate.md", "Drills"+section)
+	operatelab.WantInDocs(t, "../../../docs/guides/operate.md", "Drills"+section)
 	operatelab.WantWords(t, section, "the last run has not passed: osd", "FAILED 2026-01-01", "; last passed 2026-01-01", "storage  passed 2026-01-01")
 	operatelab.WantWords(t, asJSON, `"result":"failed","what":"osd.4 of pve3","writes":"measured"},"lastPassed":{"at":"2026-01-01T`)
 

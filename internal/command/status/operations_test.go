@@ -35,7 +35,7 @@ func TestStatusShowsAnOperationFirst(t *testing.T) {
 	}
 	shown := afterFirstLine()
 	operatelab.WantWords(t, shown, "> `quorate rolling-update` runs on pve1")
-	operatelab.WantInDocs(t, "../../../docs/06-operate.md", shown)
+	operatelab.WantInDocs(t, "../../../docs/guides/operate.md", shown)
 
 	l.LoseNode(1)
 	l.Fake.Advance(time.Minute)

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -98,16 +99,50 @@ func TestEachLinkOpens(t *testing.T) {
 	t.Logf("%d addresses", len(seen))
 }
 
-// The programs, rules and dashboards of earlier releases show these links.
-func TestLinksOfEarlierReleasesOpen(t *testing.T) {
+// releasedLinks returns the links that the programs, rules and dashboards of earlier releases show, and the pages that they list.
+func releasedLinks(t *testing.T) []string {
+	t.Helper()
 	list, err := os.ReadFile("testdata/released-links.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return strings.Fields(string(list))
+}
+
+// A user's copy of core.yaml links to GitHub, which has no redirects.
+func TestLinksOfAReleasedCoreAreFiles(t *testing.T) {
+	files := []string{"docs/04-prometheus.md", "docs/reference/metrics.md"}
+	for _, link := range releasedLinks(t) {
+		if strings.HasPrefix(link, "docs/runbooks/") {
+			files = append(files, link)
+		}
+	}
+	for _, file := range files {
+		if _, err := os.Stat("../../../" + file); err != nil {
+			t.Error(err)
+		}
+	}
+
+	// The core links to this page for the job's lines for TLS.
+	page, err := manual.Read("docs/04-prometheus.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"job_name: quorate", "scheme: https", "tls_config:", "basic_auth:"} {
+		if !strings.Contains(string(page), want) {
+			t.Errorf("docs/04-prometheus.md lacks %q", want)
+		}
+	}
+}
+
+func TestLinksOfEarlierReleasesOpen(t *testing.T) {
 	base := serve(t)
-	for link := range strings.FieldsSeq(string(list)) {
-		if _, ok := manual.Find(link); !ok {
-			t.Errorf("`quorate runbook %s` finds no page", link)
+	for _, link := range releasedLinks(t) {
+		shortName, _, _ := strings.Cut(path.Base(link), ".md")
+		for _, name := range []string{link, shortName} {
+			if _, ok := manual.Find(name); !ok {
+				t.Errorf("`quorate runbook %s` finds no page", name)
+			}
 		}
 
 		status, anchor, body := browse(t, manual.Rebase(manual.SourceURL+strings.TrimPrefix(link, "docs/"), base))
@@ -131,12 +166,14 @@ func browse(t *testing.T, link string) (status int, anchor, body string) {
 func TestAMovedPageRedirectsToItsSubject(t *testing.T) {
 	base := serve(t)
 	for link, heading := range map[string]string{
-		"pager":                             "3. Get alerts", // not the page of the reference with the same name
-		"pager.md":                          "3. Get alerts",
+		"pager":                             "3. Alerts without a Prometheus", // not the page of the reference with the same name
+		"pager.md":                          "3. Alerts without a Prometheus",
 		"pager#if-no-message-arrives":       "If no message arrives",
 		"pager#if-the-pager-reports-itself": "Alerts about the pagers",
 		"shutdown#if-the-start-waits":       "If the start waits",
-		"exporter":                          "10. The exporter",
+		"exporter":                          "The exporter on the nodes",
+		"07-power-off#switch-off":           "Switch off",
+		"11-limits":                         "6. Promises, limits and costs",
 		"disaster":                          "Large failures",
 		"reference/pager":                   "Special cases of the pagers",
 	} {

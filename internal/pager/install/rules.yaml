@@ -49,7 +49,7 @@ groups:
           description: >-
             `quorate shutdown` or the start after it has not ended for 20 minutes, and guests can be off. Often too few nodes are on
             for quorum. `quorate status` on a node shows what is missing.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#if-the-start-waits
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/guides/power-off.md#if-the-start-waits
 
       # `quorate shutdown` writes the metric on each node when the cluster runs again. The alerts end after 15 minutes. The
       # label time gives each start its own alert.
@@ -70,7 +70,7 @@ groups:
         annotations:
           summary: The cluster runs again after its shutdown, but not completely
           description: "Missing: {{ $labels.missing }}."
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#when-the-power-is-back
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/guides/power-off.md#when-the-power-is-back
 
   # The beginning of a shutdown. These alerts must reach Alertmanager before the router and the first nodes go off, and `quorate
   # shutdown` waits only some seconds for that. The relay is scraped at the same interval.
@@ -90,7 +90,7 @@ groups:
           description: >-
             A person or the UPS has started `quorate shutdown`. All guests and nodes go off. The next message says that the cluster
             runs again, or what is missing. `quorate shutdown --undo` on a node ends the shutdown.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#switch-off
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/guides/power-off.md#switch-off
 
       # Suppresses the alerts about what the shutdown has stopped, until the start has ended and these alerts have had two minutes
       # to end. A failed scrape of the relay must not interrupt that, so the last value counts for a minute.

@@ -175,7 +175,7 @@ func plainURLError(address string) error {
 	if kind := kindOfHost[host]; kind != "" {
 		return fmt.Errorf("write the address of %s as %s", kind, exampleAddress(kind))
 	}
-	return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
+	return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/guides/addresses.md, such as ntfy://ntfy.sh/TOPIC")
 }
 
 // isHTTPURL reports whether a text is an http:// or https:// URL with a host.
@@ -195,7 +195,7 @@ func hasUnescapedHash(u *url.URL) bool {
 	return u.Fragment != "" && !isChannel
 }
 
-// exampleAddress returns an example of an address for a kind of service, as in docs/03-alerts.md.
+// exampleAddress returns an example of an address for a kind of service, as in docs/guides/addresses.md.
 func exampleAddress(kind string) string {
 	forms := map[string]string{
 		"telegram": "telegram://123456789:TOKEN@telegram?chats=CHAT",
@@ -209,7 +209,7 @@ func exampleAddress(kind string) string {
 		"matrix":   "matrix://USER:PASSWORD@matrix.example.com/?rooms=!ROOM",
 	}
 	knownKinds := strings.Join(slices.Sorted(maps.Keys(forms)), ", ")
-	return cmp.Or(forms[kind], "an address of "+knownKinds+", or of a webhook, as in docs/03-alerts.md")
+	return cmp.Or(forms[kind], "an address of "+knownKinds+", or of a webhook, as in docs/guides/addresses.md")
 }
 
 // service returns the shoutrrr service for the address, configured from its URL.

@@ -188,7 +188,7 @@ func TestAddresses(t *testing.T) {
 
 // Every form that the documentation shows is one that is accepted.
 func TestAddressesOfTheDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/03-alerts.md")
+	page, err := os.ReadFile("../../../docs/guides/addresses.md")
 	if err != nil {
 		t.Fatal(err)
 	}

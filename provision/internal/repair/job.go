@@ -44,7 +44,7 @@ func readRecord[T any](o *op.Op, member, name string, keys ...string) (*T, error
 	}
 	record := new(T)
 	if err := jsonfile.Unmarshal([]byte(text), record, keys...); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/08-recover.md describes it)", recordPath(name), err)
+		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/guides/recover.md describes it)", recordPath(name), err)
 	}
 	return record, nil
 }

@@ -85,7 +85,7 @@ func refuseUncovered(e *op.Env, s secure.Secrets) (refusals []engine.Change) {
 		if !s.Covers(n) {
 			c := engine.Change{Node: n.Name, Path: caPath, Text: "create a certificate for " + n.String()}
 			refusals = append(refusals, op.Forbidden(c, "the CA of the exporters is limited to the names and addresses that the nodes had "+
-				"when it was created; use --rotate-ca to create a new CA, see docs/02-install.md"))
+				"when it was created; use --rotate-ca to create a new CA, see docs/guides/tls.md"))
 		}
 	}
 	return refusals
@@ -111,7 +111,7 @@ func unlimitedCANote(e *op.Env, s securityState, nodesChange bool) []engine.Chan
 		Path: caPath, Action: engine.Noop,
 		Text: "the CA of the exporters can sign any name: with its key from a node or a backup, an attacker can pose as any web site " +
 			"to a browser that has imported " + secure.CAFile,
-		Note: "replace it with `quorate setup --rotate-ca`, and remove it from your browsers; see docs/02-install.md",
+		Note: "replace it with `quorate setup --rotate-ca`, and remove it from your browsers; see docs/guides/tls.md",
 	}}
 }
 

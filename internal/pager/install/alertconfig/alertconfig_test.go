@@ -59,17 +59,17 @@ func applied(t *testing.T, text []byte) (map[string]string, error) {
 // example returns the example of the documentation.
 func example(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../../docs/03-alerts.md")
+	page, err := os.ReadFile("../../../../docs/guides/change-alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, text, found := strings.Cut(string(page), "# "+Path+"\n")
 	if !found {
-		t.Fatal("docs/03-alerts.md has no example")
+		t.Fatal("docs/guides/change-alerts.md has no example")
 	}
 	for _, one := range thresholds(t) {
 		if row := fmt.Sprintf("| `%s` | %s | %g |\n", one.Alert, one.Meaning, one.Value); !strings.Contains(text, row) {
-			t.Errorf("docs/03-alerts.md lacks %s", row)
+			t.Errorf("docs/guides/change-alerts.md lacks %s", row)
 		}
 	}
 	text, _, _ = strings.Cut(text, "```")
