@@ -8,51 +8,70 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// A prometheusConfig has the entries of prometheus.yml that the recipe for a token adds. Other settings of a job are in Rest.
+// A prometheusConfig has the entries of prometheus.yml that a recipe adds. Other settings of a job are in Rest.
 type prometheusConfig struct {
 	RuleFiles []string    `yaml:"rule_files"`
 	Jobs      []recipeJob `yaml:"scrape_configs"`
 }
 
 type recipeJob struct {
-	Name     string                `yaml:"job_name"`
-	Interval string                `yaml:"scrape_interval"`
-	Static   []map[string][]string `yaml:"static_configs"`
-	Rest     map[string]yaml.Node  `yaml:",inline"`
+	Name     string         `yaml:"job_name"`
+	Interval string         `yaml:"scrape_interval"`
+	Static   []targetGroup  `yaml:"static_configs"`
+	Rest     map[string]any `yaml:",inline"`
 }
 
-func TestAllDocumentsHaveOneJobForAToken(t *testing.T) {
-	want := prometheusConfig{
+type targetGroup struct {
+	Targets []string          `yaml:"targets"`
+	Labels  map[string]string `yaml:"labels"`
+}
+
+func parseRecipe(t *testing.T, text string) (config prometheusConfig) {
+	t.Helper()
+	if err := yaml.Unmarshal([]byte(text), &config); err != nil {
+		t.Fatal(err)
+	}
+	return config
+}
+
+// The test reads all pages, so it also fails for a further copy of a job.
+func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
+	forNodes := parseRecipe(t, testkit.CoreConfig(t, "../../alerts/core.yaml"))
+	forToken := prometheusConfig{
 		RuleFiles: []string{"core.yaml"},
-		Jobs:      []recipeJob{{Name: "quorate", Interval: "15s", Static: []map[string][]string{{"targets": {"localhost:9921"}}}}},
+		Jobs:      []recipeJob{{Name: "quorate", Interval: "15s", Static: []targetGroup{{Targets: []string{"localhost:9921"}}}}},
+	}
+	forTwoTokens := prometheusConfig{Jobs: slices.Clone(forToken.Jobs)}
+	forTwoTokens.Jobs[0].Static = []targetGroup{
+		{Targets: []string{"localhost:9921"}, Labels: map[string]string{"cluster": "pve"}},
+		{Targets: []string{"localhost:9931"}, Labels: map[string]string{"cluster": "lab"}},
+	}
+	want := map[string][]prometheusConfig{
+		"README.md":             {forToken},
+		"docs/01-token.md":      {forToken, forTwoTokens},
+		"docs/04-prometheus.md": {forNodes},
+		"Compose":               {forToken},
 	}
 
-	pages := manualPages(t)
 	compose, err := os.ReadFile("../../examples/compose/prometheus.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
+	got := map[string][]prometheusConfig{"Compose": {parseRecipe(t, string(compose))}}
+	for name, page := range manualPages(t) {
+		for _, example := range yamlExamples(page) {
+			if strings.Contains(example, "job_name") {
+				got[name] = append(got[name], parseRecipe(t, example))
+			}
+		}
+	}
 
-	for name, examples := range map[string][]string{
-		"the README": yamlExamples(pages["README.md"]),
-		"chapter 2":  yamlExamples(pages["docs/02-install.md"]),
-		"chapter 4":  yamlExamples(pages["docs/04-prometheus.md"]),
-		"Compose":    {string(compose)},
-	} {
-		i := slices.IndexFunc(examples, func(text string) bool { return strings.Contains(text, "localhost:9921") })
-		if i < 0 {
-			t.Fatalf("%s has no job for a token", name)
-		}
-
-		var got prometheusConfig
-		if err := yaml.Unmarshal([]byte(examples[i]), &got); err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%s: %s", name, diff)
-		}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
 	}
 }
 
@@ -82,12 +101,12 @@ func recipeCommands(t *testing.T, page, heading string) (all []string) {
 	return all
 }
 
-func TestTheREADMEHasTheCommandsOfChapter2(t *testing.T) {
+func TestTheREADMEHasTheCommandsOfChapter1(t *testing.T) {
 	pages := manualPages(t)
 	got := recipeCommands(t, pages["README.md"], "Monitor your cluster with a token")
 
 	// The README describes the step for Alertmanager in words.
-	want := slices.DeleteFunc(recipeCommands(t, pages["docs/02-install.md"], "With only a token"), func(command string) bool {
+	want := slices.DeleteFunc(recipeCommands(t, pages["docs/01-token.md"], "Set up the exporter and its alerts"), func(command string) bool {
 		return strings.HasSuffix(command, "/alertmanager.yml")
 	})
 	if diff := cmp.Diff(want, got); diff != "" {
