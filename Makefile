@@ -9,7 +9,7 @@ include .ci/settings.mk .ci/tests.mk .ci/tools.mk
 help: ## list these targets; `make help-all` adds the rare ones
 	@$(LIST_TARGETS) Makefile
 
-demo: ## start a cluster on this machine, and print a tour: make demo [SIMULATED=1] [DEMO_FLAGS=--help] (docs/01-try.md)
+demo: ## start a cluster on this machine, and print a tour: make demo [SIMULATED=1] [DEMO_FLAGS=--help] (docs/guides/demo.md)
 	@case '$(SIMULATED)' in 0) true ;; '') .ci/real-daemons ;; *) false ;; esac; \
 	if [ $$? = 0 ]; then $(PREPARE_DEMO) && $(REAL_DEMO); else $(SIMULATED_DEMO); fi
 
@@ -25,7 +25,7 @@ build: ## build bin/quorate and bin/quorate-lab
 # Only the command line sets this. Without it, `make install` builds the program.
 PROGRAM :=
 
-install: ## as root, install the service quorate@ for an exporter with only a token: make install [PROGRAM=FILE] (docs/02-install.md)
+install: ## as root, install the service quorate@ for an exporter with only a token: make install [PROGRAM=FILE] (docs/01-token.md)
 	@[ -n '$(IS_ROOT)$(DESTDIR)' ] || { echo 'Run "make install" as root.' >&2; exit 1; }
 	@$(PACKAGING) .ci/install '$(PROGRAM)' '$(DESTDIR)'
 
@@ -65,7 +65,7 @@ release-check: needs-root ## run this before a release: all fixed seeds, an upgr
 soak: ## run the tests that take hours: fuzzing, a real kernel, every fault of the lab, a killed apply
 	$(call STAGES,soak-fuzz soak-vm soak-tests soak-simulations soak-kill soak-repeat)
 
-bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
+bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/06-limits.md)
 	@.ci/deps headers lab
 	@QUORATE_LAB=required QUORATE_BENCH=1 QUORATE_QUICK='$(QUICK)' QUORATE_PVE_EXPORTER='$(PVE_EXPORTER)' \
 	  $(TIED) $(SELECT) -C internal/test/acceptance -vet=off -timeout 80m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'

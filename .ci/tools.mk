@@ -100,7 +100,7 @@ bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations,
 
 # ---- Pictures
 
-pictures: ## draw the status page and the dashboards of the simulated demo in docs/pictures, and write its message into the README
+pictures: ## draw the status page and the dashboards of the simulated demo in docs/pictures, and write its message into docs/03-alerts.md
 	@.ci/deps pictures
 	QUORATE_PICTURES=$(CURDIR)/docs/pictures $(SELECT) -count=1 -run '^TestPictures$$' ./cmd/quorate-lab/quorate-sim
 	QUORATE_PICTURES=$(CURDIR)/docs/pictures $(SELECT) -count=1 -run '^TestDashboardPictures$$' ./internal/test/chaos

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
-// TestLabCost prints what the last release and this checkout cost (docs/11-limits.md). A missed goal is no failure; a wrong
+// TestLabCost prints what the last release and this checkout cost (docs/06-limits.md). A missed goal is no failure; a wrong
 // result is. The names of the subtests are the values of ONLY in `make bench`.
 func TestLabCost(t *testing.T) {
 	if !benching() {

@@ -81,11 +81,11 @@ func usersAlert(name string) string {
 
 // buildByChapter9 builds the cluster of the chapter's example, with its line for monitoring.
 func buildByChapter9(t *testing.T, w *workstation) {
-	const page = "09-provision.md"
+	const page = "guides/build-cluster.md"
 	labAddresses := strings.NewReplacer(
 		"192.168.1.1,", "10.77.0.254,", "192.168.1.0/", "10.77.0.0/", "192.168.1.1", "10.77.0.",
 		"10.10.10.0/", "10.77.1.0/", "10.10.10.1", "10.77.1.")
-	file := manualBlock(t, page, "9. Build a cluster") + "\n" + manualBlock(t, page, "Add monitoring") + mainJobGuests
+	file := manualBlock(t, page, "Build a cluster") + "\n" + manualBlock(t, page, "Add monitoring") + mainJobGuests
 	w.write(t, "cluster.yaml", labAddresses.Replace(file))
 
 	// These flags answer the questions that a person gets at a terminal.
@@ -128,7 +128,7 @@ func migrateByChapter6(t *testing.T, w *workstation) {
 	}
 	w.awaitSeries(t, usersAlert("HAMigrationFailed"))
 
-	w.run(t, manualLines(t, "06-operate.md", "Migrate a guest")[0])
+	w.run(t, manualLines(t, "guides/operate.md", "Migrate a guest")[0])
 	w.awaitSeries(t, `pve_guest_info{id="qemu/200", node="pve3"}`)
 	w.awaitSeries(t, `qemu_migration_downtime_seconds_count == 1`)
 }

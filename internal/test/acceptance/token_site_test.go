@@ -48,7 +48,7 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	c, _ := simulateProxmox(t, o, guests, underHA)
 	c.Advance(past)
 
-	section := manualFrom(t, "02-install.md", "With only a token")
+	section := manualFrom(t, "01-token.md", "Set up the exporter and its alerts")
 	blocks := regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(section, 3)
 	s := &tokenSite{Cluster: c, job: blocks[2][1]}
 	s.token = s.pveum(t, blocks[0][1])
@@ -60,7 +60,7 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	for i := range 3 {
 		places[fmt.Sprintf("https://pve%d:8006", i+1)] = "https://" + c.Node(1+i%o.Nodes).Addr()
 	}
-	for word := range strings.FieldsSeq(strings.TrimPrefix(manualBlock(t, "02-install.md", "Without systemd"), "quorate serve")) {
+	for word := range strings.FieldsSeq(strings.TrimPrefix(manualBlock(t, "guides/token-service.md", "Without systemd"), "quorate serve")) {
 		if word == "--web.listen-address=localhost:9921" { // each test has its own port
 			continue
 		}

@@ -95,7 +95,7 @@ func TestLabCommands(t *testing.T) {
 }
 
 func TestTheManualHasTheTour(t *testing.T) {
-	const name = "docs/01-try.md"
+	const name = "docs/guides/demo.md"
 	text, err := os.ReadFile("../../../" + name)
 	if err != nil {
 		t.Fatal(err)

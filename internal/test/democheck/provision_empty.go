@@ -102,12 +102,12 @@ func applyChangedFiles(t *testing.T, d *Demo) {
 	d.typed(t, "rbd info vm-pool/vm-100-disk-0").Want(t, 0, "size 8 GiB")
 }
 
-// addMonitoring follows "Add monitoring" of chapter 9: first with the program itself, and then with a real package.
+// addMonitoring follows "Add monitoring" of the guide "Build a cluster": first with the program itself, and then with a real package.
 func addMonitoring(t *testing.T, d *Demo) {
-	chapter := manual.Files()["docs/09-provision.md"]
+	chapter := manual.Files()["docs/guides/build-cluster.md"]
 	lines := regexp.MustCompile("(?s)## Add monitoring.*?```yaml\n(.*?)```").FindSubmatch(chapter)
 	if lines == nil {
-		t.Fatal("chapter 9 has no example of monitoring")
+		t.Fatal("docs/guides/build-cluster.md has no example of monitoring")
 	}
 
 	file := builtClusterFile(t, d) + string(lines[1])

@@ -27,7 +27,7 @@ const demoSummary = `
 The demo is a cluster after "quorate setup" and "quorate pager install".
   Real:       corosync, Ceph, the VMs 110 and 111, and Quorate: 3 exporters and 3 pagers
   Simulated:  Proxmox VE with its HA manager and the other guests, systemd, and the mail server
-docs/01-try.md has more to try. "make demo-down" removes the demo.
+docs/guides/demo.md has more to try. "make demo-down" removes the demo.
 `
 
 // demoText is what the demo prints when it is ready.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// ups supplies all nodes. NUT is set up as docs/07-power-off.md describes it: one node is the primary, all others are secondaries.
+// ups supplies all nodes. NUT is set up as docs/guides/power-off.md describes it: one node is the primary, all others are secondaries.
 type ups struct {
 	w       *world
 	primary *node

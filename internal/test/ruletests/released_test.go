@@ -43,7 +43,9 @@ func TestReleasedRecordingRulesStay(t *testing.T) {
 func TestNamedRecordingRulesArePromised(t *testing.T) {
 	recorded, promised := recordedNames(t), promisedRecords(t)
 	recordName := regexp.MustCompile(`[a-z_]+(:\w+)+`)
-	for _, pattern := range []string{"../../../docs/*.md", "../../../docs/reference/*.md", "../../../docs/runbooks/*.md", "../../../dashboards/json/*.json"} {
+	for _, pattern := range []string{
+		"../../../docs/*.md", "../../../docs/guides/*.md", "../../../docs/reference/*.md", "../../../docs/runbooks/*.md", "../../../dashboards/json/*.json",
+	} {
 		for _, file := range filesNamed(t, pattern) {
 			text, err := os.ReadFile(file)
 			if err != nil {
