@@ -24,7 +24,7 @@ func TestLabTheCoreAlone(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
 	w := startWorkstation(t, l, 4)
-	buildByChapter9(t, w)
+	buildByTheGuide(t, w)
 	busy := lab.VMOptions{ID: 111, Name: "busy", Pool: "vm-pool", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 2}
 	if err := l.StartVM(t.Context(), 1, busy); err != nil {
 		t.Fatal(err)

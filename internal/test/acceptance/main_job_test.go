@@ -30,7 +30,7 @@ func TestLabTheMainJob(t *testing.T) {
 
 	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
 	w := startWorkstation(t, l, 4)
-	buildByChapter9(t, w)
+	buildByTheGuide(t, w)
 	monitorByChapter4(t, w)
 	w.shortenWaits(t)
 	migrateByChapter6(t, w)
@@ -79,8 +79,8 @@ func usersAlert(name string) string {
 	return fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", subject=""}`, name)
 }
 
-// buildByChapter9 builds the cluster of the chapter's example, with its line for monitoring.
-func buildByChapter9(t *testing.T, w *workstation) {
+// buildByTheGuide builds the cluster of the example in the guide, with its line for monitoring.
+func buildByTheGuide(t *testing.T, w *workstation) {
 	const page = "guides/build-cluster.md"
 	labAddresses := strings.NewReplacer(
 		"192.168.1.1,", "10.77.0.254,", "192.168.1.0/", "10.77.0.0/", "192.168.1.1", "10.77.0.",

@@ -20,7 +20,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, lab.Options{Nodes: 4, Bare: true, Ceph: true, PVE: true, PVESSH: true, Services: true, HAPace: 10})
 	w := startWorkstation(t, l, 4)
-	buildByChapter9(t, w)
+	buildByTheGuide(t, w)
 
 	startExporterWithAToken(t, w)
 	both := []*workstation{
