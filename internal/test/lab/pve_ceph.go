@@ -20,7 +20,7 @@ func usesCeph(argv []string) bool {
 		return slices.Contains(argv, "quorate-drill-writer")
 	}
 	if len(argv) > 2 && program == "bash" && argv[1] == "-c" {
-		program, _, _ = strings.Cut(argv[2], " ")
+		program, _, _ = strings.Cut(strings.TrimPrefix(argv[2], "set -o pipefail; "), " ")
 	}
 	return program == "ceph" || program == "rbd" || program == "rados"
 }
