@@ -152,6 +152,23 @@ func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillV
 	return sum, nil
 }
 
+// checkIsDrillVM refuses a guest that no drill has created. A VM that could not be created completely may have no name.
+func checkIsDrillVM(ctx context.Context, api pve.API, g pve.Guest) error {
+	if isDrillVM(g) || g.Name == "" {
+		return nil
+	}
+
+	// The list of resources can have the name from the time in which the VM was still being created.
+	config, err := pve.Read[pve.Settings](ctx, api, fmt.Sprintf("/nodes/%s/%s/%d/config", g.Node, g.Kind, g.VMID))
+	if err != nil {
+		return err
+	}
+	if !isDrillVM(pve.Guest{Kind: g.Kind, Name: config["name"], Tags: config["tags"]}) {
+		return fmt.Errorf("%s has the name %q, so it is no test VM of a drill", g.SID(), g.Name)
+	}
+	return nil
+}
+
 // removeVM stops and removes a test VM. same says whether the data on its disk is unchanged, and is nil if that was not checked. If the
 // data has changed, the VM is kept, and that is an error.
 func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *operation.EventLog) (same *bool, err error) {
@@ -166,8 +183,8 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 
 	sid := g.SID()
 	api := c.Nodes.API(s.Reader)
-	if !isDrillVM(g) && g.Name != "" { // a VM that could not be created completely may have no name
-		return nil, fmt.Errorf("%s has the name %q, so it is no test VM of a drill", sid, g.Name)
+	if err := checkIsDrillVM(ctx, api, g); err != nil {
+		return nil, err
 	}
 
 	log.Change(g.Node, "remove the test VM "+g.String())

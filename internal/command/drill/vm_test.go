@@ -11,6 +11,25 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
+// If pvestatd reports a VM while it is created, the list of resources calls it "VM 102" until the next round, 10 s later.
+func TestTestVMIsRemovedIfItsDiskCannotBeReadAfterItsCreation(t *testing.T) {
+	for delay := time.Duration(0); delay < 10*time.Second; delay += time.Second {
+		w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+		w.Fake.Advance(delay)
+		w.Fake.Inject(pvesim.Rule{Command: "rbd diff", Status: 5, Reason: "Input/output error"})
+
+		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
+		if err == nil {
+			t.Fatal("the drill has passed")
+		}
+
+		wantTexts(t, err.Error(), "no node was taken down, and the test VM was removed", "cannot read image")
+		if node, _ := w.Fake.GuestNode(102); node != "" {
+			t.Errorf("after a delay of %s, the test VM is still on %s", delay, node)
+		}
+	}
+}
+
 func TestTestVMUsesTheNamespaceOfItsStorage(t *testing.T) {
 	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
 	storage := pve.Params{"storage": "a-shared", "type": "rbd", "pool": "vm-storage", "namespace": "clusterA", "content": "images"}
