@@ -29,6 +29,7 @@ type coupling struct {
 // options make the fake's tasks and its Ceph real.
 func (c *coupling) options(o *pvesim.Options) {
 	c.Configure(o)
+	o.Refuse = nil // the demo refuses to remove a node, because its corosync keeps it; these tests look only at Ceph
 	c.askReal, o.AskCeph = o.AskCeph, c.ask
 }
 

@@ -40,6 +40,7 @@ func (b booted) Shell(string) nodes.Shell { return b }
 // Run implements pve.Shell.
 func (b booted) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
 	cmd := exec.CommandContext(ctx, "nsenter", "-t", b.leader, "-a", "--", "sh", "-c", c.Line())
+	cmd.Env = append(os.Environ(), "TMPDIR=/tmp") // the machine does not have that of the test
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
 	err := cmd.Run()

@@ -100,6 +100,12 @@ func TestLabEndsWithWhoeverWasStartingIt(t *testing.T) {
 			c.kill(t)
 			ids := everything(t, c.l)
 			t.Logf("%d processes were running", len(ids))
+			if len(ids) == 0 { // not even the keeper, so the next start of a lab removes the files
+				if err := Sweep(t.Context(), nil); err != nil {
+					t.Fatal(err)
+				}
+			}
+
 			c.gone(t)
 			assertGone(t, c.l, ids)
 		})
