@@ -152,21 +152,28 @@ func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillV
 	return sum, nil
 }
 
-// checkIsDrillVM refuses a guest that no drill has created. A VM that could not be created completely may have no name.
+// checkIsDrillVM refuses a guest that no drill has created.
 func checkIsDrillVM(ctx context.Context, api pve.API, g pve.Guest) error {
-	if isDrillVM(g) || g.Name == "" {
+	if isDrillVM(g) {
 		return nil
 	}
 
-	// The list of resources can have the name from the time in which the VM was still being created.
+	// For some seconds, the list of resources lacks the name of a new guest, or has a placeholder.
 	config, err := pve.Read[pve.Settings](ctx, api, fmt.Sprintf("/nodes/%s/%s/%d/config", g.Node, g.Kind, g.VMID))
 	if err != nil {
 		return err
 	}
-	if !isDrillVM(pve.Guest{Kind: g.Kind, Name: config["name"], Tags: config["tags"]}) {
-		return fmt.Errorf("%s has the name %q, so it is no test VM of a drill", g.SID(), g.Name)
+	if isDrillVM(pve.Guest{Kind: g.Kind, Name: config["name"], Tags: config["tags"]}) {
+		return nil
 	}
-	return nil
+
+	// A creation that has failed can leave a configuration without any setting.
+	delete(config, "digest")
+	delete(config, "lock")
+	if g.Kind == "qemu" && len(config) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s lacks the name and the tag %s, so it is no test VM of a drill", g.SID(), drillVMName)
 }
 
 // removeVM stops and removes a test VM. same says whether the data on its disk is unchanged, and is nil if that was not checked. If the

@@ -30,6 +30,26 @@ func TestTestVMIsRemovedIfItsDiskCannotBeReadAfterItsCreation(t *testing.T) {
 	}
 }
 
+// The list of resources has no name for a guest that pvestatd has not reported yet.
+func TestAGuestThatTakesTheIDOfTheTestVMIsKept(t *testing.T) {
+	for delay := time.Duration(0); delay < 10*time.Second; delay += 3 * time.Second {
+		w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+		w.Fake.Advance(delay)
+		w.OnEvent("create the test VM", func() {
+			params := pve.Params{"vmid": 102, "name": "theirs"}
+			if err := w.Cluster.Nodes.API("pve1").Do(t.Context(), "POST", "/nodes/pve1/qemu", params, nil); err != nil {
+				t.Error(err)
+			}
+			w.Fake.Advance(3 * time.Second) // the task ends
+		})
+
+		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
+		if node, _ := w.Fake.GuestNode(102); err == nil || node != "pve1" {
+			t.Errorf("after a delay of %s, the other VM is on %q, and the drill has returned: %v", delay, node, err)
+		}
+	}
+}
+
 func TestTestVMUsesTheNamespaceOfItsStorage(t *testing.T) {
 	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
 	storage := pve.Params{"storage": "a-shared", "type": "rbd", "pool": "vm-storage", "namespace": "clusterA", "content": "images"}
