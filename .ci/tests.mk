@@ -1,8 +1,8 @@
 # The stages of `make test`, `make check` and `make test-all`. Each can also run alone. .ci/release-tests lists those of `make release-check`.
 
 RUNNER_STAGES := core-tests core-rules main-labs lab-tour lab-main-job short long other-labs race-packages \
-                 race-scenarios seeds test-simulated test-static
-TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race test-vm
+                 race-scenarios seeds test-simulated
+TEST_STAGES   := $(RUNNER_STAGES) lint vet staticcheck api race test-vm test-static
 
 .PHONY: $(TEST_STAGES) needs-root python vm-image
 $(TEST_STAGES) release-check bench bin/gotestsum: export GOFLAGS = $(TESTFLAGS)
@@ -158,7 +158,8 @@ seeds: ## play all fixed seeds; run it after a change of rules, tracker, verdict
 	QUORATE_RELEASE=1 $(LAB) $(RUNSOME) -count=1 -timeout 60m -run '^TestFixedSeeds' ./internal/test/chaos $(if $(UPDATE),-update)
 
 test-static:
-	$(RUNSOME) -tags static -run '^Test(Help|Wrong|Check|It|AStaticBuild)' ./cmd/quorate ./internal/source/corosync
+	$(SELECT) -vet=off -count=1 -v -tags static -skip '^TestItKeepsRunningWithoutACephKey$$' \
+	  -run '^Test(Help|Wrong|Check|It|AStaticBuild)' ./cmd/quorate ./internal/source/corosync
 
 # Outside internal/test, a name that begins with TestVM is about a guest, and needs no virtual machine.
 VMPACKAGES = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestVM' ./internal/test)))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 )
@@ -162,4 +163,24 @@ printf "Panic#1 Part1\n<0>[5.1] Kernel panic - not syncing: Fatal exception\n" >
 	n.flags = n.flags[:len(n.flags)-1]
 	n.start("")
 	n.wantReason("a power cut with a journal in memory", `journal="missing",node="pve1",reason="unknown"`)
+}
+
+// TestLabFaultsOfTheWatchdogReachTheExporter makes the two faults that the guide to the demo names.
+func TestLabFaultsOfTheWatchdogReachTheExporter(t *testing.T) {
+	testkit.ReleaseOnly(t)
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true})
+	x := startExporters(t, l, l.ExporterArgs()...)
+	for _, fault := range [][2]string{{"watchdog-near-miss", "1"}, {"watchdog-reset", "2"}} {
+		if err := l.Inject(t.Context(), fault[0], fault[1]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	settle(t, x, claims(t, []string{
+		`pve1: quorate_watchdog_near_miss_timestamp_seconds > 0`,
+		`pve2: quorate_boot_timestamp_seconds{reason="ha_watchdog",before="quorum_lost"} > ` + strconv.FormatInt(time.Now().Add(-10*time.Minute).Unix(), 10),
+		`pve3: quorate_boot_timestamp_seconds{journal="missing"} > 0`,
+	}), nil)
+	if err := l.Heal(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 }

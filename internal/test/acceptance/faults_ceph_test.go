@@ -166,11 +166,11 @@ var cephFaults = []labFault{
 	},
 	{
 		// Ceph needs 20 s to miss the OSDs, which at the tests' pace is longer than the wait of QuorateSourceDown.
-		// It elects again when the link is back.
+		// After the repair, its daemons need longer to return than the alert about the network inhibits theirs.
 		name: "storage link down", faults: []string{"link-down 3 2"},
-		pages: []string{`CephOSDHostDown{node="pve3"}`, `CephMonDown{node="pve3"}`},
+		pages: []string{`CephNetworkDown{node="pve3",network="ceph-public"}`}, title: "The Ceph network of pve3 is down: eth2 has no carrier",
 		later: []string{`CephMonQuorumAtRisk`, `CephNextHostLossInactive`, `CephPGsDegraded`},
-		may:   regrouping + "|QuorateSourceDown", most: 8,
+		may:   regrouping + "|QuorateSourceDown|CephOSDHostDown|CephMonDown", most: 8,
 	},
 	{
 		name: "PGs inactive", faults: []string{"pgs-inactive 5"}, inCI: true,

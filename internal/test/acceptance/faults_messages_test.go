@@ -74,6 +74,11 @@ func (f labFault) checkPages(t *testing.T, seen *arrivals) {
 		t.Error(wrong)
 	}
 
+	hasTitle := func(a arrival) bool { return strings.Contains(a.Annotations["summary"], f.title) }
+	if f.title != "" && !slices.ContainsFunc(seen.all, hasTitle) {
+		t.Errorf("no alert has the title %q", f.title)
+	}
+
 	if most := cmp.Or(f.most, len(wanted)); seen.notifications > most {
 		t.Errorf("%d notifications, at most %d were to be sent", seen.notifications, most)
 	}

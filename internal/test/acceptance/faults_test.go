@@ -21,6 +21,7 @@ type labFault struct {
 
 	// pages are all alerts that arrive, each once, as NAME{LABEL="VALUE"} with as many labels as matter. Of NAME|NAME, one or both arrive.
 	pages []string
+	title string   // is in the summary of one of them
 	later []string // arrive too, if the fault stays for some minutes
 	after []string // arrive when the fault is healed
 	stays string   // NAME|NAME of those that fire for long after the healing

@@ -81,10 +81,6 @@ func (s *pveServer) control(w http.ResponseWriter, r *http.Request) {
 			err = s.c.MoveGuest(q.VM.ID, q.Node)
 		case "end":
 			err = s.c.FinishTask(q.UPID, q.Status)
-		case "kill":
-			s.c.KillGuest(q.VM.ID)
-		case "start":
-			s.c.StartGuest(q.VM.ID)
 		case "start-all":
 			err = s.startGuests()
 		case "reinstall":

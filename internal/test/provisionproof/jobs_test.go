@@ -213,7 +213,7 @@ func proveKills(t *testing.T, s scenario) {
 	}).must(t, engine.ExitOK)
 	requests := w.Fake.Requests() - begun
 	want := s.end(t, w)
-	for _, k := range testkit.Sample(t, points, 2*testkit.Effort()) {
+	for _, k := range testkit.Sample(t, points, 2) {
 		t.Run(fmt.Sprintf("after request %d of %d", k, requests), func(t *testing.T) {
 			t.Parallel()
 			w := s.world(t)

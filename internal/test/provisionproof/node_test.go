@@ -330,7 +330,7 @@ func nodeScenarios() []scenario {
 
 func TestKilledAnywhereANodeCommandConverges(t *testing.T) {
 	testkit.Slow(t)
-	for _, s := range testkit.Sample(t, nodeScenarios(), 1) {
+	for _, s := range testkit.Sample(t, nodeScenarios(), testkit.Effort()) {
 		t.Run(s.name, func(t *testing.T) { proveKills(t, s) })
 	}
 }

@@ -208,7 +208,7 @@ func osdScenarios() []scenario {
 }
 
 func TestKilledAnywhereAReplacementConverges(t *testing.T) {
-	for _, s := range testkit.Sample(t, osdScenarios(), 1) {
+	for _, s := range testkit.Sample(t, osdScenarios(), testkit.Effort()) {
 		t.Run(s.name, func(t *testing.T) { proveKills(t, s) })
 	}
 }
