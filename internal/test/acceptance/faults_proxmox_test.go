@@ -82,8 +82,8 @@ var vmPages = []labFault{
 	{name: "QEMU killed", faults: []string{"qemu-killed 121"}},
 }
 
-// The migration's task has failed, for Proxmox VE could not resume the VM. That it stood long is told
-// once it runs again, and for 10 minutes.
+// Proxmox VE could not resume the VM, so the migration's task has failed. MigrationLongPause fires
+// when the VM runs again, and lasts 10 minutes.
 var pausedPages = []labFault{
 	{
 		name: "a VM paused after its migration, another one's QEMU hung", faults: []string{"vm-paused 120", "qemu-hung 121"},

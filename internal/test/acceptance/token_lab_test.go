@@ -24,8 +24,8 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 
 	startExporterWithAToken(t, w)
 	both := []*workstation{
-		startCorePrometheus(t, w, "token", "localhost:9091", "../../.."),
-		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, "0241b854")),
+		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "README.md"),
+		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, "0241b854"), "README.md"),
 	}
 	for _, p := range both {
 		p.awaitSeries(t, `count(ceph_osd_up == 1) == 3 and on () quorate_remote_up == 1 unless on () ALERTS`)
