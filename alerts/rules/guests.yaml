@@ -110,7 +110,8 @@ groups:
         expr: |-
           group by (cluster, id, node, name) (quorate:guest_up{name!=""} == 0)
           and on (cluster, id) quorate:guest_reported_off
-          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_excused or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
+          unless on (cluster, id) (quorate:guest_up == 1 or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
+          unless on (cluster, id) (quorate:guest_excused and present_over_time(quorate:guest_excused[90s]))
 
       # 1 for those of them that ran when their node failed, and that nothing starts. 0 for other guests that were missing lately.
       - record: quorate:guest_interrupted
@@ -241,7 +242,7 @@ groups:
 
       # Those of them that need not run.
       - record: quorate:guest_in_question:excused
-        expr: quorate:guest_excused and on (cluster, id) quorate:guest_in_question
+        expr: quorate:guest_excused and present_over_time(quorate:guest_excused[90s]) and on (cluster, id) quorate:guest_in_question
 
       # The time at which a guest went off, or was last seen before the watchdog resets its node. In the first 30 s, a lost node can
       # still turn out to run.
@@ -260,7 +261,7 @@ groups:
             (last_over_time(quorate:guest_went_off[2h]) or last_over_time(quorate:guest_went_off:last_1d[2h]))
             and on (cluster, id) (
               quorate:guest_runs unless on (cluster, id) (quorate:guest_up and on (cluster, node) quorate:node_online == 0)
-              or quorate:guest_excused unless on (cluster, id) (quorate_guest_should_run{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+              or quorate:guest_excused and present_over_time(quorate:guest_excused[90s]) unless on (cluster, id) (quorate_guest_should_run{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
             )
             or
             (last_over_time(quorate:guest_went_off[2h]) or last_over_time(quorate:guest_went_off:last_1d[2h])) < on (cluster, id) group_left () max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
