@@ -57,6 +57,7 @@ func healthyPanels() paneltext.Texts {
 		"quorum: Loss on the networks of Ceph": "ceph-… pve1 = #; …pve2 = #; …pve3 = #",
 		"quorum: CRC errors":                   "… pve1 = 0…",
 		"quorum: Ports":                        "…Carrier … pve1 = yes (green); …MTU … pve1 = +…",
+		"quorum: Nodes online":                 "3; of 3",
 		"quorum: Nodes down":                   "0 (green); of 3",
 
 		"ceph: Health":                            "OK (green)",
@@ -163,6 +164,7 @@ func failedFailoverPanels() paneltext.Texts {
 		"quorum: Round-trip time":              "0 pve1 = +; 0 pve2 = +; 1 pve1 = +; 1 pve2 = +",
 		"quorum: Networks of Ceph":             "pve1 = up (green); pve2 = up (green)",
 		"quorum: Ports that were down":         "pve1 = up (green); pve2 = up (green)",
+		"quorum: Nodes online":                 "2; of 3",
 		"quorum: Nodes down":                   "1 (red); of 3",
 		"quorum: Lost tokens":                  "pve1 = #; pve2 = #",
 		"quorum: Loss on the networks of Ceph": "ceph-… pve1 = #; …pve2 = #",
@@ -204,6 +206,7 @@ func lostQuorumPanels() paneltext.Texts {
 		"quorum: Round-trip time":              "",
 		"quorum: Networks of Ceph":             "pve1 = up (green)",
 		"quorum: Ports that were down":         "pve1 = up (green)",
+		"quorum: Nodes online":                 "",
 		"quorum: Nodes down":                   "",
 		"quorum: Packet loss":                  "0 pve2 = 1; 0 pve3 = 1; 1 pve2 = 1; 1 pve3 = 1",
 		"quorum: Loss on the networks of Ceph": "",

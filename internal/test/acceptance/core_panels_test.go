@@ -3,7 +3,9 @@ package acceptance
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/paneltext"
 )
 
@@ -25,23 +28,34 @@ func checkPanelsWithoutRules(t *testing.T, w *workstation, state string) {
 	}
 
 	polling.Eventually(t, func() error {
-		have, err := paneltext.Read(query, "quorum", "ceph", "ha", "migration")
+		have, err := readPanelsWithoutRules(query)
 		if err != nil {
 			return err
 		}
 
-		want := panelsIn(state)
-		differences := have.Differences(want)
-		for name := range have {
-			if _, isChecked := want[name]; !isChecked {
-				differences = append(differences, "healthyPanels lacks "+name)
-			}
-		}
-		if len(differences) > 0 {
+		if differences := have.Differences(panelsIn(state)); len(differences) > 0 {
 			return errors.New(state + ":\n" + strings.Join(differences, "\n"))
 		}
 		return nil
 	})
+}
+
+func readPanelsWithoutRules(query func(expr string) (model.Vector, error)) (paneltext.Texts, error) {
+	return paneltext.Read(query, "quorum", "ceph", "ha", "migration")
+}
+
+// A new panel fails this test at once, and not only the lab before a release.
+func TestEachPanelWithoutRulesHasAnExpectedText(t *testing.T) {
+	panels, err := readPanelsWithoutRules(func(string) (model.Vector, error) { return nil, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// The last state has the names of all states.
+	have, want := slices.Sorted(maps.Keys(panelsIn(incidents.QuorumLost))), slices.Sorted(maps.Keys(panels))
+	if !slices.Equal(have, want) || len(healthyPanels()) != len(want) {
+		t.Errorf("healthyPanels and its changes name the panels\n%q, but the dashboards have\n%q", have, want)
+	}
 }
 
 // samples returns the result of a query to the workstation's Prometheus, with its values.

@@ -149,9 +149,10 @@ var corosyncFaults = []labFault{
 		},
 	},
 	{
-		// corosync refuses to expect fewer votes than it sees.
+		// corosync refuses to expect fewer votes than it sees. The repair resets the votes before the nodes are back, which is
+		// a second loss of quorum, with a message of its own.
 		name: "expected votes forced", faults: []string{"node-down 2 3", "paged ClusterQuorumLost", "expected-votes 1"},
-		pages: []string{`ClusterQuorumLost`, `NodeDown{node="pve2"}`, `NodeDown{node="pve3"}`, `CorosyncExpectedVotesForced`},
+		pages: []string{`ClusterQuorumLost`, `NodeDown{node="pve2"}`, `NodeDown{node="pve3"}`, `CorosyncExpectedVotesForced`}, most: 5,
 		claims: []string{
 			`pve1: corosync_quorate == 1`,
 			`pve1: pve_cluster_quorum == 1`,

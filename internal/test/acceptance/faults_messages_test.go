@@ -79,8 +79,8 @@ func (f labFault) checkPages(t *testing.T, seen *arrivals) {
 		t.Errorf("no alert has the title %q", f.title)
 	}
 
-	if most := cmp.Or(f.most, len(wanted)); seen.notifications > most {
-		t.Errorf("%d notifications, at most %d were to be sent", seen.notifications, most)
+	if most := cmp.Or(f.most, len(wanted)); len(seen.notifications) > most {
+		t.Errorf("at most %d notifications were to be sent, but these came:\n%s", most, strings.Join(seen.notifications, "\n"))
 	}
 }
 
@@ -183,7 +183,7 @@ type arrivals struct {
 	p             *paging
 	from          int
 	all           []arrival
-	notifications int                  // of something that fires
+	notifications []string             // the alerts of each notification in which something fires
 	active        map[string]time.Time // by the alert's labels
 }
 
@@ -194,10 +194,10 @@ func (s *arrivals) look(t *testing.T) []rule {
 	for _, r := range rules {
 		s.active[labelsKey(r.Labels)] = r.ActiveAt
 	}
-	s.all, s.notifications = nil, 0
+	s.all, s.notifications = nil, nil
 	for _, n := range s.p.notifications(t)[s.from:] {
 		if slices.ContainsFunc(n.Alerts, func(a lab.Paged) bool { return a.Firing() && a.Name() != starved }) {
-			s.notifications++
+			s.notifications = append(s.notifications, describeAlerts(n))
 		}
 		for _, a := range n.Alerts {
 			if a.Firing() && !slices.ContainsFunc(s.all, func(b arrival) bool { return b.Fingerprint == a.Fingerprint }) {
@@ -206,6 +206,14 @@ func (s *arrivals) look(t *testing.T) []rule {
 		}
 	}
 	return rules
+}
+
+func describeAlerts(n lab.Notification) string {
+	var all []string
+	for _, a := range n.Alerts {
+		all = append(all, a.Status+" "+describe(a.Labels))
+	}
+	return strings.Join(all, ", ")
 }
 
 // await returns when alerts have been paged.
@@ -234,7 +242,7 @@ func (table *pageTable) add(fault string, begun time.Time, pace lab.Pace, seen *
 	for i, a := range seen.all {
 		count, end := "", ""
 		if i == 0 {
-			count, end = fmt.Sprint(seen.notifications), fmt.Sprintf("healed in %.0f s, calm after %.0f s", healed.Seconds(), resolved.Seconds())
+			count, end = fmt.Sprint(len(seen.notifications)), fmt.Sprintf("healed in %.0f s, calm after %.0f s", healed.Seconds(), resolved.Seconds())
 		}
 		took, shipped := a.at.Sub(begun), "?"
 		if !a.active.IsZero() {
