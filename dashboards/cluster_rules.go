@@ -51,10 +51,12 @@ or (quorate:problem{CLUSTER, alertname=~"ClusterQuorumLost|ClusterUnreachable"} 
 or (quorate:problem{CLUSTER} > bool 0) and on (cluster, id) ` + guestsOff + `
 or 0 * quorate:problem{CLUSTER}`
 
-// mayRestart has the guests that are off, and that HA may still restart.
+// mayRestart has the guests that are off, and that HA may still restart. After a gap in the data, the record of the states of HA
+// returns later than that of its requests.
 const mayRestart = guestsOff + ` and on (cluster, id) (
   quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}
   or cluster_id_state:pve_ha_state:max{state!="error"} == 1 unless on (cluster, id) (quorate:guest_node_lost unless quorate:guest_not_running)
+  or quorate:ha_requested{state="started"} unless on (cluster, id) cluster_id_state:pve_ha_state:max
 )`
 
 // movedGuests has the guests that went down with a node and now run on another one, while that node is still offline. The label node names
