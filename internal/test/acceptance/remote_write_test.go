@@ -61,7 +61,11 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	own["west"].startRelay(t, notify)
 
 	// Rates need some minutes of data, and the store shows a sample 30 s late.
-	awaitResult(t, storeURL, `count(count_over_time(quorate:node_up{node="pve1"}[5m]) >= 7) == 2`)
+	const hasSamples = `count(count_over_time(quorate:node_up{node="pve1"}[5m]) >= %d) == 2`
+	awaitResult(t, storeURL, fmt.Sprintf(hasSamples, 7))
+
+	// In its first 3 minutes, a pager can have QuorateScrapeIntervalTooLong as pending, which the store would show at another time.
+	awaitResult(t, storeURL, fmt.Sprintf(hasSamples, 14))
 	for name, p := range own {
 		compareDashboards(t, name, p.prometheus(), storeURL)
 	}
