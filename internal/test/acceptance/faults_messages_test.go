@@ -182,6 +182,7 @@ func matches(want string, labels map[string]string) bool {
 type arrivals struct {
 	p             *paging
 	from          int
+	before        []lab.Paged // the alerts that fired at that time
 	all           []arrival
 	notifications []string             // the alerts of each notification in which something fires
 	active        map[string]time.Time // by the alert's labels
@@ -194,18 +195,25 @@ func (s *arrivals) look(t *testing.T) []rule {
 	for _, r := range rules {
 		s.active[labelsKey(r.Labels)] = r.ActiveAt
 	}
-	s.all, s.notifications = nil, nil
-	for _, n := range s.p.notifications(t)[s.from:] {
+	notifications := s.p.notifications(t)
+	s.all, s.notifications, s.before = nil, nil, lab.Firing(notifications[:s.from])
+	for _, n := range notifications[s.from:] {
 		if slices.ContainsFunc(n.Alerts, func(a lab.Paged) bool { return a.Firing() && a.Name() != starved }) {
 			s.notifications = append(s.notifications, describeAlerts(n))
 		}
 		for _, a := range n.Alerts {
-			if a.Firing() && !slices.ContainsFunc(s.all, func(b arrival) bool { return b.Fingerprint == a.Fingerprint }) {
+			if a.Firing() && !s.staysFromBefore(a) && !slices.ContainsFunc(s.all, func(b arrival) bool { return b.Fingerprint == a.Fingerprint }) {
 				s.all = append(s.all, arrival{Paged: a, at: n.Time, active: s.active[labelsKey(a.Labels)]})
 			}
 		}
 	}
 	return rules
+}
+
+// staysFromBefore reports whether an alert belongs to an earlier fault. Each notification of its group has it again.
+func (s *arrivals) staysFromBefore(a lab.Paged) bool {
+	isSame := func(b lab.Paged) bool { return b.Fingerprint == a.Fingerprint && b.StartsAt.Equal(a.StartsAt) }
+	return slices.Contains(s.p.stays, a.Name()) && slices.ContainsFunc(s.before, isSame)
 }
 
 func describeAlerts(n lab.Notification) string {
@@ -268,13 +276,13 @@ func (table *pageTable) String() string {
 	return b.String()
 }
 
-// startPagingLab starts a lab at the pace of the rules, with these virtual machines on its first node.
+// startPagingLab starts a lab at the pace of the rules, with these virtual machines on its second node.
 func startPagingLab(t *testing.T, o lab.Options, vms ...lab.VMOptions) *paging {
 	t.Helper()
 	o.HAPace, o.Token = rulePace, time.Second
 	l := newLab(t, o)
 	for _, vm := range vms {
-		if err := l.StartVM(t.Context(), 1, vm); err != nil {
+		if err := l.StartVM(t.Context(), 2, vm); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -61,7 +61,7 @@ var proxmoxPages = []labFault{
 	{name: "node down under HA", faults: []string{"node-down 3"}, pages: []string{`NodeDown{node="pve3"}`}, later: []string{`ClusterQuorumAtRisk`}, may: regrouping,
 		after: []string{`GuestStillDown{id="qemu/105"}`}, most: 5, stays: "GuestStillDown"},
 	{name: "HA service in error", faults: []string{"ha-error 103"}, pages: []string{`HAServiceError{id="qemu/103"}`}},
-	{name: "migration failed", faults: []string{"migration-fail"}, pages: []string{`HAMigrationFailed`}, stays: "HAMigrationFailed"},
+	{name: "migration failed", faults: []string{"migration-fail"}, pages: []string{`HAMigrationFailed{node="pve1"}`}, stays: "HAMigrationFailed"},
 	// Last: afterwards the guests move back, which is to fail nowhere.
 	{name: "HA maintenance", faults: []string{"ha-maintenance 3"}},
 }
@@ -71,7 +71,7 @@ var backupPages = []labFault{
 	{name: "backup failed", faults: []string{"backup-fail 2"}, pages: []string{`BackupFailed{node="pve2"}`}},
 }
 
-// The virtual machines of vmPages and pausedPages.
+// The virtual machines of vmPages and pausedPages. They run on pve2, because HAMigrationFailed still fires for pve1.
 var (
 	pagedVM  = lab.VMOptions{ID: 120, Name: "paged", WorkingSetPages: 4096}
 	brokenVM = lab.VMOptions{ID: 121, Name: "broken", WorkingSetPages: 4096}
@@ -87,7 +87,7 @@ var vmPages = []labFault{
 var pausedPages = []labFault{
 	{
 		name: "a VM paused after its migration, another one's QEMU hung", faults: []string{"vm-paused 120", "qemu-hung 121"},
-		pages: []string{`VMPausedAfterMigration{vmid="120"}`, `HAMigrationFailed`}, stays: "MigrationLongPause|HAMigrationFailed",
+		pages: []string{`VMPausedAfterMigration{vmid="120"}`, `HAMigrationFailed{node="pve2"}`}, stays: "MigrationLongPause|HAMigrationFailed",
 		// The only VM that is left on the node does not answer. At the tests' pace the wait for the paused one is as long as 7 minutes.
 		may: "MigrationLongPause|QuorateSourceDown", most: 4,
 	},
@@ -96,6 +96,6 @@ var pausedPages = []labFault{
 func TestLabProxmoxFaults(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	needVMs(t)
-	p := startPagingLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true}, pagedVM, brokenVM)
+	p := startPagingLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, RealBoots: true}, pagedVM, brokenVM)
 	p.prove(t, nil, slices.Concat(proxmoxPages, vmPages, backupPages, pausedPages))
 }

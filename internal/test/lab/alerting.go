@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -25,6 +26,8 @@ const (
 	alertmanagerPath = "/usr/bin/prometheus-alertmanager"
 )
 
+const exporterName = "exporter"
+
 // StartExporter starts BINARY serve --web.systemd-socket ARGS… on a node, and returns when it answers on an address of the machine.
 // It ends and starts with the node.
 func (l *Lab) StartExporter(ctx context.Context, node int, binary, listen string, args ...string) error {
@@ -32,7 +35,16 @@ func (l *Lab) StartExporter(ctx context.Context, node int, binary, listen string
 	if err != nil {
 		return err
 	}
-	return l.StartDaemon(ctx, Daemon{Node: node, Name: "exporter", Listen: listen, Ready: answers(ctx, "http://"+listen+"/", 0),
+
+	if l.o.RealBoots {
+		state := filepath.Join(l.NodeDir(node), "exporter-state")
+		if err := os.MkdirAll(state, 0o700); err != nil {
+			return err
+		}
+		args = append([]string{"--state.dir=" + state}, args...)
+	}
+
+	return l.StartDaemon(ctx, Daemon{Node: node, Name: exporterName, Listen: listen, Ready: answers(ctx, "http://"+listen+"/", 0),
 		Argv: append([]string{binary, "serve", "--web.systemd-socket"}, args...)})
 }
 

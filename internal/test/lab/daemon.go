@@ -86,6 +86,11 @@ func (l *Lab) launch(d Daemon) (id identity, logged int64, err error) {
 	if d.Outside {
 		node = 0
 	}
+	if l.o.RealBoots && d.Name == exporterName {
+		if argv, err = l.withUptime(d.Node, argv); err != nil {
+			return id, 0, err
+		}
+	}
 	if d.Listen != "" {
 		// LISTEN_PID is the pid of the program. Only the shell that it replaces knows it.
 		argv = append([]string{"sh", "-c", listenScript, "sh"}, argv...)

@@ -3,10 +3,13 @@ package lab
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
+	"time"
 )
 
 func nothing(*Lab) error { return nil }
@@ -69,6 +72,29 @@ func powerOff(ctx context.Context, l *Lab, f ActiveFault) error {
 		}
 		return l.coverFile(ctx, node, bootIDFile, nodeBootID()+"\n")
 	})
+}
+
+// withUptime puts a command into a time namespace in which the node has booted when it got its boot ID.
+func (l *Lab) withUptime(node int, argv []string) ([]string, error) {
+	bootID, err := os.Stat(filepath.Join(l.NodeDir(node), filepath.Base(bootIDFile)))
+	if errors.Is(err, fs.ErrNotExist) { // it has never lost power
+		return argv, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	text, err := os.ReadFile("/proc/uptime")
+	if err != nil {
+		return nil, err
+	}
+	var ofMachine float64
+	if _, err := fmt.Sscan(string(text), &ofMachine); err != nil {
+		return nil, fmt.Errorf("read /proc/uptime: %w", err)
+	}
+
+	offset := int(time.Since(bootID.ModTime()).Seconds() - ofMachine)
+	return append([]string{"unshare", "--time", fmt.Sprintf("--boottime=%d", offset)}, argv...), nil
 }
 
 // coverFile gives a file of the kernel, which all nodes share, another text on one node.
