@@ -54,7 +54,7 @@ groups:
             (last_over_time(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:guest_off_timestamp_seconds:last_1d{cause=~"onboot|oom_kill|interrupted"}[2h])) > 0 and on (cluster, node) quorate:node_offline:since
             and on (cluster, id, node) quorate:guest_in_question unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
-          unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused and present_over_time(quorate:guest_in_question:excused[90s]))
+          unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
 
       # The guests that went off, and that nobody has seen running since. A node that runs guests and has not booted since then has
       # kept its guests, or reports them itself. After a reset, a node reports the time of its boot for its guests.

@@ -110,8 +110,7 @@ groups:
         expr: |-
           group by (cluster, id, node, name) (quorate:guest_up{name!=""} == 0)
           and on (cluster, id) quorate:guest_reported_off
-          unless on (cluster, id) (quorate:guest_up == 1 or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
-          unless on (cluster, id) (quorate:guest_excused and present_over_time(quorate:guest_excused[90s]))
+          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_excused or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
 
       # 1 for those of them that ran when their node failed, and that nothing starts. 0 for other guests that were missing lately.
       - record: quorate:guest_interrupted

@@ -52,7 +52,7 @@ groups:
             $last_known(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted"}, 1d) > 0 and on (cluster, node) quorate:node_offline:since
             and on (cluster, id, node) quorate:guest_in_question unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
-          unless on (cluster, id) (quorate:guest_runs_again or $fresh_excuse(quorate:guest_in_question:excused))
+          unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
 
       # The guests that went off, and that nobody has seen running since. A node that runs guests and has not booted since then has
       # kept its guests, or reports them itself. After a reset, a node reports the time of its boot for its guests.

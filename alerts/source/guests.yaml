@@ -18,11 +18,10 @@ macros:
     parameters: [GUESTS]
     text: GUESTS and present_over_time(quorate:guest_missing[45s])
 
-  # A record of guests that need not run, without the values from before a reset of Prometheus's node. Those would hide a guest that
-  # the reset has stopped.
-  - name: fresh_excuse
-    parameters: [RECORD]
-    text: RECORD and present_over_time(RECORD[90s])
+  # The guests that need not run, without records that are older than 90 s. After a reset of Prometheus's own node, an old excuse would
+  # hide a guest that the reset has stopped. The range is long enough for a ruler that evaluates once a minute.
+  - name: excused_now
+    text: quorate:guest_excused and present_over_time(quorate:guest_excused[90s])
 
 groups:
   - name: quorate-guests
@@ -75,8 +74,7 @@ groups:
         expr: |
           group by (cluster, id, node, name) (quorate:guest_up{name!=""} == 0)
           and on (cluster, id) quorate:guest_reported_off
-          unless on (cluster, id) (quorate:guest_up == 1 or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
-          unless on (cluster, id) ($fresh_excuse(quorate:guest_excused))
+          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_excused or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
 
       # 1 for those of them that ran when their node failed, and that nothing starts. 0 for other guests that were missing lately.
       - record: quorate:guest_interrupted
@@ -206,7 +204,7 @@ groups:
 
       # Those of them that need not run.
       - record: quorate:guest_in_question:excused
-        expr: $fresh_excuse(quorate:guest_excused) and on (cluster, id) quorate:guest_in_question
+        expr: $excused_now() and on (cluster, id) quorate:guest_in_question
 
       # The time at which a guest went off, or was last seen before the watchdog resets its node. In the first 30 s, a lost node can
       # still turn out to run.
@@ -225,7 +223,7 @@ groups:
             $last_known(quorate:guest_went_off, 1d)
             and on (cluster, id) (
               quorate:guest_runs unless on (cluster, id) (quorate:guest_up and on (cluster, node) quorate:node_online == 0)
-              or $fresh_excuse(quorate:guest_excused) unless on (cluster, id) (quorate_guest_should_run and on (cluster, job, instance) up == 0)
+              or $excused_now() unless on (cluster, id) (quorate_guest_should_run and on (cluster, job, instance) up == 0)
             )
             or
             $last_known(quorate:guest_went_off, 1d) < on (cluster, id) group_left () max by (cluster, id) (quorate_guest_start_timestamp_seconds)

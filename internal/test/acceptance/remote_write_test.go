@@ -64,7 +64,8 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	const hasSamples = `count(count_over_time(quorate:node_up{node="pve1"}[5m]) >= %d) == 2`
 	awaitResult(t, storeURL, fmt.Sprintf(hasSamples, 7))
 
-	// In its first 3 minutes, a pager can have QuorateScrapeIntervalTooLong as pending, which the store would show at another time.
+	// Until a new pager has 9 scrapes and has evaluated them, QuorateScrapeIntervalTooLong can be pending. The store would show that
+	// at another time. One wait for all these samples would be too close to the limit of awaitResult.
 	awaitResult(t, storeURL, fmt.Sprintf(hasSamples, 14))
 	for name, p := range own {
 		compareDashboards(t, name, p.prometheus(), storeURL)

@@ -59,7 +59,7 @@ type Options struct {
 	PVEVersion string // "8.4" or "9.2"; empty: "9.2"
 	Pager      bool   // the simulated nodes show a pager, whose ports StartPaging serves
 	PVESSH     bool   // nodes of the simulated Proxmox VE have SSH servers, for the commands of quorate
-	// RealBoots lets the exporters of StartExporter see a loss of power as on a real node: the uptime begins again, and their
+	// RealBoots lets the exporters of StartExporter see a loss of power: the uptime counts from that loss, and their
 	// directory of state stays. Without it, each node has the uptime of the machine.
 	RealBoots bool
 	// Operable lets the commands of quorate act on the real daemons: Ceph, the firewall, OSDs, power, and units of systemd. It
