@@ -3,7 +3,9 @@ package acceptance
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -20,6 +22,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -87,7 +90,11 @@ type stockCase struct {
 	name   string
 	states []string
 	check  string // is raised besides
+	ended  string // was raised earlier, so its series is 0
 }
+
+// stockEnded has the health check that must have a series for an alert to fire. As with Ceph's module, it has one once it was raised.
+var stockEnded = map[string]string{"CephPGUnavailableBlockingIO": "OSD_DOWN"}
 
 // stockFlapping is an OSD that dies and comes back with each scrape.
 var stockFlapping = stockCase{name: "healthy and osd1_down in turn", states: []string{"healthy", "osd1_down"}}
@@ -139,7 +146,7 @@ func TestStockCephRulesFireOnOurSeries(t *testing.T) {
 		kind, how := stockVerdict(a, seen[a.Name])
 		count[kind]++
 		if kind == "check" {
-			c := stockCase{name: a.Name, states: []string{"healthy"}, check: a.healthCheck()}
+			c := stockCase{name: a.Name, states: []string{"healthy"}, check: a.healthCheck(), ended: stockEnded[a.Name]}
 			if names, err := c.firing(t, promtool, 1, a); err != nil || len(names) != 1 {
 				t.Errorf("%s: with health check %s fires %v, %v", a.Name, c.check, names, err)
 			}
@@ -240,7 +247,7 @@ func (c stockCase) series(t *testing.T, targets, scrapes int) []map[string]strin
 	t.Helper()
 	values := map[string][]string{}
 	for i, state := range c.states {
-		for name, v := range exposition.Ceph(t, ceph.Recording{FS: recordingWith(t, state, c.check)}).Series {
+		for name, v := range c.scrape(t, state).Series {
 			if metric, _, _ := strings.Cut(name, "{"); !slices.Contains(monMgrMetrics, metric) {
 				continue
 			}
@@ -260,6 +267,26 @@ func (c stockCase) series(t *testing.T, targets, scrapes int) []map[string]strin
 			})
 		}
 	}
+	return all
+}
+
+// scrape returns what the Ceph collector exports in one state of the case.
+func (c stockCase) scrape(t *testing.T, state string) exposition.Metrics {
+	t.Helper()
+	snapshot, err := ceph.Read(ceph.Recording{FS: recordingWith(t, state, c.check)})
+	if errors.Is(err, ceph.ErrAnswer) {
+		t.Fatal(err)
+	}
+	if c.ended != "" {
+		snapshot.Mon.Cleared = map[string]string{c.ended: "HEALTH_WARN"}
+	}
+
+	read := func(context.Context) (ceph.Snapshot, error) { return snapshot, err }
+	collect, failure := collector.CephSpec().New(collector.Sources{Ceph: read})
+	if failure != nil {
+		t.Fatal(failure)
+	}
+	all, _ := exposition.Gather(t, collect) // a command without an answer costs only its series
 	return all
 }
 
