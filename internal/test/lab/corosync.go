@@ -25,7 +25,8 @@ const (
 	qnetdName    = "qnetd"
 	clusterName  = "quorate-lab"
 
-	toolTimeout = 10 * time.Second // the tools of corosync do not return if it hangs
+	toolTimeout  = 10 * time.Second // the tools of corosync do not return if it hangs
+	defaultToken = 3 * time.Second  // corosync's timeout, without the part that depends on the number of nodes
 )
 
 // corosyncTemplate has the order and the settings of Proxmox VE. secauth means aes256 and sha256. Unlike there, corosync
@@ -99,7 +100,7 @@ func (l *Lab) configureCorosync(nodes []int, name string) error {
 	return errors.Join(errs...)
 }
 
-// corosyncUp starts corosync on all nodes, and returns when they have quorum.
+// corosyncUp starts corosync on all nodes, and returns when they have quorum and the token circulates.
 func (l *Lab) corosyncUp(ctx context.Context) error {
 	if err := l.configureCorosync(l.Nodes(), ""); err != nil {
 		return err
@@ -112,7 +113,25 @@ func (l *Lab) corosyncUp(ctx context.Context) error {
 	if err := each(l.Nodes(), func(node int) error { return l.startCorosync(ctx, node) }); err != nil {
 		return err
 	}
-	return l.waitMembers(ctx)
+	if err := l.waitMembers(ctx); err != nil {
+		return err
+	}
+	return wait(ctx, func() error { return l.checkToken(ctx) })
+}
+
+// checkToken returns an error while a node reports a long wait for the token. corosync can lose a token while it forms its first
+// ring, and updates this statistic only each 1.5 s. An exporter that saw the wait would take a shutdown soon after it for a failure.
+func (l *Lab) checkToken(ctx context.Context) error {
+	for _, node := range l.Nodes() {
+		since, err := l.sinceToken(ctx, node)
+		if err != nil {
+			return err
+		}
+		if since > cmp.Or(l.o.Token, defaultToken)/2 {
+			return fmt.Errorf("%s has had no token for %s", NodeName(node), since)
+		}
+	}
+	return nil
 }
 
 func (l *Lab) startCorosync(ctx context.Context, node int) error {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Quorum is the output of corosync-quorumtool on a node.
@@ -95,6 +96,24 @@ func parseLinks(text string) map[KnetLink]bool {
 		}
 	}
 	return links
+}
+
+// sinceToken returns how long a node has waited for the token, as its corosync reports it.
+func (l *Lab) sinceToken(ctx context.Context, node int) (time.Duration, error) {
+	const key = "stats.srp.time_since_token_last_received"
+	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
+	defer cancel()
+	out, err := l.Run(ctx, node, "corosync-cmapctl", "-m", "stats", "-g", key)
+	if err != nil {
+		return 0, err
+	}
+
+	var millis uint64
+	if _, err := fmt.Sscanf(out, key+" (u64) = %d", &millis); err != nil {
+		return 0, fmt.Errorf("%s: corosync-cmapctl printed %q: %w", NodeName(node), out, err)
+	}
+	// Before corosync 3.1.9, only the low 32 bits are right.
+	return time.Duration(uint32(millis)) * time.Millisecond, nil
 }
 
 func (l *Lab) corosyncStatus(ctx context.Context, node int) string {
