@@ -25,8 +25,10 @@ const (
 	qnetdName    = "qnetd"
 	clusterName  = "quorate-lab"
 
-	toolTimeout  = 10 * time.Second // the tools of corosync do not return if it hangs
-	defaultToken = 3 * time.Second  // corosync's timeout, without the part that depends on the number of nodes
+	toolTimeout = 10 * time.Second // the tools of corosync do not return if it hangs
+
+	defaultToken     = 3 * time.Second        // corosync's timeout for two nodes
+	tokenCoefficient = 125 * time.Millisecond // what each further node adds, as in corosyncTemplate
 )
 
 // corosyncTemplate has the order and the settings of Proxmox VE. secauth means aes256 and sha256. Unlike there, corosync
@@ -122,12 +124,14 @@ func (l *Lab) corosyncUp(ctx context.Context) error {
 // checkToken returns an error while a node reports a long wait for the token. corosync can lose a token while it forms its first
 // ring, and updates this statistic only each 1.5 s. An exporter that saw the wait would take a shutdown soon after it for a failure.
 func (l *Lab) checkToken(ctx context.Context) error {
+	timeout := cmp.Or(l.o.Token, defaultToken) + time.Duration(max(l.o.Nodes-2, 0))*tokenCoefficient
+
 	for _, node := range l.Nodes() {
 		since, err := l.sinceToken(ctx, node)
 		if err != nil {
 			return err
 		}
-		if since > cmp.Or(l.o.Token, defaultToken)/2 {
+		if since > timeout/2 {
 			return fmt.Errorf("%s has had no token for %s", NodeName(node), since)
 		}
 	}
