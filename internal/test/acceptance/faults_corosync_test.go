@@ -105,7 +105,6 @@ var corosyncFaults = []labFault{
 		},
 	},
 	{
-		// Apart from the other lossy one: Alertmanager must have sent the end of the first.
 		name: "a link loses many packets", faults: []string{"link-loss 2 1 20"},
 		pages: []string{lossy}, most: 2, flickers: ofAFlappingLink,
 		claims: []string{

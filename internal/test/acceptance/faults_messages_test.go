@@ -63,6 +63,9 @@ func (f labFault) prove(t *testing.T, p *paging, healthy []string, table *pageTa
 	f.checkPages(t, seen)
 	t.Log(table.add(f.name, begun, p.pace, seen, healed, time.Since(healing)))
 	p.rulesEvaluated(t)
+
+	// Alertmanager drops the end of an alert that the next fault inhibits.
+	p.waitResolved(t, seen.from)
 }
 
 // checkPages checks that exactly the expected alerts have arrived.
@@ -301,5 +304,4 @@ func (p *paging) prove(t *testing.T, healthy []string, faults []labFault) {
 			p.waitCalm(t) // else all that follow fail too
 		}
 	}
-	p.waitResolved(t)
 }

@@ -205,11 +205,11 @@ func (p *paging) waitCalm(t *testing.T) {
 	})
 }
 
-// waitResolved returns when everything that was paged has been told to be over.
-func (p *paging) waitResolved(t *testing.T) {
+// waitResolved returns when each alert has been reported as over that was sent in the notification with the index from, or later.
+func (p *paging) waitResolved(t *testing.T, from int) {
 	t.Helper()
 	polling.Eventually(t, func() error {
-		firing := slices.DeleteFunc(lab.Firing(p.notifications(t)), func(a lab.Paged) bool { return slices.Contains(p.stays, a.Name()) })
+		firing := slices.DeleteFunc(lab.Firing(p.notifications(t)[from:]), func(a lab.Paged) bool { return slices.Contains(p.stays, a.Name()) })
 		if len(firing) > 0 {
 			return fmt.Errorf("paged and never resolved are %v", names(firing))
 		}

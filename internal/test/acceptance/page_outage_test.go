@@ -117,7 +117,7 @@ func (o outage) prove(t *testing.T, p *paging) {
 		}
 	}
 	p.waitCalm(t)
-	p.waitResolved(t)
+	p.waitResolved(t, 0)
 }
 
 // tell adds to the story what people got, and counts it by status and name.
