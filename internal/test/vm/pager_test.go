@@ -17,13 +17,18 @@ for ((n = 1; ; n++)); do
 	head --bytes 1M /dev/zero >>/var/lib/filler
 done`
 
+// pagerHasQuorum prints "yes" if the rules of this boot have seen quorum, and Alertmanager has no alert about its loss.
+const pagerHasQuorum = `curl --silent --fail 127.0.0.1:9922/api/v1/query --data-urlencode \
+	"query=quorate:cluster_quorate == 1 and timestamp(quorate:cluster_quorate) > $(awk '/^btime/ { print $2 }' /proc/stat)" | grep --quiet '"value"' &&
+alerts=$(curl --silent --fail 127.0.0.1:9923/api/v2/alerts) && [[ $alerts != *ClusterQuorumLost* ]] && echo yes`
+
 // pagerWebhook is a CGI script that stores the messages.
 const pagerWebhook = `#!/bin/sh
 head -c "$CONTENT_LENGTH" >>/run/messages
 printf 'Content-Type: text/plain\r\n\r\n'
 `
 
-// The receiver is down until the power is back. By then the fault is over, so its message can only come from the outbox.
+// The receiver is down until the power is back and the alert has ended, so the message can only come from the outbox.
 func TestVMPagerSurvivesAPowerCut(t *testing.T) {
 	const (
 		outbox  = "cat /var/lib/quorate-relay/outbox.json"
@@ -46,12 +51,18 @@ func TestVMPagerSurvivesAPowerCut(t *testing.T) {
 	waitForOutput(t, m, outbox, "round-2")
 	m.CutPower(t)
 
-	m.WriteFile(t, "/srv/cgi-bin/hook", []byte(pagerWebhook))
-	m.Run(t, "chmod +x /srv/cgi-bin/hook; busybox httpd -p 127.0.0.1:8080 -h /srv")
 	wantBootReason(t, m, "unknown")
 	waitForOutput(t, m, units, active)
 	waitForOutput(t, m, "quorate silence list", comment)
+
+	// Prometheus can fire the alert again from the samples before the cut, until it has new ones.
+	waitForOutput(t, m, pagerHasQuorum, "yes")
+	m.WriteFile(t, "/srv/cgi-bin/hook", []byte(pagerWebhook))
+	m.Run(t, "chmod +x /srv/cgi-bin/hook; busybox httpd -p 127.0.0.1:8080 -h /srv")
 	waitForOutput(t, m, "cat /run/messages", "Quorum was lost on pve1")
+
+	// The relay has written its outbox again by now. It can know this alert only from before the cut.
+	waitForOutput(t, m, outbox, `"round-1"`)
 
 	// A full disk leaves the file of silences with a part of an entry at its end.
 	m.Run(t, `systemctl stop quorate-alertmanager
