@@ -52,6 +52,18 @@ func TestWhatIsNotSaidIsItsDefault(t *testing.T) {
 	}
 }
 
+func TestADriveNamesTheKeyOfAVolumeThatNeedsIt(t *testing.T) {
+	for text, want := range map[string]string{
+		"file=local:vm-100-disk-0,size=8G": "local:vm-100-disk-0,size=8G",
+		"file=/mnt/a=b.raw,size=8G":        "file=/mnt/a=b.raw,size=8G",
+		"file= /mnt/a.raw":                 "/mnt/a.raw",
+	} {
+		if got := ParseDrive(text).String(); got != want {
+			t.Errorf("%q is written as %q, not %q", text, got, want)
+		}
+	}
+}
+
 // FuzzGuestSettings: what is read of a disk or card and written again means the same.
 func FuzzGuestSettings(f *testing.F) {
 	f.Add("vm-storage:vm-100-disk-0,size=8G,discard=on")
@@ -59,6 +71,7 @@ func FuzzGuestSettings(f *testing.F) {
 	f.Add("model=e1000,macaddr=BC:24:11:00:00:01")
 	f.Add("model=unknown,macaddr=BC:24:11:00:00:01")
 	f.Add("model=a=b")
+	f.Add("=a=b,c=d")
 	f.Fuzz(func(t *testing.T, s string) {
 		if once, twice := ParseDrive(s).String(), ParseDrive(ParseDrive(s).String()).String(); once != twice {
 			t.Errorf("drive %q, then %q", once, twice)

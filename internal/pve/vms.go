@@ -69,7 +69,7 @@ type Drive struct {
 // ParseDrive reads a drive with or without file=.
 func ParseDrive(s string) Drive {
 	d := Drive{Options: ParseProperties(s)}
-	d.Volume = d.Options.First("file")
+	d.Volume = strings.TrimSpace(d.Options.First("file"))
 	delete(d.Options, "")
 	delete(d.Options, "file")
 	return d
@@ -84,7 +84,13 @@ func (d Drive) Storage() string {
 }
 
 // String returns the drive as Proxmox VE accepts it.
-func (d Drive) String() string { return d.Options.With(Properties{"": d.Volume}).String() }
+func (d Drive) String() string {
+	key := ""
+	if strings.Contains(d.Volume, "=") { // without its key, Proxmox VE would take such a volume for an option
+		key = "file"
+	}
+	return d.Options.With(Properties{key: d.Volume}).String()
+}
 
 // A Card is a network card of a guest: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=5.
 type Card struct {
