@@ -105,6 +105,8 @@ var corosyncFaults = []labFault{
 		},
 	},
 	{
+		// The rules count the drops of 10 minutes, a minute here. With less loss, only one connection may have three, and then both
+		// of its ends are named.
 		name: "a link loses many packets", faults: []string{"link-loss 2 1 20"},
 		pages: []string{lossy}, most: 2, flickers: ofAFlappingLink,
 		claims: []string{
@@ -124,11 +126,6 @@ var corosyncFaults = []labFault{
 			`pve1: mean corosync_link_probe_rtt_seconds{peer="pve2"} < 0.02`,
 			`pve1,pve2,pve3: corosync_quorate == 1`,
 		},
-	},
-	{
-		// Whether knet takes a lossy link for dead three times in the 10 minutes, a minute here, is chance.
-		name: "a link loses packets", faults: []string{"link-loss 2 1 5"},
-		pages: []string{lossy}, most: 2, flickers: ofAFlappingLink,
 	},
 	{
 		name: "corosync killed", faults: []string{"corosync-kill 2"},
