@@ -131,7 +131,8 @@ type reader struct {
 func inNode(t *testing.T, l *lab.Lab, node int, by ...string) *reader {
 	t.Helper()
 	cmd := l.Command(t.Context(), node, append(by, os.Args[0], "-test.run=^TestReaderInsideANode$")...)
-	cmd.Env = append(os.Environ(), readerEnv+"=1")
+	// Each arena of glibc keeps 4 MiB of freed buffers, and chance decides how many threads get one. That would count as a leak.
+	cmd.Env = append(os.Environ(), readerEnv+"=1", "MALLOC_ARENA_MAX=1")
 	cmd.Stderr = os.Stderr
 	in, err := cmd.StdinPipe()
 	if err != nil {
