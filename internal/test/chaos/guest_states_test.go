@@ -76,3 +76,29 @@ func TestTheEndOfAGuestAfterAShutdownHasTimedOut(t *testing.T) {
 		})
 	}
 }
+
+func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	const start, pick = "can freeze for a long time", 294
+	cluster := shape{nodes: 4, guestsPerNode: 2, links: 2, ha: true, master: 1, bootTime: time.Minute, setup: onNodes}
+	ends := event{at: warmUp, lasts: 8 * time.Minute, action: "migration-stalls", pick: pick}
+	sourceIsSilent := event{at: warmUp + 8*time.Minute, lasts: never, action: "exporter-down", pick: 3}
+
+	for want, events := range map[string][]event{
+		"Solved: the migration of":                           {ends},
+		"Ended: the alert has ended, but no repair was seen": {lasting(ends.action, pick), sourceIsSilent},
+	} {
+		t.Run(want, func(t *testing.T) {
+			s := play(t, testBundle(t), plan{seed: 1, shape: cluster, events: events, aftermath: 15 * time.Minute}, options{skipViews: true})
+
+			var titles []string
+			for _, m := range s.messages {
+				if title, _, _ := strings.Cut(m.text, "\n"); strings.Contains(title, "migration") {
+					titles = append(titles, title)
+				}
+			}
+			wantMessages(t, titles, start, want)
+		})
+	}
+}
