@@ -160,7 +160,7 @@ groups:
       # An average, because such a migration looks good for some seconds now and then.
       # While QEMU slows a VM down, single passes over its memory shrink by chance. So the share of the time counts.
       # The metric begins after the first pass, and the offset gives QEMU time from then on.
-      # The alert also ends if the source's exporter does not answer, cannot read QEMU, or has just restarted.
+      # The alert also ends if the source's exporter does not answer or cannot read QEMU, and for some minutes after such a gap.
       - alert: MigrationNotConverging
         expr: |-
           max by (cluster, vmid) (

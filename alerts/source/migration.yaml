@@ -198,12 +198,12 @@ groups:
           $migrated_vm() can freeze for a long time at the end of its migration$from_to(
           qemu_migration_active{vmid=%q}, qemu_migration_incoming{vmid=%q})
         end: the migration of vm:{{ $labels.vmid }} makes progress, or has ended
-        # The alert also ends if the source's exporter does not answer, cannot read QEMU, or has just restarted.
+        # The alert also ends if the source's exporter does not answer or cannot read QEMU, and for some minutes after such a gap.
         end_if: >-
           {{ $vm := printf "{cluster=%q, vmid=%q}" $labels.cluster $labels.vmid }}vector(1) unless on () (
           last_over_time(qemu_migration_active{{ $vm }}[1h]) == 1 and on (cluster, job, instance) (
           up == 0 or quorate_scrape_collector_success{collector="migration"} == 0 or qemu_vm_silent_seconds{{ $vm }}
-          or (qemu_migration_active{{ $vm }} == 1 unless qemu_migration_converging{{ $vm }})))
+          or (qemu_migration_active{{ $vm }} == 1 unless min_over_time(qemu_migration_converging{{ $vm }}[1m]) == 1)))
         description: 'vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
 
       # Each of the two nodes reports the part of the pause that it has measured, for 10 minutes.

@@ -80,17 +80,28 @@ func TestTheEndOfAGuestAfterAShutdownHasTimedOut(t *testing.T) {
 func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	const start, pick = "can freeze for a long time", 294
+	const (
+		pick   = 294 // a VM on pve4
+		start  = "can freeze for a long time"
+		solved = "Solved: the migration of"
+		ended  = "Ended: the alert has ended, but no repair was seen"
+	)
 	cluster := shape{nodes: 4, guestsPerNode: 2, links: 2, ha: true, master: 1, bootTime: time.Minute, setup: onNodes}
-	ends := event{at: warmUp, lasts: 8 * time.Minute, action: "migration-stalls", pick: pick}
-	sourceIsSilent := event{at: warmUp + 8*time.Minute, lasts: never, action: "exporter-down", pick: 3}
+	stalls := lasting("migration-stalls", pick)
+	sourceIsSilent := func(lasts time.Duration) event {
+		return event{at: warmUp + 5*time.Minute, lasts: lasts, action: "exporter-down", pick: 3}
+	}
 
-	for want, events := range map[string][]event{
-		"Solved: the migration of":                           {ends},
-		"Ended: the alert has ended, but no repair was seen": {lasting(ends.action, pick), sourceIsSilent},
+	for name, c := range map[string]struct {
+		events []event
+		want   []string
+	}{
+		"it ends":              {[]event{{at: warmUp, lasts: 8 * time.Minute, action: stalls.action, pick: pick}}, []string{start, solved}},
+		"the exporter stops":   {[]event{stalls, sourceIsSilent(never)}, []string{start, ended}},
+		"the exporter returns": {[]event{stalls, sourceIsSilent(2 * time.Minute)}, []string{start, ended, start}},
 	} {
-		t.Run(want, func(t *testing.T) {
-			s := play(t, testBundle(t), plan{seed: 1, shape: cluster, events: events, aftermath: 15 * time.Minute}, options{skipViews: true})
+		t.Run(name, func(t *testing.T) {
+			s := play(t, testBundle(t), plan{seed: 1, shape: cluster, events: c.events, aftermath: 15 * time.Minute}, options{skipViews: true})
 
 			var titles []string
 			for _, m := range s.messages {
@@ -98,7 +109,7 @@ func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
 					titles = append(titles, title)
 				}
 			}
-			wantMessages(t, titles, start, want)
+			wantMessages(t, titles, c.want...)
 		})
 	}
 }
