@@ -132,14 +132,15 @@ var corosyncFaults = []labFault{
 		pages: []string{`NodeCorosyncDown{node="pve2"}`}, later: []string{`ClusterQuorumAtRisk`}, most: 3,
 	},
 	{
-		name: "a link down", faults: []string{"link-down 3 0"},
-		pages: []string{`CorosyncLinkDown{node="pve3",link="0"}`},
+		// A link that drops four times in 4 hours, 24 minutes here, is called flapping. Of the faults above, the fewest touch this one.
+		name: "a link down", faults: []string{"link-down 2 0"},
+		pages: []string{`CorosyncLinkDown{node="pve2",link="0"}`},
 		claims: []string{
-			`pve1,pve2: corosync_link_connected{peer="pve3",link="0"} == 0`,
-			`pve1,pve2: corosync_link_connected{peer="pve3",link="1"} == 1`,
-			`pve1: corosync_link_connected{peer="pve2"} == 1`,
-			`pve1,pve2: corosync_link_down_total{peer="pve3",link="0"} grows`,
-			`pve1,pve2: corosync_link_probe_lost_total{peer="pve3",link="0"} grows`,
+			`pve1,pve3: corosync_link_connected{peer="pve2",link="0"} == 0`,
+			`pve1,pve3: corosync_link_connected{peer="pve2",link="1"} == 1`,
+			`pve1: corosync_link_connected{peer="pve3"} == 1`,
+			`pve1,pve3: corosync_link_down_total{peer="pve2",link="0"} grows`,
+			`pve1,pve3: corosync_link_probe_lost_total{peer="pve2",link="0"} grows`,
 			`pve1,pve2,pve3: corosync_quorate == 1`,
 			`pve1,pve2,pve3: corosync_total_votes == 3`,
 		},
