@@ -156,8 +156,9 @@ var cephFaults = []labFault{
 		},
 	},
 	{
+		// The stopped OSD keeps the latency that it has reported last. If that was high, it is also called slow.
 		name: "slow ops", faults: []string{"slow-ops"},
-		pages: []string{`CephSlowOps`, `CephClientsBlocked`},
+		pages: []string{`CephSlowOps`, `CephClientsBlocked`}, may: `CephOSDSlow{ceph_daemon="osd.5"}`, most: 3,
 		claims: []string{
 			`pve1: ceph_healthcheck_slow_ops > 0`,
 			`pve1: sum ceph_daemon_health_metrics{type="SLOW_OPS"} > 0`,

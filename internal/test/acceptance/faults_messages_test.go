@@ -72,7 +72,7 @@ func (f labFault) prove(t *testing.T, p *paging, healthy []string, table *pageTa
 func (f labFault) checkPages(t *testing.T, seen *arrivals) {
 	t.Helper()
 	wanted := slices.Concat(f.wanted(), f.after)
-	mayCome := func(a arrival) bool { return slices.Contains(strings.Split(f.may, "|"), a.Name()) }
+	mayCome := func(a arrival) bool { return matches(f.may, a.Labels) }
 	for _, wrong := range differences(wanted, slices.DeleteFunc(slices.Clone(seen.all), mayCome)) {
 		t.Error(wrong)
 	}

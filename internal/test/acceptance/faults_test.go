@@ -25,7 +25,7 @@ type labFault struct {
 	later []string // arrive too, if the fault stays for some minutes
 	after []string // arrive when the fault is healed
 	stays string   // NAME|NAME of those that fire for long after the healing
-	may   string   // NAME|NAME of those that may come
+	may   string   // those that may come, in the form of one entry of pages
 	most  int      // notifications; 0: as many as pages
 	// flickers names alerts, as NAME|NAME, that the fault may make pending again and again without making them fire.
 	flickers string
