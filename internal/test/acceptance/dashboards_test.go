@@ -156,7 +156,7 @@ func (b *boards) look(t *testing.T, st boardState) (now map[string]int, wrong []
 		case d == must && n == 0:
 			wrong = append(wrong, flaw{s.key(), fmt.Sprintf("%s: %s is empty: %s", st.name, s, s.expr)})
 		case d == mustNot && n > 0:
-			wrong = append(wrong, flaw{s.key(), fmt.Sprintf("%s: %s has data, which is to come %s: %s", st.name, s, s.shows, s.expr)})
+			wrong = append(wrong, flaw{s.key(), fmt.Sprintf("%s: %s has data, which is to come %s: %v from %s", st.name, s, s.shows, have, s.expr)})
 		}
 	}
 	return now, wrong
