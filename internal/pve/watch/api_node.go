@@ -31,7 +31,6 @@ type NodeView struct {
 	Signs         pve.ShutdownSigns
 	Boot          time.Time      // zero if it is unknown
 	WasShutDown   pve.Bool       // before Boot
-	StartedAll    bool           // the task startall of Boot has ended, so the tasks have each start since then
 	FailedBackups *FailedBackups // nil while they are unknown
 
 	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
@@ -189,7 +188,6 @@ func (n *nodeWatch) lastView() NodeView {
 	v.Boot = n.clock.boot
 	if summary.boot.Equal(v.Boot) {
 		v.WasShutDown = summary.wasShutDown
-		v.StartedAll = summary.startedAll
 	}
 
 	// A guest that has arrived since the read would seem to be off.

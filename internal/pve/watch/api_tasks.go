@@ -46,7 +46,6 @@ type taskSummary struct {
 	complete    bool      // no task is missing
 	signs       pve.ShutdownSigns
 	wasShutDown pve.Bool // before the last boot
-	startedAll  bool     // the task startall of the last boot has ended
 }
 
 // apiTasks is the taskReader of a node for an exporter with only a token. It follows /cluster/tasks, which has only the running and the
@@ -244,7 +243,6 @@ func (a *apiTasks) summarize() {
 	case isSame:
 	case a.complete:
 		s.wasShutDown = wasShutDownBefore(a.current.boot, a.current.seenBeforeBoot, a.sorted)
-		s.startedAll = hasStartedAll(a.current.boot, a.sorted)
 	case isBurstOfStops(a.current.tasks):
 		s.signs.Stops = nil
 		s.signs.StoppedAll = s.signs.LastTask
