@@ -33,6 +33,14 @@ type NodeView struct {
 	WasShutDown   pve.Bool       // before Boot
 	FailedBackups *FailedBackups // nil while they are unknown
 
+	// Zone is the time zone of the node. It is nil while that is unknown.
+	Zone *time.Location
+
+	// IsSilent is true if the node is online, but its uptime stands still: its pvestatd reports nothing, so its values are old.
+	IsSilent bool
+	// SilentSince is when the uptime last changed, or when the node was first seen online without one. It is zero unless IsSilent is set.
+	SilentSince time.Time
+
 	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
 	Processes map[pve.GuestID]bool
 
@@ -185,6 +193,11 @@ func (n *nodeWatch) lastView() NodeView {
 	v.CountedBy = n.id
 	v.isOnline = n.online
 	v.backupsReadAfter = n.backupsReadAfter
+	v.Zone = n.reader.zone.Load()
+	if v.IsSilent = n.clock.isStale(); v.IsSilent {
+		v.SilentSince = n.clock.staleAt
+	}
+
 	v.Boot = n.clock.boot
 	if summary.boot.Equal(v.Boot) {
 		v.WasShutDown = summary.wasShutDown

@@ -57,6 +57,7 @@ type apiTasks struct {
 
 	listing atomic.Pointer[nodeListing] // the input of the next call of list
 	summary atomic.Pointer[taskSummary]
+	zone    atomic.Pointer[time.Location]
 	late    lateLogs
 
 	// These fields need no lock, because only one read runs at a time.
@@ -179,12 +180,13 @@ func (a *apiTasks) readClock() {
 
 	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
 	defer cancel()
-	clock, err := pve.Read[struct{ Time pve.Int }](ctx, a.api, pve.NodePath(a.node, "time"))
-	if err != nil || !clock.Time.Known {
+	clock, err := pve.ReadNodeClock(ctx, a.api, a.node)
+	if err != nil {
 		return
 	}
 
-	a.ahead = pve.UnixTime(clock.Time).Sub(a.now()).Round(time.Second)
+	a.zone.Store(clock.Zone)
+	a.ahead = clock.Time.Sub(a.now()).Round(time.Second)
 	if a.ahead.Abs() <= nodeRequestTimeout { // the request can have taken that long
 		a.ahead = 0
 	}
