@@ -330,7 +330,7 @@ groups:
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node.
       - alert: GuestStorageLost
-        expr: count by (cluster) (count_over_time(quorate_guest_affected_info{effect="storage"}[260s:15s]) > 12)
+        expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[260s:15s]) > 12)
         for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: backups}

@@ -7,7 +7,7 @@ import (
 )
 
 var guestAffected = NewGauge("quorate_guest_affected_info",
-	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work, monitors if it "+
+	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work or probably hangs, monitors if it "+
 		"has disks in Ceph and the monitors do not answer, and reset if the watchdog is about to reset the node.", "node", "id", "name", "effect")
 
 // addAffectedGuests adds the running guests that a fault hits. It covers only the guests of this node, because a node that cannot reach

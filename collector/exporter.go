@@ -267,8 +267,9 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	if hasFaults && s.filter.selects("faults") {
 		s.observeFaults(&m, f, state)
 		m.addProcesses(corrected, s.faults.Guests)
+		state = s.withLastSeen(state)
 		s.addAffectedGuests(&m, state)
-		m.addStorageFaults(state)
+		m.addStorageFaults(state, s.metrics.withOldValues)
 		e.guests.Store(new(s.faults.Guests))
 	}
 

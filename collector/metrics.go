@@ -72,6 +72,8 @@ type Metrics struct {
 	daemons   []bootwatch.Daemon   // of the collector boot
 	osdUpFrom map[string]float64   // of the collector ceph
 
+	withOldValues map[string]bool // of the collector pve: the silent nodes whose last values Proxmox VE still repeats
+
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
@@ -101,6 +103,9 @@ func (m *Metrics) merge(other Metrics) {
 	}
 	if other.processes != nil {
 		m.processes = other.processes
+	}
+	if other.withOldValues != nil {
+		m.withOldValues = other.withOldValues
 	}
 	if other.onBoot != nil {
 		m.onBoot = other.onBoot

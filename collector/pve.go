@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -33,6 +34,8 @@ type PVESource struct {
 	FullStateSets bool         // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
 	Remote        RemoteQuorum // nil on a node, where corosync reports the quorum
 	Nodes         *RemoteNodes // nil on a node; needs Remote
+
+	Silences *faults.Silences // if it is nil, the old values of a silent node are exported until Proxmox VE drops them
 }
 
 // RemoteQuorum is the source of the quorum for an exporter that is not on a node.
@@ -62,6 +65,10 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 
 	if s.Nodes != nil {
 		s.Nodes.collect(ctx, m, d, err == nil)
+	}
+
+	if s.Silences != nil {
+		d.resources, m.withOldValues = s.Silences.OmitOld(d.status, d.resources)
 	}
 
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0

@@ -9,23 +9,32 @@ import (
 
 var (
 	nodeStatusUnknown = NewGauge("quorate_node_status_unknown",
-		"1 if the node is online, but its pvestatd has sent nothing for 5 minutes, else 0. Absent without quorum.", "node")
+		"1 if the node is online, but its pvestatd has sent nothing for 5 minutes, else 0. It is 0 for a node that shuts down. "+
+			"An exporter on a node has another node only while that is silent, and the value is 0. Absent without quorum.", "node")
+	storageHangs = NewGauge("quorate_storage_probably_hangs",
+		"1 for a shared file storage if running guests of the node have disks there, and pvestatd has stopped reporting on this node and "+
+			"on others together. Else absent.", "node", "storage")
 	storageUnavailable = NewGauge("quorate_storage_unavailable",
 		"1 if a storage is not available on the node, else 0. Absent without quorum, while pvestatd sends nothing, "+
 			"and while a fault of Ceph or of a local pool explains it.", "node", "storage")
 )
 
-// addStorageFaults adds what pvestatd does not report, for each node that this exporter watches.
-func (m *Metrics) addStorageFaults(state cluster.State) {
+// addStorageFaults adds what pvestatd does not report, for each node that this exporter watches. Proxmox VE still has values of
+// the nodes in withOldValues, so they have been silent for less than 5 minutes.
+func (m *Metrics) addStorageFaults(state cluster.State, withOldValues map[string]bool) {
 	if !state.HasQuorum() || state.Guests == nil {
 		return
 	}
 
 	isWatched := func(node string) bool { return state.Watches(node) && !state.IsOffline(node) }
 	for _, n := range state.Nodes {
-		if isWatched(n.Name) {
-			m.Add(nodeStatusUnknown, boolean(n.Silent), n.Name)
+		isExcused := n.ShutsDown || withOldValues[n.Name]
+		if isWatched(n.Name) || n.Silent && isExcused { // a node that shuts down has no exporter of its own
+			m.Add(nodeStatusUnknown, boolean(n.Silent && !isExcused), n.Name)
 		}
+	}
+	for _, v := range verdict.HangingStorages(state) {
+		m.Add(storageHangs, 1, v.Node, v.Name)
 	}
 
 	lacking := verdict.NodesWithoutStorage(state)

@@ -309,7 +309,7 @@ groups:
         expr: group by (cluster, node, storage) (quorate:storage_listed) unless quorate:storage_up == 1
 
       # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
-      # The hour bridges a failure of the exporter.
+      # The hour bridges a failure of the exporter. A storage that hangs has no status, so the exporter of the node names it.
       - record: quorate:storage_away
         expr: |-
           (quorate:storage_up == 0) + 1
@@ -318,6 +318,7 @@ groups:
             or quorate:storage_listed{plugintype=~"rbd|cephfs"}
             and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~".+"}[1h]) == 0)
           )
+          or group by (cluster, node, storage) (quorate_storage_probably_hangs{job=~"proxmox|ceph|quorate-ceph"})
 
       # Storages that were away, and are not known to be available.
       - record: quorate:storage_missed
@@ -373,9 +374,9 @@ groups:
           severity: critical
           subject: backups
         annotations:
-          description: 'Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }} {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }} {{- with printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }} {{ len . }} {{ if eq (len .) 1 }}guest with disks there hangs or gets{{ else }}guests with disks there hang or get{{ end }} I/O errors: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- else }} Guests with disks there hang or get I/O errors.{{ end }}'
+          description: 'Storage {{ $labels.storage }} {{ if printf "quorate_storage_probably_hangs{cluster=%q, storage=%q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.storage | query }}probably hangs: pvestatd has stopped reporting on several nodes together. {{- else }}is not available on {{ or $labels.node "several nodes" }}.{{ end }} {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }} {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }} {{- with printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }} {{ len . }} {{ if eq (len .) 1 }}guest with disks there hangs or gets{{ else }}guests with disks there hang or get{{ end }} I/O errors: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- else }} Guests with disks there hang or get I/O errors.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
-          summary: Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Guests{{ with $labels.node }} on {{ . }}{{ end }} have {{ if printf "quorate_storage_probably_hangs{cluster=%q, storage=%q, job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.storage | query }}probably {{ end }}lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_away:spread

@@ -222,6 +222,7 @@ groups:
             or quorate:storage_listed unless on (cluster, node, storage) quorate:storage_up
             or quorate:guest_listed unless on (cluster, id) quorate:guest_up
           )
+          unless on (cluster, node) max by (cluster, node) (quorate_node_status_unknown{job=~"proxmox|ceph|quorate-ceph"}) == 0
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeStatusUnknown reads the last value.
       - record: quorate:node_status_unknown:lasting
@@ -234,7 +235,8 @@ groups:
           ) unless (quorate:node_status_unknown:seen and present_over_time(quorate:node_status_unknown:seen[2m15s]))
 
       # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
-      # guests and storages without a status show that the list of resources was read.
+      # guests and storages without a status show that the list of resources was read. The exporters omit old numbers earlier, and
+      # report 0 until the five minutes are over, and while the node shuts down.
       # It is over with new numbers, or when the node is removed.
       # Proxmox VE has waited five minutes already. After a boot, pvestatd reports the node before it reads any storage.
       - alert: NodeStatusUnknown

@@ -31,6 +31,11 @@ macros:
       or group by (cluster, storage) (quorate:storage_up == 1)
       unless on (cluster, storage) (quorate:storage_missed unless quorate:storage_up == 1)
 
+  # The caller adds {{ else }} or {{ end }}.
+  - name: if_storage_hangs
+    text: >-
+      {{ if printf "quorate_storage_probably_hangs{cluster=%q, storage=%q}" (or $labels.cluster "") $labels.storage | query }}
+
   - name: storage
     text: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }}'
 
@@ -314,7 +319,7 @@ groups:
         expr: group by (cluster, node, storage) (quorate:storage_listed) unless quorate:storage_up == 1
 
       # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
-      # The hour bridges a failure of the exporter.
+      # The hour bridges a failure of the exporter. A storage that hangs has no status, so the exporter of the node names it.
       - record: quorate:storage_away
         expr: |
           (quorate:storage_up == 0) + 1
@@ -323,6 +328,7 @@ groups:
             or quorate:storage_listed{plugintype=~"rbd|cephfs"}
             and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph"}[1h]) == 0)
           )
+          or group by (cluster, node, storage) (quorate_storage_probably_hangs)
 
       # Storages that were away, and are not known to be available.
       - record: quorate:storage_missed
@@ -366,10 +372,11 @@ groups:
         about: [node]
         object: [storage]
         short: Running guests lost a storage
-        title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}'
+        title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have $if_storage_hangs()probably {{ end }}lost their storage {{ $labels.storage }}'
         end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: >-
-          Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}.
+          Storage {{ $labels.storage }} $if_storage_hangs()probably hangs: pvestatd has stopped reporting on several nodes together.
+          {{- else }}is not available on {{ or $labels.node "several nodes" }}.{{ end }}
           {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
           {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
           {{- with printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}

@@ -166,7 +166,8 @@ groups:
     interval: 1m
     rules:
       # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
-      # guests and storages without a status show that the list of resources was read.
+      # guests and storages without a status show that the list of resources was read. The exporters omit old numbers earlier, and
+      # report 0 until the five minutes are over, and while the node shuts down.
       - alert: NodeStatusUnknown
         fault: |
           quorate:node_online == 1 unless quorate:node_uptime:seconds
@@ -175,6 +176,7 @@ groups:
             or quorate:storage_listed unless on (cluster, node, storage) quorate:storage_up
             or quorate:guest_listed unless on (cluster, id) quorate:guest_up
           )
+          unless on (cluster, node) max by (cluster, node) (quorate_node_status_unknown) == 0
         recorded_as: quorate:node_status_unknown:seen
         # It is over with new numbers, or when the node is removed.
         healthy: |

@@ -22,8 +22,13 @@ type Node struct {
 	CPUs       int    `json:"cpus,omitempty"` // threads
 	Guests     int    `json:"guests"`
 	Running    int    `json:"runningGuests"` // guests with a process, also paused ones; see verdict.GuestsOnNode
-	// Silent is true if the node is online, but Proxmox VE has had no values of it for five minutes: pvestatd hangs there.
+	// Silent is true if the node is online, but its pvestatd reports nothing. An exporter finds that within a minute. A single read
+	// shows it only after five minutes, when Proxmox VE drops the last values.
 	Silent bool `json:"silent,omitempty"`
+	// ShutsDown is true for a silent node whose shutdown has stopped pvestatd.
+	ShutsDown bool `json:"-"`
+	// SilentWithOthers is true for a silent node if several nodes have gone silent together, as they do when a shared storage hangs.
+	SilentWithOthers bool `json:"-"`
 	// OnlyInCorosync is true if the node is not online, but a member of corosync: it runs and votes, and its pve-cluster does not work.
 	OnlyInCorosync bool `json:"onlyInCorosync,omitempty"`
 }

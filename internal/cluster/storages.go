@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -22,6 +23,11 @@ type Storage struct {
 
 // InCeph reports whether the storage is RBD or CephFS.
 func (v Storage) InCeph() bool { return v.Type == "rbd" || v.Type == "cephfs" }
+
+// IsSharedFileSystem reports whether several nodes mount the storage over the network. Each access to such a mount waits for its server.
+func (v Storage) IsSharedFileSystem() bool {
+	return v.Shared && slices.Contains([]string{"nfs", "cifs", "glusterfs", "dir"}, v.Type)
+}
 
 // HasGuestDisks reports whether the storage is configured for the disks of VMs or containers.
 func (v Storage) HasGuestDisks() bool {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/pvepage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
@@ -88,7 +89,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	statusOwner := "pve-node"
 	if on("pve") {
 		statusOwner = "pve"
-		s.PVE = &collector.PVESource{API: sizedAPI{client, limitMemory}, Facts: facts, FullStateSets: f.FullSets}
+		s.PVE = &collector.PVESource{API: sizedAPI{client, limitMemory}, Facts: facts, FullStateSets: f.FullSets, Silences: faults.NewSilences(time.Now)}
 	}
 	s.Statuses[statusOwner] = append(s.Statuses[statusOwner], client.Status)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
@@ -122,6 +123,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		facts := collector.NewPVEFacts(cluster, nil)
 		s.Loop(facts.Run)
 		s.PVE = &collector.PVESource{API: cluster, Facts: facts, Remote: cluster, Nodes: &collector.RemoteNodes{URLs: cluster}}
+		s.PVE.Silences = faults.NewSilences(time.Now)
 		s.Statuses["pve"] = []func() source.Status{cluster.Status, cluster.URLStatus}
 	}
 

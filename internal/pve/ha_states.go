@@ -177,6 +177,11 @@ const (
 	LRMModeDisarm      LRMMode = "disarm"      // the LRM releases its watchdog
 )
 
+// MayBeOfShutdown reports whether the shutdown of a node can set the mode. With the policy migrate, it sets maintenance.
+func (m LRMMode) MayBeOfShutdown() bool {
+	return m == LRMModeRestart || m == LRMModeShutdown || m == LRMModeMaintenance
+}
+
 // sortedWords returns the keys of a table as sorted strings.
 func sortedWords[Word ~string, Meaning comparable](table map[Word]Meaning) []string {
 	var words []string

@@ -14,6 +14,8 @@ type ShutdownSigns struct {
 	LastTask time.Time
 	// StoppedAll is the last time of stopall, or of a stop or migration that followed it. It is zero if guests were started since.
 	StoppedAll time.Time
+	// IsStopping is true while a stop or migration runs that has followed stopall.
+	IsStopping bool
 	// StopAllBegan is the start of the last stopall.
 	StopAllBegan time.Time
 	// Stops has the last time of each task that has tried to stop a guest, or has moved it away, unless a start has followed. It is nil if
@@ -32,4 +34,9 @@ func (s ShutdownSigns) AskedToStop(id GuestID, at time.Time) bool {
 // StoppedAllBefore reports whether the node stopped all its guests shortly before a time.
 func (s ShutdownSigns) StoppedAllBefore(at time.Time) bool {
 	return !s.StoppedAll.IsZero() && at.Sub(s.StoppedAll) <= ShutdownDelay
+}
+
+// ShowShutdownAt reports whether the node seems to be in its shutdown at a time. One migration can take longer than ShutdownDelay.
+func (s ShutdownSigns) ShowShutdownAt(at time.Time) bool {
+	return s.StoppedAllBefore(at) || s.IsStopping && !s.StoppedAll.IsZero()
 }

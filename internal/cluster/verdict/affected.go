@@ -62,6 +62,17 @@ func GuestsWithoutStorage(s cluster.State) (all []pve.Guest) {
 			all = append(all, g)
 		}
 	}
+
+	// Without pvestatd, a guest can lack a status. It counts if it ran when it last had one.
+	hanging := slices.DeleteFunc(critical, func(c StorageCondition) bool { return c.hangsOn == nil })
+	for _, g := range s.Guests {
+		if g.Activity() != pve.Unreported || !s.Watches(g.Node) {
+			continue
+		}
+		if disks, _ := diskCondition(s, g, hanging); disks.Severity == cluster.Critical {
+			all = append(all, g)
+		}
+	}
 	return all
 }
 

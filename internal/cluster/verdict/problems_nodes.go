@@ -196,7 +196,7 @@ func nodeProblems(s cluster.State) (all []cluster.Problem) {
 		if !n.Usable() {
 			all = append(all, p)
 		}
-		if n.Silent {
+		if n.Silent && !n.ShutsDown {
 			text := n.SilenceText() + "; check `systemctl status pvestatd` and the storages there"
 			all = append(all, cluster.Problem{Code: cluster.NodeStatusUnknown, Severity: cluster.Warning, Subject: n.Name, Text: text})
 		}

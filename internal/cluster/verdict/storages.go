@@ -27,7 +27,8 @@ type StorageCondition struct {
 	Condition
 	code    cluster.Code    // of its problem or risk, "" if it has none of its own
 	missing []string        // online nodes on which it is not available
-	guests  []cluster.Guest // the guests that run on the nodes in missing and have disks on the storage
+	hangsOn []string        // silent nodes that probably wait for it
+	guests  []cluster.Guest // the guests that run on the nodes in missing and hangsOn, and have disks on the storage
 }
 
 func (c StorageCondition) title() string {
@@ -37,8 +38,8 @@ func (c StorageCondition) title() string {
 	return "storage " + c.Name + " on " + c.Node
 }
 
-// StorageConditions returns the state of each storage, ordered by name and node. It ignores the reports of nodes that are offline or whose
-// pvestatd hangs.
+// StorageConditions returns the state of each storage, ordered by name and node. It ignores the reports of nodes that are offline or
+// silent.
 func StorageConditions(s cluster.State) (all []StorageCondition) {
 	type key struct{ name, node string }
 	reports := map[key][]cluster.Storage{}
@@ -79,6 +80,7 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 	}
 
 	c.guests = guestsWithDisks(s, c.Storage, c.missing)
+	c.addHang(s, reports)
 	pool, poolIsBroken := brokenPoolOf(s, first)
 	pgsAreUnknown := s.Ceph == nil || s.Ceph.NoPGs
 	hasDisksOrBackups := c.HasGuestDisks() || strings.Contains(c.Content, "backup")
@@ -97,6 +99,9 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		c.Condition = Condition{cluster.Unknown, "unknown"}
 	case !c.Shared && s.IsOffline(first.Node):
 		c.Condition = Condition{cluster.Warning, "node is offline"}
+	case c.hangsOn != nil:
+		c.code = cluster.GuestStorageLost
+		c.Condition = Condition{cluster.Critical, "probably hangs"}
 	case c.UsedFraction() > storageFull && c.HasGuestDisks() && !isLossWorse:
 		c.code = cluster.StorageFull
 		c.Condition = Condition{cluster.Critical, "full"}
@@ -145,7 +150,7 @@ func storageFindings(s cluster.State) (all []cluster.Problem) {
 			Code:          c.code,
 			Severity:      c.Severity,
 			Subject:       c.title(),
-			OtherSubjects: append(c.missing, c.Node),
+			OtherSubjects: slices.Concat(c.missing, c.hangsOn, []string{c.Node}),
 			Object:        c.Name,
 		}
 
@@ -154,6 +159,11 @@ func storageFindings(s cluster.State) (all []cluster.Problem) {
 			continue
 		case c.code == cluster.StorageUnavailable:
 			p.Text = c.title() + " is " + c.Text
+		case c.hangsOn != nil:
+			p.Text = c.hangText()
+			p.Guests = c.guests
+			p.Next = "if it does, these guests hang, and HA does not move them"
+			p.OtherAlerts = []cluster.Code{cluster.StorageUnavailable}
 		case c.code == cluster.GuestStorageLost:
 			guestsHave := human.Count(len(c.guests), "running guest") + human.Plural(len(c.guests), " has", " have")
 			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, guestsHave)

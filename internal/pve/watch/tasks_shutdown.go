@@ -25,6 +25,7 @@ func shutdownSigns(tasks []NodeTask) pve.ShutdownSigns {
 			signs.StoppedAll = time.Time{}
 		case followsStopAll && (t.Type.PowersOff() || t.Type.MigratesGuest()):
 			signs.StoppedAll = later(signs.StoppedAll, lastTime(t))
+			signs.IsStopping = signs.IsStopping || t.End.IsZero()
 		}
 
 		if t.Type.StartsGuest() {

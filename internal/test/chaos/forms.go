@@ -90,6 +90,8 @@ func otherForms() []form {
 		says(`alert \w+ fires(, alert \w+ fires)*`, namedAlertIsTrue),
 
 		says(`Guests (on {N} )?have lost their storage nas|Storage nas is not available( on (several nodes|{N}))?`+withGuests, thereIs(storageAway)),
+		says(`Guests (on {N} )?have probably lost their storage nas`, thereIs(storageAway), thereIs(statusStale)),
+		says(`Storage nas probably hangs(: pvestatd has stopped reporting on several nodes together)?`+withGuests, thereIs(storageAway), thereIs(statusStale)),
 		says(`({N} has|Nodes have) no access to storage nas`, thereIs(storageAway)),
 		says(`Guests with disks there may hang, and backups to it fail`, guestStorageIsAway),
 		says(`{X} nodes have no access to storage nas`, thereIs(storageAway), countsNodesWithoutStorage),
@@ -138,6 +140,7 @@ func otherForms() []form {
 			`Guests with disks there stop when no space is left, and can lose data`,
 			`guests stop when they write and no space is left`,
 			`such guests hang or get I/O errors, and HA does not move them`,
+			`if it does, these guests hang, and HA does not move them`,
 			`The node can switch itself off`,
 			`If the rest is used up, the pool becomes read-only and needs a repair`,
 			`Writes of guests with disks in pve/data fail now or soon, even if the storage shows free space`,

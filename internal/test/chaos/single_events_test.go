@@ -75,6 +75,14 @@ func (w *world) holdUntilRepair(k kind) {
 	w.changes++
 }
 
+// hangStorage makes each access to the shared storage wait, and with it pvestatd on all nodes.
+func (w *world) hangStorage() {
+	w.holdUntilRepair(storageAway)
+	for _, n := range w.nodes {
+		w.breakUnit(n, unitPvestatd, unitHangs)
+	}
+}
+
 // withFailedStart makes "Start all" fail for the guest without HA.
 func (f singleFault) withFailedStart() singleFault {
 	first := f.begin
@@ -196,7 +204,9 @@ func (w *world) endProcess(g *guest, killed bool) {
 
 // repairRow does what a person does after the message.
 func (w *world) repairRow() {
-	w.repairUnit(w.faultyNode())
+	for _, n := range w.nodes {
+		w.repairUnit(n)
+	}
 	w.qdeviceOff = false
 	w.conditions = slices.DeleteFunc(w.conditions, func(s subject) bool { return s.kind == storageAway })
 	w.changes++

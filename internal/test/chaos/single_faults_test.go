@@ -32,6 +32,12 @@ type wantedAlert struct {
 	name, severity string
 	within         time.Duration
 	names          []string // words of its message
+	isOfEachNode   bool
+}
+
+func (a wantedAlert) forEachNode() wantedAlert {
+	a.isOfEachNode = true
+	return a
 }
 
 func pages(name string, minutes time.Duration, names ...string) wantedAlert {
@@ -66,10 +72,12 @@ func singleFaults() []singleFault {
 // The NAS and the server of the quorum device are machines outside of the cluster.
 func outsideRows() []singleFault {
 	nas := singleFault{part: "NAS", fault: "with the disks of all guests is lost", begin: func(w *world) { w.holdUntilRepair(storageAway) }}
+	hangingNAS := singleFault{part: "NAS", fault: "hangs, and pvestatd with it", begin: (*world).hangStorage}
 	device := singleFault{part: "server of the quorum device", fault: string(unitDead), cluster: rowCluster{qdevice: true}}
 	device.begin = func(w *world) { w.qdeviceOff = true }
 	return []singleFault{
 		nas.gives(hangs, hangs, pages("GuestStorageLost", 6, plainGuestName)),
+		hangingNAS.gives(hangs, hangs, pages("GuestStorageLost", 6, "nas", "probably", plainGuestName), warns("NodeStatusUnknown", 10).forEachNode()),
 		device.gives(keepsRunning, keepsRunning, warns("CorosyncQdeviceLost", 7, "quorum device")),
 	}
 }

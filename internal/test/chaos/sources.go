@@ -290,9 +290,12 @@ func (v viewpoint) storage(n *node, name, kind string) pve.Resource {
 	case "rbd":
 		works = v.ceph.hasMajority() && v.reachesCeph(n)
 	case "nfs":
-		works = !v.has(storageAway)
+		works = !v.has(storageAway) || n.hangs(unitPvestatd) // the last report is from before the hang
 	}
-	if v.hasStatus(n) && works {
+
+	// pvestatd has sent the node and its guests before it hung in the storages, so their rows are one round older.
+	hasExpired := n.hangs(unitPvestatd) && v.now-n.statusSentAt > statusLasts-usualInterval
+	if v.hasStatus(n) && works && !hasExpired {
 		row.Status = "available"
 		row.MaxDisk = known(1 << 40)
 		row.Disk = known(1 << 38)

@@ -116,6 +116,7 @@ func tokenCephRows() map[string]tokenResult {
 func tokenGuestRows() map[string]tokenResult {
 	all := map[string]tokenResult{
 		"NAS with the disks of all guests is lost": fires(pages("GuestStorageLost", 9), warns("StorageUnavailable", 21, "nas")),
+		"NAS hangs, and pvestatd with it":          fires(pages("GuestStorageLost", 5), warns("NodeStatusUnknown", 8).forEachNode()),
 		"VM is halted by an I/O error":             fires(pages("VMStoppedByError", 3, "101")),
 	}
 	for _, guest := range []string{"VM", "container"} {

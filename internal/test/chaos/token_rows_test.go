@@ -80,8 +80,12 @@ func (r *tokenRow) stepWorld() {
 func (r *tokenRow) checkAlerts() {
 	for _, want := range r.want.alerts {
 		fired := where(r.fired, func(a *tokenAlert) bool { return a.name == want.name && a.severity == want.severity })
-		if len(fired) != 1 {
-			r.t.Errorf("%s (%s) fires %d times, want once", want.name, want.severity, len(fired))
+		times := 1
+		if want.isOfEachNode {
+			times = len(r.nodes)
+		}
+		if len(fired) != times {
+			r.t.Errorf("%s (%s) fires %d times, want %d", want.name, want.severity, len(fired), times)
 			continue
 		}
 

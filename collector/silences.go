@@ -1,0 +1,42 @@
+package collector
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// addSilences adds to a state why its silent nodes report nothing: they shut down, or they may wait for the same storage.
+func (s *Scrape) addSilences(state *cluster.State) {
+	for i, n := range state.Nodes {
+		state.Nodes[i].ShutsDown = n.Silent && s.shutsDown(*state, n.Name)
+	}
+
+	if source := s.exporter.sources.PVE; source != nil && source.Silences != nil {
+		source.Silences.AddTo(state)
+	}
+}
+
+// shutsDown reports whether a node shows signs of its shutdown. systemd stops pvestatd early in a shutdown, while the HA agent still stops
+// or moves its guests.
+func (s *Scrape) shutsDown(state cluster.State, node string) bool {
+	if remote := s.metrics.remote; remote != nil {
+		return remote.Nodes[node].Signs.ShowShutdownAt(state.At)
+	}
+
+	// An exporter on a node has no tasks of the other nodes. It is itself stopped at the start of a shutdown.
+	isLeaving := func(agent pve.HALRM) bool { return agent.Node == node && agent.Mode.MayBeOfShutdown() }
+	return node != state.Reader && slices.ContainsFunc(state.Agents, isLeaving)
+}
+
+// withLastSeen adds what the fault tracker remembers of the guests of silent nodes. Proxmox VE drops even their names, and a series that
+// loses its label name would restart the wait of its alert.
+func (s *Scrape) withLastSeen(state cluster.State) cluster.State {
+	if _, hasSilent := state.SilentNode(); !hasSilent {
+		return state
+	}
+
+	state.LastSeen = s.faults.Guests
+	return state.WithLostGuests()
+}

@@ -1,0 +1,163 @@
+package faults
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+const (
+	// silentAfter is the time without a new uptime after which the values of a node are old. pvestatd reports every 10 s.
+	silentAfter = 45 * time.Second
+	// maxSilenceSpread is the longest time between the last reports of nodes that wait for the same storage. An NFS client answers from
+	// its cache for up to a minute.
+	maxSilenceSpread = 2 * time.Minute
+	// lastingSilence is the time after which a common silence stays one for each of its nodes, also if the others leave or report again.
+	lastingSilence = 4 * time.Minute
+)
+
+// Silences finds the online nodes whose pvestatd reports nothing. Proxmox VE repeats the last report of such a node for five minutes, so
+// the first sign is an uptime that stands still. It is safe for concurrent use.
+type Silences struct {
+	now func() time.Time
+
+	mu      sync.Mutex
+	reports map[string]*nodeReport // of the online nodes, by name
+}
+
+// A nodeReport is what the rows of an online node in /cluster/resources have shown so far.
+type nodeReport struct {
+	uptime     pve.Int   // the last one that was known
+	changedAt  time.Time // when that uptime was first read, or when the node was first read as online
+	isSilent   bool
+	hasResumed bool // the node is silent, although its uptime has changed once
+	wasCommon  bool // its silence has lasted beside that of another node
+}
+
+// NewSilences returns Silences that have seen no node yet.
+func NewSilences(now func() time.Time) *Silences {
+	return &Silences{now: now, reports: map[string]*nodeReport{}}
+}
+
+// OmitOld returns the resources without the old values of silent nodes, and the names of the nodes that had such values. It does not
+// change its arguments. Without quorum, the API does not show which nodes are online, so nothing is omitted.
+func (s *Silences) OmitOld(members pve.Members, resources []pve.Resource) (current []pve.Resource, omitted map[string]bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if !members.Serves() {
+		clear(s.reports)
+		return resources, nil
+	}
+
+	omitted = s.observe(members, resources)
+	if len(omitted) == 0 {
+		return resources, nil
+	}
+
+	current = slices.Clone(resources)
+	for i, r := range current {
+		if omitted[r.Node] {
+			current[i] = r.WithoutReport()
+		}
+	}
+	return current, omitted
+}
+
+// observe updates the reports, and returns the silent nodes that still have values.
+func (s *Silences) observe(members pve.Members, resources []pve.Resource) map[string]bool {
+	now := s.now()
+	uptimes := map[string]pve.Int{}
+	hasStorage := map[string]bool{}
+	for i := range resources {
+		switch r := &resources[i]; {
+		case r.Type == "node":
+			uptimes[r.Node] = r.Uptime
+		case r.Type == "storage" && r.Status == "available":
+			hasStorage[r.Node] = true
+		}
+	}
+
+	maps.DeleteFunc(s.reports, func(name string, _ *nodeReport) bool {
+		listed, online := members.Has(name)
+		return len(members.Nodes) > 0 && !(listed && online)
+	})
+
+	withOldValues := map[string]bool{}
+	for _, n := range members.Nodes {
+		uptime, hasRow := uptimes[n.Name]
+		if !n.Online.V || !hasRow {
+			continue
+		}
+		if s.reports[n.Name] == nil {
+			s.reports[n.Name] = &nodeReport{changedAt: now}
+		}
+
+		report := s.reports[n.Name]
+		report.observe(uptime, hasStorage[n.Name], now)
+		if report.isSilent && uptime.Known {
+			withOldValues[n.Name] = true
+		}
+	}
+	return withOldValues
+}
+
+func (r *nodeReport) observe(uptime pve.Int, hasStorage bool, now time.Time) {
+	if !uptime.Known || uptime == r.uptime {
+		r.isSilent = r.isSilent || now.Sub(r.changedAt) >= silentAfter
+		return
+	}
+
+	// pvestatd reports its node before it reads the storages. So after a restart it sends one uptime, even if it then hangs again.
+	if r.isSilent && !hasStorage && !r.hasResumed {
+		r.uptime = uptime
+		r.hasResumed = true
+		return
+	}
+	*r = nodeReport{uptime: uptime, changedAt: now}
+}
+
+// AddTo sets SilentWithOthers for the nodes of a state. Their fields Silent and ShutsDown must be set.
+func (s *Silences) AddTo(state *cluster.State) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// If its corosync or pmxcfs fails, a node gets no reports from any other.
+	if !state.HasQuorum() || len(state.Down) > 0 {
+		return
+	}
+
+	silent := map[string]*nodeReport{}
+	for _, n := range state.Nodes {
+		if report := s.reports[n.Name]; n.Silent && !n.ShutsDown && report != nil && report.isSilent {
+			silent[n.Name] = report
+		}
+	}
+
+	hasCommon := false
+	for _, report := range silent {
+		isCommon := report.beganWithAnotherOf(silent)
+		if isCommon && s.now().Sub(report.changedAt) >= lastingSilence {
+			report.wasCommon = true
+		}
+		hasCommon = hasCommon || isCommon || report.wasCommon
+	}
+
+	// The cause of a common silence also hits a node whose pvestatd was dead before.
+	for i, n := range state.Nodes {
+		state.Nodes[i].SilentWithOthers = hasCommon && silent[n.Name] != nil
+	}
+}
+
+func (r *nodeReport) beganWithAnotherOf(silent map[string]*nodeReport) bool {
+	for _, other := range silent {
+		if other != r && other.changedAt.Sub(r.changedAt).Abs() <= maxSilenceSpread {
+			return true
+		}
+	}
+	return false
+}
