@@ -39,6 +39,7 @@ type Cluster struct {
 	ceph            *cephState       // nil: none
 	spaces          map[string]space // how full storages are, by name
 	lostStorages    map[string]bool  // by name
+	hangingStorage  string           // "": none
 	wantsHA         bool
 	detached        bool                  // the command that runs now does not wait for its task
 	failing         map[string]bool       // services whose start fails, by sid

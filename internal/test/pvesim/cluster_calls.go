@@ -75,7 +75,7 @@ const sampleLifetime = 5 * time.Minute
 
 // sampleNode is a round of pvestatd.
 func (c *Cluster) sampleNode(n *node) {
-	if n.halted["pvestatd"] {
+	if n.halted["pvestatd"] || n.waitsForStorage && c.hangingStorage != "" {
 		return
 	}
 	s := &sample{at: c.now, node: n.numbers(), guests: map[int]guestSample{}, spaces: map[string]spaceSample{}}
@@ -93,8 +93,12 @@ func (c *Cluster) sampleNode(n *node) {
 			s.guests[g.vmid] = guestSample{c.now, with(row, c.usage(g))}
 		}
 	}
+
+	// pvestatd sends the node and its guests first, and the storages only after it has read all of them.
+	hanging := n.view().find(storages, c.hangingStorage)
+	n.waitsForStorage = hanging != nil && n.enables(hanging)
 	for _, o := range n.view().objects[storages] {
-		if !c.lostStorages[o.id] {
+		if !c.lostStorages[o.id] && !n.waitsForStorage {
 			s.spaces[o.id] = spaceSample{c.now, c.space(o)}
 		}
 	}
@@ -160,7 +164,7 @@ func clusterResources(q *call) any {
 				continue
 			}
 			row := obj{"status": "unknown"}
-			if u, known := q.n.stat(n).spaces[s.id]; known {
+			if u, known := q.n.stat(n).spaces[s.id]; known && q.c.since(u.at) <= sampleLifetime {
 				row = obj{"status": "available", "disk": u.used, "maxdisk": u.total}
 				if s.kind == "rbd" && q.c.real(RealAbsurdSizes) && q.c.now.Before(q.c.absurdUntil) {
 					row["disk"], row["maxdisk"] = -24123, uint64(18446744054835569093)

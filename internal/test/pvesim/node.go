@@ -66,6 +66,8 @@ type node struct {
 	pending   time.Time // when a change of the network will be noticed; zero: none
 	frozen    *cfs      // what a node without quorum still sees
 
+	waitsForStorage bool // pvestatd hangs
+
 	stats        *sample         // the last one that pvestatd has sent
 	seen         map[int]*sample // the last one of each node
 	lastOnline   time.Time       // when the HA manager last saw it

@@ -128,6 +128,9 @@ func (c *Cluster) AddStorage(id, typ string, total, used int64) error {
 // LoseStorage takes a storage away from all nodes, as the failure of a NAS does, or gives it back.
 func (c *Cluster) LoseStorage(id string, lost bool) { c.update(func() { c.lostStorages[id] = lost }) }
 
+// HangStorage makes each access to a storage wait, as a hard mount of a NAS that does not answer does. "" ends that.
+func (c *Cluster) HangStorage(id string) { c.update(func() { c.hangingStorage = id }) }
+
 // GrowStorage makes the last month of a storage one in which it grew every day by so many bytes.
 func (c *Cluster) GrowStorage(id string, daily int64) {
 	c.update(func() {

@@ -157,3 +157,32 @@ func TestALostStorageAndAStoppedPvestatdLookAsRecorded(t *testing.T) {
 	c.Advance(2 * time.Minute)
 	wantSameFacts(cl, "/cluster/resources", "resources-storage-lost-and-pvestatd-stopped", resources)
 }
+
+func TestAHangingStorageLooksAsRecorded(t *testing.T) {
+	c, cl := tokenLab(t)
+	resource := func(r answerRow) string { return r.text("status") + " " + r.fields("name", "uptime", "maxdisk") }
+	resources := rowFacts(resource, "id", "storage/pve1/nas", "storage/pve1/local", "node/pve1")
+	statuses := func() []string {
+		var answer struct{ Data []answerRow }
+		if err := json.Unmarshal(cl.get("/cluster/resources").body, &answer); err != nil {
+			t.Fatal(err)
+		}
+		return rowFacts(func(r answerRow) string { return r.text("status") }, "id", "storage/pve1/local", "node/pve1")(answer.Data)
+	}
+
+	c.HangStorage("nas")
+	c.Advance(90 * time.Second)
+	wantSameFacts(cl, "/cluster/resources", "resources-nas-hangs-90s", resources)
+
+	for range 5 * 60 {
+		if c.Advance(time.Second); !slices.Contains(statuses(), "storage/pve1/local: available") {
+			break
+		}
+	}
+	if got, want := statuses(), []string{"node/pve1: online", "storage/pve1/local: unknown"}; !slices.Equal(got, want) {
+		t.Errorf("when the storages expire, the statuses are %q, want %q", got, want)
+	}
+
+	c.Advance(time.Minute)
+	wantSameFacts(cl, "/cluster/resources", "resources-nas-hangs-6min", resources)
+}
