@@ -89,7 +89,7 @@ func (s BackupSetup) isScheduled(vmid int, storage string) bool {
 const maxJobStartDelay = 2 * time.Minute
 
 // jobsOf returns the jobs that may have started the task of r: those that use its storage and have guests on its node. If some of them were
-// due when the task started, it returns only these, and scheduled is true.
+// due when the task started, it returns only these, and scheduled is true. zone is that of the node; while it is nil, no job is due.
 func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledBackup, scheduled bool) {
 	var due []ScheduledBackup
 	for _, j := range s.Jobs {
@@ -98,6 +98,10 @@ func (s BackupSetup) jobsOf(r BackupRun, zone *time.Location) (jobs []ScheduledB
 			continue
 		}
 		jobs = append(jobs, j)
+		if zone == nil {
+			continue
+		}
+
 		// A job was due if the task started shortly after one of the job's scheduled times.
 		if at, found := event.Last(r.Task.Start.In(zone)); found && r.Task.Start.Sub(at) < maxJobStartDelay {
 			due = append(due, j)
