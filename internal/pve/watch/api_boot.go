@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 const (
@@ -13,16 +14,22 @@ const (
 	maxUptimeAge = 6 * time.Minute
 	// staleAfter is the time without a report after which the status of the guests of a node is not trusted.
 	staleAfter = 45 * time.Second
+	// The boot that is calculated from an uptime is late by the age of that uptime. It is early by at most half of pvestatdInterval, and
+	// by what we do not notice of a difference between the clocks.
+	maxBootDelay = 90 * time.Second
+	maxBootLead  = pvestatdInterval/2 + clockAccuracy + time.Second
 )
 
 // A bootClock finds the boots of a node from its uptime in /cluster/resources. That value stands still while pvestatd reports nothing.
 type bootClock struct {
-	boot       time.Time     // zero until an uptime was read; it changes only with a boot, or if it was far too late
+	boot       time.Time     // zero until an uptime was read; it changes with a boot, with our clock, or if it was far too late
 	uptime     time.Duration // the last one
 	changedAt  time.Time     // when that uptime was first read
+	maxAge     time.Duration // of that uptime at changedAt
 	readAt     time.Time     // when the node was last read as online
 	seenBefore time.Time     // changedAt of the boot before this one; zero if that was not seen
 	staleAt    time.Time     // since when the node is online without a new uptime
+	followedAt time.Time     // the last call of followClock
 }
 
 // observe takes the uptime of a node that is online.
@@ -40,17 +47,43 @@ func (c *bootClock) observe(seconds pve.Int, now time.Time) {
 	}
 
 	boot := now.Add(-uptime - pvestatdInterval/2).Round(0)
-	hasBooted := uptime+maxAge < c.uptime+now.Sub(c.changedAt)
+	hasBooted := c.showsBoot(uptime, maxAge, now)
 	wasTooLate := c.boot.Sub(boot) > staleAfter // the first uptime was old
 	if c.boot.IsZero() || hasBooted || wasTooLate {
 		c.boot = boot
 	}
 	if hasBooted {
-		c.seenBefore = c.changedAt
+		c.seenBefore = now.Add(c.changedAt.Sub(now)).Round(0) // by our clock as it is now
 	}
 	c.uptime = uptime
 	c.changedAt = now
+	c.maxAge = maxAge
 	c.staleAt = now
+}
+
+// showsBoot reports whether a new uptime is that of another boot. It is not enough that the uptime has risen too slowly: it also does so if
+// the node was paused, or if an answer is repeated.
+func (c *bootClock) showsBoot(uptime, maxAge time.Duration, now time.Time) bool {
+	if uptime+maxUptimeAge < c.uptime { // no answer is that old; if our own machine was paused, the time since the last one is unknown
+		return true
+	}
+
+	elapsed := now.Sub(c.changedAt)
+	hasRisenTooSlowly := uptime+maxAge < c.uptime+elapsed
+	beganAfterLastReport := uptime < elapsed+c.maxAge
+	return hasRisenTooSlowly && beganAfterLastReport
+}
+
+// followClock moves the times of the wall clock if that was set since the last call.
+func (c *bootClock) followClock(now time.Time) {
+	if !c.boot.IsZero() && clockWasSet(c.followedAt, now) {
+		step := wait.ClockStep(c.followedAt, now)
+		c.boot = c.boot.Add(step)
+		if !c.seenBefore.IsZero() {
+			c.seenBefore = c.seenBefore.Add(step)
+		}
+	}
+	c.followedAt = now
 }
 
 // observeOffline notes that the node is offline, so that its silence counts anew after its return.
@@ -59,4 +92,29 @@ func (c *bootClock) observeOffline() { c.staleAt = time.Time{} }
 // isStale reports whether the node was online at the last reading, and its pvestatd had sent nothing for a while.
 func (c *bootClock) isStale() bool {
 	return !c.staleAt.IsZero() && c.readAt.Sub(c.staleAt) >= staleAfter
+}
+
+// exactBoot returns the time of a boot that was calculated from an uptime, as its task startall shows it: a UPID has the start of its
+// process since the boot. Without that task, it returns the calculated time, which can be later than the first tasks of the boot.
+// tasks are ordered by their start.
+func exactBoot(calculated time.Time, tasks []NodeTask) time.Time {
+	var exact time.Time
+	for _, t := range tasks {
+		if t.Type != pve.TaskStartAll {
+			continue
+		}
+
+		id, _ := pve.ParseUPID(t.UPID) // readNodeTasks has checked it
+		boot := t.Start.Add(-id.Uptime)
+		fits := id.Uptime > 0 && calculated.Sub(boot) <= maxBootDelay && boot.Sub(calculated) <= maxBootLead
+		// A bulk start is the same task, and gives the same boot but for the rounding of its start.
+		if fits && (exact.IsZero() || boot.Sub(exact) > clockAccuracy) {
+			exact = boot
+		}
+	}
+
+	if exact.IsZero() {
+		return calculated
+	}
+	return exact
 }

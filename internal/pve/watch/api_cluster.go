@@ -235,7 +235,7 @@ func (c *ClusterWatch) nodeWatches() []*nodeWatch {
 	return slices.Collect(maps.Values(c.nodes))
 }
 
-// Run makes the requests that no scrape waits for, until ctx ends. Each node has its own rounds, so one that hangs delays no other.
+// Run makes the requests that no scrape waits for, until ctx ends. Each step of each node runs by itself, so one that hangs delays no other.
 func (c *ClusterWatch) Run(ctx context.Context) error {
 	var rounds sync.WaitGroup
 	defer rounds.Wait()
@@ -249,11 +249,13 @@ func (c *ClusterWatch) Run(ctx context.Context) error {
 		}
 
 		for _, n := range c.nodeWatches() {
-			if n.isBusy.CompareAndSwap(false, true) {
-				rounds.Go(func() {
-					defer n.isBusy.Store(false)
-					n.runRound(ctx)
-				})
+			for _, step := range n.steps {
+				if step.isBusy.CompareAndSwap(false, true) {
+					rounds.Go(func() {
+						defer step.isBusy.Store(false)
+						step.run(ctx)
+					})
+				}
 			}
 		}
 	}

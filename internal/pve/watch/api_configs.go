@@ -100,6 +100,9 @@ func (c *guestConfigs) next(r configRound, mayRefresh bool) (due []pve.Guest) {
 			due = append(due, slices.MinFunc(old, func(a, b pve.Guest) int { return c.byID[a.ID()].triedAt.Compare(c.byID[b.ID()].triedAt) }))
 		}
 	}
+
+	// A round ends at its first failure, so the configurations that have failed before come last.
+	slices.SortStableFunc(due, func(a, b pve.Guest) int { return cmp.Compare(c.byID[a.ID()].errs, c.byID[b.ID()].errs) })
 	return due[:min(len(due), configsPerRound)]
 }
 

@@ -91,10 +91,12 @@ type configuredReplication struct {
 	Guest pve.Int `json:"guest"`
 }
 
-// readFacts reads the replication jobs and the subscription of an online node, if they are due.
+// readFacts reads the replication jobs, the clock and the subscription of an online node, if they are due. All timeouts together are
+// shorter than replicationInterval, so no result expires because another request hangs.
 func (n *nodeWatch) readFacts(ctx context.Context) {
 	c := n.cluster
 	n.readReplication(ctx)
+	n.reader.clock.refresh(ctx)
 
 	n.subscription.refresh(ctx, c.now(), func(ctx context.Context) (pve.Subscription, error) {
 		s, err := pve.Read[pve.Subscription](ctx, c.api, pve.NodePath(n.name, "subscription"))

@@ -53,7 +53,9 @@ func (s *apiSite) addTask(node, kind, id, status string, endedAgo time.Duration,
 func (s *apiSite) pass(d time.Duration) {
 	for end := s.now.Add(d); s.now.Before(end); s.now = s.now.Add(roundInterval) {
 		for _, n := range s.watch.nodeWatches() {
-			n.runRound(s.t.Context())
+			for _, step := range n.steps {
+				step.run(s.t.Context())
+			}
 		}
 		s.scrape()
 	}

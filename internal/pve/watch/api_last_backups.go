@@ -4,14 +4,11 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
-
-	"github.com/quorate/quorate/internal/pve"
 )
 
-// BackupTimes has the time of a guest's last backup on each storage. The storage is "" if a log names none.
+// BackupTimes has the time of a guest's last backup on each storage, by the clock of its node. The storage is "" if a log names none.
 type BackupTimes map[string]time.Time
 
 // lastBackups has the backups that the logs of all nodes have shown so far. It is safe for concurrent use.
@@ -60,137 +57,45 @@ func (b *lastBackups) forgetReplaced(replaced map[string]time.Time) {
 	b.byGuest = next
 }
 
-// A backupLogs is the progress of reading the logs of a node's backups. They are read one in each round, the newest first, because a node
-// can have a thousand.
-type backupLogs struct {
-	runs    *BackupRuns          // the last ones that were looked at
-	unread  []NodeTask           // of runs, by their end
-	read    map[string]bool      // by UPID
-	applied map[string]time.Time // the value of runs.Replaced that lastBackups has got
-
-	part     partialLog
-	err      error // of the last read
-	failures int   // in a row
-	retryAt  time.Time
-}
-
-// A partialLog is what has been read of a log. One that lists each saved file can need several rounds.
-type partialLog struct {
-	upid  string
-	lines int
-	kept  string // the lines about the command and the guests
-}
-
-// readBackupLog reads the newest log of a backup that is not read yet.
-func (n *nodeWatch) readBackupLog(ctx context.Context) {
-	c, logs := n.cluster, &n.backupLogs
-	runs := n.tasks.runs.Load()
-	if runs == nil {
+// readBackupLogs reads the logs of the node's backups that are due.
+func (n *nodeWatch) readBackupLogs(ctx context.Context) {
+	c, logs := n.cluster, n.reader.backups
+	replaced := logs.replacedGuests()
+	if replaced == nil {
 		return
 	}
 
-	logs.follow(runs)
-	if !maps.Equal(runs.Replaced, logs.applied) {
-		logs.applied = runs.Replaced
-		c.lastBackups.forgetReplaced(runs.Replaced)
+	if !maps.Equal(replaced, n.replaced) {
+		n.replaced = replaced
+		c.lastBackups.forgetReplaced(replaced)
 	}
-	if len(logs.unread) > 0 && !c.now().Before(logs.retryAt) {
-		n.readNewestBackupLog(ctx)
-	}
+	logs.read(ctx, c.firstFailedBackup(), c.addBackupsOf)
 
-	unreadUntil := time.Time{}
-	if len(logs.unread) > 0 {
-		unreadUntil = logs.unread[len(logs.unread)-1].End
-	}
-
-	// A new backup moves the limit up only if its log stays unreadable. Otherwise each backup would cause a gap in all series.
+	// A new backup moves the limit up only if a log stays unreadable. Otherwise each backup would cause a gap in all series.
+	backlog := logs.backlog()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.backupsReadAfter == nil || unreadUntil.Before(*n.backupsReadAfter) || logs.failures > 1 {
-		n.backupsReadAfter = &unreadUntil
+	if n.backupsReadAfter == nil || backlog.newest.Before(*n.backupsReadAfter) || backlog.isStuck {
+		n.backupsReadAfter = &backlog.newest
 	}
 }
 
-// readNewestBackupLog continues the newest unread log. Proxmox VE answers for one that it has removed with a line of text, not an error.
-func (n *nodeWatch) readNewestBackupLog(ctx context.Context) {
-	c, logs := n.cluster, &n.backupLogs
-	task := logs.unread[len(logs.unread)-1]
-	if logs.part.upid != task.UPID {
-		logs.part = partialLog{upid: task.UPID}
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
-	defer cancel()
-	lines, err := pve.ReadTaskLines(ctx, c.api, n.name, task.UPID, logs.part.lines)
-	logs.part.add(lines)
-	if err != nil && len(lines) == 0 {
-		logs.err = err
-		logs.failures++
-		logs.retryAt = c.now().Add(logRetry)
-		return
-	}
-
-	logs.err = nil
-	logs.failures = 0
-	if err != nil { // the next round reads the rest
-		return
-	}
-
-	guests, storage := savedGuests(logs.part.kept)
-	guests = slices.DeleteFunc(guests, c.isReplacedAfter(savedAt(task)))
-	c.lastBackups.add(guests, storage, savedAt(task))
-
-	logs.read[task.UPID] = true
-	logs.unread = logs.unread[:len(logs.unread)-1]
-	logs.part = partialLog{}
-}
-
-func (p *partialLog) add(lines []string) {
-	var kept strings.Builder
-	for _, line := range lines {
-		if isBackupLine([]byte(line)) {
-			kept.WriteString(line + "\n")
-		}
-	}
-
-	p.lines += len(lines)
-	p.kept += kept.String()
-}
-
-// follow takes the backup tasks of the node.
-func (l *backupLogs) follow(runs *BackupRuns) {
-	if runs == l.runs {
-		return
-	}
-
-	read := make(map[string]bool, len(runs.Runs))
-	l.unread = nil
-	for _, r := range runs.Runs {
-		if l.read[r.Task.UPID] {
-			read[r.Task.UPID] = true
-		} else {
-			l.unread = append(l.unread, r.Task)
-		}
-	}
-	if l.unread == nil { // an unreadable log has left the list
-		l.err = nil
-		l.failures = 0
-	}
-	l.read = read
-	l.runs = runs
+// addBackupsOf records the guests that the log of a task shows as saved.
+func (c *ClusterWatch) addBackupsOf(t NodeTask, log string) {
+	guests, storage := savedGuests(log)
+	guests = slices.DeleteFunc(guests, c.isReplacedAfter(savedAt(t)))
+	c.lastBackups.add(guests, storage, savedAt(t))
 }
 
 // isReplacedAfter returns a function that reports whether a task of any node has created or destroyed a guest after a time.
 func (c *ClusterWatch) isReplacedAfter(at time.Time) func(guest string) bool {
-	var all []*BackupRuns
+	var all []map[string]time.Time
 	for _, n := range c.nodeWatches() {
-		if runs := n.tasks.runs.Load(); runs != nil {
-			all = append(all, runs)
-		}
+		all = append(all, n.reader.backups.replacedGuests())
 	}
 
 	return func(guest string) bool {
-		return slices.ContainsFunc(all, func(runs *BackupRuns) bool { return at.Before(runs.Replaced[guest]) })
+		return slices.ContainsFunc(all, func(replaced map[string]time.Time) bool { return at.Before(replaced[guest]) })
 	}
 }
 

@@ -59,21 +59,22 @@ type NodeView struct {
 type nodeWatch struct {
 	name    string
 	id      string
+	begun   time.Time
 	cluster *ClusterWatch
 	reader  *apiTasks
 	tasks   *TaskWatch
 	backups *BackupTracker
+	steps   []*roundStep
 
 	replication  slowFact[[]pve.ReplicationJob]
 	subscription slowFact[pve.Subscription]
 	hasUnreadLog atomic.Bool // its last read has failed
 
-	// The fields up to mu belong to the round that has set isBusy.
-	isBusy          atomic.Bool
+	// Each of the fields up to mu belongs to one of the steps.
 	refreshedAt     time.Time // of a configuration
 	backupLog       *source.ChangeLog
-	backupLogs      backupLogs
-	replicated      []int // the VMIDs of its guests that have a replication job
+	replaced        map[string]time.Time // the guests that lastBackups has been told of
+	replicated      []int                // the VMIDs of its guests that have a replication job
 	replicationLog  *source.ChangeLog
 	subscriptionLog *source.ChangeLog
 	taskLogsLog     *source.ChangeLog
@@ -92,10 +93,17 @@ type nodeWatch struct {
 	backupsReadAfter *time.Time
 }
 
+// A roundStep is a part of the requests for a node that no scrape waits for. It runs in each round, unless its last run has not ended.
+type roundStep struct {
+	run    func(context.Context)
+	isBusy atomic.Bool
+}
+
 // newNodeWatch returns the watch of a node whose part of /cluster/tasks is listed. c.mu must be locked.
 func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 	log := c.log.With("node", name)
-	n := &nodeWatch{name: name, id: fmt.Sprint(name, "@", c.listings), cluster: c, reader: newAPITasks(name, c.api, c.now)}
+	n := &nodeWatch{name: name, id: fmt.Sprint(name, "@", c.listings), begun: c.now(), cluster: c}
+	n.reader = newAPITasks(name, c.api, c.now, log)
 	n.backupLog = source.NewChangeLog(log, "cannot check for failed backups", "failed backups are checked again")
 	n.replicationLog = source.NewChangeLog(log, "cannot read the replication jobs", "the replication jobs are read again")
 	n.subscriptionLog = source.NewChangeLog(log, "cannot read the subscription", "the subscription is read again")
@@ -106,9 +114,17 @@ func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 	// A failed read of a log is in the error of the node, so the TaskWatch need not log it.
 	n.tasks = newWatchOf(name, n.reader, c.now, source.NewStats(name, c.now), slog.New(slog.DiscardHandler))
 	n.tasks.ended.skip(listed) // an earlier exporter may have counted them, and our clock cannot tell that
+	n.reader.onConversion = n.tasks.followConversion
+	n.backups = n.newBackupTracker()
 
-	n.backups, _ = NewBackupTracker(BackupSources{Runs: n.tasks.BackupRuns, Setup: n.readBackupSetup, API: c.api}, nil) // nothing to parse
-	n.backups.memory.Since = c.now().Add(-apiLookBack)
+	n.steps = []*roundStep{
+		{run: n.ifOnline(n.readProcesses)},
+		{run: n.ifOnline(n.readConfigs)},
+		{run: n.ifOnline(n.readFacts)},
+		{run: n.ifOnline(n.readBackupLogs)},
+		{run: n.ifOnline(n.readTaskLogs)},
+		{run: n.checkBackups},
+	}
 	return n
 }
 
@@ -136,6 +152,7 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) boo
 	}
 
 	n.online = online
+	n.clock.followClock(now)
 	if !online {
 		n.clock.observeOffline()
 		n.processes = nil
@@ -168,10 +185,8 @@ func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeVi
 
 	v := n.lastView()
 	v.Tasks = counts
-	// An unreadable log of a backup is an error too, but all tasks have been evaluated then.
-	hasEvaluated := err == nil || source.Reason(err) != "timeout" && source.Reason(err) != "stuck"
 	summary := n.reader.summary.Load()
-	v.HasAllTasks = listing.online && summary.complete && summary.number >= listing.number && hasEvaluated
+	v.HasAllTasks = listing.online && summary.complete && summary.number >= listing.number && err == nil
 	if !listing.online {
 		return v, nil
 	}
@@ -193,13 +208,14 @@ func (n *nodeWatch) lastView() NodeView {
 	v.CountedBy = n.id
 	v.isOnline = n.online
 	v.backupsReadAfter = n.backupsReadAfter
-	v.Zone = n.reader.zone.Load()
+	v.Zone = n.reader.clock.zone()
 	if v.IsSilent = n.clock.isStale(); v.IsSilent {
 		v.SilentSince = n.clock.staleAt
 	}
 
 	v.Boot = n.clock.boot
-	if summary.boot.Equal(v.Boot) {
+	if summary.listedBoot.Equal(v.Boot) {
+		v.Boot = summary.boot
 		v.WasShutDown = summary.wasShutDown
 	}
 
@@ -211,28 +227,20 @@ func (n *nodeWatch) lastView() NodeView {
 	return v
 }
 
-// runRound makes the requests that no scrape waits for.
-func (n *nodeWatch) runRound(ctx context.Context) {
-	if n.tasks.runs.Load() != nil {
-		if err := n.backups.Update(ctx, n.cluster.now()); ctx.Err() == nil {
-			n.backupLog.Report(err)
+// ifOnline returns a step that does nothing while the node is offline.
+func (n *nodeWatch) ifOnline(step func(context.Context)) func(context.Context) {
+	return func(ctx context.Context) {
+		if n.isOnline() {
+			step(ctx)
 		}
-	}
-
-	if n.isOnline() {
-		n.readProcesses(ctx)
-		n.readConfigs(ctx)
-		n.readFacts(ctx)
-		n.readLogs(ctx)
 	}
 }
 
-// readLogs reads the logs of tasks that no scrape waits for.
-func (n *nodeWatch) readLogs(ctx context.Context) {
-	n.reader.late.retry(ctx, n.cluster.api, n.cluster.now())
-	n.readBackupLog(ctx)
+// readTaskLogs reads the logs that the last read of the tasks has not got, and reports each log that fails.
+func (n *nodeWatch) readTaskLogs(ctx context.Context) {
+	n.reader.logs.readDue(ctx)
 
-	err := cmp.Or(n.backupLogs.err, n.reader.late.firstError())
+	err := cmp.Or(n.reader.backups.firstError(), n.reader.logs.firstError())
 	if ctx.Err() == nil {
 		n.taskLogsLog.Report(err)
 		n.hasUnreadLog.Store(err != nil)
@@ -252,7 +260,7 @@ func (n *nodeWatch) readBackupSetup(ctx context.Context) (BackupSetup, error) {
 	c.mu.Unlock()
 
 	members.Node = n.name
-	return readAPIBackupSetup(ctx, c.api, members, resources, c.now())
+	return readAPIBackupSetup(ctx, c.api, members, resources, n.reader.clock.nodeTime())
 }
 
 // readProcesses asks the node which guests run, if its pvestatd does not say. What hangs pvestatd can hang this request too, and with it

@@ -4,27 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
 )
 
 const (
 	// nodeRequestTimeout limits a request that goes to one node.
 	nodeRequestTimeout = 10 * time.Second
-	// clockInterval is the time between two comparisons of the clock of a node with ours.
-	clockInterval = time.Hour
 	// maxNodeTasks is about the number of tasks that a node keeps in its files.
 	maxNodeTasks = 2000
 	// listedTasks is the number of tasks from which /cluster/tasks leaves out the oldest ended ones of a node (pve-common,
 	// RESTEnvironment.pm, active_workers).
 	listedTasks = 25
-	// apiLookBack is how far back failed backups count when the exporter starts. It covers a weekly job, because an exporter with only a
-	// token saves no list of them.
-	apiLookBack = 8 * 24 * time.Hour
 )
 
 var errNodeOffline = errors.New("the node is offline")
@@ -34,7 +31,7 @@ type nodeListing struct {
 	number uint64     // rises with each scrape
 	tasks  []NodeTask // the node's part of /cluster/tasks
 	online bool
-	boot   time.Time
+	boot   time.Time // calculated from the uptime
 	// seenBeforeBoot is when the node last reported an uptime before that boot. It is zero if this exporter has not seen that.
 	seenBeforeBoot time.Time
 }
@@ -42,7 +39,8 @@ type nodeListing struct {
 // A taskSummary is what apiTasks knows after a listing.
 type taskSummary struct {
 	number      uint64    // of the listing
-	boot        time.Time // of the listing
+	listedBoot  time.Time // the boot of the listing
+	boot        time.Time // listedBoot, or the exact time that the tasks show for it
 	complete    bool      // no task is missing
 	signs       pve.ShutdownSigns
 	wasShutDown pve.Bool // before the last boot
@@ -57,27 +55,35 @@ type apiTasks struct {
 
 	listing atomic.Pointer[nodeListing] // the input of the next call of list
 	summary atomic.Pointer[taskSummary]
-	zone    atomic.Pointer[time.Location]
-	late    lateLogs
+	clock   *nodeClock
+	logs    *taskLogs
+	backups *backupLogs
+	// onConversion is called within a read if the times of all tasks have moved.
+	onConversion func(by time.Duration)
 
 	// These fields need no lock, because only one read runs at a time.
 	current  nodeListing
 	byUPID   map[string]NodeTask
-	sorted   []NodeTask        // the values of byUPID, by their start
-	changed  bool              // sorted has changed since list last returned it
-	complete bool              // no task is missing
-	gapStart time.Time         // missing tasks have begun at this time or later, by the clock of the node
-	logs     map[string]string // those that the current read has needed, by UPID
-	logErr   error             // why the node has not answered in the current read; it is not asked again in that read
+	sorted   []NodeTask // the values of byUPID, by their start
+	changed  bool       // sorted has changed since list last returned it, or a log was pending then
+	complete bool       // no task is missing
+	gapStart time.Time  // missing tasks have begun at this time or later, by the clock of the node
+
+	texts       map[string]string // the logs that the current read has got, by UPID
+	logDeadline time.Time         // until when the current read waits for logs
+
 	// ahead is how far the clock of the node is ahead of ours. All times in byUPID are from our clock.
-	ahead        time.Duration
-	clockAskedAt time.Time
-	// readsBackups is the time from which the logs of backups are read. It is zero until a backup has failed.
-	readsBackups time.Time
+	ahead      time.Duration
+	knowsAhead bool
+	listedAt   time.Time // the start of the last read
 }
 
-func newAPITasks(node string, api pve.API, now func() time.Time) *apiTasks {
+func newAPITasks(node string, api pve.API, now func() time.Time, log *slog.Logger) *apiTasks {
 	a := &apiTasks{node: node, api: api, now: now, byUPID: map[string]NodeTask{}}
+	a.clock = &nodeClock{node: node, api: api, now: now}
+	a.clock.changes = source.NewChangeLog(log, "cannot read the time and the time zone of a node", "the time of the node is read again")
+	a.logs = newTaskLogs(api, now)
+	a.backups = &backupLogs{api: api, now: now}
 	a.listing.Store(&nodeListing{})
 	a.summary.Store(&taskSummary{})
 	return a
@@ -86,14 +92,14 @@ func newAPITasks(node string, api pve.API, now func() time.Time) *apiTasks {
 func (a *apiTasks) list() ([]NodeTask, bool, error) {
 	before := a.current
 	a.current = *a.listing.Load()
-	a.logs = map[string]string{}
-	a.logErr = nil
+	a.texts = map[string]string{}
+	a.logDeadline = time.Now().Add(logWait)
 
 	if a.complete && a.mayHaveDropped(before.tasks, a.current.tasks) {
 		a.complete = false
 		a.gapStart = a.firstUnsettledStart()
 	}
-	a.readClock()
+	a.followClock()
 	a.merge(a.current.tasks)
 	if !a.complete {
 		a.summarize() // the node can take long to answer, or be on its way down
@@ -105,6 +111,9 @@ func (a *apiTasks) list() ([]NodeTask, bool, error) {
 	a.summarize()
 	changed := a.changed
 	a.changed = false
+	if changed {
+		a.backups.follow(a.sorted)
+	}
 	return a.sorted, changed, nil
 }
 
@@ -135,8 +144,7 @@ func (a *apiTasks) firstUnsettledStart() time.Time {
 	if i := slices.IndexFunc(a.sorted, func(t NodeTask) bool { return t.End.IsZero() }); i >= 0 {
 		first = a.sorted[i]
 	}
-	id, _ := pve.ParseUPID(first.UPID) // readNodeTasks has checked it
-	return id.Start
+	return onNodeClock(first).Start
 }
 
 // askNode reads the missing tasks from the node.
@@ -170,26 +178,10 @@ func (a *apiTasks) askNode() error {
 	return nil
 }
 
-// readClock compares the clock of the node with ours, if that is due. The order of its tasks and its boot depends on that, because we
-// calculate the boot from an uptime. After an error, the last result stays.
-func (a *apiTasks) readClock() {
-	if !a.current.online || a.now().Sub(a.clockAskedAt) < clockInterval {
-		return
-	}
-	a.clockAskedAt = a.now()
-
-	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
-	defer cancel()
-	clock, err := pve.ReadNodeClock(ctx, a.api, a.node)
-	if err != nil {
-		return
-	}
-
-	a.zone.Store(clock.Zone)
-	a.ahead = clock.Time.Sub(a.now()).Round(time.Second)
-	if a.ahead.Abs() <= nodeRequestTimeout { // the request can have taken that long
-		a.ahead = 0
-	}
+// isNews reports whether a task is new, or has ended since it was last listed.
+func (a *apiTasks) isNews(t NodeTask) bool {
+	known, isKnown := a.byUPID[t.UPID]
+	return !isKnown || known.End.IsZero() && !t.End.IsZero()
 }
 
 // merge adds the tasks that are new, or have ended. If their times are still in the future after the correction by a.ahead, it moves them
@@ -198,7 +190,7 @@ func (a *apiTasks) merge(tasks []NodeTask) {
 	var news []NodeTask
 	ahead := a.ahead
 	for _, t := range tasks {
-		if known, is := a.byUPID[t.UPID]; !is || known.End.IsZero() && !t.End.IsZero() {
+		if a.isNews(t) {
 			news = append(news, t)
 			ahead = max(ahead, later(t.Start, t.End).Sub(a.now()))
 		}
@@ -211,11 +203,7 @@ func (a *apiTasks) merge(tasks []NodeTask) {
 	}
 
 	for _, t := range news {
-		t.Start = t.Start.Add(-ahead)
-		if !t.End.IsZero() {
-			t.End = t.End.Add(-ahead)
-		}
-		a.byUPID[t.UPID] = t
+		a.byUPID[t.UPID] = t.movedBy(-ahead)
 	}
 	a.sort()
 }
@@ -236,15 +224,16 @@ func (a *apiTasks) sort() {
 // summarize stores the summary for the current listing.
 func (a *apiTasks) summarize() {
 	s := *a.summary.Load()
-	isSame := !a.changed && s.complete && a.complete && s.boot.Equal(a.current.boot)
+	isSame := !a.changed && s.complete && a.complete && s.listedBoot.Equal(a.current.boot)
 	if !isSame {
-		s = taskSummary{complete: a.complete, boot: a.current.boot, signs: shutdownSigns(a.sorted)}
+		s = taskSummary{complete: a.complete, listedBoot: a.current.boot, signs: shutdownSigns(a.sorted)}
+		s.boot = exactBoot(a.current.boot, a.sorted)
 	}
 
 	switch {
 	case isSame:
 	case a.complete:
-		s.wasShutDown = wasShutDownBefore(a.current.boot, a.current.seenBeforeBoot, a.sorted)
+		s.wasShutDown = wasShutDownBefore(s.boot, a.current.seenBeforeBoot, a.sorted)
 	case isBurstOfStops(a.current.tasks):
 		s.signs.Stops = nil
 		s.signs.StoppedAll = s.signs.LastTask
@@ -262,53 +251,31 @@ func isBurstOfStops(tasks []NodeTask) bool {
 	return len(tasks) >= listedTasks && slices.ContainsFunc(tasks, isStop) && !slices.ContainsFunc(tasks, isOther)
 }
 
-// Log reads the log of a task, at most once in each read of the tasks. After a failure, it returns what the background has read.
+// Log returns the log of a task, or errLogPending if that does not arrive at once.
 func (a *apiTasks) Log(t NodeTask) (string, error) {
-	if log, read := a.logs[t.UPID]; read {
+	if t.Type.Effect() == pve.BacksUp {
+		return a.backups.get(t.UPID)
+	}
+	if log, isRead := a.texts[t.UPID]; isRead {
 		return log, nil
 	}
 	if !a.current.online {
 		return "", errNodeOffline
 	}
 
-	log, isLate, err := a.late.take(t, a.now())
-	if !isLate {
-		if log, err = a.askForLog(t); err != nil {
-			a.late.add(t, err, a.now())
-		}
-	}
-	if err == nil {
-		a.logs[t.UPID] = log
+	log, err := a.logs.get(t, a.logDeadline)
+	switch {
+	case err == nil:
+		a.texts[t.UPID] = log
+	case errors.Is(err, errLogPending):
+		a.changed = true
 	}
 	return log, err
 }
 
-func (a *apiTasks) askForLog(t NodeTask) (string, error) {
-	if a.logErr != nil {
-		return "", a.logErr
-	}
+// backupLog returns no lines, because backupLogs evaluates them in the background.
+func (a *apiTasks) backupLog(NodeTask) (string, error) { return "", nil }
 
-	ctx, cancel := context.WithTimeout(context.Background(), nodeRequestTimeout)
-	defer cancel()
-	log, err := pve.ReadTaskLog(ctx, a.api, a.node, t.UPID)
-	if !pve.IsKind(err, pve.Server) {
-		a.logErr = err
-	}
-	return log, err
-}
-
-// backupLog reads only the logs that can show a failed backup or its repair: those from the first failure within apiLookBack on. It
-// relies on being called in the order in which the tasks have ended.
-func (a *apiTasks) backupLog(t NodeTask) (string, error) {
-	if a.readsBackups.IsZero() && !t.OK() && a.now().Sub(t.End) <= apiLookBack {
-		a.readsBackups = t.End
-	}
-	if a.readsBackups.IsZero() || t.End.Before(a.readsBackups) {
-		return "", nil
-	}
-	return a.Log(t)
-}
-
-func (a *apiTasks) bootTime(time.Time) time.Time { return a.current.boot }
+func (a *apiTasks) bootTime(time.Time) time.Time { return a.summary.Load().boot }
 
 func (a *apiTasks) replicationState() ([]byte, error) { return nil, nil }

@@ -16,6 +16,8 @@ type backupFailure struct {
 	Noticed time.Time `json:"noticed"` // when Proxmox VE noticed the end; later than End if the task was killed
 	// AheadAt is when End was first seen to be in the future. It is zero while End is in the past.
 	AheadAt time.Time `json:"aheadAt,omitzero"`
+
+	upid string // of the failed task; it is not saved
 }
 
 // followClock sets AheadAt if the end of the failed task is in the future, and clears it otherwise. It leaves Start, End and Noticed as
@@ -62,6 +64,7 @@ func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFa
 				Start:   t.Start,
 				End:     savedAt(t),
 				Noticed: t.End,
+				upid:    t.UPID,
 			})
 		}
 	}

@@ -19,6 +19,8 @@ type BackupRun struct {
 	Selection map[string]string
 	Saved     []int
 	Failed    []int // includes the guest that was being saved when the task was killed
+	// IsUnread is true if the log could not be read yet. The run then has only what its task shows.
+	IsUnread bool
 }
 
 // BackupRuns are the ended backup tasks in the task lists of a node.
@@ -65,6 +67,13 @@ func newBackupRun(t NodeTask, log string) BackupRun {
 			r.Failed = append(r.Failed, vmid)
 		}
 	}
+	return r
+}
+
+// unreadBackupRun returns the run of a task whose log could not be read yet.
+func unreadBackupRun(t NodeTask) BackupRun {
+	r := newBackupRun(t, "")
+	r.IsUnread = true
 	return r
 }
 

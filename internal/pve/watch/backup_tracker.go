@@ -38,6 +38,10 @@ type BackupSources struct {
 	Runs  func(context.Context) (BackupRuns, error)
 	Setup func(context.Context) (BackupSetup, error)
 	API   pve.API // nil without an API token; backups that other nodes make are then not seen
+	// Elsewhere returns the backups of the other nodes that have ended since a time. If it is set, API is not used.
+	Elsewhere func(since time.Time) []BackupRun
+	// Zone returns the time zone of the node, or nil while that is unknown. Without it, the time given to Update has that zone.
+	Zone func() *time.Location
 }
 
 // backupMemory is the state of a BackupTracker that is saved to disk. It keeps failures across restarts of the exporter, and after Proxmox
@@ -60,17 +64,26 @@ type BackupTracker struct {
 	others  otherNodes
 	memory  backupMemory
 	failed  atomic.Pointer[FailedBackups]
+	// lacked has what was missing when a failed task was evaluated, by UPID. The task is evaluated again when that has arrived.
+	lacked map[string]missingFacts
 
 	// These fields describe the last call of Update that has checked the open failures.
 	checkedAt  time.Time
-	checkedRun string // the UPID of the newest backup task at checkedAt
+	checkedRun string // the UPID of the newest backup task whose log was read at checkedAt
 	othersErr  error  // the error from reading other nodes at checkedAt
+}
+
+// missingFacts says what is missing to find the guests of a failed task.
+type missingFacts struct{ log, zone bool }
+
+func missingFactsOf(r BackupRun, zone *time.Location) missingFacts {
+	return missingFacts{log: r.IsUnread, zone: zone == nil && len(r.Selection) == 0}
 }
 
 // NewBackupTracker returns a tracker that continues from saved, which is the result of Memory or nil. If saved cannot be parsed, it returns
 // the error together with an empty tracker that can be used.
 func NewBackupTracker(sources BackupSources, saved []byte) (*BackupTracker, error) {
-	t := &BackupTracker{sources: sources, others: otherNodes{api: sources.API}}
+	t := &BackupTracker{sources: sources, others: otherNodes{api: sources.API}, lacked: map[string]missingFacts{}}
 	t.others.reset()
 	t.memory = backupMemory{Version: backupMemoryVersion, Seen: map[string]time.Time{}}
 	if len(saved) == 0 {
@@ -101,7 +114,7 @@ func (t *BackupTracker) Memory() ([]byte, error) {
 }
 
 // Update records new failures, and closes those that are resolved or obsolete. A source that cannot be read never closes a failure. now
-// must be in the time zone of the node, because the schedules of the jobs are in that zone.
+// must be from the clock of the node.
 func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	limited, cancel := context.WithTimeout(ctx, backupReadTimeout)
 	defer cancel()
@@ -119,8 +132,13 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 		last = runs[len(runs)-1].Task
 	}
 
-	fresh := t.newFailedRuns(runs, now)
-	noNewRuns := fresh == nil && last.UPID == t.checkedRun
+	zone := now.Location()
+	if t.sources.Zone != nil {
+		zone = t.sources.Zone()
+	}
+
+	fresh := t.newFailedRuns(runs, zone, now)
+	noNewRuns := fresh == nil && lastReadRun(runs) == t.checkedRun
 	checkedRecently := now.Sub(t.checkedAt).Abs() < recheckInterval
 	if noNewRuns && checkedRecently {
 		return t.othersErr
@@ -139,7 +157,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 		}
 
 		for _, r := range fresh {
-			t.addFailures(r, setup, now.Location())
+			t.addFailures(r, setup, zone)
 		}
 		t.closeFailures(func(f backupFailure) bool { return f.isObsolete(setup, own.Replaced, now) })
 		t.closeFailures(func(f backupFailure) bool { return f.isResolvedBy(t.runsFor(f, runs), f.End, setup) })
@@ -147,9 +165,19 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	}
 
 	t.checkedAt = now
-	t.checkedRun = last.UPID
+	t.checkedRun = lastReadRun(runs)
 	t.publish(false)
 	return t.othersErr
+}
+
+// lastReadRun returns the UPID of the newest run whose log was read, or "".
+func lastReadRun(runs []BackupRun) string {
+	for _, r := range slices.Backward(runs) {
+		if !r.IsUnread {
+			return r.Task.UPID
+		}
+	}
+	return ""
 }
 
 // pastRuns returns the runs whose end is not in the future. A run ends in the future if the clock was wrong then, or is wrong now. While an
@@ -194,21 +222,29 @@ func endedBefore(runs []BackupRun, limit time.Time) []BackupRun {
 // closeSavedElsewhere closes the failures whose guests another node has saved. Such a backup counts if it is later than the start of the
 // failed task, because a guest can migrate and be saved while that task still runs.
 func (t *BackupTracker) closeSavedElsewhere(ctx context.Context, s BackupSetup, now time.Time) error {
-	if t.others.api == nil {
+	if t.others.api == nil && t.sources.Elsewhere == nil {
 		// Without the API, the next backup of a guest that has moved to another node is never seen. So its failure expires instead.
 		t.closeFailures(func(f backupFailure) bool { return s.Guests[f.VMID].Node != s.Members.Node && f.isOld(now) })
 		return nil
 	}
 
-	runs, err := t.others.read(ctx, t.memory.Open, s)
+	runs, err := t.runsElsewhere(ctx, s)
 	runs = t.pastRuns(runs, now)
 	t.closeFailures(func(f backupFailure) bool { return f.VMID != 0 && f.isResolvedBy(t.runsFor(f, runs), f.Start, s) })
 	return err
 }
 
-// newFailedRuns returns the failed runs that were not evaluated yet and are recent enough to count. It also removes the tasks that are too
-// old from memory.Seen.
-func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []BackupRun) {
+// runsElsewhere returns the backups of other nodes that may have saved the guests of the open failures.
+func (t *BackupTracker) runsElsewhere(ctx context.Context, s BackupSetup) ([]BackupRun, error) {
+	if t.sources.Elsewhere == nil || len(t.memory.Open) == 0 {
+		return t.others.read(ctx, t.memory.Open, s)
+	}
+	return t.sources.Elsewhere(firstStart(t.memory.Open)), nil
+}
+
+// newFailedRuns returns the failed runs that are recent enough to count, and were not evaluated yet with what is known now. It also
+// forgets the tasks that are too old.
+func (t *BackupTracker) newFailedRuns(runs []BackupRun, zone *time.Location, now time.Time) (fresh []BackupRun) {
 	m := &t.memory
 	if m.Since.IsZero() {
 		m.Since = now.Add(-firstLookBack)
@@ -219,20 +255,36 @@ func (t *BackupTracker) newFailedRuns(runs []BackupRun, now time.Time) (fresh []
 	}
 
 	maps.DeleteFunc(m.Seen, func(_ string, end time.Time) bool { return end.Before(since) })
+	maps.DeleteFunc(t.lacked, func(upid string, _ missingFacts) bool { return m.Seen[upid].IsZero() })
 	for _, r := range runs {
-		if _, seen := m.Seen[r.Task.UPID]; !seen && !r.Task.OK() && r.Task.End.After(since) {
+		_, isSeen := m.Seen[r.Task.UPID]
+		if lacked, hasLacked := t.lacked[r.Task.UPID]; hasLacked {
+			isSeen = lacked == missingFactsOf(r, zone)
+		}
+		if !isSeen && !r.Task.OK() && r.Task.End.After(since) {
 			fresh = append(fresh, r)
 		}
 	}
 	return fresh
 }
 
-// addFailures records the failures of a failed run. Each replaces an earlier failure of the same guest on the same storage.
+// addFailures records the failures of a failed run, in place of those that an earlier evaluation of it has found. If no fact is missing,
+// each also replaces an earlier failure of the same guest on the same storage.
 func (t *BackupTracker) addFailures(r BackupRun, s BackupSetup, zone *time.Location) {
+	missing := missingFactsOf(r, zone)
+	isFinal := missing == missingFacts{}
+	if _, hasLacked := t.lacked[r.Task.UPID]; hasLacked {
+		t.closeFailures(func(open backupFailure) bool { return open.upid == r.Task.UPID })
+	}
+	t.lacked[r.Task.UPID] = missing
+	if isFinal {
+		delete(t.lacked, r.Task.UPID)
+	}
+
 	for _, f := range failuresOf(r, s, zone) {
 		t.closeFailures(func(open backupFailure) bool {
 			sameBackup := open.VMID == f.VMID && open.Storage == f.Storage && open.Certain == f.Certain
-			return sameBackup && !open.End.After(f.End)
+			return isFinal && sameBackup && !open.End.After(f.End)
 		})
 		t.memory.Open = append(t.memory.Open, f)
 	}

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
@@ -28,6 +29,12 @@ type NodeTask struct {
 
 // OK returns whether the task was successful. Warnings are no failure.
 func (t NodeTask) OK() bool { return pve.ResultOf(t.Status).Succeeded() }
+
+// replacesGuest reports whether the task has destroyed or created a guest.
+func (t NodeTask) replacesGuest() bool {
+	effect := t.Type.Effect()
+	return (effect == pve.Destroys || effect == pve.Creates) && t.OK()
+}
 
 // ofGuest converts the task to a pve.GuestTask, whose methods say what the task means for its guest.
 func (t NodeTask) ofGuest() pve.GuestTask {
@@ -162,8 +169,12 @@ func hasText(fsys fs.FS, name, text string) bool {
 	}
 }
 
-// Log reads the log of a task. That fails for an old task, because Proxmox VE removes logs after a while.
+// Log reads the log of a task. That fails for an old task, because Proxmox VE removes logs after a while. For a backup, it is backupLog.
 func (f TaskFiles) Log(t NodeTask) (string, error) {
+	if t.Type.Effect() == pve.BacksUp {
+		return f.backupLog(t)
+	}
+
 	b, err := pve.ReadFile(f.Root, t.logFile())
 	return string(b), err
 }
@@ -207,13 +218,12 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 	if yesterday := now.Add(-24 * time.Hour); e.begun.Before(yesterday) {
 		e.begun = yesterday // so that e.counted keeps only the tasks of one day
 	}
-	// Forget the tasks that are too old to be counted again. Truncate is needed because tasks have times in whole seconds.
-	maps.DeleteFunc(e.counted, func(_ string, end time.Time) bool { return !end.After(e.begun.Truncate(time.Second)) })
 
 	for _, task := range tasks {
 		_, counted := e.counted[task.UPID]
 		switch {
-		case counted:
+		case counted: // with only a token, the times of a task move if our clock is set
+			e.counted[task.UPID] = cmp.Or(task.End, e.counted[task.UPID])
 		case task.End.IsZero():
 			e.running[task.UPID] = true
 		case !e.isOutOfRange(task.End) || e.running[task.UPID]:
@@ -222,6 +232,9 @@ func (e *EndedTasks) Next(tasks []NodeTask, now time.Time) (ended []NodeTask) {
 			ended = append(ended, task)
 		}
 	}
+
+	// Forget the tasks that are too old to be counted again. Truncate is needed because tasks have times in whole seconds.
+	maps.DeleteFunc(e.counted, func(_ string, end time.Time) bool { return !end.After(e.begun.Truncate(time.Second)) })
 	return ended
 }
 

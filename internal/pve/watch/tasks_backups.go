@@ -44,14 +44,14 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 		if _, repeated := read[t.UPID]; repeated || t.End.IsZero() {
 			continue
 		}
-		switch t.Type.Effect() {
-		case pve.BacksUp:
+		switch {
+		case t.Type.Effect() == pve.BacksUp:
 			run, known := w.backups[t.UPID]
 			if !known {
 				log, err := w.reader.backupLog(t)
 				if err != nil {
 					failed = fmt.Errorf("read the log of a backup: %w", err)
-					runs = append(runs, newBackupRun(t, ""))
+					runs = append(runs, unreadBackupRun(t))
 					continue
 				}
 				c.addBackup(t, log)
@@ -59,10 +59,8 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 			}
 			read[t.UPID] = run
 			runs = append(runs, run)
-		case pve.Destroys, pve.Creates:
-			if t.OK() {
-				c.Replaced[guestOfTask(t).Label()] = t.End
-			}
+		case t.replacesGuest():
+			c.Replaced[guestOfTask(t).Label()] = t.End
 		}
 	}
 
@@ -118,11 +116,6 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 			return "", err
 		}
 	}
-}
-
-// isBackupLine reports whether a line in the log of a backup is about its command or about a guest.
-func isBackupLine(line []byte) bool {
-	return bytes.HasPrefix(line, []byte("INFO: starting new")) || bytes.Contains(line, []byte("Backup of VM"))
 }
 
 // longestBackupLine is the size of the line buffer. It is large enough for a command line with thousands of VMIDs.

@@ -1,0 +1,84 @@
+package watch
+
+import (
+	"context"
+	"time"
+)
+
+const (
+	// apiLookBack is how far back failed backups count when the exporter starts. It covers a weekly job, because an exporter with only a
+	// token saves no list of them.
+	apiLookBack = 8 * 24 * time.Hour
+	// firstCheckWait is how long the first check of a node's failed backups waits for the logs that can show their repair.
+	firstCheckWait = time.Minute
+)
+
+// newBackupTracker returns the tracker of a node. It sends no request but that for the jobs, because each node's watch reads its logs.
+func (n *nodeWatch) newBackupTracker() *BackupTracker {
+	runs := func(context.Context) (BackupRuns, error) {
+		logs := n.reader.backups
+		return BackupRuns{Runs: logs.runsSince(time.Time{}), Replaced: logs.replacedGuests()}, nil
+	}
+
+	sources := BackupSources{Runs: runs, Setup: n.readBackupSetup, Zone: n.reader.clock.zone, Elsewhere: n.backupsElsewhere}
+	tracker, _ := NewBackupTracker(sources, nil) // nothing to parse
+	return tracker
+}
+
+// checkBackups updates the failed backups of the node.
+func (n *nodeWatch) checkBackups(ctx context.Context) {
+	if n.reader.backups.replacedGuests() == nil {
+		return
+	}
+
+	now := n.reader.clock.nodeTime()
+	if n.backups.Failed() == nil {
+		if n.awaitsLogs(now) {
+			return
+		}
+		n.backups.memory.Since = now.Add(-apiLookBack)
+	}
+
+	if err := n.backups.Update(ctx, now); ctx.Err() == nil {
+		n.backupLog.Report(err)
+	}
+}
+
+// awaitsLogs reports whether a backup from before the start of the exporter has failed, and an online node has not yet sent the logs since
+// then. They usually show that a later backup has made up for it.
+func (n *nodeWatch) awaitsLogs(now time.Time) bool {
+	failedAt := n.reader.backups.firstFailure(now.Add(-apiLookBack))
+	if failedAt.IsZero() || n.cluster.now().Sub(n.begun) >= firstCheckWait {
+		return false
+	}
+
+	for _, other := range n.cluster.nodeWatches() {
+		logs := other.reader.backups
+		isBehind := logs.replacedGuests() == nil || !logs.backlog().newest.Before(failedAt)
+		if isBehind && other.isOnline() {
+			return true
+		}
+	}
+	return false
+}
+
+// backupsElsewhere returns the backups of the other nodes that have ended at a time or later.
+func (n *nodeWatch) backupsElsewhere(since time.Time) (runs []BackupRun) {
+	for _, other := range n.cluster.nodeWatches() {
+		if other != n {
+			runs = append(runs, other.reader.backups.runsSince(since)...)
+		}
+	}
+	return runs
+}
+
+// firstFailedBackup returns the start of the first failed backup of any node within apiLookBack. It is zero if there is none.
+func (c *ClusterWatch) firstFailedBackup() (first time.Time) {
+	for _, n := range c.nodeWatches() {
+		at := n.reader.backups.firstFailure(n.reader.clock.nodeTime().Add(-apiLookBack))
+		if !at.IsZero() && (first.IsZero() || at.Before(first)) {
+			first = at
+		}
+	}
+	return first
+}
