@@ -1,6 +1,10 @@
 package watch
 
-import "strings"
+import (
+	"errors"
+	"slices"
+	"strings"
+)
 
 // A Cancellation finds out from the lines of a task log whether a user has ended a migration, by the button Stop or by migrate_cancel in
 // QEMU's monitor. Only the first error counts, because a user can also stop a task that hangs after a failure.
@@ -40,4 +44,24 @@ func WasCancelled(log string) bool {
 		c.Add(line)
 	}
 	return c.Found()
+}
+
+// countable returns the ended tasks that can be counted now. A failed migration waits for a later call while its log is pending, because
+// only the log shows whether a user has cancelled it.
+func (w *TaskWatch) countable(ended []NodeTask) (ready []NodeTask) {
+	all := slices.Concat(w.uncounted, ended)
+	w.uncounted = nil
+	for _, t := range all {
+		if t.Type.MigratesGuest() && !t.OK() && w.isLogPending(t) {
+			w.uncounted = append(w.uncounted, t)
+		} else {
+			ready = append(ready, t)
+		}
+	}
+	return ready
+}
+
+func (w *TaskWatch) isLogPending(t NodeTask) bool {
+	_, err := w.reader.Log(t)
+	return errors.Is(err, errLogPending)
 }

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -52,13 +53,17 @@ func (w *TaskWatch) recentMigrations(tasks []NodeTask, boot, now time.Time) []Mi
 		awaitsTarget := m.Result == MigrationRunning && m.Target == ""
 		if !m.hasLog || awaitsTarget || !m.End.Equal(t.End) {
 			log, err := w.reader.Log(t) // without its log, a migration lacks the downtime, and is failed in place of cancelled
-			target := m.Target
-			m = knownMigration{Migration: newMigration(t, log), hasLog: err == nil}
-			m.Target = cmp.Or(m.Target, target)
+			if !errors.Is(err, errLogPending) {
+				target := m.Target
+				m = knownMigration{Migration: newMigration(t, log), hasLog: err == nil}
+				m.Target = cmp.Or(m.Target, target)
+			}
 		}
 
 		known[t.UPID] = m
-		all = append(all, m.Migration)
+		if m.Result != "" { // a new one is left out while its log is pending
+			all = append(all, m.Migration)
+		}
 	}
 
 	w.migrations = known
@@ -72,7 +77,8 @@ func (w *TaskWatch) addLateDowntimes(c *TaskCounts) {
 		if m.Downtime.Known {
 			c.Downtimes = append(c.Downtimes, time.Duration(m.Downtime.V*float64(time.Second)).Round(time.Millisecond))
 		}
-		if m.hasLog || !isRecent {
+		hasWholeLog := m.hasLog && !m.End.IsZero()
+		if hasWholeLog || !isRecent {
 			delete(w.lacksDowntime, upid)
 		}
 	}

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"errors"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -32,19 +33,23 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 		}
 		id := guestOfTask(t).Label()
 		isKnown := c.FailedStarts[id].End.Equal(t.End)
-		if isLast(id, t.End) && !isKnown {
-			c.FailedStarts[id] = FailedStart{End: t.End, Class: w.startErrorClass(t)}
+		if !isLast(id, t.End) || isKnown {
+			continue
+		}
+		if class, isPending := w.startErrorClass(t); !isPending {
+			c.FailedStarts[id] = FailedStart{End: t.End, Class: class}
 		}
 	}
 }
 
 // startErrorClass returns the class of the error of a failed start. It reads the log only if the status of the task is too general, such as
 // "QEMU exited with code 1".
-func (w *TaskWatch) startErrorClass(t NodeTask) string {
-	class := pve.ClassOfStartError(t.Status)
-	if class == pve.OtherStartError {
-		log, _ := w.reader.Log(t) // if the log cannot be read, the class stays OtherStartError
-		class = pve.ClassOfStartError(log)
+func (w *TaskWatch) startErrorClass(t NodeTask) (class string, isPending bool) {
+	class = pve.ClassOfStartError(t.Status)
+	if class != pve.OtherStartError {
+		return class, false
 	}
-	return class
+
+	log, err := w.reader.Log(t) // if the log cannot be read, the class stays OtherStartError
+	return pve.ClassOfStartError(log), errors.Is(err, errLogPending)
 }
