@@ -256,7 +256,9 @@ func (c *Cluster) ageOr(timestamp int64, state string) string {
 	return choose(c.unix()-timestamp > oldTimestamp, "old timestamp - dead?", state)
 }
 
-func ctime(unix int64) string { return time.Unix(unix, 0).UTC().Format("Mon Jan _2 15:04:05 2006") }
+func (c *Cluster) ctime(unix int64) string {
+	return time.Unix(unix, 0).In(c.opt.Zone).Format(time.ANSIC)
+}
 
 func haCurrent(q *call) any {
 	h, name := &q.view().ha, q.n.name
@@ -265,7 +267,7 @@ func haCurrent(q *call) any {
 	}
 	rows := list{row("quorum", "quorum", name, choose(q.n.quorate, "OK", "No quorum on node '"+name+"'!"), obj{"quorate": bit(q.n.quorate)})}
 	if h.master != "" {
-		status := fmt.Sprintf("%s (%s, %s)", h.master, q.c.ageOr(h.timestamp, "active"), ctime(h.timestamp))
+		status := fmt.Sprintf("%s (%s, %s)", h.master, q.c.ageOr(h.timestamp, "active"), q.c.ctime(h.timestamp))
 		rows = append(rows, row("master", "master", h.master, status, obj{"timestamp": h.timestamp}))
 	}
 	watchdogs := q.c.opt.Version != V84 // 9 reports fencing and watchdogs
@@ -291,7 +293,7 @@ func haCurrent(q *call) any {
 			isArmed := q.c.ageOr(l.timestamp, "") == "" && (l.state == "active" || l.state == "maintenance")
 			state += ", watchdog " + choose(isArmed, "active", choose(l.mode == "disarm", "released", "standby"))
 		}
-		rows = append(rows, row("lrm", "lrm:"+name, name, fmt.Sprintf("%s (%s, %s)", name, state, ctime(l.timestamp)), obj{"timestamp": l.timestamp}))
+		rows = append(rows, row("lrm", "lrm:"+name, name, fmt.Sprintf("%s (%s, %s)", name, state, q.c.ctime(l.timestamp)), obj{"timestamp": l.timestamp}))
 	}
 	for _, r := range q.view().objects[haResources] {
 		node, state, more := q.serviceState(r)

@@ -20,9 +20,9 @@ func migrationBandwidth(options map[string]string) int64 {
 	return int64(kib * 1024)
 }
 
-// logAt adds a line with its time, as migrations do.
+// logAt adds a line with its local time, as migrations do.
 func (t *task) logAt(at time.Time, format string, args ...any) {
-	t.logf(at.Format(time.DateTime)+" "+format, args...)
+	t.logf(at.In(t.node.c.opt.Zone).Format(time.DateTime)+" "+format, args...)
 }
 
 // sendMemory makes a task log the transfer of a quiet VM, once a second like PVE::QemuMigrate. A task that is held longer logs

@@ -166,8 +166,9 @@ func nodeStatus(q *call) any {
 }
 
 func nodeTime(q *call) any {
-	t := q.c.now.Add(q.n.spec.ClockSkew).Unix()
-	return obj{"time": t, "localtime": t, "timezone": "Etc/UTC"}
+	t := q.c.now.Add(q.n.spec.ClockSkew).In(q.c.opt.Zone)
+	_, offset := t.Zone()
+	return obj{"time": t.Unix(), "localtime": t.Unix() + int64(offset), "timezone": q.c.opt.Zone.String()}
 }
 
 // resolves reports whether /etc/hosts has the name of another machine.

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"time"
+	_ "time/tzdata" // for the zone of the nodes
 
 	"golang.org/x/crypto/ssh"
 )
@@ -27,7 +28,9 @@ type Options struct {
 	Version     Version // default V92
 	// Start is the first instant of the cluster's clock; default 2026-01-01 00:00 UTC. Use time.Now() if a program compares
 	// its timestamps with the real clock.
-	Start        time.Time
+	Start time.Time
+	// Zone is the time zone of the nodes; default Europe/Vienna, so that no program gets away with taking it for UTC.
+	Zone         *time.Location
 	Guests       []Guest
 	Machines     []Machine // default: as Machine says
 	RootPassword string    // of root@pam; default "fake-root"
@@ -158,6 +161,9 @@ func (o *Options) fill() {
 	o.BootTime = cmp.Or(o.BootTime, bootTime)
 	if o.Start.IsZero() {
 		o.Start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	}
+	if o.Zone == nil {
+		o.Zone, _ = time.LoadLocation("Europe/Vienna") // time/tzdata has it
 	}
 	o.Start = o.Start.Truncate(time.Second)
 	if o.Listen == nil {

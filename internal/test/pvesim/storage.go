@@ -262,7 +262,8 @@ func backupRow(q *call, j *object, row obj) {
 		row["next-run"] = q.c.unix() + 3600
 		return
 	}
-	next := q.c.now.UTC().Truncate(24 * time.Hour).Add(time.Duration(at.Hour())*time.Hour + time.Duration(at.Minute())*time.Minute)
+	year, month, day := q.c.now.In(q.c.opt.Zone).Date()
+	next := time.Date(year, month, day, at.Hour(), at.Minute(), 0, 0, q.c.opt.Zone)
 	if !next.After(q.c.now) {
 		next = next.AddDate(0, 0, 1)
 	}

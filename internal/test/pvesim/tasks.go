@@ -173,6 +173,10 @@ func (c *Cluster) AddTask(i int, typ, id, user, status string, ago, lasted time.
 	return read(c, func() string {
 		t := c.node(i).startTask(typ, id, user, 0, func(*task) {})
 		t.start, t.due = c.now.Add(-ago).Unix(), time.Time{}
+		t.pstart -= int64(ago / (10 * time.Millisecond))
+		if t.pstart < 0 { // a task of an earlier boot
+			t.pstart = int64(time.Hour / (10 * time.Millisecond))
+		}
 		t.log = append(t.log, log...)
 		if status != "" {
 			c.endTask(t, status)
