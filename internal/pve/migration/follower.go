@@ -6,11 +6,10 @@ import (
 	"slices"
 	"time"
 
-	proxmox "github.com/luthermonson/go-proxmox"
-
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // MaxAge is how long the numbers of a migration are still shown after the last report of progress.
@@ -27,6 +26,12 @@ const (
 
 // maxParallelLogReads is the number of task logs that are read at the same time. The API of a node has three workers.
 const maxParallelLogReads = 3
+
+// The request for the time of a node has a short limit and is repeated slowly, so that the logs are read in time even if it hangs.
+const (
+	clockTimeout = 2 * time.Second
+	clockRetry   = time.Minute
+)
 
 // Current returns the migration tasks that an overview shows: first the running ones, oldest first, and then those that have just ended,
 // newest first.
@@ -80,6 +85,7 @@ type taskLog struct {
 
 	clockOffset    time.Duration // how far the clock of the task's node is ahead of ours
 	hasClockOffset bool          // clockOffset has been measured
+	clockFailedAt  time.Time
 }
 
 // Read returns the progress of the given tasks, and forgets the logs of all other tasks. A migration whose log cannot be read has the phase
@@ -151,7 +157,7 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 		err = f.readLines(ctx, t, log)
 	}
 
-	nodeTime := f.Now().Add(log.clockOffset)
+	nodeTime := f.Now().Round(0).Add(log.clockOffset)
 	age := nodeTime.Sub(log.reportedAt)
 	switch {
 	case log.progress.Ended():
@@ -195,7 +201,13 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 		return err
 	}
 
-	if log.progress.Sending() && !log.hasClockOffset {
+	// If our clock was set, the times that were converted from it are wrong.
+	if step := wait.ClockStep(log.readAt, now); step.Abs() >= time.Second {
+		log.readAt = log.readAt.Round(0).Add(step)
+		log.clockOffset -= step
+		log.hasClockOffset = false
+	}
+	if log.progress.Sending() && !log.hasClockOffset && now.Sub(log.clockFailedAt) >= clockRetry {
 		f.compareClocks(ctx, t.Node, log)
 	}
 
@@ -211,11 +223,17 @@ func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) erro
 	return nil
 }
 
-// compareClocks measures the offset of the clock of the node that writes the log. Until that succeeds, the offset is taken as 0.
+// compareClocks measures the offset of the clock of the node that writes the log. Until that succeeds, the offset is taken as 0, or
+// as the last one.
 func (f *Follower) compareClocks(ctx context.Context, node string, log *taskLog) {
-	clock, err := pve.Read[proxmox.NodeTime](ctx, f.API(node), pve.NodePath(node, "time"))
-	if err == nil && clock.Time > 0 { // 0 if the reply has no time
-		log.clockOffset = time.Unix(clock.Time, 0).Sub(f.Now())
-		log.hasClockOffset = true
+	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
+	defer cancel()
+
+	clock, err := pve.ReadNodeClock(ctx, f.API(node), node)
+	if err != nil {
+		log.clockFailedAt = f.Now()
+		return
 	}
+	log.clockOffset = clock.Time.Sub(f.Now())
+	log.hasClockOffset = true
 }

@@ -7,22 +7,26 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A fakeSource is a node with one migration.
 type fakeSource struct {
-	now       time.Time
-	task      pve.Task
-	log       []map[string]string
-	err       error
-	pagesLeft int // until one request fails
-	offline   bool
-	lost      string // another node that is offline
-	guestOn   string
-	follower  Follower
+	now        time.Time
+	task       pve.Task
+	log        []map[string]string
+	err        error
+	pagesLeft  int // until one request fails
+	offline    bool
+	nodeAhead  time.Duration
+	clockHangs bool
+	lost       string // another node that is offline
+	guestOn    string
+	follower   Follower
 }
 
 func newFakeSource() *fakeSource {
@@ -39,9 +43,13 @@ func (s *fakeSource) write(at time.Time, line string) {
 	s.log = append(s.log, map[string]string{"t": at.In(nepal).Format(time.DateTime) + " " + line})
 }
 
-func (s *fakeSource) Do(_ context.Context, _, path string, _ pve.Params, out any) error {
+func (s *fakeSource) Do(ctx context.Context, _, path string, _ pve.Params, out any) error {
 	if path == "/nodes/pve1/time" {
-		return json.Unmarshal(fmt.Appendf(nil, `{"time":%d}`, s.now.Unix()), out)
+		if s.clockHangs {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		return json.Unmarshal(fmt.Appendf(nil, `{"time":%d}`, s.now.Add(s.nodeAhead).Unix()), out)
 	}
 	if s.pagesLeft--; s.pagesLeft == -1 {
 		return context.DeadlineExceeded
@@ -183,4 +191,36 @@ func TestAWarningNamesWhatWasMeasured(t *testing.T) {
 			t.Errorf("got %q, troubled %t; want %q", p.Outlook(), p.Troubled(), tt.want)
 		}
 	}
+}
+
+func TestAStepOfOurClockIsNoStall(t *testing.T) {
+	s := newFakeSource()
+	nodeTime := s.now
+	s.now = time.Now()
+	s.nodeAhead = nodeTime.Sub(s.now)
+	s.read(t)
+
+	s.now = testkit.ClockSet(s.now.Add(20*time.Second), time.Hour)
+	s.nodeAhead -= time.Hour
+	s.write(nodeTime.Add(20*time.Second), firstPass)
+	if p := s.read(t)[0]; p.Phase != Memory {
+		t.Errorf("got %s", p)
+	}
+}
+
+func TestAClockThatHangsDelaysTheProgressOnceAndBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newFakeSource()
+		s.clockHangs = true
+		ctx, cancel := context.WithTimeout(t.Context(), logsTimeout)
+		defer cancel()
+
+		began := time.Now()
+		for range 3 {
+			s.follower.Read(ctx, []pve.Task{s.task}, s)
+		}
+		if took := time.Since(began); took != clockTimeout {
+			t.Errorf("three reads take %s", took)
+		}
+	})
 }
