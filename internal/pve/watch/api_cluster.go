@@ -81,7 +81,7 @@ func NewClusterWatch(api pve.API, now func() time.Time, log *slog.Logger) *Clust
 		configs: guestConfigs{byID: map[pve.GuestID]guestConfig{}},
 		nodes:   map[string]*nodeWatch{},
 
-		replications: slowFact[[]configuredReplication]{interval: replicationInterval},
+		replications: slowFact[[]configuredReplication]{interval: replicationListInterval},
 	}
 }
 

@@ -13,8 +13,10 @@ import (
 
 const (
 	// replicationInterval is as long as the shortest schedule of a replication job.
-	replicationInterval  = time.Minute
-	subscriptionInterval = 15 * time.Minute
+	replicationInterval = time.Minute
+	// replicationListInterval is the time between two reads of the list of jobs, which only says which nodes have one.
+	replicationListInterval = 5 * time.Minute
+	subscriptionInterval    = 15 * time.Minute
 	// factRetry is the time after which a failed read of a slow fact is repeated.
 	factRetry = time.Minute
 )

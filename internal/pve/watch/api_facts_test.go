@@ -12,7 +12,7 @@ func TestOnlyANodeWithAJobIsAskedForItsReplication(t *testing.T) {
 	s.replicated = []int{100}
 	s.pass(30 * time.Minute)
 
-	for part, want := range map[string]int{"/cluster/replication": 30, "pve1/replication": 30, "pve2/replication": 0, "pve2/subscription": 2} {
+	for part, want := range map[string]int{"/cluster/replication": 6, "pve1/replication": 30, "pve2/replication": 0, "pve2/subscription": 2} {
 		if got := s.count(part); got != want {
 			t.Errorf("%d requests for %s in 30 minutes, want %d", got, part, want)
 		}
@@ -67,7 +67,7 @@ func TestUnreadReplicationIsAbsentAndItsSourceDown(t *testing.T) {
 		s.pass(time.Minute)
 		s.failures[tt.fails] = timeout
 		s.offline = tt.offline
-		s.pass(3 * time.Minute)
+		s.pass(replicationListInterval + time.Minute)
 
 		status, jobs := s.watch.ReplicationStatus(), s.view.Nodes["pve1"].Replication
 		if len(jobs) != tt.jobs || status.Configured != tt.wantConfigured || status.Up != tt.wantUp {
