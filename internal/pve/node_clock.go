@@ -34,7 +34,7 @@ func ReadNodeClock(ctx context.Context, api API, node string) (NodeClock, error)
 }
 
 // zone returns the zone of that name, if it has the offset of the answer. Otherwise it returns a zone with just that offset: the name can
-// be newer than our list of zones, and Proxmox VE 8 reads it from /etc/timezone, which need not match /etc/localtime.
+// be newer than our list of zones, and older releases of Proxmox VE read it from /etc/timezone, which need not match /etc/localtime.
 func (t nodeTime) zone() *time.Location {
 	name := string(t.Timezone)
 	named, err := time.LoadLocation(name)

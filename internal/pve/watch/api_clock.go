@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -101,12 +102,47 @@ func (c *nodeClock) read(ctx context.Context) {
 		return
 	}
 
-	c.last.comparedAt = c.now()
-	c.last.zone = clock.Zone
-	c.last.ahead = clock.Time.Sub(c.last.comparedAt).Round(time.Second)
-	if c.last.ahead.Abs() <= clockAccuracy {
+	now := c.now()
+	ahead := clock.Time.Sub(now).Round(time.Second)
+	switch {
+	case ahead.Abs() <= clockAccuracy:
 		c.last.ahead = 0
+	case (ahead - c.last.ahead).Abs() > clockAccuracy: // a timestamp that has not changed on the node must not change here
+		c.last.ahead = ahead
 	}
+	c.last.comparedAt = now
+	c.last.zone = clock.Zone
+}
+
+// OnOurClock returns a function that reads the HA state, and moves its timestamps from the clocks of the nodes to ours. They are compared
+// with the time of the read, and with the times of tasks and boots.
+func (c *ClusterWatch) OnOurClock(read pve.HAReadFunc) pve.HAReadFunc {
+	return func(ctx context.Context) (pve.HA, error) {
+		h, err := read(ctx)
+		if err != nil {
+			return h, err
+		}
+
+		h.Updated = c.ourTime(h.Master, h.Updated)
+		h.LRMs = slices.Clone(h.LRMs)
+		for i, agent := range h.LRMs {
+			h.LRMs[i].Updated = c.ourTime(agent.Node, agent.Updated)
+		}
+		return h, nil
+	}
+}
+
+// ourTime converts a time from the clock of a node.
+func (c *ClusterWatch) ourTime(node string, at time.Time) time.Time {
+	c.mu.Lock()
+	n := c.nodes[node]
+	c.mu.Unlock()
+	if n == nil || at.IsZero() {
+		return at
+	}
+
+	ahead, _ := n.reader.clock.reading().offset(c.now())
+	return at.Add(-ahead)
 }
 
 // onNodeClock returns a task with the times that its node has recorded. apiTasks has moved them to our clock.

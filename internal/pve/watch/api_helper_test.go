@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -27,6 +29,13 @@ type apiSite struct {
 	logs       map[string]string // by UPID
 	replicated []int             // the VMIDs with a job
 	failures   map[string]error  // by a part of the path
+	jobs       string            // the rows of /cluster/backup
+
+	// These describe the clocks of the nodes.
+	zone      *time.Location
+	zoneName  string
+	nodeAhead time.Duration
+	boot      time.Time
 
 	mu       sync.Mutex // a scrape reads the nodes at the same time
 	requests []string
@@ -34,15 +43,20 @@ type apiSite struct {
 
 func newAPISite(t *testing.T) *apiSite {
 	s := &apiSite{t: t, now: time.Unix(1_800_000_000, 0), guestsOn: map[int]string{100: "pve1", 101: "pve2"}}
+	s.zone = time.FixedZone("", 3600)
+	s.zoneName = "Europe/Berlin"
+	s.boot = time.Unix(1_700_000_000, 0)
 	s.logs = map[string]string{}
 	s.failures = map[string]error{}
 	s.watch = NewClusterWatch(s, func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
 	return s
 }
 
+func (s *apiSite) nodeTime() time.Time { return s.now.Round(0).Add(s.nodeAhead) }
+
 // addTask adds a task that has taken a minute, and returns its UPID.
 func (s *apiSite) addTask(node, kind, id, status string, endedAgo time.Duration, log string) string {
-	end := s.now.Add(-endedAgo).Unix()
+	end := s.nodeTime().Add(-endedAgo).Unix()
 	upid := fmt.Sprintf("UPID:%s:%08X:00000001:%08X:%s:%s:root@pam:", node, len(s.tasks)+1, end-60, kind, id)
 	s.tasks = append(s.tasks, pve.Task{UPID: upid, Node: node, EndTime: pve.Int{V: end, Known: true}, Status: pve.Text(status)})
 	s.logs[upid] = log
@@ -67,17 +81,24 @@ func (s *apiSite) scrape() {
 		return
 	}
 
-	var members pve.Members
-	var resources []pve.Resource
+	members, resources := s.lists()
+	s.view = s.watch.Read(s.t.Context(), members, resources)
+}
+
+func (s *apiSite) lists() (members pve.Members, resources []pve.Resource) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
 	for _, name := range []string{"pve1", "pve2"} {
 		members.Nodes = append(members.Nodes, pve.Member{Name: name, Online: pve.Bool{V: name != s.offline, Known: true}})
-		resources = append(resources, pve.Resource{Type: "node", Node: name, Uptime: pve.Int{V: s.now.Unix() - 1_700_000_000, Known: true}})
+		resources = append(resources, pve.Resource{Type: "node", Node: name, Uptime: pve.Int{V: s.nodeTime().Unix() - s.boot.Unix(), Known: true}})
 	}
-	for vmid, node := range s.guestsOn {
+	for _, vmid := range slices.Sorted(maps.Keys(s.guestsOn)) {
+		node := s.guestsOn[vmid]
 		id := fmt.Sprint("qemu/", vmid)
 		resources = append(resources, pve.Resource{ID: id, Type: "qemu", Node: node, Status: "running", VMID: pve.Int{V: int64(vmid), Known: true}})
 	}
-	s.view = s.watch.Read(s.t.Context(), members, resources)
+	return members, resources
 }
 
 // count returns the number of requests whose path has a part.
@@ -133,7 +154,13 @@ func (s *apiSite) answer(path string) string {
 		}
 	case what == "subscription":
 		return `{"status":"active","level":"b"}`
-	case what == "time", strings.HasSuffix(what, "/config"):
+	case what == "backup":
+		rows = []string{s.jobs}
+	case what == "time":
+		now := s.nodeTime().In(s.zone)
+		_, offset := now.Zone()
+		return fmt.Sprintf(`{"time":%d,"localtime":%d,"timezone":%q}`, now.Unix(), now.Unix()+int64(offset), s.zoneName)
+	case strings.HasSuffix(what, "/config"):
 		return `{}`
 	}
 	return "[" + strings.Join(rows, ",") + "]"

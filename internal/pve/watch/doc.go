@@ -10,7 +10,7 @@
 //   - FailoverWatch reads the HA configuration and what each node provides. The result is a pve.Failover, the input of the forecast
 //     that says where each guest could restart.
 //   - ClusterWatch is for an exporter with only a token. It has a TaskWatch and a BackupTracker for each node, which read the API in
-//     place of files. The result is a ClusterView.
+//     place of files. The result is a ClusterView. It converts the times of tasks to our clock, but judges backups by the node's.
 //   - WatchRights logs which permissions the API token lacks.
 //
 // # Goroutines
@@ -18,6 +18,9 @@
 // The caller owns the loops: it starts WatchRights and the Run method of each watch, and they end with their context. HAWatch and
 // TaskWatch also read when a scrape calls them; a source.Flight lets only one read run at a time. BackupTracker has no loop: its owner
 // calls Update, and stores the result of Memory.
+//
+// The guests of a node are not judged while the read of its tasks waits. So ClusterWatch makes each other request in the background, in
+// steps that do not wait for each other.
 //
 // # Words
 //
