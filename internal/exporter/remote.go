@@ -125,11 +125,14 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		s.Statuses["pve"] = []func() source.Status{cluster.Status, cluster.URLStatus}
 	}
 
+	readHA := pve.HAReadFunc(cluster.HA)
+
 	// The collector pve reads the tasks, because they must be newer than its status of the guests.
 	if on("pve") && on("tasks") {
 		nodes := watch.NewClusterWatch(cluster, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
+		readHA = nodes.OnOurClock(readHA)
 		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus)
 		if on("migration") {
 			s.PVE.Nodes.Migrations = migration.NewWatch(cluster, time.Now)
@@ -138,7 +141,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 
 	if on("ha") {
 		stats := source.NewStats("ha", nil)
-		ha := watch.NewSlowHAWatch(cluster.HA, remoteHAInterval, remoteTimeout-time.Second, stats, log)
+		ha := watch.NewSlowHAWatch(readHA, remoteHAInterval, remoteTimeout-time.Second, stats, log)
 		s.HA = ha.HA
 		s.Statuses["ha"] = []func() source.Status{stats.Status}
 		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })
