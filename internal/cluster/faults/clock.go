@@ -1,6 +1,10 @@
 package faults
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/wait"
+)
 
 // maxClockSkew is how far a valid time can be ahead of the time of a reading: a scrape takes time, and the clocks of nodes differ.
 const maxClockSkew = 3 * time.Minute
@@ -74,4 +78,38 @@ func (t *Tracker) dropFutureTimes(now time.Time) {
 	if changed {
 		t.changes++
 	}
+}
+
+// followSetClock adapts the memory of a remote exporter whose clock was set. The boots and the tasks of the nodes then move with that clock,
+// and would look like a reboot and like new tasks.
+func (t *Tracker) followSetClock(r Reading) {
+	for node, n := range r.Nodes {
+		step := wait.ClockStep(t.remoteReadAt[node], r.State.At)
+		if n.Own == nil || step.Abs() < time.Second {
+			continue
+		}
+
+		// The boot stays if the clock has only caught up with a pause of our machine.
+		moved := n.Own.Boot.Sub(t.memory.Boots[node])
+		if (moved - step).Abs() > bootTolerance {
+			continue
+		}
+
+		t.memory.Boots[node] = n.Own.Boot
+		t.changes++
+		for id, g := range t.memory.Guests {
+			if g.Node == node {
+				g.Own.Since = movedUnlessZero(g.Own.Since, moved)
+				g.Own.EndedAt = movedUnlessZero(g.Own.EndedAt, moved)
+				t.memory.Guests[id] = g
+			}
+		}
+	}
+}
+
+func movedUnlessZero(at time.Time, d time.Duration) time.Time {
+	if at.IsZero() {
+		return at
+	}
+	return at.Round(0).Add(d)
 }

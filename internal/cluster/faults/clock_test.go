@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // setClockBack moves the clock, and the time of the boot with it, a year back.
@@ -74,5 +75,40 @@ func TestALossOfQuorumInTheFutureHasNoTime(t *testing.T) {
 	n.wantNoFutureFacts()
 	if !n.facts.QuorumLost.IsZero() || len(n.facts.Absences) != 2 {
 		t.Errorf("quorum lost at %v, absences %+v", n.facts.QuorumLost, n.facts.Absences)
+	}
+}
+
+// With only a token, the boots and tasks of the nodes have the times of our clock.
+func TestAStepOfTheClockOfARemoteExporterIsNoRebootAndNoTask(t *testing.T) {
+	for _, step := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
+		now := time.Now()
+		tracker, _ := New(nil, now)
+		boot := now.Add(-5 * time.Hour).Round(0)
+		guests := []pve.Guest{
+			{Kind: pve.KindVM, VMID: 100, Name: "crashes", Node: "pve1", Status: "running"},
+			{Kind: pve.KindVM, VMID: 101, Name: "stopped", Node: "pve1", Status: "stopped"},
+		}
+
+		run := func() (facts Facts) {
+			own := &OwnGuests{Boot: boot, StartedAll: true, Guests: map[pve.GuestID]OwnGuest{
+				pve.IDOfVM(100): {Stopped: boot.Add(time.Hour), Started: boot.Add(2 * time.Hour)},
+				pve.IDOfVM(101): {OnBoot: true, Stopped: boot.Add(time.Hour)},
+			}}
+			for range 20 {
+				now = now.Add(15 * time.Second)
+				s := cluster.State{At: now, Remote: true, Quorate: new(true), Guests: guests, Nodes: []cluster.Node{{Name: "pve1", Online: true}}}
+				facts = tracker.Observe(Reading{State: s, Nodes: map[string]RemoteNode{"pve1": {Own: own}}})
+			}
+			return facts
+		}
+
+		run()
+		guests[0].Status = "stopped"
+		run()
+		now = testkit.ClockSet(now, step)
+		boot = boot.Add(step)
+		if off := run().Off; len(off) != 1 || off[0].Name != "crashes" || off[0].Cause != Ended || off[0].Since.IsZero() {
+			t.Errorf("after a step of %s, off are %+v", step, off)
+		}
 	}
 }

@@ -135,6 +135,7 @@ type Facts struct {
 func (t *Tracker) Observe(r Reading) Facts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.followSetClock(r)
 	t.dropFutureTimes(r.State.At)
 	t.noteOnline(r.State)
 	t.noteOffline(r.State)
