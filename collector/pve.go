@@ -194,6 +194,7 @@ type pveData struct {
 	qdevice      map[string]pve.Text
 	replication  []pve.ReplicationJob
 	subscription pve.Subscription
+	zone         *time.Location // of the node; nil stands for that of this machine
 
 	allLocks        bool // export pve_lock_state for guests without a lock too
 	haStates        bool // export pve_ha_state; only for /pve, because /metrics has it from the collector ha

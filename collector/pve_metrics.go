@@ -284,8 +284,8 @@ func (m *Metrics) addPVENode(node string, d pveData, kinds map[int64]string) {
 	}
 	m.Add(pveSubscriptionInfo, 1, "node/"+node, cmp.Or(string(s.Level), "unknown"))
 	m.addStates(pveSubscriptionStatus, "node/"+node, s.Status, []string{"new", "notfound", "active", "invalid", "expired", "suspended"})
-	// The date has no time zone. Use the local one, because the exporter usually runs on the node.
-	if due, err := time.ParseInLocation(time.DateOnly, string(s.NextDueDate), time.Local); err == nil {
+	// The date has no time zone. It is meant in that of the node.
+	if due, err := time.ParseInLocation(time.DateOnly, string(s.NextDueDate), cmp.Or(d.zone, time.Local)); err == nil {
 		m.Add(pveSubscriptionDue, float64(due.Unix()), "node/"+node)
 	}
 }

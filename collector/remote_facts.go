@@ -50,7 +50,7 @@ func (m *Metrics) addSlowFacts(v watch.ClusterView, members pve.Members, resourc
 	}
 
 	for name, own := range kinds {
-		d := pveData{subscription: v.Nodes[name].Subscription}
+		d := pveData{subscription: v.Nodes[name].Subscription, zone: v.Nodes[name].Zone}
 		for _, j := range v.Nodes[name].Replication {
 			if own[j.Guest.V] != "" { // the job of a guest that has left since the read is that of its new node
 				d.replication = append(d.replication, j)
