@@ -13,8 +13,10 @@ import (
 
 const (
 	// replicationInterval is as long as the shortest schedule of a replication job.
-	replicationInterval  = time.Minute
-	subscriptionInterval = 15 * time.Minute
+	replicationInterval = time.Minute
+	// replicationListInterval is the time between two reads of the list of jobs, which only says which nodes have one.
+	replicationListInterval = 5 * time.Minute
+	subscriptionInterval    = 15 * time.Minute
 	// factRetry is the time after which a failed read of a slow fact is repeated.
 	factRetry = time.Minute
 )
@@ -91,10 +93,12 @@ type configuredReplication struct {
 	Guest pve.Int `json:"guest"`
 }
 
-// readFacts reads the replication jobs and the subscription of an online node, if they are due.
+// readFacts reads the replication jobs, the clock and the subscription of an online node, if they are due. All timeouts together are
+// shorter than replicationInterval, so no result expires because another request hangs.
 func (n *nodeWatch) readFacts(ctx context.Context) {
 	c := n.cluster
 	n.readReplication(ctx)
+	n.reader.clock.refresh(ctx)
 
 	n.subscription.refresh(ctx, c.now(), func(ctx context.Context) (pve.Subscription, error) {
 		s, err := pve.Read[pve.Subscription](ctx, c.api, pve.NodePath(n.name, "subscription"))
