@@ -95,6 +95,9 @@ func (t *Tracker) observeGuests(r Reading) {
 			g.Own = intent{}
 		case r.ownOf(g.Node) != nil:
 			g.Own = t.intentOf(id, g.Node, status, r)
+			if status != running && t.wasShutDownUnseen(g, r) {
+				g.Ran = false
+			}
 		case g.Node != before[id].Node && r.State.Remote:
 			g.Own = t.intentBefore(id, g.Node, r)
 		}
@@ -338,7 +341,7 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 	now := r.State.At
 	cause := t.causeOf(id, g, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
-	hasEnded := before.Ran || g.Own.EndedBy != "" || cause == StartsAtBoot && r.wasStartedLongAgo(g)
+	hasEnded := g.Ran || g.Own.EndedBy != "" || cause == StartsAtBoot && r.wasStartedLongAgo(g)
 
 	o := g.Off
 	o.Due = time.Time{}

@@ -19,7 +19,8 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		kill       = func(n *node) { killSome(n); crash(n) }
 		rotate     = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
 		reset      = (*node).boot
-		reboot     = func(n *node) { n.own.ShutDown = n.now; n.boot() }
+		reboot     = func(n *node) { n.own.ShutDown = n.now; n.boot(); n.own.StartedAll = true }
+		bulkStop   = func(n *node) { n.own.ShutDown = n.now; n.mail.LeftRunning = true }
 		nextDay    = func(n *node) { n.now = n.now.Add(guestEndRetention) }
 		leave      = func(n *node) { n.guests[0].Node = "pve2" }
 		arrive     = func(n *node) { n.guests[0].Node = "pve1" }
@@ -75,6 +76,7 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		"it was killed a day ago":                  {steps{kill, nextDay}, Killed},
 		"it is taken from a dead node":             {steps{leave, lose, take}, ""},
 		"the same, and its start fails":            {steps{leave, lose, take, failStart}, NodeLost},
+		"a bulk shutdown leaves it out, a reset":   {steps{bulkStop, reset}, Interrupted},
 		"it is started after the reset":            {steps{reset, start}, ""},
 		"nobody has started it within a day":       {steps{reset, nextDay}, ""},
 		"it was stopped before the reset":          {steps{stop, reset}, ""},
@@ -112,6 +114,65 @@ func TestACloneThatWasNeverStartedIsOffOnPurpose(t *testing.T) {
 	n.run(time.Minute)
 	if should, known := n.facts.ShouldRun[clone.ID()]; should || !known || n.facts.Off != nil {
 		t.Errorf("got %v and %v", n.facts.ShouldRun, n.facts.Off)
+	}
+}
+
+func TestTheFirstReadingTrustsOnlyTasksThatReachBackToTheBoot(t *testing.T) {
+	for name, tt := range map[string]struct {
+		startedAll, wasStarted bool
+		isReported             bool
+	}{
+		"it has never run":                 {startedAll: true},
+		"it was started, and has crashed":  {startedAll: true, wasStarted: true, isReported: true},
+		"its start may have left the list": {isReported: true},
+	} {
+		n := newNode(t)
+		n.tracker, _ = New(nil, n.now)
+		n.own.StartedAll = tt.startedAll
+		n.guests[0].Status = "stopped"
+		n.mail.OnBoot = true
+		if !tt.wasStarted {
+			n.mail.Started = time.Time{}
+		}
+
+		n.run(5 * time.Minute)
+		if isReported := n.facts.Off != nil; isReported != tt.isReported {
+			t.Errorf("%s: got %v", name, n.facts.Off)
+		}
+	}
+}
+
+func TestAGuestWaitsForADelayedStartAllButNotForEver(t *testing.T) {
+	for _, first := range []pve.GuestStatus{pve.StatusStopped, pve.StatusUnknown} {
+		n := newNode(t)
+		n.mail.OnBoot = true
+		n.own.ShutDown = n.now
+		n.boot() // the guest was last seen running
+		n.guests[0].Status = first
+		n.run(10 * time.Second)
+		n.guests[0].Status = pve.StatusStopped
+
+		n.run(6 * time.Minute)
+		if n.facts.Off != nil {
+			t.Errorf("%s at first: during the longest delay: %v", first, n.facts.Off)
+		}
+		n.run(time.Minute)
+		if len(n.facts.Off) != 1 {
+			t.Errorf("%s at first: after the delay: got %v, want vm:100", first, n.facts.Off)
+		}
+	}
+}
+
+func TestAFailedStartDoesNotWaitForTheEndOfStartAll(t *testing.T) {
+	n := newNode(t)
+	n.mail.OnBoot = true
+	n.own.ShutDown = n.now
+	n.boot()
+	n.mail.Started = n.now
+
+	n.run(2 * time.Minute)
+	if len(n.facts.Off) != 1 {
+		t.Errorf("got %v, want vm:100", n.facts.Off)
 	}
 }
 

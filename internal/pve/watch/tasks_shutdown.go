@@ -62,13 +62,37 @@ func wasShutDownBefore(boot, seenAt time.Time, tasks []NodeTask) pve.Bool {
 	return pve.Bool{V: signs.StoppedAllBefore(later(signs.LastTask, seenAt)), Known: true}
 }
 
+// askedToStop returns the sorted labels of the guests that a task has tried to stop between the start of stopAll and the next boot. That
+// includes the HA guests, which their agent stops after stopall. stopAll is zero if there was no such task.
+func askedToStop(stopAll NodeTask, boot time.Time, tasks []NodeTask) (guests []string) {
+	if stopAll.Start.IsZero() {
+		return nil
+	}
+
+	for _, t := range tasks {
+		if !t.Type.PowersOff() || t.Start.Before(stopAll.Start) || !t.Start.Before(boot) {
+			continue
+		}
+
+		// A guest whose stop has failed ends with its node in a shutdown, but runs on after a bulk shutdown.
+		mayHaveRunOn := !t.OK() && boot.Sub(t.End) > maxShutdownDuration
+		if !mayHaveRunOn {
+			guests = append(guests, guestOfTask(t).Label())
+		}
+	}
+
+	slices.Sort(guests)
+	return slices.Compact(guests)
+}
+
 // startAllWindow is the time after a boot in which its task startall begins. A later one is a bulk start.
 const startAllWindow = 15 * time.Minute
 
-// hasStartedAll reports whether tasks have the ended startall of a boot.
+// hasStartedAll reports whether the startall of a boot has tried to start each of its guests. That task succeeds even if a start fails. It
+// fails if the node loses quorum, and then leaves out the remaining guests (pve-manager, API2/Nodes.pm).
 func hasStartedAll(boot time.Time, tasks []NodeTask) bool {
 	return slices.ContainsFunc(tasks, func(t NodeTask) bool {
 		sinceBoot := t.Start.Sub(boot)
-		return t.Type == pve.TaskStartAll && !t.End.IsZero() && sinceBoot >= -pvestatdInterval && sinceBoot <= startAllWindow
+		return t.Type == pve.TaskStartAll && t.OK() && sinceBoot >= -pvestatdInterval && sinceBoot <= startAllWindow
 	})
 }

@@ -82,6 +82,8 @@ func TestGuestsThatWereStoppedBeforeTheNodeFailed(t *testing.T) {
 		want  bool
 	}{
 		"it was stopped":                 {start + stop, true},
+		"it was hibernated":              {start + taskAt(200, "qmsuspend", "100", "OK"), true},
+		"it was paused":                  {start + taskAt(200, "qmpause", "100", "OK"), false},
 		"a rollback can have started it": {start + taskAt(200, "qmrollback", "100", "OK"), false},
 		"a backup can have started it":   {start + stop + indexLine(upid(190, 190, "vzdump", ""), 300, "OK"), false},
 		"it was not stopped":             {start, false},
