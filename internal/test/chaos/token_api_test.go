@@ -32,8 +32,7 @@ type tokenAPI struct {
 	week  *week // nil unless the world is that of a site
 
 	broadcast     map[*node][]object // the last list of tasks that each node has sent to the others
-	startedAll    map[*node]time.Duration
-	storageSeenAt time.Duration // the last time at which the shared storage worked
+	storageSeenAt time.Duration      // the last time at which the shared storage worked
 
 	// fault returns the error of a request, or nil if the model answers it. It can be nil.
 	fault       func(via *node, path string) error
@@ -46,12 +45,7 @@ type tokenAPI struct {
 }
 
 func newTokenAPI(w *world, k *week) *tokenAPI {
-	a := &tokenAPI{world: w, week: k, broadcast: map[*node][]object{}, startedAll: map[*node]time.Duration{}}
-	for _, n := range w.nodes {
-		a.startedAll[n] = n.bootedAt
-		n.tasks = slices.Insert(n.tasks, 0, task{kind: "startall", status: "OK", start: n.bootedAt, end: n.bootedAt + tick})
-	}
-
+	a := &tokenAPI{world: w, week: k, broadcast: map[*node][]object{}}
 	for _, g := range w.guests {
 		if g.running && !slices.ContainsFunc(g.node.tasks, func(t task) bool { return t.vmid == g.vmid }) {
 			g.node.tasks = append(g.node.tasks, task{kind: g.taskPrefix() + "start", status: "OK", vmid: g.vmid, start: g.startedAt, end: g.startedAt + tick})
@@ -72,14 +66,6 @@ func (a *tokenAPI) step(change func()) {
 	}
 
 	for _, n := range w.nodes {
-		// Each boot has the task startall. The model lists it only if guests wait for their turn.
-		if n.on && n.startedGuests && a.startedAll[n] != n.bootedAt {
-			a.startedAll[n] = n.bootedAt
-			if !slices.Contains(n.tasks, task{kind: "startall", start: w.now}) {
-				n.tasks = append(n.tasks, task{kind: "startall", status: "OK", start: w.now, end: w.now})
-			}
-		}
-
 		isScraped := w.now%usualInterval == 0
 		if n.reachable() && n.serves(unitPmxcfs) && (isScraped || n.planned) {
 			a.broadcast[n] = recentTaskRows(viewpoint{w, n})

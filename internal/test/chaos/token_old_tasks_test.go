@@ -120,11 +120,7 @@ func rebootsWithStartDelay(r *tokenRun) {
 	r.rebootFaultyNode()
 	r.when(func() bool { return n.on && n.bootedAt > warmUp }, func() {
 		n.startedGuests = true
-		r.api.startedAll[n] = n.bootedAt
-		r.after(guestsStart+5*time.Minute, func() {
-			r.endTask(n, "startall", &guest{}, "OK")
-			n.startedGuests = false
-		})
+		r.after(guestsStart+5*time.Minute, func() { n.startedGuests = false })
 	})
 }
 

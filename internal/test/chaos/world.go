@@ -210,6 +210,7 @@ func newWorld(s shape, seed uint64) *world {
 		n.inRing = true
 		n.joinedAt = longAgo
 		n.startedGuests = true
+		n.tasks = append(n.tasks, task{kind: "startall", status: "OK", start: longAgo, end: longAgo + tick})
 		for range s.guestsPerNode {
 			g := w.addGuest(n, oneOf(r, "qemu", "qemu", "lxc"))
 			g.ha = s.ha && r.IntN(2) == 0
@@ -538,6 +539,11 @@ func (w *world) startAll(n *node) {
 			g.wanted = true
 			w.startInTurn(g)
 		}
+	}
+
+	if !slices.Contains(n.tasks, task{kind: "startall", start: w.now}) { // it runs on only if guests wait for their turn
+		n.tasks = append(n.tasks, task{kind: "startall", status: "OK", start: w.now, end: w.now})
+		n.taskChanges++
 	}
 }
 
