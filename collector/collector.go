@@ -79,6 +79,9 @@ type Sources struct {
 	Certificate   func(context.Context) (CertificateState, error)
 	RebootPending func(context.Context) (pending, known bool, err error) // read only if Updates is set
 	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
+
+	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
+	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)
 }
 
 // Specs returns all collectors, in the order of docs/reference/metrics.md.

@@ -72,6 +72,8 @@ type Metrics struct {
 	daemons   []bootwatch.Daemon   // of the collector boot
 	osdUpFrom map[string]float64   // of the collector ceph
 
+	shutdownSigns map[string]pve.ShutdownSigns // of the collector faults
+
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
@@ -101,6 +103,9 @@ func (m *Metrics) merge(other Metrics) {
 	}
 	if other.processes != nil {
 		m.processes = other.processes
+	}
+	if other.shutdownSigns != nil {
+		m.shutdownSigns = other.shutdownSigns
 	}
 	if other.onBoot != nil {
 		m.onBoot = other.onBoot

@@ -66,6 +66,12 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		}
 	}
 
+	if m.Node {
+		s.ShutdownSigns = func(ctx context.Context) (map[string]pve.ShutdownSigns, error) {
+			return watch.ReadShutdownSigns(ctx, client)
+		}
+	}
+
 	if on("ha") && !m.Node {
 		stats := source.NewStats("ha", nil)
 		ha := watch.NewHAWatch(func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, client, time.Now) }, stats, log)

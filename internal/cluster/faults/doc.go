@@ -7,7 +7,8 @@
 // own verdict. The alert rules combine the facts of all nodes, and decide when a fault needs a message.
 //
 // An exporter with only a token has one Tracker for the whole cluster. It has no ring, so the tracker reads the departures from the tasks
-// and the HA agents. Each node whose tasks are read is judged as an exporter on that node would judge it.
+// and the HA agents. Each node whose tasks are read is judged as an exporter on that node would judge it. An exporter on a node asks the
+// same tasks about a departure that it has not seen in the ring.
 //
 // The package does no I/O and starts no goroutines. The exporter calls the Tracker, and saves its Memory.
 //

@@ -24,6 +24,9 @@ type node struct {
 	probes   map[string]bool
 	answered map[string]time.Time
 	facts    Facts
+
+	signs     map[string]pve.ShutdownSigns // nil if the tasks cannot be read
+	signReads int
 }
 
 func newNode(t *testing.T) *node {
@@ -66,6 +69,10 @@ func (n *node) run(d time.Duration) {
 		}
 		if n.ring.Quorate {
 			r.HA = n.ha
+		}
+		if n.tracker.NeedsShutdownSigns() {
+			r.ShutdownSigns = n.signs
+			n.signReads++
 		}
 		n.facts = n.tracker.Observe(r)
 	}

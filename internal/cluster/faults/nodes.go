@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -52,6 +53,11 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 
 	absent := t.departuresFromRing(now, before, paused)
 	t.noteLeftRing(absent)
+	maps.DeleteFunc(t.leftByTasks, func(node string, _ cluster.Departure) bool { return isMember(s, node) })
+	if (paused || restarted) && s.Ring.V.Sequence != t.memory.Ring { // an absent node can have been back in between
+		clear(t.leftByTasks)
+	}
+
 	quorumLost := t.memory.QuorumLost
 	switch {
 	case s.Quorate || s.Standalone:
@@ -199,7 +205,7 @@ func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 		a := cluster.Absence{Node: n.Name}
 		if watches || r.State.Remote {
 			a.Since = t.memory.Absent[n.Name].At
-			a.How = t.memory.Absent[n.Name].How
+			a.How = cmp.Or(t.memory.Absent[n.Name].How, t.leftByTasks[n.Name])
 		}
 		a.Life = t.lifeOf(a, r)
 		all = append(all, a)

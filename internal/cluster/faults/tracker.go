@@ -31,6 +31,9 @@ type Tracker struct {
 	backupAt    map[pve.GuestID]time.Time     // when each guest last had the lock of a backup; only recent ones
 	continuity  map[string]cluster.Continuity // of each node since it was last online; no entry if that is unknown
 	parts       partWatch
+	// leftByTasks has what the tasks show about absent nodes whose departure corosync has not shown. It is not saved, because a node can
+	// come back and fail while the exporter is down.
+	leftByTasks map[string]cluster.Departure
 
 	remoteReadAt map[string]time.Time // ownReadAt of each node, in a remote exporter
 	onlineAt     map[string]time.Time // when a remote exporter last read each node as online
@@ -61,6 +64,7 @@ func New(saved []byte, now time.Time) (*Tracker, error) {
 	t := &Tracker{changes: 1, backupAt: map[pve.GuestID]time.Time{}}
 	t.continuity = map[string]cluster.Continuity{}
 	t.parts = newPartWatch()
+	t.leftByTasks = map[string]cluster.Departure{}
 	t.remoteReadAt = map[string]time.Time{}
 	t.onlineAt = map[string]time.Time{}
 	t.memory = memory{Version: memoryVersion, Began: now, Absent: map[string]departure{}, Guests: map[pve.GuestID]guest{}}
@@ -110,6 +114,9 @@ type Reading struct {
 	Own      *OwnGuests
 	Nodes    map[string]RemoteNode // only in a remote exporter, which has no Own
 
+	// ShutdownSigns has those of each node that has tasks. An exporter on a node reads them only if NeedsShutdownSigns is true.
+	ShutdownSigns map[string]pve.ShutdownSigns
+
 	BootWithoutStarts time.Time // when this node has booted; zero if a guest has started since, or if that is unknown
 }
 
@@ -140,6 +147,8 @@ func (t *Tracker) Observe(r Reading) Facts {
 	t.noteOffline(r.State)
 	if r.State.Remote {
 		t.readDepartures(r)
+	} else {
+		t.explainAbsences(r)
 	}
 	t.noteSilence(r)
 	t.observeGuests(r)

@@ -1,6 +1,8 @@
 package watch
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -34,6 +36,38 @@ func shutdownSigns(tasks []NodeTask) pve.ShutdownSigns {
 		}
 		signs.LastTask = later(signs.LastTask, lastTime(t))
 	}
+	return signs
+}
+
+// ReadShutdownSigns returns what /cluster/tasks shows about a shutdown of each node. pmxcfs keeps the last list of a node that has left.
+func ReadShutdownSigns(ctx context.Context, api pve.API) (map[string]pve.ShutdownSigns, error) {
+	ctx, cancel := context.WithTimeout(ctx, clusterTasksTimeout)
+	defer cancel()
+	tasks, err := readNodeTasks(ctx, api, "/cluster/tasks")
+	if err != nil {
+		return nil, fmt.Errorf("read the tasks of the cluster: %w", err)
+	}
+
+	slices.SortFunc(tasks, compareStarts)
+	byNode := map[string][]NodeTask{}
+	for _, t := range tasks {
+		byNode[t.Node] = append(byNode[t.Node], t)
+	}
+
+	all := map[string]pve.ShutdownSigns{}
+	for node, listed := range byNode {
+		all[node] = shutdownSigns(listed)
+		if isBurstOfStops(listed) {
+			all[node] = withDroppedStopAll(all[node])
+		}
+	}
+	return all, nil
+}
+
+// withDroppedStopAll returns the signs of a list from which the stops of a shutdown have pushed stopall, and maybe some of themselves.
+func withDroppedStopAll(signs pve.ShutdownSigns) pve.ShutdownSigns {
+	signs.Stops = nil
+	signs.StoppedAll = signs.LastTask
 	return signs
 }
 

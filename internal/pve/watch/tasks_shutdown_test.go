@@ -1,9 +1,12 @@
 package watch
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 func TestGuestsThatTheLastStopAllHasAskedToStop(t *testing.T) {
@@ -46,5 +49,29 @@ func TestOnlyTheSuccessfulStartAllOfThisBootHasStartedAll(t *testing.T) {
 		if got := countsAfterBoot(t, tt.index, tt.active).StartedAll; got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+}
+
+func TestOneRequestHasTheShutdownSignsOfAllNodes(t *testing.T) {
+	s := newAPISite(t)
+	s.addTask("pve1", "qmshutdown", "100", "OK", time.Second, "")
+	s.addTask("pve1", "stopall", "", "OK", 2*time.Second, "")
+	s.addTask("pve1", "qmstart", "100", "OK", time.Hour, "") // the list has the newest first
+	s.addTask("pve2", "qmshutdown", "101", "OK", time.Second, "")
+	for i := range listedTasks {
+		s.addTask("pve3", "vzshutdown", fmt.Sprint(200+i), "OK", time.Second, "")
+	}
+
+	signs, err := ReadShutdownSigns(t.Context(), s)
+	if err != nil || len(s.requests) != 1 {
+		t.Fatalf("after %q: %v", s.requests, err)
+	}
+	for node, want := range map[string]bool{"pve1": true, "pve2": false, "pve3": true} {
+		if got := signs[node].StoppedAllBefore(s.now); got != want {
+			t.Errorf("%s has stopped all guests: %t, want %t", node, got, want)
+		}
+	}
+	if !signs["pve1"].AskedToStop(pve.IDOfVM(100), s.now) {
+		t.Errorf("the stop of vm:100 is missing: %+v", signs["pve1"])
 	}
 }

@@ -59,6 +59,7 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 			return collector.Migrations{View: v.qemuView()}, nil
 		},
 	}
+	sources.ShutdownSigns = v.shutdownSigns
 	if v.shape.watchesPorts {
 		sources.Network = v.networkState
 	}

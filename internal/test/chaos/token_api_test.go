@@ -3,7 +3,6 @@ package chaos
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,9 +19,6 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 )
-
-// listedTasks is the number of tasks of a node in /cluster/tasks, unless more run.
-const listedTasks = 25
 
 // A tokenAPI serves the model over HTTP, for an exporter with only a token. It adds what only such an exporter can see of the real API:
 // the short and old lists of tasks, and the old status of a lost storage.
@@ -71,21 +67,6 @@ func (a *tokenAPI) step(change func()) {
 			a.broadcast[n] = recentTaskRows(viewpoint{w, n})
 		}
 	}
-}
-
-// recentTaskRows returns the running tasks of a node, and the ended ones that have begun last.
-func recentTaskRows(v viewpoint) []object {
-	var running, ended []object
-	for _, row := range v.taskRows("") {
-		if row["status"] == nil {
-			running = append(running, row)
-		} else {
-			ended = append(ended, row)
-		}
-	}
-
-	slices.SortStableFunc(ended, func(a, b object) int { return cmp.Compare(b["starttime"].(int64), a["starttime"].(int64)) })
-	return append(running, ended[:max(min(len(ended), listedTasks-len(running)), 0)]...)
 }
 
 // dial connects to the node whose name is the host of address. Each connection carries one request.
