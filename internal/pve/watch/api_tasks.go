@@ -244,8 +244,7 @@ func (a *apiTasks) summarize() {
 	case a.complete:
 		s.wasShutDown = wasShutDownBefore(a.current.boot, a.current.seenBeforeBoot, a.sorted)
 	case isBurstOfStops(a.current.tasks):
-		s.signs.Stops = nil
-		s.signs.StoppedAll = s.signs.LastTask
+		s.signs = withDroppedStopAll(s.signs)
 	}
 
 	s.number = a.current.number
