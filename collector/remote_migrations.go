@@ -1,9 +1,13 @@
 package collector
 
 import (
+	"slices"
 	"strconv"
 
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/pve/watch"
 )
 
 var (
@@ -14,6 +18,10 @@ var (
 		"0 if the VM has changed its memory at 0.9 of the transfer rate or more in the last 10 lines of the log, or if no memory was sent for 30 s. "+
 			"Else it is 1 from the second pass over the memory on.", "node", "id", "vmid")
 )
+
+var migrationPaused = NewGauge("quorate_migration_paused_seconds",
+	"For a VM that ran before a migration and has been paused since: the time since the end of that migration. A few seconds are normal. "+
+		"Only from an exporter that is not on a node; one on a node has qemu_paused_after_migration_seconds.", "node", "id", "vmid")
 
 var logNumbers = newFields([]string{"node", "id", "vmid"}, []field[migration.Progress]{
 	{"quorate_migration_sent_bytes", func(p migration.Progress) reading { return whileSending(p, float64(p.Sent)) },
@@ -33,7 +41,7 @@ func whileSending(p migration.Progress, value float64) reading { return reading{
 func unlessZero(value float64) reading { return reading{value, value != 0} }
 
 func logFamilies() []*Family {
-	return append([]*Family{logPhase, logConverging}, logNumbers.families...)
+	return slices.Concat([]*Family{logPhase, logConverging}, logNumbers.families, []*Family{migrationPaused})
 }
 
 // addLogProgress adds what the task log shows of a running migration.
@@ -48,4 +56,18 @@ func (m *Metrics) addLogProgress(p migration.Progress) {
 	case p.Phase == migration.Changes:
 		m.Add(logConverging, 1, labels...)
 	}
+}
+
+func (m *Metrics) addPausedVMs(all []watch.PausedVM) {
+	for _, vm := range all {
+		m.Add(migrationPaused, vm.For.Seconds(), vm.Node, vm.ID.Label(), strconv.Itoa(vm.ID.VMID))
+	}
+}
+
+// haltedByMigration returns paused VMs as an exporter on their nodes would give them to the verdict.
+func haltedByMigration(paused []watch.PausedVM) (all []cluster.HaltedVM) {
+	for _, vm := range paused {
+		all = append(all, cluster.HaltedVM{VMID: strconv.Itoa(vm.ID.VMID), Status: pve.StatusPaused, AfterMigration: vm.For})
+	}
+	return all
 }

@@ -15,6 +15,9 @@ const (
 	StatusForgotten GuestStatus = "not seen running"
 )
 
+// StatusPaused is the status of a VM that a command has paused, or that has arrived by a migration and has not been resumed.
+const StatusPaused GuestStatus = "paused"
+
 // An Activity is what a GuestStatus means.
 type Activity int
 
@@ -56,9 +59,9 @@ var guestStatuses = map[GuestStatus]Activity{
 	"restore-vm":     Running,
 	"colo":           Running,
 
-	"paused":    Paused,
-	"suspended": Paused,
-	"debug":     Paused,
+	StatusPaused: Paused,
+	"suspended":  Paused,
+	"debug":      Paused,
 
 	"prelaunch": NotBooted,
 

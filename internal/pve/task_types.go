@@ -47,6 +47,7 @@ const (
 const (
 	TaskStartVM          TaskType = "qmstart"
 	TaskStartContainer   TaskType = "vzstart"
+	TaskPauseVM          TaskType = "qmpause"
 	TaskMigrateVM        TaskType = "qmigrate"
 	TaskMigrateContainer TaskType = "vzmigrate"
 	TaskBackup           TaskType = "vzdump"
@@ -84,7 +85,7 @@ var taskTypes = map[TaskType]taskRow{
 	"qmconfig":      {ChangesGuest, KindVM},
 	"qmdelsnapshot": {ChangesGuest, KindVM},
 	"qmmove":        {ChangesGuest, KindVM},
-	"qmpause":       {ChangesGuest, KindVM},
+	TaskPauseVM:     {ChangesGuest, KindVM},
 	"qmreset":       {ChangesGuest, KindVM},
 	"qmsnapshot":    {ChangesGuest, KindVM},
 	"qmtemplate":    {ChangesGuest, KindVM},

@@ -39,6 +39,7 @@ type ClusterWatch struct {
 	stats   *source.Stats
 	changes *source.ChangeLog
 	configs guestConfigs
+	pauses  pauseWatch
 
 	lastBackups  lastBackups
 	replications slowFact[[]configuredReplication]
@@ -62,6 +63,8 @@ type ClusterView struct {
 	Outdated map[pve.GuestID]bool
 	// Migrations has the running migrations of the online nodes, with the times of their clocks.
 	Migrations []pve.Task
+	// Paused has the VMs that a migration has left paused.
+	Paused []PausedVM
 	// Err says what cannot be read. It is set only if reads have failed for a minute.
 	Err error
 
@@ -111,6 +114,7 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	listings := c.follow(members, resources, tasks, err == nil)
 	if err != nil {
 		view := c.last()
+		view.Paused = c.pauses.observe(view.Nodes, resources, c.now())
 		view.Err = c.noteResult(fmt.Errorf("read the tasks of the cluster: %w", err))
 		return view
 	}
@@ -133,6 +137,7 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	}
 
 	view.Migrations = runningMigrations(tasks, members)
+	view.Paused = c.pauses.observe(view.Nodes, resources, c.now())
 	c.addLastBackups(&view)
 	return view
 }

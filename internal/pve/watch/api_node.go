@@ -45,6 +45,7 @@ type NodeView struct {
 
 	isOnline         bool
 	backupsReadAfter *time.Time
+	knownTasks       []NodeTask // some can be missing unless HasAllTasks is set
 }
 
 // A nodeWatch follows one node through the API.
@@ -176,7 +177,7 @@ func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeVi
 // lastView returns what is known without a current list of tasks.
 func (n *nodeWatch) lastView() NodeView {
 	summary := n.reader.summary.Load()
-	v := NodeView{Tasks: *n.tasks.last.Load(), Signs: summary.signs, FailedBackups: n.backups.Failed()}
+	v := NodeView{Tasks: *n.tasks.last.Load(), Signs: summary.signs, FailedBackups: n.backups.Failed(), knownTasks: summary.tasks}
 	v.Replication, _, _ = n.replication.get(n.cluster.now())   // ReplicationStatus has the error
 	v.Subscription, _, _ = n.subscription.get(n.cluster.now()) // the error is logged
 

@@ -45,7 +45,8 @@ type taskSummary struct {
 	boot        time.Time // of the listing
 	complete    bool      // no task is missing
 	signs       pve.ShutdownSigns
-	wasShutDown pve.Bool // before the last boot
+	wasShutDown pve.Bool   // before the last boot
+	tasks       []NodeTask // by their start
 }
 
 // apiTasks is the taskReader of a node for an exporter with only a token. It follows /cluster/tasks, which has only the running and the
@@ -248,6 +249,7 @@ func (a *apiTasks) summarize() {
 	}
 
 	s.number = a.current.number
+	s.tasks = a.sorted
 	a.summary.Store(&s)
 }
 
