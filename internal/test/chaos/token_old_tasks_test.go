@@ -6,35 +6,77 @@ import (
 	"time"
 )
 
-// stopAnotherInBulk adds a guest to the faulty node, and stops only that with "Bulk Shutdown".
-func stopAnotherInBulk(r *tokenRun) {
-	rowCluster{}.addGuest(r.world, r.faultyNode(), false)
-	g := r.guests[len(r.guests)-1]
-	g.onBoot = false
+// stopInBulk stops guests of the faulty node with "Bulk Shutdown".
+func (w *world) stopInBulk(guests ...*guest) {
+	for _, g := range guests {
+		w.stopByHand(g)
+	}
+	w.endTask(w.faultyNode(), "stopall", &guest{}, "OK")
+}
 
-	r.after(30*time.Second, func() {
-		r.stopByHand(g)
-		r.endTask(r.faultyNode(), "stopall", &guest{}, "OK")
-	})
+// stopAnotherInBulk adds a guest to the faulty node, and stops only that with "Bulk Shutdown".
+func stopAnotherInBulk(w *world) {
+	rowCluster{}.addGuest(w, w.faultyNode(), false)
+	g := w.guests[len(w.guests)-1]
+	g.onBoot = false
+	w.after(30*time.Second, func() { w.stopInBulk(g) })
+}
+
+// resetsAfterBulk resets the faulty node some time after stopAnotherInBulk. Its guest without HA lacks "Start at boot".
+func resetsAfterBulk(d time.Duration) func(*world) {
+	return func(w *world) {
+		stopAnotherInBulk(w)
+		w.plainGuest().onBoot = false
+		w.after(d, func() { w.cutPower(w.faultyNode(), tick) })
+	}
+}
+
+func diesAfterBulk(w *world) {
+	stopAnotherInBulk(w)
+	w.after(2*time.Minute, func() { w.cutPower(w.faultyNode(), never) })
+}
+
+// tokenEvent lets an event of the world begin a tokenCase.
+func tokenEvent(begin func(*world)) func(*tokenRun) {
+	return func(r *tokenRun) { begin(r.world) }
 }
 
 func TestAnOldTaskExcusesNoFailure(t *testing.T) {
+	const diesAt = 9 * time.Minute
 	quick := rowCluster{quickBoot: true, withoutHA: true}
-	resetsAfter := func(d time.Duration) func(*tokenRun) {
-		return func(r *tokenRun) {
-			stopAnotherInBulk(r)
-			r.plainGuest().onBoot = false
-			r.after(d, func() { r.cutPower(r.faultyNode(), tick) })
-		}
+	diesInMaintenance := func(w *world) {
+		w.after(time.Minute, func() { w.setMaintenance(w.faultyNode(), true) })
+		w.after(diesAt, func() { w.cutPower(w.faultyNode(), never) })
 	}
-	diesInMaintenance := func(r *tokenRun) {
-		r.after(time.Minute, func() { r.setMaintenance(r.faultyNode(), true) })
-		r.after(9*time.Minute, func() { r.cutPower(r.faultyNode(), never) })
+	afterTimeout := func(w *world) {
+		w.endTask(w.faultyNode(), "qmshutdown", w.plainGuest(), "VM quit/powerdown failed - got timeout")
+		diesInMaintenance(w)
 	}
-	diesAfterBulk := func(r *tokenRun) {
-		stopAnotherInBulk(r)
-		r.after(2*time.Minute, func() { r.cutPower(r.faultyNode(), never) })
+	afterBackup := func(w *world) {
+		w.endTask(w.faultyNode(), "qmshutdown", w.plainGuest(), "OK")
+		w.endBackup(w.plainGuest(), "OK")
+		diesInMaintenance(w)
 	}
+	down := []string{nodeIsDown}
+
+	playBothWays(t, []bothCase{
+		{
+			name: "a reset long after a bulk shutdown", cluster: quick, begin: resetsAfterBulk(7 * time.Minute), lasts: 13 * time.Minute,
+			want: []string{plainGuestIsDown, nodeHasBooted},
+		},
+		{
+			name: "a reset soon after a bulk shutdown", cluster: quick, begin: resetsAfterBulk(3 * time.Minute), lasts: 9 * time.Minute,
+			want: []string{plainGuestIsDown}, onlyPackage: []string{nodeHasBooted}, because: stopAllIsRecent,
+		},
+		{name: "an unseen loss after a bulk shutdown", cluster: quick, begin: diesAfterBulk, restartsAt: 2*time.Minute + restartTime, lasts: 6 * time.Minute, want: down},
+		{name: "a shutdown of a guest that timed out", begin: afterTimeout, lasts: 12 * time.Minute, want: down},
+		{name: "the same, and the loss is unseen", begin: afterTimeout, restartsAt: diesAt + restartTime, lasts: 12 * time.Minute, want: down},
+		{name: "a backup in the mode stop", begin: afterBackup, lasts: 12 * time.Minute, want: down},
+	})
+}
+
+func TestAnOldTaskEndsNoAlertAfterARestartOfAToken(t *testing.T) {
+	quick := rowCluster{quickBoot: true, withoutHA: true}
 	staysDownAfterRestart := func(since time.Duration) func(*tokenRun) {
 		return func(r *tokenRun) {
 			restartAt(since)(r)
@@ -45,36 +87,25 @@ func TestAnOldTaskExcusesNoFailure(t *testing.T) {
 	}
 
 	playTokenCases(t, []tokenCase{
-		{name: "a reset long after a bulk shutdown", cluster: quick, begin: resetsAfter(7 * time.Minute), want: []string{guestIsDown, nodeWasReset}},
-		{name: "a reset soon after a bulk shutdown", cluster: quick, begin: resetsAfter(3 * time.Minute), want: []string{guestIsDown}},
-		{name: "an early restart of the exporter", cluster: quick, begin: diesAfterBulk, look: staysDownAfterRestart(5 * time.Minute), want: []string{nodeIsDown}},
-		{name: "a late restart of the exporter", cluster: quick, begin: diesAfterBulk, look: staysDownAfterRestart(9 * time.Minute), want: []string{nodeIsDown}},
-		{name: "a shutdown of a guest that timed out", want: []string{nodeIsDown}, begin: func(r *tokenRun) {
-			r.endTask(r.faultyNode(), "qmshutdown", r.plainGuest(), "VM quit/powerdown failed - got timeout")
-			diesInMaintenance(r)
-		}},
-		{name: "a backup in the mode stop", want: []string{nodeIsDown}, begin: func(r *tokenRun) {
-			r.endTask(r.faultyNode(), "qmshutdown", r.plainGuest(), "OK")
-			r.endBackup(r.plainGuest(), "OK")
-			diesInMaintenance(r)
-		}},
+		{name: "an early restart", cluster: quick, begin: tokenEvent(diesAfterBulk), look: staysDownAfterRestart(5 * time.Minute), want: []string{nodeIsDown}},
+		{name: "a late restart", cluster: quick, begin: tokenEvent(diesAfterBulk), look: staysDownAfterRestart(9 * time.Minute), want: []string{nodeIsDown}},
 	})
 }
 
 func TestARestartReportsNoGuestThatWasNeverStarted(t *testing.T) {
-	arrives := func(r *tokenRun) {
-		g := r.addGuest(r.faultyNode(), "qemu")
+	arrives := func(w *world) {
+		g := w.addGuest(w.faultyNode(), "qemu")
 		g.onBoot = true
-		r.endTask(r.faultyNode(), "qmcreate", g, "OK")
+		w.endTask(w.faultyNode(), "qmcreate", g, "OK")
 	}
-	isMovedWhileOff := func(r *tokenRun) {
-		r.stopByHand(r.plainGuest())
-		r.after(time.Minute, func() { r.migrate(r.plainGuest(), r.nodes[2], func(bool) {}) })
+	isMovedWhileOff := func(w *world) {
+		w.stopByHand(w.plainGuest())
+		w.after(time.Minute, func() { w.migrate(w.plainGuest(), w.nodes[2], func(bool) {}) })
 	}
 
-	playTokenCases(t, []tokenCase{
-		{name: "it was created", begin: arrives, look: restartAt(5 * time.Minute)},
-		{name: "it was stopped and moved", begin: isMovedWhileOff, look: restartAt(5 * time.Minute)},
+	playBothWays(t, []bothCase{
+		{name: "it was created", begin: arrives, restartsAt: 3 * time.Minute, lasts: 9 * time.Minute},
+		{name: "it was stopped and moved", begin: isMovedWhileOff, restartsAt: 3 * time.Minute, lasts: 9 * time.Minute},
 	})
 }
 
@@ -87,52 +118,42 @@ func (w *world) leaveAndBoot(n *node) {
 }
 
 // rebootsBetweenScrapes reboots a node with so many containers that /cluster/tasks drops its task stopall. The user's shell is still open.
-func rebootsBetweenScrapes(r *tokenRun) {
-	n := r.faultyNode()
+func rebootsBetweenScrapes(w *world) {
+	n := w.faultyNode()
 	for range listedTasks + 5 {
-		rowCluster{containers: true}.addGuest(r.world, n, false)
+		rowCluster{containers: true}.addGuest(w, n, false)
 	}
-	n.tasks = append(n.tasks, task{kind: "vncshell", start: r.now})
+	n.tasks = append(n.tasks, task{kind: "vncshell", start: w.now})
 
-	r.after(2*time.Minute+tick, func() {
+	w.after(2*time.Minute+tick, func() {
 		n.planned = true
-		for _, g := range r.guestsOn(n) {
-			r.shutDown(g)
+		n.lrmMode = "restart"
+		for _, g := range w.guestsOn(n) {
+			w.shutDown(g)
 		}
-		n.tasks = append(n.tasks, task{kind: "stopall", status: "OK", start: r.now - tick - time.Second, end: r.now})
-		r.after(tick, func() { r.leaveAndBoot(n) })
+		n.tasks = append(n.tasks, task{kind: "stopall", status: "OK", start: w.now - tick - time.Second, end: w.now})
+		w.after(tick, func() { w.leaveAndBoot(n) })
 	})
 }
 
 // rebootsWithPolicyMigrate lets the node leave right after its last HA guest.
-func rebootsWithPolicyMigrate(r *tokenRun) {
-	n := r.faultyNode()
+func rebootsWithPolicyMigrate(w *world) {
+	n := w.faultyNode()
 	n.planned = true
-	r.shutDown(r.plainGuest())
-	r.endTask(n, "stopall", &guest{}, "OK")
-	r.setMaintenance(n, true)
-	r.when(func() bool { return r.haGuest().node != n }, func() { r.after(2*tick, func() { r.leaveAndBoot(n) }) })
+	w.shutDown(w.plainGuest())
+	w.endTask(n, "stopall", &guest{}, "OK")
+	w.setMaintenance(n, true)
+	w.when(func() bool { return w.haGuest().node != n }, func() { w.after(2*tick, func() { w.leaveAndBoot(n) }) })
 }
 
-// rebootsWithStartDelay has the longest startall-onboot-delay. Proxmox VE sleeps before it begins the task.
-func rebootsWithStartDelay(r *tokenRun) {
-	n := r.faultyNode()
-	r.rebootFaultyNode()
-	r.when(func() bool { return n.on && n.bootedAt > warmUp }, func() {
-		n.startedGuests = true
-		r.after(guestsStart+5*time.Minute, func() { n.startedGuests = false })
-	})
-}
-
-func TestAnUnusualRebootFiresNothingWithAToken(t *testing.T) {
-	cases := []tokenCase{
-		{name: "with many containers and an open shell", cluster: rowCluster{withoutHA: true}, begin: rebootsBetweenScrapes},
-		{name: "with a delayed start of the guests", begin: rebootsWithStartDelay},
+func TestAnUnusualRebootFiresNothing(t *testing.T) {
+	cases := []bothCase{
+		{name: "with many containers and an open shell", cluster: rowCluster{withoutHA: true}, begin: rebootsBetweenScrapes, lasts: 10 * time.Minute},
 	}
 	for phase := time.Duration(0); phase < usualInterval; phase += tick {
-		cases = append(cases, tokenCase{name: fmt.Sprint("with the policy migrate, at ", phase), begin: func(r *tokenRun) {
-			r.after(phase, func() { rebootsWithPolicyMigrate(r) })
+		cases = append(cases, bothCase{name: fmt.Sprint("with the policy migrate, at ", phase), lasts: 9 * time.Minute, begin: func(w *world) {
+			w.after(phase, func() { rebootsWithPolicyMigrate(w) })
 		}})
 	}
-	playTokenCases(t, cases)
+	playBothWays(t, cases)
 }

@@ -34,6 +34,8 @@ type tokenRun struct {
 
 	exporter     *collector.Exporter
 	stopExporter func()
+	tracker      *faults.Tracker
+	saved        []byte // the content of --state.dir for the next start
 
 	job    scrapeJob
 	target *target
@@ -71,7 +73,7 @@ func startTokenRun(t *testing.T, b *bundle, w *world, k *week) *tokenRun {
 	return r
 }
 
-// startExporter starts one without a saved state, as that of a user without root is.
+// startExporter starts one without a saved state, as that of a user without root is, unless saveState was called.
 func (r *tokenRun) startExporter() {
 	config := pve.Config{Auth: pve.Auth{TokenID: "monitor@pve!quorate", TokenSecret: pve.NewSecret("secret")}, TLS: pve.TLSConfig{Insecure: true}, Dial: r.api.dial}
 	for _, n := range r.nodes {
@@ -85,9 +87,10 @@ func (r *tokenRun) startExporter() {
 	log := slog.New(slog.DiscardHandler)
 	sources := &serve.Sources{Statuses: map[string][]func() source.Status{}}
 	sources.ReadThroughAPI(cluster, func(string) bool { return true }, log)
-	if sources.Faults, err = faults.New(nil, time.Now()); err != nil {
+	if sources.Faults, err = faults.New(r.saved, time.Now()); err != nil {
 		r.t.Fatal(err)
 	}
+	r.tracker = sources.Faults
 
 	specs := where(collector.Specs(), func(s collector.Spec) bool { return s.Has != nil && s.Has(sources.Sources) })
 	options := collector.Options{Clusters: collector.ScopeAll, Statuses: sources.Statuses, Timeout: 7 * time.Second, Log: log}
@@ -100,6 +103,13 @@ func (r *tokenRun) startExporter() {
 	r.stopExporter = func() {
 		cancel(nil)
 		<-stopped
+	}
+}
+
+func (r *tokenRun) saveState() {
+	var err error
+	if r.saved, err = r.tracker.Memory(); err != nil {
+		r.t.Fatal(err)
 	}
 }
 
