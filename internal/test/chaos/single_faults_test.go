@@ -80,6 +80,8 @@ func taskRows() []singleFault {
 		vm.isHalted().gives(keepsRunning, hangs, pages("VMStoppedByError", 3, plainGuestName)),
 		vm.isNotSaved().gives(keepsRunning, keepsRunning, warns("BackupFailed", 3, "pve2")),
 		vm.isNotMoved().gives(keepsRunning, keepsRunning, warns("HAMigrationFailed", 3, "pve2")),
+		vm.row("stays paused after its migration", (*world).migrateWithoutResume).
+			gives(keepsRunning, hangs, pages("VMPausedAfterMigration", 2, "101"), warns("HAMigrationFailed", 3, "pve2")),
 	}
 }
 
