@@ -72,7 +72,8 @@ type Metrics struct {
 	daemons   []bootwatch.Daemon   // of the collector boot
 	osdUpFrom map[string]float64   // of the collector ceph
 
-	withOldValues map[string]bool // of the collector pve: the silent nodes whose last values Proxmox VE still repeats
+	withOldValues map[string]bool              // of the collector pve: the silent nodes whose last values Proxmox VE still repeats
+	shutdownSigns map[string]pve.ShutdownSigns // of the collector faults
 
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
@@ -106,6 +107,9 @@ func (m *Metrics) merge(other Metrics) {
 	}
 	if other.withOldValues != nil {
 		m.withOldValues = other.withOldValues
+	}
+	if other.shutdownSigns != nil {
+		m.shutdownSigns = other.shutdownSigns
 	}
 	if other.onBoot != nil {
 		m.onBoot = other.onBoot

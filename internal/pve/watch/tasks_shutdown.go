@@ -1,6 +1,8 @@
 package watch
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -38,6 +40,38 @@ func shutdownSigns(tasks []NodeTask) pve.ShutdownSigns {
 	return signs
 }
 
+// ReadShutdownSigns returns what /cluster/tasks shows about a shutdown of each node. pmxcfs keeps the last list of a node that has left.
+func ReadShutdownSigns(ctx context.Context, api pve.API) (map[string]pve.ShutdownSigns, error) {
+	ctx, cancel := context.WithTimeout(ctx, clusterTasksTimeout)
+	defer cancel()
+	tasks, err := readNodeTasks(ctx, api, "/cluster/tasks")
+	if err != nil {
+		return nil, fmt.Errorf("read the tasks of the cluster: %w", err)
+	}
+
+	slices.SortFunc(tasks, compareStarts)
+	byNode := map[string][]NodeTask{}
+	for _, t := range tasks {
+		byNode[t.Node] = append(byNode[t.Node], t)
+	}
+
+	all := map[string]pve.ShutdownSigns{}
+	for node, listed := range byNode {
+		all[node] = shutdownSigns(listed)
+		if isBurstOfStops(listed) {
+			all[node] = withDroppedStopAll(all[node])
+		}
+	}
+	return all, nil
+}
+
+// withDroppedStopAll returns the signs of a list from which the stops of a shutdown have pushed stopall, and maybe some of themselves.
+func withDroppedStopAll(signs pve.ShutdownSigns) pve.ShutdownSigns {
+	signs.Stops = nil
+	signs.StoppedAll = signs.LastTask
+	return signs
+}
+
 // wasShutDownBefore reports whether the node was shut down before a boot. seenAt is when it was last seen running before that, and can be
 // zero. tasks are ordered by their start.
 func wasShutDownBefore(boot, seenAt time.Time, tasks []NodeTask) pve.Bool {
@@ -63,13 +97,37 @@ func wasShutDownBefore(boot, seenAt time.Time, tasks []NodeTask) pve.Bool {
 	return pve.Bool{V: signs.StoppedAllBefore(later(signs.LastTask, seenAt)), Known: true}
 }
 
+// askedToStop returns the sorted labels of the guests that a task has tried to stop between the start of stopAll and the next boot. That
+// includes the HA guests, which their agent stops after stopall. stopAll is zero if there was no such task.
+func askedToStop(stopAll NodeTask, boot time.Time, tasks []NodeTask) (guests []string) {
+	if stopAll.Start.IsZero() {
+		return nil
+	}
+
+	for _, t := range tasks {
+		if !t.Type.PowersOff() || t.Start.Before(stopAll.Start) || !t.Start.Before(boot) {
+			continue
+		}
+
+		// A guest whose stop has failed ends with its node in a shutdown, but runs on after a bulk shutdown.
+		mayHaveRunOn := !t.OK() && boot.Sub(t.End) > maxShutdownDuration
+		if !mayHaveRunOn {
+			guests = append(guests, guestOfTask(t).Label())
+		}
+	}
+
+	slices.Sort(guests)
+	return slices.Compact(guests)
+}
+
 // startAllWindow is the time after a boot in which its task startall begins. A later one is a bulk start.
 const startAllWindow = 15 * time.Minute
 
-// hasStartedAll reports whether tasks have the ended startall of a boot.
+// hasStartedAll reports whether the startall of a boot has tried to start each of its guests. That task succeeds even if a start fails. It
+// fails if the node loses quorum, and then leaves out the remaining guests (pve-manager, API2/Nodes.pm).
 func hasStartedAll(boot time.Time, tasks []NodeTask) bool {
 	return slices.ContainsFunc(tasks, func(t NodeTask) bool {
 		sinceBoot := t.Start.Sub(boot)
-		return t.Type == pve.TaskStartAll && !t.End.IsZero() && sinceBoot >= -pvestatdInterval && sinceBoot <= startAllWindow
+		return t.Type == pve.TaskStartAll && t.OK() && sinceBoot >= -pvestatdInterval && sinceBoot <= startAllWindow
 	})
 }
