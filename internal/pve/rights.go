@@ -59,8 +59,8 @@ func (c *Client) TokenID(ctx context.Context) (string, error) {
 	return id, err
 }
 
-// TokenExpiry returns when the API token of the client expires. The time is zero if the token never expires, or if the client uses no
-// token.
+// TokenExpiry returns when the API token of the client expires, or its user if that is earlier: Proxmox VE rejects the token after
+// either time. The time is zero if neither expires, or if the client uses no token.
 func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 	id, err := c.TokenID(ctx)
 	if err != nil {
@@ -74,10 +74,14 @@ func (c *Client) TokenExpiry(ctx context.Context) (time.Time, error) {
 	// The library's own call for a user would panic on a reply without data.
 	var account proxmox.User
 	err = c.Get(ctx, "/access/users/"+url.PathEscape(user), &account)
-	if expire := account.Tokens[name].Expire; expire > 0 {
-		return time.Unix(int64(expire), 0), err
+
+	var earliest time.Time
+	for _, expire := range []int{account.Tokens[name].Expire, account.Expire} {
+		if at := time.Unix(int64(expire), 0); expire > 0 && (earliest.IsZero() || at.Before(earliest)) {
+			earliest = at
+		}
 	}
-	return time.Time{}, err
+	return earliest, err
 }
 
 // hasPrivilege returns whether held has a privilege on a path. Proxmox VE lists only the well-known paths and those with an ACL. A path

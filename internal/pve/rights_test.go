@@ -51,16 +51,20 @@ func TestMissingRightsNamePrivilegePathAndMetric(t *testing.T) {
 	}
 }
 
-func TestTokenExpiryIsThatOfTheClientsToken(t *testing.T) {
-	for tokens, want := range map[string]int64{
-		`{"quorate":{"expire":1805783667,"privsep":1},"other":{"expire":1}}`: 1805783667,
-		`{"quorate":{"expire":0}}`: 0,
+func TestTokenExpiryIsThatOfTheClientsTokenOrItsUser(t *testing.T) {
+	for user, want := range map[string]int64{
+		`{"expire":0,"tokens":{"quorate":{"expire":1805783667,"privsep":1},"other":{"expire":1}}}`: 1805783667,
+
+		`{"expire":0,"tokens":{"quorate":{"expire":0}}}`:                   0,
+		`{"expire":1805783667,"tokens":{"quorate":{"expire":0}}}`:          1805783667,
+		`{"expire":1805783667,"tokens":{"quorate":{"expire":1905783667}}}`: 1805783667,
+		`{"expire":1905783667,"tokens":{"quorate":{"expire":1805783667}}}`: 1805783667,
 	} {
 		a := newAuthority(t)
-		c := a.client(t, nil, a.serve(t, reply(`{"data":{"tokens":`+tokens+`}}`)))
+		c := a.client(t, nil, a.serve(t, reply(`{"data":`+user+`}`)))
 		until, err := c.TokenExpiry(patient(t))
 		if err != nil || until.IsZero() != (want == 0) || want > 0 && until.Unix() != want {
-			t.Errorf("%s: %v, %v", tokens, until, err)
+			t.Errorf("%s: %v, %v", user, until, err)
 		}
 	}
 }

@@ -54,7 +54,8 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 	}
 	items = append(items, checkHiddenPaths(ctx, api))
 	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {
-		items = append(items, expiry("API token", until, "pveum user token modify USER NAME --expire 0   # on a node"))
+		const repair = "pveum user token modify USER NAME --expire 0; pveum user modify USER --expire 0   # on a node"
+		items = append(items, expiry("API token", until, repair))
 	}
 	return append(items, remoteCollectors(ctx, m)...)
 }
