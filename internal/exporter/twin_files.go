@@ -92,7 +92,7 @@ func (t *twinFiles) save(ctx context.Context, data []byte) error {
 func overwrite(f *os.File, text []byte) error {
 	_, err := f.WriteAt(text, 0)
 	if errors.Is(err, syscall.EBADF) {
-		return errors.New("the file can only be read: check whether its file system is read-only")
+		return fmt.Errorf("%s can only be read: check whether its file system is read-only", f.Name())
 	}
 	if err != nil {
 		return err

@@ -40,8 +40,10 @@ type call struct {
 
 type message struct {
 	body []byte
-	file *os.File
+	fd   int // of the file that came with it, or noFile
 }
+
+const noFile = -1
 
 // NewClient returns a Client on conn. Its goroutine ends when conn is closed.
 func NewClient(conn *net.UnixConn) *Client {
@@ -74,8 +76,10 @@ func (c *Client) receiveAll() {
 
 		body.Reset(m.body)
 		if waiting != nil {
-			waiting.file = m.file
 			waiting.err = waiting.decode(decoder)
+			if m.fd != noFile {
+				waiting.file = os.NewFile(uintptr(m.fd), waiting.header.FileName)
+			}
 			close(waiting.done)
 			continue
 		}
@@ -83,8 +87,8 @@ func (c *Client) receiveAll() {
 		// The caller no longer waits for this response. Decode it anyway: gob sends each type definition only once, and later responses may
 		// need one from this response.
 		_ = new(response).decode(decoder)
-		if m.file != nil {
-			_ = m.file.Close()
+		if m.fd != noFile {
+			_ = unix.Close(m.fd)
 		}
 	}
 }
@@ -112,8 +116,9 @@ func receive(conn *net.UnixConn) (id uint32, m message, err error) {
 		return 0, m, err
 	}
 
+	m.fd = noFile
 	if oobn > 0 {
-		if m.file, err = receivedFile(oob[:oobn]); err != nil {
+		if m.fd, err = receivedFile(oob[:oobn]); err != nil {
 			return 0, m, err
 		}
 	}
@@ -127,20 +132,21 @@ func receive(conn *net.UnixConn) (id uint32, m message, err error) {
 	return binary.BigEndian.Uint32(head[:]), m, err
 }
 
-func receivedFile(oob []byte) (*os.File, error) {
+// receivedFile returns the file descriptor in a control message.
+func receivedFile(oob []byte) (int, error) {
 	all, err := unix.ParseSocketControlMessage(oob)
 	if err != nil || len(all) != 1 {
-		return nil, errors.Join(err, errors.New("expected one control message"))
+		return noFile, errors.Join(err, errors.New("expected one control message"))
 	}
 	fds, err := unix.ParseUnixRights(&all[0])
 	if err != nil || len(fds) != 1 {
-		return nil, errors.Join(err, errors.New("expected one file"))
+		return noFile, errors.Join(err, errors.New("expected one file"))
 	}
 	unix.CloseOnExec(fds[0])
 	if err := unix.SetNonblock(fds[0], true); err != nil { // so that deadlines work on it
-		return nil, err
+		return noFile, err
 	}
-	return os.NewFile(uintptr(fds[0]), "socket"), nil
+	return fds[0], nil
 }
 
 // errGone is the error of each request after the end of the root process.

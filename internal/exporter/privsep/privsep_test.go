@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -173,6 +174,23 @@ func TestAFileIsPassed(t *testing.T) {
 	}
 	if f, _, err := Call[*os.File](t.Context(), a, 2); f != nil || !errors.Is(err, kind("refused")) {
 		t.Errorf("%v, %v", f, err)
+	}
+}
+
+func TestAnErrorOfAPassedFileNamesTheFileAndTheCause(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "faults.0")
+	a, _ := halves(t, map[Request]Handler{
+		1: {Read: func(context.Context) (any, error) { return os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o600) }},
+	})
+	f, _, err := Call[*os.File](t.Context(), a, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+
+	_, err = f.WriteAt([]byte("state"), 0)
+	if want := "write " + path + ": bad file descriptor"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }
 

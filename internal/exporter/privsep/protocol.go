@@ -24,7 +24,8 @@ type header struct {
 	Reason string // source.Reason of the error
 	Status source.Status
 
-	HasValue bool // lets the client detect a value that gob failed to encode
+	HasValue bool   // lets the client detect a value that gob failed to encode
+	FileName string // of the file that comes with the response, for its errors
 }
 
 // An Error is an error of the root process. errors.Is matches errors with the same Reason.

@@ -82,6 +82,9 @@ func (h Handler) response(ctx context.Context) response {
 		head.Status = h.Status()
 	}
 	if file, is := v.(*os.File); is {
+		if file != nil {
+			head.FileName = file.Name()
+		}
 		return response{header: head, file: file}
 	}
 	return response{header: head, value: v}
