@@ -94,7 +94,8 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 		return v.qdeviceAnswer(), nil
 	case "/cluster/ha/status/current":
 		h := v.haStatus()
-		rows = append(rows, object{"type": "quorum", "quorate": h.Quorate}, object{"type": "fencing", "armed-state": h.Arming})
+		rows = append(rows, object{"type": "quorum", "node": v.self.name, "quorate": h.Quorate})
+		rows = append(rows, object{"type": "fencing", "armed-state": h.Arming})
 		for _, s := range h.Services {
 			rows = append(rows, object{"type": "service", "sid": s.SID, "request_state": s.Requested})
 		}

@@ -7,6 +7,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"io"
 	"net"
 	"net/http"
@@ -193,7 +195,9 @@ func (a *tokenAPI) answer(v viewpoint, u *url.URL) (any, error) {
 	case "/cluster/backup":
 		return a.backupJobs(), nil
 	case "/cluster/resources":
-		return a.resources(v)
+		rows, err := a.resources(v)
+		onlyNodes := u.Query().Get("type") == "node"
+		return slices.DeleteFunc(rows, func(row object) bool { return onlyNodes && row["type"] != "node" }), err
 	case "/cluster/tasks":
 		rows := []object{}
 		for _, n := range v.members() {
@@ -336,6 +340,7 @@ func wholeCephAnswer(v viewpoint, what string) (any, error) {
 		}
 
 		status := answer.(object)
+		status["osdmap"].(object)["epoch"] = crc32.ChecksumIEEE(fmt.Append(nil, *maps.OSDMap)) // it changes with the map
 		status["quorum"] = maps.Status.Quorum
 		status["monmap"] = object{"mons": mons}
 		status["mgrmap"] = object{"available": c.mgr.up, "active_name": maps.MgrMap.Active, "standbys": append([]object{}, standbys...)}
