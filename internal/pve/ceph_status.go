@@ -89,6 +89,8 @@ type CephPGMap struct {
 	RecoveryBytes measured.Number `json:"recovering_bytes_per_sec"`
 	Total         Measured        `json:"bytes_total" allow:"wrong"`
 	Used          Measured        `json:"bytes_used" allow:"wrong"`
+	ReadBytes     Measured        `json:"read_bytes_sec" allow:"wrong"`
+	WriteBytes    Measured        `json:"write_bytes_sec" allow:"wrong"`
 	States        []struct {
 		Name  string `json:"state_name"`
 		Count int    `json:"count"`

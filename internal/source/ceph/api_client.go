@@ -26,6 +26,9 @@ const (
 	// silenceLifetime is how long errors of the API do not end a silence of the monitors. It covers one scrape, and is below the minute
 	// for which CephMonitorsUnreachable waits.
 	silenceLifetime = 30 * time.Second
+	// minDetour and maxDetour limit how long the requests go to another node after the node of the API has failed.
+	minDetour = time.Minute
+	maxDetour = 16 * time.Minute
 )
 
 // An API is the API of a Proxmox VE node, as pve.Client implements it.
@@ -69,7 +72,9 @@ type APIClient struct {
 
 	// Only the call of the Flight uses the next fields.
 	failedAt map[string]time.Time // by node
+	detour   time.Duration        // after which the failure of the API's node is forgotten
 	checks   monReader
+	manager  managerActivity
 }
 
 // A silence is the last evidence that the monitors do not answer. It can arrive after its scrape has ended.
@@ -85,6 +90,7 @@ func NewAPIClient(choose func(context.Context) (API, pve.Members, error)) *APICl
 		mon:      source.NewStats("ceph", nil),
 		mgr:      source.NewStats("ceph_mgr", nil),
 		failedAt: map[string]time.Time{},
+		detour:   minDetour,
 	}
 	c.calls = source.NewFlight[apiStatus](source.NewStats("the API", nil), apiStuckAfter)
 	c.lists.calls = source.NewFlight[*apiLists](source.NewStats("the list of OSDs", nil), 0)
@@ -223,6 +229,7 @@ func (c *APIClient) noteStatus(status apiStatus, members pve.Members) apiStatus 
 	c.exists.Store(true)
 	c.silence.Store(nil)
 	status.cleared = c.checks.updateCleared(status.health())
+	status.managerActiveAt = c.manager.observe(status.PGMap)
 
 	for _, node := range c.candidates(members) {
 		if node != status.node {
@@ -230,8 +237,27 @@ func (c *APIClient) noteStatus(status apiStatus, members pve.Members) apiStatus 
 			break
 		}
 	}
+
+	c.endDetour(apiNode(members), status.node)
 	return status
 }
+
+// endDetour forgets an old failure of the API's own node, because a request that it forwards costs a second pveproxy and a handshake.
+// The wait doubles while that node keeps failing, because each attempt can take the time of a scrape.
+func (c *APIClient) endDetour(own, answered string) {
+	failedAt, hasFailed := c.failedAt[own]
+	switch {
+	case answered == own:
+		delete(c.failedAt, own)
+		c.detour = minDetour
+	case hasFailed && time.Since(failedAt) >= c.detour:
+		delete(c.failedAt, own)
+		c.detour = min(2*c.detour, maxDetour)
+	}
+}
+
+// apiNode returns the name of the node whose API gets the requests.
+func apiNode(members pve.Members) string { return cmp.Or(members.Node, "localhost") }
 
 // noteNoStatus decides what it means that no node has given a status, and returns that as an error. online counts the nodes that are
 // online, and lacking those of them without Ceph. failure is the error of one of the others, or nil.
@@ -282,7 +308,7 @@ func (c *APIClient) candidates(members pve.Members) []string {
 	}
 	slices.Sort(others)
 
-	all := append([]string{cmp.Or(members.Node, "localhost")}, others...)
+	all := append([]string{apiNode(members)}, others...)
 	slices.SortStableFunc(all, func(a, b string) int { return c.failedAt[a].Compare(c.failedAt[b]) })
 	return all
 }

@@ -28,18 +28,12 @@ func readList[T any](ctx context.Context, api API, status apiStatus, what string
 	return second, nil
 }
 
-func readAPILists(ctx context.Context, api API, status apiStatus) (*apiLists, error) {
+func readAPIOSDs(ctx context.Context, api API, status apiStatus) (pve.OSDTree, error) {
 	tree, err := readList[pve.OSDTree](ctx, api, status, "osd")
-	if err != nil {
-		return nil, err
+	if err == nil && tree.Flags == nil {
+		err = newError(ErrAnswer, nil, "the tree of OSDs has no root or no flags")
 	}
-	if tree.Flags == nil {
-		return nil, newError(ErrAnswer, nil, "the tree of OSDs has no root or no flags")
-	}
-
-	l := &apiLists{tree: tree}
-	l.pools, l.poolsErr = readAPIPools(ctx, api, status)
-	return l, nil
+	return tree, err
 }
 
 func readAPIPools(ctx context.Context, api API, status apiStatus) ([]pve.Pool, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"time"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/measured"
@@ -19,6 +20,8 @@ type apiStatus struct {
 	node    string // that has answered
 	spare   string // another node that is online, or ""
 	cleared map[string]string
+
+	managerActiveAt time.Time // the manager has reported after this time
 }
 
 func (s apiStatus) validate() error {

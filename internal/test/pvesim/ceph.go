@@ -36,6 +36,8 @@ type cephState struct {
 	groupFlags  map[string][]string // by OSD, host or device class
 	confMons    []cephDaemon        // in ceph.conf
 	emptyHosts  map[string]bool     // they stay in the CRUSH map without OSDs
+	epoch       int                 // of the OSD map
+	epochOf     string              // the content of that map
 }
 
 type cephDaemon struct {

@@ -41,7 +41,7 @@ func cephStatus(q *call) any {
 	}
 	out := obj{
 		"fsid": s.fsid, "quorum": ranks, "quorum_names": names, "health": obj{"status": status, "checks": found, "mutes": list{}},
-		"osdmap": obj{"num_osds": len(s.osds), "num_up_osds": up, "num_in_osds": in},
+		"osdmap": obj{"epoch": s.osdMapEpoch(), "num_osds": len(s.osds), "num_up_osds": up, "num_in_osds": in},
 		"pgmap": obj{
 			"num_pgs": pgs, "num_pools": len(s.pools), "pgs_by_state": byState, "bytes_total": bytes, "bytes_used": s.usedOf(bytes),
 		},
@@ -58,6 +58,23 @@ func cephStatus(q *call) any {
 	}
 	// Proxmox VE replaces these two maps, which `ceph status` shortens.
 	return with(out, obj{"monmap": with(s.allowedCiphers(), obj{"mons": mons}), "mgrmap": obj{"available": s.activeMgr() != "", "active_name": s.activeMgr()}})
+}
+
+// osdMapEpoch returns the epoch of the OSD map. It rises with each change of an OSD, a pool or a flag that a status sees.
+func (s *cephState) osdMapEpoch() int {
+	content := fmt.Sprintln(s.mapFlags(), s.groupFlags, s.racks)
+	for _, o := range s.osds {
+		content += fmt.Sprintln(o.id, o.n.name, o.class, o.listedUp(), o.in, o.since)
+	}
+	for _, p := range s.pools {
+		content += fmt.Sprintln(p.id, p.name, p.size, p.minSize, p.pgs, p.rule, p.app)
+	}
+
+	if content != s.epochOf {
+		s.epoch++
+		s.epochOf = content
+	}
+	return s.epoch
 }
 
 func cephOSDs(q *call, s *cephState) any {
