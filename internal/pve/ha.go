@@ -3,7 +3,6 @@ package pve
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -139,15 +138,11 @@ type haEntry struct {
 // ReadHA reads the HA state from the API. It needs two requests, because only status/current has the requested states of the services, and
 // only status/manager_status has the states of the nodes.
 func ReadHA(ctx context.Context, api API, now func() time.Time) (HA, error) {
-	current, err := ReadOften[json.RawMessage](ctx, api, "/cluster/ha/status/current")
+	current, err := ReadHACurrent(ctx, api)
 	if err != nil {
 		return HA{}, err
 	}
-	manager, err := ReadOften[json.RawMessage](ctx, api, "/cluster/ha/status/manager_status")
-	if err != nil {
-		return HA{}, err
-	}
-	return ParseHAReplies(current, manager, now())
+	return current.ReadRest(ctx, api, now)
 }
 
 // ParseHAReplies returns the HA state from the data of /cluster/ha/status/current and /cluster/ha/status/manager_status.

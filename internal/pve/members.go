@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
+	"net/http"
 	"slices"
 )
 
@@ -39,6 +41,38 @@ func (m Members) Has(name string) (listed, online bool) {
 		}
 	}
 	return false, false
+}
+
+// OnlineNodes returns for each node whether it is online.
+func (m Members) OnlineNodes() map[string]bool {
+	online := make(map[string]bool, len(m.Nodes))
+	for _, n := range m.Nodes {
+		online[n.Name] = n.Online.V
+	}
+	return online
+}
+
+// ReadOnlineNodes returns for each node whether it is online, from the resources. They have the same list of pmxcfs as /cluster/status.
+// An online node has the status "unknown" there if its pvestatd reports nothing.
+func ReadOnlineNodes(ctx context.Context, api API) (map[string]bool, error) {
+	const path = "/cluster/resources?type=node"
+	rows, err := ReadOften[[]struct{ Node, Status string }](ctx, api, path)
+	if err != nil {
+		return nil, err
+	}
+
+	online := make(map[string]bool, len(rows))
+	for _, r := range rows {
+		switch r.Status {
+		case "online", "unknown":
+			online[r.Node] = true
+		case "offline":
+			online[r.Node] = false
+		default:
+			return nil, requestError(http.MethodGet, path, fmt.Errorf("node %s has the unknown status %q", r.Node, r.Status))
+		}
+	}
+	return online, nil
 }
 
 // ReadMembers reads the members from the API. Unlike Client.ClusterStatus, it returns no members if a row cannot be read.

@@ -61,7 +61,7 @@ func (c *Cluster) recentChoice() (Choice, error) {
 // newChoice asks the endpoint first. Unless that reports quorum within headStart, it asks all others too.
 func (c *Cluster) newChoice(first int) (Choice, error) {
 	arrived := make(chan View, len(c.endpoints))
-	go func() { arrived <- c.readView(first) }()
+	go func() { arrived <- c.currentView(first) }()
 
 	views := map[int]View{}
 	askOthers := time.After(headStart)
@@ -84,7 +84,7 @@ func (c *Cluster) newChoice(first int) (Choice, error) {
 			askOthers = nil
 			for i := range c.endpoints {
 				if i != first {
-					go func() { arrived <- c.readView(i) }()
+					go func() { arrived <- c.currentView(i) }()
 				}
 			}
 
@@ -126,9 +126,10 @@ func (c *Cluster) bestOf(views map[int]View) (Choice, error) {
 	return best, nil
 }
 
-// avoid makes the next choice begin with the endpoint after that of v.
+// avoid makes the next choice begin with the endpoint after that of v, and read /cluster/status.
 func (c *Cluster) avoid(v View) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.first = (v.index + 1) % len(c.endpoints)
+	c.failedAt = time.Now()
 }

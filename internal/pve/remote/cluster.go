@@ -32,7 +32,7 @@ type Cluster struct {
 	last         Choice
 	lastErr      error
 	lastAt       time.Time
-	failedAt     time.Time   // when a request of withLastChosen last failed
+	failedAt     time.Time   // when a request to a chosen node last failed
 	resourcesErr error       // of the last read of the resources
 	members      pve.Members // of the last view with quorum
 	votes        voteState

@@ -132,6 +132,7 @@ func TestARemovedNodeDoesNotHideTheOutageOfItsCluster(t *testing.T) {
 	sim, c := simulate(t, 3)
 	c.Views()
 	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/status", Status: 200, Body: lonelyStatus})
+	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/resources", Status: 200, Body: `{"data":[{"type":"node","node":"pve1","status":"online"}]}`})
 	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/config/nodes", Status: 200, Body: `{"data":[]}`})
 	if err := errors.Join(sim.SetNodeDown(2, true), sim.SetNodeDown(3, true)); err != nil {
 		t.Fatal(err)

@@ -11,16 +11,21 @@ import (
 
 // fromChosen calls read with the client of the chosen node.
 func fromChosen[T any](ctx context.Context, c *Cluster, read func(*pve.Client, context.Context) (T, error)) (T, error) {
+	return fromView(ctx, c, func(v View) (T, error) { return read(v.Client, ctx) })
+}
+
+// fromView calls read with the view of the chosen node.
+func fromView[T any](ctx context.Context, c *Cluster, read func(View) (T, error)) (T, error) {
 	choice, err := c.Choose(ctx)
 	if f, ok := errors.AsType[*Failure](err); ok && pve.IsKind(f, pve.Forbidden) {
-		return read(f.client, ctx) // a token without Sys.Audit can still have the right to see guests
+		return read(View{Client: f.client}) // a token without Sys.Audit can still have the right to see guests
 	}
 	if err != nil {
 		var none T
 		return none, err
 	}
 
-	value, err := read(choice.Client, ctx)
+	value, err := read(choice.View)
 	if err != nil {
 		c.avoid(choice.View)
 	}
@@ -62,8 +67,11 @@ func (c *Cluster) Resources(ctx context.Context) ([]pve.Resource, error) {
 
 // HA reads the state of the HA manager.
 func (c *Cluster) HA(ctx context.Context) (pve.HA, error) {
-	return fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) (pve.HA, error) {
-		return pve.ReadHA(ctx, client, time.Now)
+	return fromView(ctx, c, func(v View) (pve.HA, error) {
+		if v.isConfirmed() {
+			return v.ha.ReadRest(ctx, v.Client, time.Now)
+		}
+		return pve.ReadHA(ctx, v.Client, time.Now)
 	})
 }
 
@@ -77,8 +85,11 @@ func (c *Cluster) NotBackedUp(ctx context.Context) ([]pve.UncoveredGuest, error)
 	return fromChosen(ctx, c, (*pve.Client).NotBackedUp)
 }
 
-// QDevice reads the state of the quorum device.
+// QDevice reads the state of the quorum device. It sends no request if the checks of the URLs have found that there is none.
 func (c *Cluster) QDevice(ctx context.Context) (map[string]pve.Text, error) {
+	if c.lacksDevice() {
+		return nil, nil
+	}
 	return fromChosen(ctx, c, (*pve.Client).QDevice)
 }
 
@@ -144,9 +155,14 @@ func (c *Cluster) withLastChosen(ctx context.Context, send func(*pve.Client) err
 // noteFailure records the time of an error, and returns the error.
 func (c *Cluster) noteFailure(err error) error {
 	if err != nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.failedAt = time.Now()
+		c.markFailure()
 	}
 	return err
+}
+
+// markFailure makes the next choice read /cluster/status.
+func (c *Cluster) markFailure() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failedAt = time.Now()
 }

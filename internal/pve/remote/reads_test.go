@@ -15,6 +15,9 @@ func TestARequestBetweenTwoScrapesNeedsNoNewChoice(t *testing.T) {
 	requestAfter := func(age time.Duration) (paths []string, err error) {
 		c.mu.Lock()
 		c.lastAt = time.Now().Add(-age)
+		for _, e := range c.endpoints {
+			e.status = knownStatus{} // so that a new choice reads /cluster/status
+		}
 		c.mu.Unlock()
 
 		before := len(sim.Calls())

@@ -29,6 +29,7 @@ type endpoint struct {
 	url       urlState
 	checkedAt time.Time // by Run
 	device    deviceAnswer
+	status    knownStatus
 }
 
 // A View is the cluster as the node at one URL reports it.
@@ -38,7 +39,8 @@ type View struct {
 	Quorate bool  // also true for a standalone node
 	Err     error // a *Failure; only Client is valid then
 
-	index int // of the endpoint
+	index int           // of the endpoint
+	ha    pve.HACurrent // the reply that has confirmed the quorum; nil if /cluster/status was read
 }
 
 // Failure returns v.Err with its type, or nil.
@@ -51,15 +53,21 @@ func (v View) isStandalone() bool { return v.Quorate && v.Members.Name == "" }
 
 func (v View) isQuorateMember() bool { return v.Quorate && v.Members.Name != "" }
 
-// readView reads the view at an endpoint. Concurrent callers share one request, so a node that hangs gets no second one.
-func (c *Cluster) readView(index int) View {
+// readView reads the view at an endpoint from /cluster/status.
+func (c *Cluster) readView(index int) View { return c.viewWith(index, c.readStatus) }
+
+// currentView is like readView, but it is cheaper while nothing changes.
+func (c *Cluster) currentView(index int) View { return c.viewWith(index, c.readOrConfirm) }
+
+// viewWith returns the view that read fills in. Concurrent callers share one read, so a node that hangs gets no second request.
+func (c *Cluster) viewWith(index int, read func(context.Context, *View) error) View {
 	e := c.endpoints[index]
 	shared, _, _ := e.reading.Do("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), viewTimeout)
 		defer cancel()
 
 		v := View{Client: e.client, index: index}
-		err := v.read(ctx)
+		err := read(ctx, &v)
 		if err == nil {
 			err = c.note(v)
 		}

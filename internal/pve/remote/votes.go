@@ -13,8 +13,10 @@ const (
 	// devicePause is how long a node is not asked for its quorum device after two timeouts. If corosync-qdevice hangs, each request blocks
 	// one of the three workers of pvedaemon.
 	devicePause = 15 * time.Minute
-	// deviceRemovalTime is the time after a change of corosync.conf in which `pvecm qdevice remove` has stopped the device on all nodes.
-	deviceRemovalTime = 5 * time.Minute
+	// deviceChangeTime is the time after a change of corosync.conf in which `pvecm qdevice` has started or stopped the device on all nodes.
+	deviceChangeTime = 5 * time.Minute
+	// noDeviceLifetime is how long a node is not asked again in a cluster that has shown no quorum device, unless corosync.conf changes.
+	noDeviceLifetime = 10 * time.Minute
 )
 
 // A voteState is what the API shows of the votes. It does not show whether a quorum device is configured: a node whose corosync-qdevice
@@ -39,16 +41,38 @@ type deviceAnswer struct {
 // hangs reports whether corosync-qdevice does not answer on a node whose API does. It does not vote then.
 func (a deviceAnswer) hangs() bool { return a.timeouts >= lastingFailures }
 
-// readDevice asks the node of a view for its quorum device.
+// isNone reports whether the node has answered the last request, and has no quorum device.
+func (a deviceAnswer) isNone() bool {
+	return a.settings != nil && len(a.settings) == 0 && a.timeouts == 0 && a.refusals == 0
+}
+
+// mayHaveDevice reports whether a quorum device was seen, or may just have been added. version is the current one of corosync.conf.
+func (s voteState) mayHaveDevice(version pve.Int) bool {
+	return s.device != nil || s.version != version || time.Since(s.changedAt) < deviceChangeTime
+}
+
+// lacksDevice reports whether the cluster is known to have no quorum device.
+func (c *Cluster) lacksDevice() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last.isStandalone() {
+		return true
+	}
+	return c.last.Quorate && c.endpoints[c.last.index].device.isNone() && !c.votes.mayHaveDevice(c.last.Members.Version)
+}
+
+// readDevice asks the node of a view for its quorum device, if that is due.
 func (c *Cluster) readDevice(ctx context.Context, v View) {
 	e := c.endpoints[v.index]
 	c.mu.Lock()
 	answer := e.device
+	hasNone := answer.isNone() && !c.votes.mayHaveDevice(v.Members.Version)
 	c.mu.Unlock()
 
 	switch {
 	case !v.isQuorateMember():
 		answer = deviceAnswer{}
+	case hasNone && time.Since(answer.askedAt) < noDeviceLifetime: // the answer still counts
 	case !answer.hangs() || time.Since(answer.askedAt) >= devicePause:
 		ctx, cancel := context.WithTimeout(ctx, viewTimeout)
 		defer cancel()
@@ -102,7 +126,7 @@ func (c *Cluster) readRing(ctx context.Context, v View) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasDevice := func(e *endpoint) bool { return len(e.device.settings) > 0 }
-	if time.Since(state.changedAt) < deviceRemovalTime && !slices.ContainsFunc(c.endpoints, hasDevice) {
+	if time.Since(state.changedAt) < deviceChangeTime && !slices.ContainsFunc(c.endpoints, hasDevice) {
 		state.device = nil
 	}
 	c.votes = state

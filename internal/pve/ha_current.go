@@ -1,0 +1,45 @@
+package pve
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+)
+
+// HACurrent is the data of /cluster/ha/status/current.
+type HACurrent json.RawMessage
+
+// ReadHACurrent reads the first of the two replies of ReadHA.
+func ReadHACurrent(ctx context.Context, api API) (HACurrent, error) {
+	current, err := ReadOften[json.RawMessage](ctx, api, "/cluster/ha/status/current")
+	return HACurrent(current), err
+}
+
+// HasQuorumOn reports whether the reply is from this node, and the node has quorum. The reply says that also if HA was never used. It has
+// the same flag of pmxcfs as /cluster/status, which is set on a standalone node.
+func (c HACurrent) HasQuorumOn(node string) bool {
+	var rows []struct {
+		Type    Text `json:"type"`
+		Node    Text `json:"node"`
+		Quorate Bool `json:"quorate"`
+	}
+	if json.Unmarshal(c, &rows) != nil {
+		return false
+	}
+
+	for _, r := range rows {
+		if r.Type == "quorum" {
+			return r.Quorate.V && string(r.Node) == node
+		}
+	}
+	return false
+}
+
+// ReadRest reads the second reply of ReadHA, and returns the HA state.
+func (c HACurrent) ReadRest(ctx context.Context, api API, now func() time.Time) (HA, error) {
+	manager, err := ReadOften[json.RawMessage](ctx, api, "/cluster/ha/status/manager_status")
+	if err != nil {
+		return HA{}, err
+	}
+	return ParseHAReplies(c, manager, now())
+}
