@@ -13,8 +13,13 @@ import (
 
 func simulate(t *testing.T, nodes int) (*pvesim.Cluster, *Cluster) {
 	t.Helper()
+	return simulateWith(t, pvesim.Options{Nodes: nodes})
+}
+
+func simulateWith(t *testing.T, options pvesim.Options) (*pvesim.Cluster, *Cluster) {
+	t.Helper()
 	t.Parallel()
-	sim, err := pvesim.New(pvesim.Options{Nodes: nodes})
+	sim, err := pvesim.New(options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +36,7 @@ func simulate(t *testing.T, nodes int) (*pvesim.Cluster, *Cluster) {
 		Auth: pve.Auth{TokenID: id, TokenSecret: pve.NewSecret(secret)},
 		TLS:  pve.TLSConfig{ReadTrusted: pve.Trusted{CAs: sim.CAPEM()}.Read},
 	}
-	for i := range nodes {
+	for i := range options.Nodes {
 		config.Endpoints = append(config.Endpoints, sim.Node(i+1).Addr())
 	}
 	c, err := New(config)

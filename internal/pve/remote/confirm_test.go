@@ -100,6 +100,18 @@ func TestTheNextChoiceLeavesANodeThatHasLostQuorum(t *testing.T) {
 	}
 }
 
+func TestAStandaloneNodeIsConfirmedAndNotAskedForAQuorumDevice(t *testing.T) {
+	sim, c := simulateWith(t, pvesim.Options{Nodes: 1, Standalone: true})
+	if choice := awaitConfirmed(t, c); !choice.isStandalone() {
+		t.Errorf("got %+v", choice)
+	}
+
+	before := len(sim.Calls())
+	if device, err := c.QDevice(t.Context()); len(device) > 0 || err != nil || len(sim.Calls()) > before {
+		t.Errorf("got %v, %v, with the requests %+v", device, err, sim.Calls()[before:])
+	}
+}
+
 func TestAFaultOfTheCheaperRequestsDoesNotCostTheView(t *testing.T) {
 	for name, rule := range map[string]pvesim.Rule{
 		"a proxy refuses HA":    {Path: "/cluster/ha/status/*", Status: http.StatusNotImplemented},
