@@ -13,8 +13,13 @@ import (
 
 func simulate(t *testing.T, nodes int) (*pvesim.Cluster, *Cluster) {
 	t.Helper()
+	return simulateWith(t, pvesim.Options{Nodes: nodes})
+}
+
+func simulateWith(t *testing.T, options pvesim.Options) (*pvesim.Cluster, *Cluster) {
+	t.Helper()
 	t.Parallel()
-	sim, err := pvesim.New(pvesim.Options{Nodes: nodes})
+	sim, err := pvesim.New(options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +36,7 @@ func simulate(t *testing.T, nodes int) (*pvesim.Cluster, *Cluster) {
 		Auth: pve.Auth{TokenID: id, TokenSecret: pve.NewSecret(secret)},
 		TLS:  pve.TLSConfig{ReadTrusted: pve.Trusted{CAs: sim.CAPEM()}.Read},
 	}
-	for i := range nodes {
+	for i := range options.Nodes {
 		config.Endpoints = append(config.Endpoints, sim.Node(i+1).Addr())
 	}
 	c, err := New(config)
@@ -132,6 +137,7 @@ func TestARemovedNodeDoesNotHideTheOutageOfItsCluster(t *testing.T) {
 	sim, c := simulate(t, 3)
 	c.Views()
 	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/status", Status: 200, Body: lonelyStatus})
+	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/resources", Status: 200, Body: `{"data":[{"type":"node","node":"pve1","status":"online"}]}`})
 	sim.Inject(pvesim.Rule{Node: 1, Path: "/cluster/config/nodes", Status: 200, Body: `{"data":[]}`})
 	if err := errors.Join(sim.SetNodeDown(2, true), sim.SetNodeDown(3, true)); err != nil {
 		t.Fatal(err)
