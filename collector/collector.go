@@ -78,6 +78,7 @@ type Sources struct {
 
 	Certificate   func(context.Context) (CertificateState, error)
 	RebootPending func(context.Context) (pending, known bool, err error) // read only if Updates is set
+	NodeTime      func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
 	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
 }
 

@@ -56,6 +56,8 @@ type Exporter struct {
 	guests     atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
 	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
 	states     seenStates
+
+	replicationFaults, backupFaults recentFaults
 }
 
 // NewExporter returns an Exporter for the collectors in specs. It returns an error if src lacks the source of one of them.
@@ -269,6 +271,8 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		m.addProcesses(corrected, s.faults.Guests)
 		s.addAffectedGuests(&m, state)
 		m.addStorageFaults(state)
+		s.addFailedReplications(&m, state)
+		s.addOverdueBackups(&m, state)
 		e.guests.Store(new(s.faults.Guests))
 	}
 

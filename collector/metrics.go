@@ -72,6 +72,9 @@ type Metrics struct {
 	daemons   []bootwatch.Daemon   // of the collector boot
 	osdUpFrom map[string]float64   // of the collector ceph
 
+	replications map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
+	schedules    *[]watch.GuestSchedule          // of the collector schedules
+
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
@@ -95,7 +98,11 @@ func (m *Metrics) merge(other Metrics) {
 	m.ha = cmp.Or(m.ha, other.ha)
 	m.remote = cmp.Or(m.remote, other.remote)
 	m.tasks = cmp.Or(m.tasks, other.tasks)
+	m.schedules = cmp.Or(m.schedules, other.schedules)
 	m.daemons = append(m.daemons, other.daemons...)
+	if other.replications != nil {
+		m.replications = other.replications
+	}
 	if other.osdUpFrom != nil {
 		m.osdUpFrom = other.osdUpFrom
 	}

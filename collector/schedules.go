@@ -31,6 +31,9 @@ func SchedulesSpec() Spec {
 		Lacks:    "no Proxmox VE on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			guests, err := s.Schedules(ctx)
+			if err == nil || guests != nil {
+				m.schedules = &guests
+			}
 
 			for _, g := range guests {
 				m.Add(guestBackupJobs, float64(g.Jobs), g.ID)

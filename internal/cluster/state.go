@@ -63,6 +63,10 @@ type State struct {
 
 	Migrations []migration.Progress // filled only for `quorate status`, the status page and messages
 
+	// Only an exporter fills the next fields, for the nodes that it watches.
+	FailedReplications []FailedReplication
+	OverdueBackups     []OverdueBackup
+
 	// Only a remote exporter fills the next fields.
 	DisksOn     map[pve.GuestID][]string // the storages with disks of each guest whose configuration was read
 	BadURLs     []string                 // why URLs of online nodes do not work, and what to do
@@ -91,6 +95,21 @@ type FailedTask struct {
 	Code  Code // BackupFailed or HAMigrationFailed
 	Node  string
 	Guest string // of a migration, such as vm:100
+}
+
+// A FailedReplication is a replication job that fails, or is behind its schedule.
+type FailedReplication struct {
+	Job      string // VMID-NUMBER
+	VMID     int
+	Target   string
+	Failures int       // in a row
+	LastSync time.Time // zero if there was none
+}
+
+// An OverdueBackup is a running guest that the scheduled jobs have not saved to a storage.
+type OverdueBackup struct {
+	Guest   pve.GuestID
+	Storage string
 }
 
 // A BlindExporter is an exporter that fails to report a part of its node, such as its disks. What names the part, and Why the error.

@@ -43,7 +43,7 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 		withoutJob:        f.By(metricname.PVENotBackedUpInfo, "id"),
 		failed:            f.By(metricname.GuestBackupFailed, "id"),
 		lastBackup:        ownBackups(f, s),
-		overdue:           latest.BackupOld,
+		overdue:           map[string]float64{},
 		recent:            latest.BackupRecent,
 		withoutEnabledJob: latest.NoBackupJob,
 		replicas:          replicasByGuest(f, latest),
@@ -51,6 +51,10 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 	b.agesJudged = b.allTasks && latest.BackupOld != nil && latest.BackupRecent != nil && latest.NoBackupJob != nil
 	_, b.jobsKnown = f.One(metricname.PVENotBackedUpTotal)
 	maps.Copy(b.failed, latest.BackupFailed)
+	maps.Copy(b.overdue, latest.BackupOld)
+	for _, o := range s.OverdueBackups {
+		b.overdue[o.Guest.Label()] = 1
+	}
 	for id, at := range latest.Backup {
 		b.lastBackup[id] = max(b.lastBackup[id], at)
 	}
@@ -93,8 +97,12 @@ func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history
 	maps.Copy(jobs, latest.Replication)
 	synced := f.By(metricname.PVEReplicationLastSyncTimestamp, "id")
 	failures := f.By(metricname.PVEReplicationFailedSyncs, "id")
+	stopped := f.StoppedReplications()
 	for job := range f.Each(metricname.PVEReplicationInfo) {
 		id := job.Label("id")
+		if stopped[id] { // it keeps the count of its last runs
+			failures[id] = 0
+		}
 		jobs[id] = history.Replication{
 			Target:   strings.TrimPrefix(job.Label("target"), "node/"),
 			Synced:   synced[id],
@@ -171,7 +179,7 @@ func (b backups) hasJob(g verdict.GuestCondition) bool {
 	return b.withoutJob[id] == 0 && b.withoutEnabledJob[id] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
 }
 
-// isOld reports whether the alert GuestBackupOld is pending or firing for a guest.
+// isOld reports whether this exporter finds the backup of a guest overdue, or the alert GuestBackupOld is pending or firing for it.
 func (b backups) isOld(g verdict.GuestCondition) bool {
 	return b.overdue[g.ID().Label()] > 0 || b.alertSeverity(cluster.GuestBackupOld, g) != ""
 }
@@ -239,9 +247,15 @@ func (b backups) replication(g verdict.GuestCondition) (c cell) {
 		texts = append(texts, text)
 	}
 
-	if hasAlert && c.Severity == "" { // no failed run explains the alert: the job is late, or was not read
+	isOfGuest := func(r cluster.FailedReplication) bool { return r.VMID == g.VMID }
+	switch {
+	case c.Severity != "":
+	case hasAlert: // no failed run explains the alert: the job is late, or was not read
 		c.Severity = cluster.Warning
 		texts = append(texts, "alert "+string(cluster.ReplicationFailed))
+	case slices.ContainsFunc(b.state.FailedReplications, isOfGuest):
+		c.Severity = cluster.Warning
+		texts = append(texts, "behind its schedule")
 	}
 
 	node, _ := b.state.Node(g.Node)

@@ -37,6 +37,19 @@ type GuestSchedule struct {
 	Due     []DueBackup
 	// OtherJobNodes are the nodes of the jobs that would select the guest, but are limited to another node.
 	OtherJobNodes []string
+
+	// Arrived is the time from which the guest is known to be on its node. It may have been there for longer.
+	Arrived    time.Time
+	Selections []JobSelection
+}
+
+// A JobSelection is an enabled job that selects a guest.
+type JobSelection struct {
+	Schedule, Storage string
+	// SeenSince is when this exporter first saw that the job selects the guest.
+	SeenSince time.Time
+	// IsNew is true if the job did not select the guest at the read before, or had another schedule then.
+	IsNew bool
 }
 
 // A DueBackup is the backup that a guest should have on a storage.
@@ -57,8 +70,12 @@ type ScheduleWatch struct {
 	flight *source.Flight[[]GuestSchedule]
 	last   atomic.Pointer[scheduleResult]
 
-	// These fields need no lock, because only one read runs at a time. The field guests has the guests of all nodes. Otherwise a guest that
-	// migrates to this node would look like a new one.
+	scheduleMemory // it needs no lock, because only one read runs at a time
+}
+
+// A scheduleMemory is what a watch of the backup jobs remembers between two reads. It has the guests of all nodes. Otherwise a guest that
+// migrates would look like a new one.
+type scheduleMemory struct {
 	guests map[string]*scheduledGuest // by VMID
 	readAt time.Time                  // of the last complete read
 }
@@ -73,6 +90,7 @@ type scheduledGuest struct {
 	kind, node string
 	created    time.Time
 	changed    time.Time // the modification time of its configuration file when the guest was first seen
+	arrived    time.Time // as in GuestSchedule
 	absent     int       // the number of consecutive reads that did not find the guest
 	selections []selection
 }
@@ -81,7 +99,8 @@ type scheduledGuest struct {
 type selection struct {
 	schedule, storage string
 	since             time.Time
-	observed          bool // the exporter saw the selection begin; if false, it may have begun long before since
+	seenSince         time.Time // the read that first found it
+	observed          bool      // the exporter saw the selection begin; if false, it may have begun long before since
 }
 
 // NewScheduleWatch returns a ScheduleWatch for the guests of node. etcPVE is the mount point of the cluster file system.
@@ -90,8 +109,8 @@ func NewScheduleWatch(node, etcPVE string, now func() time.Time) *ScheduleWatch 
 		node:   node,
 		now:    now,
 		flight: source.NewFlight[[]GuestSchedule](source.NewStats("pmxcfs", nil), scheduleReadTimeout),
-		guests: map[string]*scheduledGuest{},
 	}
+	w.guests = map[string]*scheduledGuest{}
 	w.read = pve.FromFiles(etcPVE, w.ReadFiles)
 	w.last.Store(&scheduleResult{})
 	return w
@@ -148,20 +167,22 @@ func (w *ScheduleWatch) ReadFiles(etcPVE fs.FS) ([]GuestSchedule, error) {
 	}
 
 	planned, invalid := planJobs(jobs, now)
-	var own []GuestSchedule
-	for vmid, g := range w.guests {
-		if g.absent > 0 {
-			continue
-		}
-		s := w.schedule(vmid, g, planned, now)
-		if g.node == w.node {
-			own = append(own, s)
+	own := w.schedules(planned, now)[w.node]
+	slices.SortFunc(own, func(a, b GuestSchedule) int { return strings.Compare(a.ID, b.ID) })
+	return own, invalid
+}
+
+// schedules completes a read. It returns the schedules of the guests, by node.
+func (m *scheduleMemory) schedules(jobs []plannedJob, now time.Time) map[string][]GuestSchedule {
+	byNode := map[string][]GuestSchedule{}
+	for vmid, g := range m.guests {
+		if g.absent == 0 {
+			byNode[g.node] = append(byNode[g.node], m.schedule(vmid, g, jobs, now))
 		}
 	}
 
-	w.readAt = now
-	slices.SortFunc(own, func(a, b GuestSchedule) int { return strings.Compare(a.ID, b.ID) })
-	return own, invalid
+	m.readAt = now
+	return byNode
 }
 
 // planJobs returns the jobs that will run again within a year, and an error for each invalid schedule. A job with a date in the past or in
@@ -184,8 +205,8 @@ func planJobs(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 }
 
 // schedule records in g which jobs select the guest, and returns the backups that the guest should have.
-func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJob, now time.Time) GuestSchedule {
-	s := GuestSchedule{ID: pve.GuestIDOfKind(g.kind, vmid).Label(), Created: g.created}
+func (m *scheduleMemory) schedule(vmid string, g *scheduledGuest, jobs []plannedJob, now time.Time) GuestSchedule {
+	s := GuestSchedule{ID: pve.GuestIDOfKind(g.kind, vmid).Label(), Created: g.created, Arrived: g.arrived}
 	var selections []selection
 	for _, j := range jobs {
 		if !j.selects(vmid, g.node) {
@@ -195,8 +216,9 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 			continue
 		}
 
-		selected := w.selectionOf(g, j, now)
+		selected := m.selectionOf(g, j, now)
 		selections = append(selections, selected)
+		s.Selections = append(s.Selections, JobSelection{Schedule: j.schedule, Storage: j.storage, SeenSince: selected.seenSince, IsNew: selected.observed})
 
 		due := DueBackup{Storage: j.storage, At: j.due, Since: selected.since}
 		if selected.observed && j.due.Before(selected.since) { // the job did not select the guest yet at that run
@@ -210,19 +232,19 @@ func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJ
 }
 
 // selectionOf returns since when job j selects guest g. A job is identified by its schedule and its storage.
-func (w *ScheduleWatch) selectionOf(g *scheduledGuest, j plannedJob, now time.Time) selection {
+func (m *scheduleMemory) selectionOf(g *scheduledGuest, j plannedJob, now time.Time) selection {
 	for _, known := range g.selections {
 		if known.schedule == j.schedule && known.storage == j.storage {
 			return known
 		}
 	}
 
-	if w.readAt.IsZero() {
+	if m.readAt.IsZero() {
 		// At the first read, the only evidence is the modification times of the job's files and of the guest's configuration. The job has
 		// selected the guest at least since the later of the two.
-		return selection{schedule: j.schedule, storage: j.storage, since: later(j.changed, g.changed)}
+		return selection{schedule: j.schedule, storage: j.storage, since: later(j.changed, g.changed), seenSince: now}
 	}
-	return selection{schedule: j.schedule, storage: j.storage, since: now, observed: true}
+	return selection{schedule: j.schedule, storage: j.storage, since: now, seenSince: now, observed: true}
 }
 
 // addDue adds the backup that a job should have made. If two jobs use the same storage, it keeps the one with the later run.
@@ -288,19 +310,32 @@ func (w *ScheduleWatch) readGuests(etcPVE fs.FS, now time.Time) error {
 			}
 			w.guests[f.vmid] = g
 		}
-		g.node = f.node
-		g.absent = 0
+		g.seeOn(f.node, now)
 	}
 
-	for vmid, g := range w.guests {
+	w.forgetAbsent(found)
+	return nil
+}
+
+// seeOn records that a read has found the guest on a node.
+func (g *scheduledGuest) seeOn(node string, now time.Time) {
+	if g.node != node {
+		g.arrived = now
+	}
+	g.node = node
+	g.absent = 0
+}
+
+// forgetAbsent removes the guests that no longer exist. found has the VMIDs of this read.
+func (m *scheduleMemory) forgetAbsent(found map[string]bool) {
+	for vmid, g := range m.guests {
 		if !found[vmid] {
 			g.absent++
 		}
 		if g.absent > 1 { // a single read can miss a guest that is moving to another node
-			delete(w.guests, vmid)
+			delete(m.guests, vmid)
 		}
 	}
-	return nil
 }
 
 // newGuest reads the configuration of a guest that is seen for the first time, and finds out when the guest was created.
@@ -310,8 +345,8 @@ func (w *ScheduleWatch) newGuest(etcPVE fs.FS, f guestFile, now time.Time) (*sch
 		return nil, err
 	}
 	// The previous read did not find the guest, so it was created after w.readAt. That time is zero at the first read. If the configuration
-	// has a later creation time, that one is used.
-	g := &scheduledGuest{kind: f.kind, changed: changed, created: w.readAt}
+	// has a later creation time, that one is used. A move to another node sets the modification time of the configuration.
+	g := &scheduledGuest{kind: f.kind, node: f.node, changed: changed, arrived: changed, created: w.readAt}
 	if m := creationTime.FindStringSubmatch(text); m != nil {
 		if seconds, err := strconv.ParseInt(m[1], 10, 64); err == nil && seconds <= now.Unix() {
 			g.created = later(g.created, time.Unix(seconds, 0))
