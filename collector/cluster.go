@@ -31,6 +31,8 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.FailedRoots = f.failedRoots()
 	r.RootUse = f.By(metricname.RootUsedRatio, "node")
 	r.BadPorts = f.ClusterBadPorts()
+	r.FailedReplications = f.failedReplications()
+	r.OverdueBackups = f.overdueBackups()
 	return r.State
 }
 

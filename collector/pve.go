@@ -160,6 +160,9 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 
 	m.addPVENode(members.Node, d, kinds)
 	m.addReplicationDue(d.replication)
+	if s.API != nil && replicationErr == nil {
+		m.replications = map[string][]pve.ReplicationJob{members.Node: d.replication}
+	}
 	return err
 }
 

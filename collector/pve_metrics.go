@@ -94,6 +94,8 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 // a Reduction later removes them from the response.
 var guestStateNumbers = pveNumbers.only(metricname.PVEMemorySizeBytes, metricname.PVEMemoryUsageBytes, metricname.PVEUptimeSeconds)
 
+const replicationNextSync = "pve_replication_next_sync_timestamp_seconds"
+
 var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 	{"pve_replication_duration_seconds", func(j pve.ReplicationJob) reading { return pveFloat(j.Duration) },
 		"Duration of the last replication."},
@@ -101,7 +103,7 @@ var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 		"Time of the last successful replication, 0 if there was none."},
 	{"pve_replication_last_try_timestamp_seconds", func(j pve.ReplicationJob) reading { return pveInt(j.LastTry) },
 		"Time of the last replication, successful or not. 0 if there was none."},
-	{"pve_replication_next_sync_timestamp_seconds", func(j pve.ReplicationJob) reading { return pveInt(j.NextSync) },
+	{replicationNextSync, func(j pve.ReplicationJob) reading { return pveInt(j.NextSync) },
 		"Time of the next replication."},
 	{metricname.PVEReplicationFailedSyncs, func(j pve.ReplicationJob) reading { return pveInt(j.FailCount) },
 		"Number of failed replications since the last successful one."},

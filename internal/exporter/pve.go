@@ -119,6 +119,7 @@ func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[p
 
 	if on("schedules") {
 		s.Schedules = privsep.NewRemote[[]watch.GuestSchedule](root, "backup jobs", readSchedules).Read
+		s.NodeTime = watch.NodeTime
 	}
 	if on("tasks") {
 		s.Tasks = remote[watch.TaskCounts](s, root, "tasks", "tasks", readTasks)

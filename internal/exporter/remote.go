@@ -130,7 +130,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		nodes := watch.NewClusterWatch(cluster, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
-		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus)
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus, nodes.BackupJobStatus)
 		if on("migration") {
 			s.PVE.Nodes.Migrations = migration.NewWatch(cluster, time.Now)
 		}

@@ -42,6 +42,7 @@ type ClusterWatch struct {
 
 	lastBackups  lastBackups
 	replications slowFact[[]configuredReplication]
+	schedules    *apiSchedules
 	hasQuorum    atomic.Bool // the last scrape has called Read, not Skip
 
 	mu        sync.Mutex
@@ -82,6 +83,7 @@ func NewClusterWatch(api pve.API, now func() time.Time, log *slog.Logger) *Clust
 		nodes:   map[string]*nodeWatch{},
 
 		replications: slowFact[[]configuredReplication]{interval: replicationInterval},
+		schedules:    newAPISchedules(log),
 	}
 }
 

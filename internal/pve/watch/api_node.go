@@ -223,6 +223,7 @@ func (n *nodeWatch) runRound(ctx context.Context) {
 		n.readProcesses(ctx)
 		n.readConfigs(ctx)
 		n.readFacts(ctx)
+		n.cluster.readSchedules(ctx)
 		n.readLogs(ctx)
 	}
 }
