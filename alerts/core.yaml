@@ -20,8 +20,8 @@
 #
 # Load either this file or the full set of rules, not both. These rules are simpler than the full set:
 # - One fault can fire several true alerts, such as NodeDown and CephOSDDown. With core-inhibit-rules.yml, Alertmanager sends fewer.
-# - Without data, alerts with [35m:15s] keep their last state for 35 minutes, and the others for about 2. Then they end, so "resolved"
-#   proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
+# - Without data, alerts with [35m:15s] or [20m:15s] keep their last state for that time, and the others for about 2 minutes. Then they
+#   end, so "resolved" proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
 #
 # Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
 # Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
@@ -488,6 +488,33 @@ groups:
             A backup on node {{ $labels.node }} has failed, so some of its guests may have no new backup.
             First step: Open the log of the task in the web interface (node > Task History). It shows the error of each guest.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+
+      # A backup job was due twice since it last saved a running guest, and the first of these runs is at least a day ago.
+      - alert: GuestBackupOld
+        expr: last_over_time(max by (cluster, id, storage) (quorate_guest_backup_overdue)[20m:15s]) == 1
+        for: 30m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: The backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }} is overdue
+          description: >-
+            The last two scheduled runs of a backup job have not saved {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            to {{ $labels.storage }}. If its data is lost, you can restore only an old state, or none.
+            First step: In the web interface, check that pvescheduler runs on the node of the guest (node > System).
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
+
+      # An enabled replication job has failed twice in a row, or is more than an hour behind its schedule.
+      # Proxmox VE tries again after 5, 10 and 15 minutes.
+      - alert: ReplicationFailed
+        expr: last_over_time(max by (cluster, id) (quorate_replication_failed)[20m:15s]) == 1
+        for: 30m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Replication job {{ $labels.id }} fails
+          description: >-
+            Replication job {{ $labels.id }} of guest {{ $labels.id | reReplaceAll "-.*" "" }} fails, or is more than an hour behind its schedule.
+            If the node of the guest fails, all data since the last successful run is lost.
+            First step: Open the job in the web interface (guest > Replication), and read its log. If it shows no error, check that pvescheduler runs.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
 
   - name: quorate-core-missing-data
     interval: 15s

@@ -714,3 +714,31 @@ cases:
     remote: true
     series:
       - 1 quorate_source_up{source="ceph"} = 1x8 0x4 1x240
+
+  - name: a replication fails, and a backup is overdue
+    series:
+      - 1 quorate_replication_failed{id="100-0"} = 1
+      - 2 quorate_replication_failed{id="100-0"} = 0x39 stale # the guest has moved
+      - 1 quorate_guest_backup_overdue{id="lxc/101", storage="pbs"} = 1
+    fires:
+      ReplicationFailed{id="100-0"}: 30m
+      GuestBackupOld{id="lxc/101", storage="pbs"}: 30m
+
+  - name: with only a token, a failed replication and an overdue backup outlast the reboot of their node, and end with the repair
+    remote: true
+    series:
+      - 1 quorate_replication_failed{id="100-0"} = 1x127 stale _x59 1x10 0x39 stale
+      - 1 quorate_guest_backup_overdue{id="qemu/101", storage="pbs"} = 1x127 stale _x59 1x10 0x39 stale
+    fires:
+      ReplicationFailed{id="100-0"}: 30m
+      GuestBackupOld{id="qemu/101", storage="pbs"}: 30m
+    lasts: 49m
+    ends: 50m
+
+  - name: a replication and a backup catch up, or are late only for a moment after a boot
+    series:
+      - 1 quorate_replication_failed{id="100-0"} = 1x100 0x39 stale
+      - 1 quorate_replication_failed{id="101-0"} = 1x8 stale
+      - 1 quorate_guest_backup_overdue{id="qemu/100", storage="pbs"} = 1x100 0x39 stale
+      - 1 quorate_guest_backup_overdue{id="qemu/101", storage="pbs"} = 1x8 stale
+    ends: 40m
