@@ -80,6 +80,9 @@ type Sources struct {
 	RebootPending func(context.Context) (pending, known bool, err error) // read only if Updates is set
 	NodeTime      func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
 	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
+
+	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
+	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)
 }
 
 // Specs returns all collectors, in the order of docs/reference/metrics.md.

@@ -75,6 +75,8 @@ type Metrics struct {
 	replications map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
 	schedules    *[]watch.GuestSchedule          // of the collector schedules
 
+	shutdownSigns map[string]pve.ShutdownSigns // of the collector faults
+
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
@@ -108,6 +110,9 @@ func (m *Metrics) merge(other Metrics) {
 	}
 	if other.processes != nil {
 		m.processes = other.processes
+	}
+	if other.shutdownSigns != nil {
+		m.shutdownSigns = other.shutdownSigns
 	}
 	if other.onBoot != nil {
 		m.onBoot = other.onBoot
