@@ -359,9 +359,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # A VM is still paused 30 s after its migration. A VM that was already paused before a migration is left out for a week.
+      # The second metric is from an exporter with only a token, which counts from the end of the task.
       - alert: VMPausedAfterMigration
         expr: |
-          group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30)
+          group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30 or quorate_migration_paused_seconds > 30)
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])
         for: 0s
         keep_firing_for: 2m

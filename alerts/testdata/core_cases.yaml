@@ -742,3 +742,11 @@ cases:
       - 1 quorate_guest_backup_overdue{id="qemu/100", storage="pbs"} = 1x100 0x39 stale
       - 1 quorate_guest_backup_overdue{id="qemu/101", storage="pbs"} = 1x8 stale
     ends: 40m
+
+  - name: with only a token, one VM stays paused after its migration, and one is resumed in time
+    remote: true
+    series:
+      - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/100", vmid="100"} = 0+15x240
+      - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/101", vmid="101"} = 0 15 30 stale
+    fires:
+      VMPausedAfterMigration{vmid="100"}: 45s
