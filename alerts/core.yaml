@@ -523,10 +523,11 @@ groups:
       # No exporter of a cluster answers. A job counts as Quorate's if it has delivered pve_cluster_quorum in the last day.
       # A target that has vanished counts as down for a day, so silence this alert if you remove a cluster. That does not
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
-      # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself.
+      # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself,
+      # or was started again without its flags, so that it reads no cluster.
       - alert: ClusterUnreachable
         expr: |
-          max by (cluster) (quorate_remote_up or (up == 0 and last_over_time(quorate_remote_up[1d])) - 1
+          max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
             or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) <= 0
@@ -534,11 +535,11 @@ groups:
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: >-
-            {{ if lt $value 0.0 }}The exporter does not answer{{ else }}No node of the cluster answers{{ end }}
+            {{ if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
           description: >-
             {{ if lt $value 0.0 -}}
-            The exporter that reads the cluster's API is stopped, or Prometheus cannot reach it. The cluster may work, but is not monitored.
-            First step: Start the exporter, `quorate serve`. If it runs, read its error on the page Targets of Prometheus.
+            The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
+            First step: Run `systemctl restart quorate@pve` on its machine, or start its container. If it runs, see the page Targets of Prometheus.
             {{- else -}}
             The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is unknown.
             With only an API token, the token or a certificate can also be the cause: see the exporter's status page.

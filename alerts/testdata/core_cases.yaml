@@ -750,3 +750,21 @@ cases:
       - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/101", vmid="101"} = 0 15 30 stale
     fires:
       VMPausedAfterMigration{vmid="100"}: 45s
+
+  - name: the exporter with only a token stops, and is started again without its flags
+    remote: true
+    series:
+      - 1 up = 1x8 0x20 1x240
+      - 1 quorate_remote_up = 1x8 stale
+      - 1 pve_cluster_quorum = 1x8 stale
+      - 1 quorate_source_up{source="pve"} = 1x8 stale
+      - 1 quorate_source_up{source="ceph"} = 1x8 stale
+    fires:
+      ClusterUnreachable: 4m15s
+      QuorateNoTargets: 12m15s
+    lasts: 30m
+
+  - name: the package replaces the exporter with only a token at the same address
+    series:
+      - 1 quorate_remote_up = 1x8 stale
+      - 23 up = _x240

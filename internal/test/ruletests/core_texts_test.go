@@ -62,9 +62,10 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			name:    "the exporter with only a token is stopped",
 			fault:   coreCase{Remote: true, Gone: []int{1}},
 			alert:   "ClusterUnreachable",
-			summary: "The exporter does not answer",
-			description: "The exporter that reads the cluster's API is stopped, or Prometheus cannot reach it. The cluster may work, but is not " +
-				"monitored. First step: Start the exporter, `quorate serve`. If it runs, read its error on the page Targets of Prometheus.",
+			summary: "The exporter does not answer, or reads no cluster",
+			description: "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
+				"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, or start its container. " +
+				"If it runs, see the page Targets of Prometheus.",
 		},
 		{
 			name:    "no URL of the API answers",
