@@ -613,6 +613,19 @@ groups:
             First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
+      # The exporter cannot write to its state directory. One with only a token has no label node.
+      - alert: QuorateFaultsNotSaved
+        expr: max by (cluster, node) (last_over_time(quorate_faults_unsaved[90s])) == 1
+        for: 30m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state
+          description: >-
+            The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state. Alerts still work.
+            After a restart, it can miss a failed node, or mistake a stopped guest for one that has crashed.
+            First step: Read the error in the exporter's log, and check the free space of its state directory.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
+
       # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one
       # finds clusters of the same name: there are more exporters than a cluster has nodes.
       - alert: QuorateClustersMixed

@@ -768,3 +768,17 @@ cases:
     series:
       - 1 quorate_remote_up = 1x8 stale
       - 23 up = _x240
+
+  - name: one exporter cannot save its state, and another one cannot for 20 minutes
+    series:
+      - 1 quorate_faults_unsaved{node="pve1"} = 1
+      - 2 quorate_faults_unsaved{node="pve2"} = 1x80 0x160
+    fires:
+      QuorateFaultsNotSaved{node="pve1"}: 30m
+
+  - name: the exporter with only a token cannot save its state
+    remote: true
+    series:
+      - 1 quorate_faults_unsaved = 1
+    fires:
+      QuorateFaultsNotSaved: 30m

@@ -109,6 +109,7 @@ NodeRebootedUnexpectedly warning boot node reason
 NodeStatusUnknown warning exporter node
 QuorateClustersMixed warning exporter
 QuorateDown warning exporter instance node
+QuorateFaultsNotSaved warning exporter node
 QuorateNoTargets warning exporter
 QuorateSourceDown warning exporter source
 QuorateTokenExpires warning exporter
