@@ -328,17 +328,19 @@ groups:
             First step: Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
-      # For 3 minutes, running guests have a disk on a storage that does not work on their node.
+      # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared file storage also counts if
+      # pvestatd has stopped reporting on several nodes together: the storage is then only the probable cause.
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(quorate_guest_affected_info{effect="storage"}[260s:15s]) > 12)
         for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: backups}
         annotations:
-          summary: Running guests have lost a storage
+          summary: Running guests have lost a storage, or it probably hangs
           description: >-
-            Number of running guests that have lost a storage, and can hang: {{ $value }}. The exporter's status page names the storage.
-            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
+            Number of running guests whose storage is lost or probably hangs: {{ $value }}. These guests can hang too.
+            The exporter's status page names the storage.
+            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error, or hangs with the storage.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
@@ -589,6 +591,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
+      # A node that shuts down does not count.
       - alert: NodeStatusUnknown
         expr: max by (cluster, node) (last_over_time(quorate_node_status_unknown[90s])) == 1
         for: 2m
@@ -596,7 +599,7 @@ groups:
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing
           description: >-
-            pvestatd on {{ $labels.node }} is dead, or waits for a storage. Alerts about the storages of this node cannot fire.
+            pvestatd on {{ $labels.node }} is dead, or waits for a storage. The state of the storages of this node is unknown.
             First step: On {{ $labels.node }}, run `pvesm status`. If it hangs, repair that storage. Otherwise run `systemctl restart pvestatd`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
 
