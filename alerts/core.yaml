@@ -20,8 +20,8 @@
 #
 # Load either this file or the full set of rules, not both. These rules are simpler than the full set:
 # - One fault can fire several true alerts, such as NodeDown and CephOSDDown. With core-inhibit-rules.yml, Alertmanager sends fewer.
-# - Without data, alerts with [35m:15s] keep their last state for 35 minutes, and the others for about 2. Then they end, so "resolved"
-#   proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
+# - Without data, alerts with [35m:15s] or [20m:15s] keep their last state for that time, and the others for about 2 minutes. Then they
+#   end, so "resolved" proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
 #
 # Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
 # Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
@@ -328,17 +328,19 @@ groups:
             First step: Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
-      # For 3 minutes, running guests have a disk on a storage that does not work on their node.
+      # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared file storage also counts if
+      # pvestatd has stopped reporting on several nodes together: the storage is then only the probable cause.
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[260s:15s]) > 12)
         for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: backups}
         annotations:
-          summary: Running guests have lost a storage
+          summary: Running guests have lost a storage, or it probably hangs
           description: >-
-            Number of running guests that have lost a storage, and can hang: {{ $value }}. The exporter's status page names the storage.
-            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
+            Number of running guests whose storage is lost or probably hangs: {{ $value }}. These guests can hang too.
+            The exporter's status page names the storage.
+            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error, or hangs with the storage.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
@@ -359,9 +361,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # A VM is still paused 30 s after its migration. A VM that was already paused before a migration is left out for a week.
+      # The second metric is from an exporter with only a token, which counts from the end of the task.
       - alert: VMPausedAfterMigration
         expr: |
-          group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30)
+          group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30 or quorate_migration_paused_seconds > 30)
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])
         for: 0s
         keep_firing_for: 2m
@@ -489,16 +492,44 @@ groups:
             First step: Open the log of the task in the web interface (node > Task History). It shows the error of each guest.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
 
+      # A backup job was due twice since it last saved a running guest, and the first of these runs is at least a day ago.
+      - alert: GuestBackupOld
+        expr: last_over_time(max by (cluster, id, storage) (quorate_guest_backup_overdue)[20m:15s]) == 1
+        for: 30m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: The backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }} is overdue
+          description: >-
+            The last two scheduled runs of a backup job have not saved {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            to {{ $labels.storage }}. If its data is lost, you can restore only an old state, or none.
+            First step: In the web interface, check that pvescheduler runs on the node of the guest (node > System).
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
+
+      # An enabled replication job has failed twice in a row, or is more than an hour behind its schedule.
+      # Proxmox VE tries again after 5, 10 and 15 minutes.
+      - alert: ReplicationFailed
+        expr: last_over_time(max by (cluster, id) (quorate_replication_failed)[20m:15s]) == 1
+        for: 30m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Replication job {{ $labels.id }} fails
+          description: >-
+            Replication job {{ $labels.id }} of guest {{ $labels.id | reReplaceAll "-.*" "" }} fails, or is more than an hour behind its schedule.
+            If the node of the guest fails, all data since the last successful run is lost.
+            First step: Open the job in the web interface (guest > Replication), and read its log. If it shows no error, check that pvescheduler runs.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
+
   - name: quorate-core-missing-data
     interval: 15s
     rules:
       # No exporter of a cluster answers. A job counts as Quorate's if it has delivered pve_cluster_quorum in the last day.
       # A target that has vanished counts as down for a day, so silence this alert if you remove a cluster. That does not
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
-      # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself.
+      # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself,
+      # or was started again without its flags, so that it reads no cluster.
       - alert: ClusterUnreachable
         expr: |
-          max by (cluster) (quorate_remote_up or (up == 0 and last_over_time(quorate_remote_up[1d])) - 1
+          max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
             or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) <= 0
@@ -506,11 +537,11 @@ groups:
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: >-
-            {{ if lt $value 0.0 }}The exporter does not answer{{ else }}No node of the cluster answers{{ end }}
+            {{ if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
           description: >-
             {{ if lt $value 0.0 -}}
-            The exporter that reads the cluster's API is stopped, or Prometheus cannot reach it. The cluster may work, but is not monitored.
-            First step: Start the exporter, `quorate serve`. If it runs, read its error on the page Targets of Prometheus.
+            The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
+            First step: Run `systemctl restart quorate@pve` on its machine, or start its container. If it runs, see the page Targets of Prometheus.
             {{- else -}}
             The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is unknown.
             With only an API token, the token or a certificate can also be the cause: see the exporter's status page.
@@ -560,6 +591,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
+      # A node that shuts down does not count.
       - alert: NodeStatusUnknown
         expr: max by (cluster, node) (last_over_time(quorate_node_status_unknown[90s])) == 1
         for: 2m
@@ -567,7 +599,7 @@ groups:
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing
           description: >-
-            pvestatd on {{ $labels.node }} is dead, or waits for a storage. Alerts about the storages of this node cannot fire.
+            pvestatd on {{ $labels.node }} is dead, or waits for a storage. The state of the storages of this node is unknown.
             First step: On {{ $labels.node }}, run `pvesm status`. If it hangs, repair that storage. Otherwise run `systemctl restart pvestatd`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
 
@@ -583,6 +615,19 @@ groups:
             This alert also ends when the token has expired.
             First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
+
+      # The exporter cannot write to its state directory. One with only a token has no label node.
+      - alert: QuorateFaultsNotSaved
+        expr: max by (cluster, node) (last_over_time(quorate_faults_unsaved[90s])) == 1
+        for: 30m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state
+          description: >-
+            The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state. Alerts still work.
+            After a restart, it can miss a failed node, or mistake a stopped guest for one that has crashed.
+            First step: Read the error in the exporter's log, and check the free space of its state directory.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
 
       # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one
       # finds clusters of the same name: there are more exporters than a cluster has nodes.

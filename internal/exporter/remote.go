@@ -135,7 +135,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
 		readHA = nodes.OnOurClock(readHA)
-		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus)
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Status, nodes.LogStatus, nodes.ReplicationStatus, nodes.BackupJobStatus)
 		if on("migration") {
 			s.PVE.Nodes.Migrations = migration.NewWatch(cluster, time.Now)
 		}

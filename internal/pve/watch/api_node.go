@@ -124,6 +124,7 @@ func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 		{run: n.ifOnline(n.readFacts)},
 		{run: n.ifOnline(n.readBackupLogs)},
 		{run: n.ifOnline(n.readTaskLogs)},
+		{run: n.ifOnline(c.readSchedules)},
 		{run: n.checkBackups},
 	}
 	return n
