@@ -271,7 +271,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		m.addProcesses(corrected, s.faults.Guests)
 		state = s.withLastSeen(state)
 		s.addAffectedGuests(&m, state)
-		m.addStorageFaults(state, s.metrics.withOldValues)
+		m.addStorageFaults(state, s.metrics.silent)
 		s.addFailedReplications(&m, state)
 		s.addOverdueBackups(&m, state)
 		e.guests.Store(new(s.faults.Guests))

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
@@ -70,11 +71,11 @@ type Metrics struct {
 
 	processes map[pve.GuestID]bool // of the collector pve-node
 	daemons   []bootwatch.Daemon   // of the collector boot
+	silent    faults.SilentNodes   // of the collector pve
 	osdUpFrom map[string]float64   // of the collector ceph
 
-	withOldValues map[string]bool                 // of the collector pve: the silent nodes whose last values Proxmox VE still repeats
-	replications  map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
-	schedules     *[]watch.GuestSchedule          // of the collector schedules
+	replications map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
+	schedules    *[]watch.GuestSchedule          // of the collector schedules
 
 	shutdownSigns map[string]pve.ShutdownSigns // of the collector faults
 
@@ -112,8 +113,8 @@ func (m *Metrics) merge(other Metrics) {
 	if other.processes != nil {
 		m.processes = other.processes
 	}
-	if other.withOldValues != nil {
-		m.withOldValues = other.withOldValues
+	if other.silent != nil {
+		m.silent = other.silent
 	}
 	if other.shutdownSigns != nil {
 		m.shutdownSigns = other.shutdownSigns

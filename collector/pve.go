@@ -63,13 +63,13 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 		"cluster resources": func() (err error) { d.resources, err = s.API.Resources(ctx); return err },
 	})
 
+	if s.Silences != nil {
+		m.silent = s.Silences.Observe(d.status, d.resources)
+	}
 	if s.Nodes != nil {
 		s.Nodes.collect(ctx, m, d, err == nil)
 	}
-
-	if s.Silences != nil {
-		d.resources, m.withOldValues = s.Silences.OmitOld(d.status, d.resources)
-	}
+	d.resources = m.silent.OmitOldValues(d.resources)
 
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
 	// Export the cached facts only while the API answers. Otherwise they may be outdated.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
@@ -19,16 +20,16 @@ var (
 			"and while a fault of Ceph or of a local pool explains it.", "node", "storage")
 )
 
-// addStorageFaults adds what pvestatd does not report, for each node that this exporter watches. Proxmox VE still has values of
-// the nodes in withOldValues, so they have been silent for less than 5 minutes.
-func (m *Metrics) addStorageFaults(state cluster.State, withOldValues map[string]bool) {
+// addStorageFaults adds what pvestatd does not report, for each node that this exporter watches.
+func (m *Metrics) addStorageFaults(state cluster.State, silent faults.SilentNodes) {
 	if !state.HasQuorum() || state.Guests == nil {
 		return
 	}
 
 	isWatched := func(node string) bool { return state.Watches(node) && !state.IsOffline(node) }
 	for _, n := range state.Nodes {
-		isExcused := n.ShutsDown || withOldValues[n.Name]
+		isRecent := silent[n.Name] // Proxmox VE drops the values of a node after 5 minutes
+		isExcused := n.ShutsDown || isRecent
 		if isWatched(n.Name) || n.Silent && isExcused { // a node that shuts down has no exporter of its own
 			m.Add(nodeStatusUnknown, boolean(n.Silent && !isExcused), n.Name)
 		}

@@ -43,33 +43,35 @@ func NewSilences(now func() time.Time) *Silences {
 	return &Silences{now: now, reports: map[string]*nodeReport{}}
 }
 
-// OmitOld returns the resources without the old values of silent nodes, and the names of the nodes that had such values. It does not
-// change its arguments. Without quorum, the API does not show which nodes are online, so nothing is omitted.
-func (s *Silences) OmitOld(members pve.Members, resources []pve.Resource) (current []pve.Resource, omitted map[string]bool) {
+// SilentNodes has the names of the silent nodes. A value is true while Proxmox VE still repeats the last report of that node.
+type SilentNodes map[string]bool
+
+// OmitOldValues returns the resources without the reports of the silent nodes. It does not change its argument.
+func (silent SilentNodes) OmitOldValues(resources []pve.Resource) []pve.Resource {
+	if len(silent) == 0 {
+		return resources
+	}
+
+	current := slices.Clone(resources)
+	for i, r := range current {
+		if silent[r.Node] {
+			current[i] = r.WithoutReport()
+		}
+	}
+	return current
+}
+
+// Observe takes a reading of the API, and returns the silent nodes. Without quorum there are none, because the API then does not show
+// which nodes are online.
+func (s *Silences) Observe(members pve.Members, resources []pve.Resource) SilentNodes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	if !members.Serves() {
 		clear(s.reports)
-		return resources, nil
+		return nil
 	}
 
-	omitted = s.observe(members, resources)
-	if len(omitted) == 0 {
-		return resources, nil
-	}
-
-	current = slices.Clone(resources)
-	for i, r := range current {
-		if omitted[r.Node] {
-			current[i] = r.WithoutReport()
-		}
-	}
-	return current, omitted
-}
-
-// observe updates the reports, and returns the silent nodes that still have values.
-func (s *Silences) observe(members pve.Members, resources []pve.Resource) map[string]bool {
 	now := s.now()
 	uptimes := map[string]pve.Int{}
 	hasStorage := map[string]bool{}
@@ -87,7 +89,7 @@ func (s *Silences) observe(members pve.Members, resources []pve.Resource) map[st
 		return len(members.Nodes) > 0 && !(listed && online)
 	})
 
-	withOldValues := map[string]bool{}
+	silent := SilentNodes{}
 	for _, n := range members.Nodes {
 		uptime, hasRow := uptimes[n.Name]
 		if !n.Online.V || !hasRow {
@@ -99,11 +101,11 @@ func (s *Silences) observe(members pve.Members, resources []pve.Resource) map[st
 
 		report := s.reports[n.Name]
 		report.observe(uptime, hasStorage[n.Name], now)
-		if report.isSilent && uptime.Known {
-			withOldValues[n.Name] = true
+		if report.isSilent {
+			silent[n.Name] = uptime.Known
 		}
 	}
-	return withOldValues
+	return silent
 }
 
 func (r *nodeReport) observe(uptime pve.Int, hasStorage bool, now time.Time) {

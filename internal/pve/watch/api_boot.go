@@ -12,7 +12,7 @@ const (
 	pvestatdInterval = 10 * time.Second
 	// maxUptimeAge is a little longer than the five minutes for which Proxmox VE repeats the last report of a node.
 	maxUptimeAge = 6 * time.Minute
-	// staleAfter is the time without a report after which the status of the guests of a node is not trusted.
+	// staleAfter is the highest age of a report while pvestatd works.
 	staleAfter = 45 * time.Second
 	// The boot that is calculated from an uptime is late by the age of that uptime. It is early by at most half of pvestatdInterval, and
 	// by what we do not notice of a difference between the clocks.
@@ -28,7 +28,6 @@ type bootClock struct {
 	maxAge     time.Duration // of that uptime at changedAt
 	readAt     time.Time     // when the node was last read as online
 	seenBefore time.Time     // changedAt of the boot before this one; zero if that was not seen
-	staleAt    time.Time     // since when the node is online without a new uptime
 	followedAt time.Time     // the last call of followClock
 }
 
@@ -37,9 +36,6 @@ func (c *bootClock) observe(seconds pve.Int, now time.Time) {
 	// A new value has arrived since the last reading, which limits its age.
 	maxAge := min(now.Sub(c.readAt), maxUptimeAge) + 2*pvestatdInterval
 	c.readAt = now
-	if c.staleAt.IsZero() {
-		c.staleAt = now
-	}
 
 	uptime := time.Duration(seconds.V) * time.Second
 	if uptime <= 0 || uptime == c.uptime {
@@ -58,7 +54,6 @@ func (c *bootClock) observe(seconds pve.Int, now time.Time) {
 	c.uptime = uptime
 	c.changedAt = now
 	c.maxAge = maxAge
-	c.staleAt = now
 }
 
 // showsBoot reports whether a new uptime is that of another boot. It is not enough that the uptime has risen too slowly: it also does so if
@@ -84,14 +79,6 @@ func (c *bootClock) followClock(now time.Time) {
 		}
 	}
 	c.followedAt = now
-}
-
-// observeOffline notes that the node is offline, so that its silence counts anew after its return.
-func (c *bootClock) observeOffline() { c.staleAt = time.Time{} }
-
-// isStale reports whether the node was online at the last reading, and its pvestatd had sent nothing for a while.
-func (c *bootClock) isStale() bool {
-	return !c.staleAt.IsZero() && c.readAt.Sub(c.staleAt) >= staleAfter
 }
 
 // exactBoot returns the time of a boot that was calculated from an uptime, as its task startall shows it: a UPID has the start of its

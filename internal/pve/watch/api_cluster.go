@@ -106,14 +106,18 @@ func (c *ClusterWatch) LogStatus() source.Status {
 }
 
 // Read reads the tasks of the cluster. members and resources must be complete, and from a node with quorum. They must have been read
-// before, so that the task of each guest that they show as stopped has at least begun.
-func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources []pve.Resource) ClusterView {
+// before, so that the task of each guest that they show as stopped has at least begun. silent are the online nodes whose pvestatd reports
+// nothing; they are asked which of their guests run.
+func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources []pve.Resource, silent []string) ClusterView {
 	c.hasQuorum.Store(true)
 	limited, cancel := context.WithTimeout(ctx, clusterTasksTimeout)
 	tasks, err := readNodeTasks(limited, c.api, "/cluster/tasks")
 	cancel()
 
 	listings := c.follow(members, resources, tasks, err == nil)
+	for n := range listings {
+		n.setSilent(slices.Contains(silent, n.name))
+	}
 	if err != nil {
 		view := c.last()
 		view.Paused = c.pauses.observe(view.Nodes, resources, c.now())

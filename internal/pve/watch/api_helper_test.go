@@ -82,7 +82,7 @@ func (s *apiSite) scrape() {
 	}
 
 	members, resources := s.lists()
-	s.view = s.watch.Read(s.t.Context(), members, resources)
+	s.view = s.watch.Read(s.t.Context(), members, resources, nil)
 }
 
 func (s *apiSite) lists() (members pve.Members, resources []pve.Resource) {

@@ -36,11 +36,6 @@ type NodeView struct {
 	// Zone is the time zone of the node. It is nil while that is unknown.
 	Zone *time.Location
 
-	// IsSilent is true if the node is online, but its uptime stands still: its pvestatd reports nothing, so its values are old.
-	IsSilent bool
-	// SilentSince is when the uptime last changed, or when the node was first seen online without one. It is zero unless IsSilent is set.
-	SilentSince time.Time
-
 	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
 	Processes map[pve.GuestID]bool
 
@@ -82,6 +77,7 @@ type nodeWatch struct {
 
 	mu           sync.Mutex
 	online       bool
+	isSilent     bool // it is online, and its pvestatd reports nothing
 	clock        bootClock
 	guests       []pve.Guest // without templates
 	templates    []pve.Guest
@@ -156,16 +152,10 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) boo
 	n.online = online
 	n.clock.followClock(now)
 	if !online {
-		n.clock.observeOffline()
-		n.processes = nil
 		return n.clock
 	}
 
 	n.clock.observe(uptime, now)
-	if !n.clock.isStale() {
-		n.processes = nil
-		n.listTimeouts = 0
-	}
 
 	// Without pvestatd, no storage has a status.
 	if uptime.Known {
@@ -175,6 +165,18 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) boo
 		n.lostStorages = lost
 	}
 	return n.clock
+}
+
+// setSilent notes whether the node is silent. The list of its processes counts only as long as it is.
+func (n *nodeWatch) setSilent(isSilent bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	n.isSilent = isSilent
+	if !isSilent {
+		n.processes = nil
+		n.listTimeouts = 0
+	}
 }
 
 // readTasks evaluates a listing. Its error is that of the node's tasks or configurations, and nil for a node that is offline.
@@ -211,9 +213,6 @@ func (n *nodeWatch) lastView() NodeView {
 	v.isOnline = n.online
 	v.backupsReadAfter = n.backupsReadAfter
 	v.Zone = n.reader.clock.zone()
-	if v.IsSilent = n.clock.isStale(); v.IsSilent {
-		v.SilentSince = n.clock.staleAt
-	}
 
 	v.Boot = n.clock.boot
 	if summary.listedBoot.Equal(v.Boot) {
@@ -274,7 +273,7 @@ func (n *nodeWatch) readProcesses(ctx context.Context) {
 	if n.listTimeouts > 1 {
 		interval = processPause
 	}
-	isDue := n.clock.isStale() && now.Sub(n.processesAt) >= interval
+	isDue := n.isSilent && now.Sub(n.processesAt) >= interval
 	n.mu.Unlock()
 	if !isDue {
 		return
