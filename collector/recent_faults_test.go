@@ -1,0 +1,50 @@
+package collector
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve/watch"
+)
+
+func TestOnlyAFaultHasASeriesAndOnlyEvidenceEndsIt(t *testing.T) {
+	key := jobKey{id: "qemu/100", storage: "pbs"}
+	on := func(node string, j watch.Judgement) map[string]map[jobKey]watch.Judgement {
+		return map[string]map[jobKey]watch.Judgement{node: {key: j}}
+	}
+
+	var faults recentFaults
+	now := time.Unix(1_800_000_000, 0)
+	for _, step := range []struct {
+		name   string
+		after  time.Duration
+		byNode map[string]map[jobKey]watch.Judgement
+		want   string
+	}{
+		{"it works", 0, on("pve1", watch.Works), "absent"},
+		{"an excuse begins no fault", 0, on("pve1", watch.Excused), "absent"},
+		{"it fails", 0, on("pve1", watch.Fails), "1"},
+		{"an excuse ends no fault", 0, on("pve1", watch.Excused), "1"},
+		{"it is undecided", 0, on("pve1", watch.Undecided), "absent"},
+		{"only another node is read", time.Hour, map[string]map[jobKey]watch.Judgement{"pve2": {}}, "absent"},
+		{"it has moved", 0, on("pve2", watch.Excused), "1"},
+		{"it works again", 0, on("pve2", watch.Works), "0"},
+		{"the end lasts", 9 * time.Minute, nil, "0"},
+		{"the end is forgotten", time.Minute, on("pve2", watch.Works), "absent"},
+		{"it fails again", 0, on("pve2", watch.Fails), "1"},
+		{"it was removed", 0, map[string]map[jobKey]watch.Judgement{"pve2": {}}, "0"},
+		{"it fails during its end", 0, on("pve2", watch.Fails), "1"},
+	} {
+		now = now.Add(step.after)
+		got := "absent"
+		if fails, exists := faults.update(step.byNode, now)[key]; fails {
+			got = "1"
+		} else if exists {
+			got = "0"
+		}
+
+		if got != step.want {
+			t.Errorf("%s: the series is %s, want %s", step.name, got, step.want)
+		}
+	}
+}
