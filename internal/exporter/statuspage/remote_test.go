@@ -16,10 +16,12 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
+// needsANode matches the series of a sample that an exporter with only a token lacks.
+var needsANode = regexp.MustCompile(`(?m)^(corosync_|quorate_ceph_host_needed|ceph_pg_).*\n`)
+
 // remoteView returns the page of an exporter with only a token at the Unix time 100000. The cluster has a guest on each of three nodes.
 func remoteView(t *testing.T, changes ...string) view {
 	t.Helper()
-	needsANode := regexp.MustCompile(`(?m)^(corosync_|quorate_ceph_host_needed|ceph_pg_).*\n`)
 	metrics := needsANode.ReplaceAllString(sample{nodes: 3, guests: 3}.metrics(), "") + `quorate_remote_up 1
 pve_up{id="cluster/lab"} 1
 ceph_pool_metadata{pool_id="1",name="rbd",type="replicated"} 1
