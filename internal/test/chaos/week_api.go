@@ -174,8 +174,13 @@ func (a siteAPI) nodeAnswer(n *node, what string) (any, error) {
 
 func (a siteAPI) replicationRow(g *guest) object {
 	r := a.replicas[g]
+	next := a.clock(r.due).Unix()
+	if a.waitsForTarget(g) {
+		next = 0
+	}
+
 	return object{
 		"id": fmt.Sprint(g.vmid, "-0"), "type": "local", "guest": g.vmid, "source": g.node.name, "target": a.otherNode(g.node).name,
-		"last_sync": a.clock(r.synced).Unix(), "last_try": a.clock(r.tried).Unix(), "next_sync": a.clock(r.due).Unix(), "fail_count": r.fails,
+		"last_sync": a.clock(r.synced).Unix(), "last_try": a.clock(r.tried).Unix(), "next_sync": next, "fail_count": r.fails,
 	}
 }

@@ -70,7 +70,7 @@ func (k *week) addEarlierBackup(n *node, job sites.BackupJob, start time.Duratio
 // runJob saves the guests of a node one after the other, in one task.
 func (k *week) runJob(n *node, job sites.BackupJob) {
 	guests := k.guestsOf(n, job)
-	if !k.schedules || guests == nil {
+	if !k.schedules || !n.on || !n.serves(unitScheduler) || guests == nil {
 		return
 	}
 	k.note("the job %s runs on %s", job.ID, n.name)
@@ -139,11 +139,12 @@ type replica struct {
 	broken             bool
 }
 
-// replicate follows PVE::ReplicationState: after each failure, a job waits 5 minutes longer, up to 30.
+// replicate follows PVE::ReplicationState: a job waits 5, 10 and 15 minutes after its first failures, and then 30. It is not tried again
+// while its target is offline.
 func (k *week) replicate() {
 	const interval = 15 * time.Minute
 	for g, r := range k.replicas {
-		if k.now < r.due || !k.writes(g.node) {
+		if k.now < r.due || !k.writes(g.node) || !g.node.serves(unitScheduler) || k.waitsForTarget(g) {
 			continue
 		}
 		k.changes++
@@ -154,9 +155,16 @@ func (k *week) replicate() {
 			r.due = k.now.Truncate(interval) + interval
 		} else {
 			r.fails++
-			r.due = k.now + time.Duration(min(r.fails, 6))*5*time.Minute
+			r.due = k.now + 30*time.Minute
+			if r.fails <= 3 {
+				r.due = k.now + time.Duration(r.fails)*5*time.Minute
+			}
 		}
 	}
+}
+
+func (k *week) waitsForTarget(g *guest) bool {
+	return k.replicas[g].fails > 0 && !k.otherNode(g.node).inRing
 }
 
 func (k *week) otherNode(n *node) *node { return k.nodes[n.id%len(k.nodes)] }

@@ -75,7 +75,7 @@ func wantNoMessage(t *testing.T, k *week) {
 	}
 }
 
-// wantNoCriticalCoreAlert also logs the warnings of the core.
+// wantNoCriticalCoreAlert also logs the warnings of the core. Those about scheduled jobs are errors too.
 func wantNoCriticalCoreAlert(t *testing.T, k *week) {
 	t.Helper()
 	if k.sequence.monitors[0].coreWatch == nil {
@@ -83,7 +83,7 @@ func wantNoCriticalCoreAlert(t *testing.T, k *week) {
 	}
 
 	for _, a := range k.sequence.coreAlerts {
-		if a.severity == "critical" || a.name == "QuorateNoTargets" { // without data, silence proves nothing
+		if a.severity == "critical" || isAboutScheduledJob(a) || a.name == "QuorateNoTargets" { // without data, silence proves nothing
 			t.Errorf("the core fires %s", a)
 		} else {
 			t.Logf("the core fires %s", a)
