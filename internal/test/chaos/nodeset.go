@@ -225,7 +225,7 @@ func (v viewpoint) nodeAnswer(what string, query url.Values) (any, error) {
 	case strings.HasPrefix(what, "ceph/"):
 		return v.cephAnswer(what)
 	case what == "time":
-		return object{"time": v.clock(v.now).Unix()}, nil
+		return object{"time": v.clock(v.now).Unix(), "localtime": v.clock(v.now).Unix(), "timezone": "UTC"}, nil
 	case what == "tasks":
 		rows := v.taskRows(query.Get("vmid"))
 		return slices.DeleteFunc(rows, func(row object) bool { return query.Has("typefilter") && row["type"] != query.Get("typefilter") }), nil

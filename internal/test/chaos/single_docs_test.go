@@ -19,7 +19,7 @@ func TestSingleFaultsDocIsCurrent(t *testing.T) {
 	}
 
 	head, _, _ := strings.Cut(string(text), mark)
-	want := head + mark + "\n" + shortTable(singleFaults())
+	want := head + mark + "\n" + shortTable(slices.Concat(singleFaults(), weekRows()))
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)

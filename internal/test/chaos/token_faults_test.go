@@ -39,7 +39,7 @@ func (f singleFault) withToken() tokenResult {
 // tokenDifferences returns, by the name of a row, each result that is not that of the package with the full set.
 func tokenDifferences() map[string]tokenResult {
 	all := map[string]tokenResult{}
-	for _, part := range []map[string]tokenResult{tokenNodeRows(), tokenServiceRows(), tokenCephRows(), tokenGuestRows()} {
+	for _, part := range []map[string]tokenResult{tokenNodeRows(), tokenServiceRows(), tokenCephRows(), tokenGuestRows(), tokenWeekRows()} {
 		maps.Copy(all, part)
 	}
 	return all
@@ -78,7 +78,7 @@ func tokenNodeRows() map[string]tokenResult {
 
 func tokenServiceRows() map[string]tokenResult {
 	all := map[string]tokenResult{
-		"pvescheduler hangs":                             fires().because(coreLacksIt),
+		"pvescheduler hangs":                             fires().because(onlyLateJobs),
 		"pve-ha-lrm is dead on a node without HA guests": fires().because(coreLacksIt),
 		"pve-ha-lrm hangs on a node without HA guests":   fires().because(coreLacksIt),
 		"chrony hangs and the clock is 50 ms off":        fires(warns("CephHealthWarning", 16, "MON_CLOCK_SKEW")),
@@ -129,7 +129,7 @@ func tokenGuestRows() map[string]tokenResult {
 }
 
 func TestEachDifferenceOfTheTokenIsOfARow(t *testing.T) {
-	rows := singleFaults()
+	rows := slices.Concat(singleFaults(), weekRows())
 	for name := range tokenDifferences() {
 		if !slices.ContainsFunc(rows, func(row singleFault) bool { return row.name() == name }) {
 			t.Errorf("no row has the name %q", name)
