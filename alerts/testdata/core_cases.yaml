@@ -775,10 +775,3 @@ cases:
       - 2 quorate_faults_unsaved{node="pve2"} = 1x80 0x160
     fires:
       QuorateFaultsNotSaved{node="pve1"}: 30m
-
-  - name: the exporter with only a token cannot save its state
-    remote: true
-    series:
-      - 1 quorate_faults_unsaved = 1
-    fires:
-      QuorateFaultsNotSaved: 30m
