@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -112,6 +113,31 @@ func TestSingleFaultsOfScheduledJobsWithAToken(t *testing.T) {
 			})
 		})
 	}
+}
+
+// No task fails then. The first run that pve2 misses is due after 15 minutes.
+func TestASchedulerThatHangsFiresReplicationFailedInBothWays(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	const end = 125 * time.Minute
+	plan := func(k *week) error {
+		k.after(10*time.Minute, func() { k.breakUnit(k.nodes[1], unitScheduler, unitHangs) })
+		return k.planBackups()
+	}
+	check := func(way string, fired []coreAlert) {
+		var got []string
+		for _, a := range fired {
+			got = append(got, a.name+" "+a.labels.Get("id"))
+		}
+
+		slices.Sort(got)
+		if want := []string{"ReplicationFailed 103-0", "ReplicationFailed 104-0"}; !slices.Equal(got, want) {
+			t.Errorf("with the %s, the core fires %v, want %v", way, fired, want)
+		}
+	}
+
+	check("package", playWeekWith(t, options{core: true}, sites.OldServers(), outsidePlain, end, plan).sequence.coreAlerts)
+	playTokenWeekThen(t, sites.OldServers(), end, plan, func(r *tokenRun) { check("token", r.coreAlerts()) })
 }
 
 // coreAlerts returns the alerts that have fired.
