@@ -9,20 +9,39 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// rightsLifetime is how long a token that had all privileges is not checked again.
-const rightsLifetime = time.Minute
+const (
+	// rightsLifetime is how long a token that had all privileges is not checked again.
+	rightsLifetime = time.Minute
+	// recheckTimeout limits such a further check, so that the rest of a scrape arrives in time.
+	recheckTimeout = 2 * time.Second
+)
 
 // A rightsCache remembers when the token last had all privileges.
 type rightsCache struct{ completeAt atomic.Pointer[time.Time] }
 
+// check returns an error unless the token has all privileges. If a further check gets no answer in time, the last result stays: without
+// it, no guest would be judged.
 func (r *rightsCache) check(ctx context.Context, client *pve.Client) error {
-	if at := r.completeAt.Load(); at != nil && time.Since(*at) < rightsLifetime {
+	at := r.completeAt.Load()
+	if at != nil && time.Since(*at) < rightsLifetime {
 		return nil
 	}
 
-	err := CheckRights(ctx, client)
-	if err == nil {
+	limited := ctx
+	if at != nil {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, recheckTimeout)
+		defer cancel()
+	}
+
+	err := CheckRights(limited, client)
+	isSlow := limited.Err() != nil && ctx.Err() == nil
+	switch {
+	case err == nil, isSlow:
 		r.completeAt.Store(new(time.Now()))
+		return nil
+	case pve.IsKind(err, pve.Forbidden):
+		r.completeAt.Store(nil)
 	}
 	return err
 }
