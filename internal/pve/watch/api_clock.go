@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// clockInterval is the time between two comparisons of the clock of a node with ours.
+	// clockInterval is the time between two comparisons of the clock of a node with ours, if they agree.
 	clockInterval = time.Hour
 	// clockAccuracy is the difference of two clocks that counts as none, because a request can take that long.
 	clockAccuracy = nodeRequestTimeout
@@ -73,7 +73,7 @@ func (c *nodeClock) nodeTime() time.Time {
 func (c *nodeClock) refresh(ctx context.Context) {
 	r, now := c.reading(), c.now()
 	interval := clockInterval
-	if _, isKnown := r.offset(now); r.hasFailed || !isKnown {
+	if ahead, isKnown := r.offset(now); r.hasFailed || !isKnown || ahead != 0 { // a wrong clock can be corrected at any time
 		interval = factRetry
 	}
 

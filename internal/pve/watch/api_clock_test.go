@@ -59,10 +59,9 @@ func TestTasksCountOnceAfterOurClockIsCorrected(t *testing.T) {
 func TestAMigrationCountsRightAfterTheClockOfItsNodeIsSet(t *testing.T) {
 	for _, step := range []time.Duration{-time.Hour, time.Hour} {
 		s := newAPISite(t)
-		s.nodeAhead = -step
 		s.pass(time.Minute)
 
-		s.nodeAhead = 0
+		s.nodeAhead = step
 		s.boot = s.boot.Add(step)
 		s.addTask("pve1", "qmigrate", "100", "migration problems", 0, "")
 		end := s.now
@@ -87,7 +86,6 @@ func TestAPauseOfOurMachineMovesNoBoot(t *testing.T) {
 
 func TestTheClockIsReadOnceAnHour(t *testing.T) {
 	s := newAPISite(t)
-	s.nodeAhead = time.Hour
 	for range 9 {
 		s.addTask("pve1", "qmstart", "100", "OK", 0, "")
 		s.pass(10 * time.Minute)
@@ -116,6 +114,14 @@ func TestTheTimestampsOfHAAreOnOurClock(t *testing.T) {
 	s.pass(clockInterval)
 	if second, _ := read(t.Context()); !second.Updated.Equal(first.Updated) {
 		t.Errorf("the timestamp has moved by %s", second.Updated.Sub(first.Updated))
+	}
+
+	s.boot = s.boot.Add(-s.nodeAhead)
+	s.nodeAhead = 0
+	s.pass(factRetry + roundInterval)
+	written = s.nodeTime()
+	if third, _ := read(t.Context()); !third.Trusted() {
+		t.Errorf("after the nodes' clocks were corrected, the state is %+v", third)
 	}
 }
 
