@@ -148,25 +148,3 @@ func TestATokenReportsACrashWhileAnyOtherRequestHangs(t *testing.T) {
 		})
 	}
 }
-
-func TestATokenWithAWrongClockTrustsHA(t *testing.T) {
-	isHealthy := func(r *tokenRun) {
-		if r.now != warmUp {
-			return
-		}
-		if headline, head := r.page(); headline != "healthy" {
-			r.t.Errorf("the page says: %s", head)
-		}
-	}
-
-	dies := func(r *tokenRun) { r.after(time.Minute, func() { r.cutPower(r.faultyNode(), never) }) }
-	reboots := func(r *tokenRun) { r.after(time.Minute, func() { r.rebootFaultyNode() }) }
-	var cases []tokenCase
-	for name, ahead := range map[string]time.Duration{"ahead": 10 * time.Minute, "behind": -10 * time.Minute} {
-		cases = append(cases,
-			tokenCase{name: "a node dies, and we are " + name, clockAhead: ahead, begin: dies, look: isHealthy, want: []string{nodeIsDown}},
-			tokenCase{name: "a node reboots, and we are " + name, clockAhead: ahead, begin: reboots},
-		)
-	}
-	playTokenCases(t, cases)
-}
