@@ -18,6 +18,7 @@ func (v viewpoint) qemuView() qemu.View {
 		switch {
 		case g.halted == pausedByMigration:
 			view.Stopped[g.vmid] = v.now - g.haltedAt
+			view.Halted[g.vmid] = "paused"
 		case g.halted != "":
 			if v.hasSampledSince(g.haltedAt) {
 				view.Halted[g.vmid] = g.halted
