@@ -33,7 +33,7 @@ var (
 	pveFactsRead = NewGauge("quorate_pve_facts_read_timestamp_seconds",
 		"Time when pve_version_info, pve_not_backed_up_*, pve_qdevice_* and pve_subscription_* were last read. The exporter reads them once a minute, and for /pve at each scrape.")
 	pveTokenExpiry = NewGauge("quorate_pve_token_expiry_timestamp_seconds",
-		"Time when the API token of the exporter expires. Absent if it does not expire.")
+		"Time when the API token of the exporter, or its user, expires. Absent if neither does.")
 	pveGuestInfo = NewGauge(metricname.PVEGuestInfo,
 		"Node, name, type and tags of the guest, as labels.", "id", "node", "name", "type", "template", "tags")
 	guestStatus = NewGauge("quorate_guest_status",
