@@ -214,6 +214,9 @@ func (c *ClusterWatch) follow(members pve.Members, resources []pve.Resource, tas
 		nodes[m.Name] = n
 		clock := n.follow(m.Online.V, rows[m.Name], c.readAt)
 		listings[n] = &nodeListing{number: c.listings, tasks: listed[m.Name], online: m.Online.V, boot: clock.boot, seenBeforeBoot: clock.seenBefore}
+		if hasTasks {
+			n.reader.listing.Store(listings[n]) // under the lock, so that no scrape replaces the listing of a later one
+		}
 	}
 	c.nodes = nodes
 	return listings

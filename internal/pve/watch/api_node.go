@@ -179,9 +179,8 @@ func (n *nodeWatch) setSilent(isSilent bool) {
 	}
 }
 
-// readTasks evaluates a listing. Its error is that of the node's tasks or configurations, and nil for a node that is offline.
+// readTasks evaluates a listing, or a later one. Its error is that of the node's tasks or configurations, and nil for an offline node.
 func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeView, error) {
-	n.reader.listing.Store(listing)
 	counts, err := n.tasks.Tasks(ctx)
 	if err == nil && n.reader.summary.Load().number < listing.number { // it has joined the read of an earlier listing
 		counts, err = n.tasks.Tasks(ctx)

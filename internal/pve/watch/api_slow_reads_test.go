@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -191,5 +192,39 @@ func TestConfigurationsThatHangHoldUpNoOther(t *testing.T) {
 		if _, isRead := s.view.Guests[pve.IDOfVM(300)]; !isRead {
 			t.Error("the last configuration is not read")
 		}
+	})
+}
+
+func TestScrapesThatOvertakeEachOtherAllJudgeTheGuests(t *testing.T) {
+	withSlowSite(t, func(t *testing.T, s *slowSite) {
+		s.scrapeFor(time.Minute, noChange)
+		s.change(func() {
+			s.delays["/log"] = time.Hour
+			s.addTask("pve1", "qmigrate", "100", "OK", 0, "")
+		})
+
+		members, resources := s.lists()
+		tasks, err := readNodeTasks(t.Context(), s, "/cluster/tasks")
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := s.watch.nodes["pve1"]
+		list := func() *nodeListing { return s.watch.follow(members, resources, tasks, true)[n] }
+
+		var scrapes sync.WaitGroup
+		read := func(listing *nodeListing) {
+			scrapes.Go(func() {
+				if view, err := n.readTasks(t.Context(), listing); !view.HasAllTasks {
+					t.Errorf("scrape %d cannot judge the guests: %v", listing.number, err)
+				}
+			})
+			synctest.Wait()
+		}
+
+		read(list()) // the others join this read, which waits for the log
+		second, third := list(), list()
+		read(third)
+		read(second)
+		scrapes.Wait()
 	})
 }
