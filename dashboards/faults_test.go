@@ -107,3 +107,25 @@ func TestANodeThatWasShutDownIsNeitherOnlineNorDown(t *testing.T) {
 		withoutRules(t, inputs, wantTile(t, uid, "Nodes online", "a", 1), wantTile(t, uid, "Nodes down", "a", 0))
 	}
 }
+
+func TestAGuestOfASilentNodeCountsAsRunningIfItHasAProcess(t *testing.T) {
+	inputs := constant(map[string]string{
+		`up{cluster="a"}`:                                                 "1",
+		`pve_cluster_quorum{cluster="a"}`:                                 "1",
+		`pve_up{cluster="a",id="node/pve1"}`:                              "1",
+		`quorate_guest_process_up{cluster="a",id="qemu/100",node="pve1"}`: "1",
+		`quorate_guest_process_up{cluster="a",id="qemu/101",node="pve1"}`: "0",
+	})
+	inputs = append(inputs, guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"), guestInfo(`cluster="a",id="qemu/101",node="pve1"`, "1"))
+	withoutRules(t, inputs, wantTile(t, uidGuests, "Guests running", "a", 1))
+}
+
+func TestAVMThatATokenSeesPausedAfterItsMigrationIsHalted(t *testing.T) {
+	inputs := constant(map[string]string{
+		`up{cluster="a"}`:                 "1",
+		`pve_cluster_quorum{cluster="a"}`: "1",
+		`quorate_migration_paused_seconds{cluster="a",id="qemu/100",node="pve1",vmid="100"}`: "31",
+	})
+	inputs = append(inputs, guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"))
+	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/100",node="pve1"}`, 3}))
+}

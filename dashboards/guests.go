@@ -86,7 +86,9 @@ func topGuests(title, what, unit, expr string) Panel {
 
 func guestTiles() []Panel {
 	const guests = `pve_guest_info{CLUSTER, template!="1"}`
-	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + ` or 0 * ` + guests + withQuorum + `)`
+	// While pvestatd reports nothing, pve_up is absent, and the process of a guest counts.
+	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + `
+  or quorate_guest_process_up{CLUSTER}` + withQuorum + ` or 0 * ` + guests + withQuorum + `)`
 	return []Panel{
 		nodesOnlineTile().size(5, 4),
 		nodesDownTile().size(5, 4),

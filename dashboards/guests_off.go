@@ -45,7 +45,7 @@ or ` + offOnOwnNode + `))`
 
 // haltedInQEMU has the label id of each VM that QEMU has stopped after an error, or that a migration has left paused.
 const haltedInQEMU = `label_replace(
-    qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_paused_after_migration_seconds > 30
+    qemu_vm_halted{status!~"paused|suspended|debug"} or quorate_migration_paused_seconds > 30 or qemu_paused_after_migration_seconds > 30
     unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
 
 // allGuestsAreRead has an exporter with only a token, if it can tell for each guest whether it is off by mistake. For one that does not
