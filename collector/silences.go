@@ -22,7 +22,11 @@ func (s *Scrape) addSilences(state *cluster.State) {
 // or moves its guests.
 func (s *Scrape) shutsDown(state cluster.State, node string) bool {
 	if remote := s.metrics.remote; remote != nil {
-		return remote.Nodes[node].Signs.ShowShutdownAt(state.At)
+		// A task stopall explains no earlier silence. It can be a bulk shutdown of the guests whose storage hangs.
+		signs := remote.Nodes[node].Signs
+		silences := s.exporter.sources.PVE.Silences
+		wasSilentBefore := silences != nil && silences.WasSilentAt(node, signs.StopAllBegan)
+		return signs.ShowShutdownAt(state.At) && !wasSilentBefore
 	}
 
 	// An exporter on a node has no tasks of the other nodes. It is itself stopped at the start of a shutdown.

@@ -226,6 +226,28 @@ func TestNodesThatGoSilentTogetherBlameTheirFileStorage(t *testing.T) {
 	c.want()
 }
 
+// Each backup server that is off costs pvestatd 7 s in each round, and each NFS server 10 s.
+func TestSlowRoundsAreNoSilence(t *testing.T) {
+	for _, round := range []time.Duration{time.Minute, 90 * time.Second, 150 * time.Second} {
+		t.Run(round.String(), func(t *testing.T) {
+			c := newSilentCluster(t)
+			for rounds := range 6 {
+				c.resume(silentClusterNodes...)
+				c.hang(silentClusterNodes...)
+				for range round / (15 * time.Second) {
+					c.wait(15 * time.Second)
+					if n, isSilent := c.state.SilentNode(); isSilent && rounds > 2 {
+						t.Fatalf("%s is silent in round %d", n.Name, rounds)
+					}
+				}
+			}
+
+			c.wait(time.Minute)
+			c.wantHang()
+		})
+	}
+}
+
 func TestWhichSilenceBlamesAStorage(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -268,6 +290,11 @@ func TestWhichSilenceBlamesAStorage(t *testing.T) {
 			c.hang(silentClusterNodes...)
 			c.wait(15 * time.Second)
 			c.wantHang()
+		}, true},
+		{"all nodes, whose pvestatd is restarted early and hangs again", func(c *silentCluster) {
+			c.hang(silentClusterNodes...)
+			c.wait(150 * time.Second)
+			c.hang(silentClusterNodes...)
 		}, true},
 		{"all nodes, with the guest on a block storage", func(c *silentCluster) {
 			c.nasType = "iscsi"

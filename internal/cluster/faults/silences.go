@@ -11,8 +11,13 @@ import (
 )
 
 const (
-	// silentAfter is the time without a new uptime after which the values of a node are old. pvestatd reports every 10 s.
+	// usualRound is the time between two reports of pvestatd.
+	usualRound = 10 * time.Second
+	// silentAfter is the time without a new uptime after which the values of a node are old, if its rounds take the usual time.
 	silentAfter = 45 * time.Second
+	// maxRoundDelay is the most by which slow rounds extend silentAfter. Each backup server that is off costs a round 7 s, and each NFS
+	// server 10 s.
+	maxRoundDelay = 3 * time.Minute
 	// maxSilenceSpread is the longest time between the last reports of nodes that wait for the same storage. An NFS client answers from
 	// its cache for up to a minute.
 	maxSilenceSpread = 2 * time.Minute
@@ -33,6 +38,8 @@ type Silences struct {
 type nodeReport struct {
 	uptime     pve.Int   // the last one that was known
 	changedAt  time.Time // when that uptime was first read, or when the node was first read as online
+	readAt     time.Time
+	delays     [2]time.Duration // by how much the last two rounds were at least longer than usualRound
 	isSilent   bool
 	hasResumed bool // the node is silent, although its uptime has changed once
 	wasCommon  bool // its silence has lasted beside that of another node
@@ -109,8 +116,10 @@ func (s *Silences) Observe(members pve.Members, resources []pve.Resource) Silent
 }
 
 func (r *nodeReport) observe(uptime pve.Int, hasStorage bool, now time.Time) {
+	sinceReading := now.Sub(r.readAt)
+	r.readAt = now
 	if !uptime.Known || uptime == r.uptime {
-		r.isSilent = r.isSilent || now.Sub(r.changedAt) >= silentAfter
+		r.isSilent = r.isSilent || r.isOldAt(now)
 		return
 	}
 
@@ -120,7 +129,26 @@ func (r *nodeReport) observe(uptime pve.Int, hasStorage bool, now time.Time) {
 		r.hasResumed = true
 		return
 	}
-	*r = nodeReport{uptime: uptime, changedAt: now}
+
+	var delay time.Duration
+	if r.uptime.Known {
+		delay = max(time.Duration(uptime.V-r.uptime.V)*time.Second-sinceReading-usualRound, 0)
+	}
+	*r = nodeReport{uptime: uptime, changedAt: now, readAt: now, delays: [2]time.Duration{delay, r.delays[0]}}
+}
+
+// isOldAt reports whether the next report is overdue at a time. One long round does not make a node slow: it can have been a hang.
+func (r *nodeReport) isOldAt(at time.Time) bool {
+	return at.Sub(r.changedAt) >= silentAfter+min(r.delays[0], r.delays[1], maxRoundDelay)
+}
+
+// WasSilentAt reports whether the current silence of a node is known to have begun before a time.
+func (s *Silences) WasSilentAt(node string, at time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	report := s.reports[node]
+	return report != nil && report.isSilent && report.isOldAt(at)
 }
 
 // AddTo sets SilentWithOthers for the nodes of a state. Their fields Silent and ShutsDown must be set.

@@ -32,6 +32,16 @@ func TestSilentNodesWithAToken(t *testing.T) {
 		{name: "the NAS hangs, and the exporter restarts later", want: hang,
 			begin: func(r *tokenRun) { r.hangStorage() },
 			look:  restartsAt(warmUp + 9*time.Minute)},
+		{name: "the NAS hangs, and so does a bulk shutdown of its guests", want: hang, look: endsNoAlert, begin: func(r *tokenRun) {
+			r.hangStorage()
+			r.after(9*time.Minute, func() {
+				for _, g := range r.guests {
+					g.node.tasks = append(g.node.tasks,
+						task{kind: "stopall", start: r.now}, task{kind: "qmshutdown", vmid: g.vmid, start: r.now + time.Second})
+				}
+				r.changes++
+			})
+		}},
 	})
 }
 
@@ -41,8 +51,12 @@ func restartsAt(at time.Duration) func(*tokenRun) {
 		if r.now == at {
 			r.restartExporter()
 		}
-		if len(r.firing()) < len(r.fired) {
-			r.t.Fatalf("an alert has ended:\n%s", r.story())
-		}
+		endsNoAlert(r)
+	}
+}
+
+func endsNoAlert(r *tokenRun) {
+	if len(r.firing()) < len(r.fired) {
+		r.t.Fatalf("an alert has ended:\n%s", r.story())
 	}
 }
