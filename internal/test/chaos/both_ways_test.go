@@ -38,7 +38,10 @@ func rebootsAfterLongMigration(w *world) {
 	n, g := w.faultyNode(), w.haGuest()
 	g.copyTime = 10 * time.Minute
 	rebootsWithPolicyMigrate(w)
-	w.after(tick, func() { w.breakUnit(n, unitPvestatd, unitDead) })
+	w.after(tick, func() {
+		w.breakUnit(n, unitPvestatd, unitDead)
+		n.exporterOff = true // its unit does not wait for the guests
+	})
 	w.after(3*tick, func() { n.tasks = append(n.tasks, task{kind: "qmigrate", vmid: g.vmid, start: w.now}) })
 }
 
