@@ -23,7 +23,10 @@ func TestOnlyAFaultHasASeriesAndOnlyEvidenceEndsIt(t *testing.T) {
 	}{
 		{"it works", 0, on("pve1", watch.Works), "absent"},
 		{"an excuse begins no fault", 0, on("pve1", watch.Excused), "absent"},
-		{"it fails", 0, on("pve1", watch.Fails), "1"},
+		{"it seems to fail", 0, on("pve1", watch.Fails), "1"},
+		{"the excuse is read a little later", time.Minute, on("pve1", watch.Excused), "absent"},
+		{"it fails", time.Hour, on("pve1", watch.Fails), "1"},
+		{"it keeps failing", 5 * time.Minute, on("pve1", watch.Fails), "1"},
 		{"an excuse ends no fault", 0, on("pve1", watch.Excused), "1"},
 		{"it is undecided", 0, on("pve1", watch.Undecided), "absent"},
 		{"only another node is read", time.Hour, map[string]map[jobKey]watch.Judgement{"pve2": {}}, "absent"},

@@ -15,7 +15,7 @@ const (
 	Works Judgement = iota
 	// Undecided means that a fact is missing, or that the job is trying again.
 	Undecided
-	// Excused means that something is missing for a known reason. That begins no fault, and ends none.
+	// Excused means that something is missing for a known reason. That begins no fault, and ends none that has lasted some minutes.
 	Excused
 	// Fails is a fault.
 	Fails
@@ -66,7 +66,9 @@ func (e BackupEvidence) JudgeBackups(guests []GuestSchedule) map[StoredGuest]Jud
 // backupLimits are the times before which a backup is overdue for one schedule. Each is zero if the job was not due twice.
 type backupLimits struct {
 	plain time.Time
-	// withoutDowntime leaves out the runs between the last shutdown of the node and its boot.
+	// withoutRunning leaves out the runs that a running backup task can belong to.
+	withoutRunning time.Time
+	// withoutDowntime also leaves out the runs between the last shutdown of the node and its boot.
 	withoutDowntime time.Time
 }
 
@@ -78,12 +80,13 @@ func (e BackupEvidence) limitsOf(schedule string) backupLimits {
 
 	// A task saves one guest after the other, and its backups count when it has ended.
 	begun := e.Now.Add(-runStartMargin)
+	ended := begun
 	if e.Tasks.Running.Backups > 0 {
-		begun = e.Now.Add(-backupGracePeriod)
+		ended = e.Now.Add(-backupGracePeriod)
 	}
 
-	limit := func(lastRun func(until time.Time) time.Time) time.Time {
-		second := lastRun(begun)
+	limit := func(lastRun func(until time.Time) time.Time, until time.Time) time.Time {
+		second := lastRun(until)
 		if second.IsZero() {
 			return second
 		}
@@ -100,7 +103,7 @@ func (e BackupEvidence) limitsOf(schedule string) backupLimits {
 		}
 		return at
 	}
-	return backupLimits{plain: limit(lastRun), withoutDowntime: limit(lastRunWhileOn)}
+	return backupLimits{plain: limit(lastRun, begun), withoutRunning: limit(lastRun, ended), withoutDowntime: limit(lastRunWhileOn, ended)}
 }
 
 func (e BackupEvidence) judge(g GuestSchedule, job JobSelection, limit backupLimits) Judgement {
@@ -125,7 +128,7 @@ func (e BackupEvidence) judge(g GuestSchedule, job JobSelection, limit backupLim
 	}
 
 	// If the guest was saved after the last shutdown, that shutdown was not the start of the last downtime.
-	before := limit.plain
+	before := limit.withoutRunning
 	if since.Before(e.Tasks.ShutDown) {
 		before = limit.withoutDowntime
 	}

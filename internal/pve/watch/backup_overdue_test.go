@@ -47,7 +47,8 @@ func TestABackupIsOverdueAfterTwoRunsThatNothingExplains(t *testing.T) {
 		{"a monthly job has missed two runs", "*-*-20 04:00", june(-72, 5), nil, Fails},
 		{"a job that has never been due", "2026-07-01 04:00", time.Time{}, nil, Works},
 
-		{"the second run has not ended", "01:00", june(12, 2), func(c *overdueCase) { c.Tasks.Running.Backups = 1 }, Works},
+		{"the first run has not ended", "01:00", june(13, 2), func(c *overdueCase) { c.Tasks.Running.Backups = 1 }, Works},
+		{"the second run, or any other backup, has not ended", "01:00", june(12, 2), func(c *overdueCase) { c.Tasks.Running.Backups = 1 }, Excused},
 		{"a task hangs", "01:00", june(11, 2), func(c *overdueCase) { c.Tasks.Running.Backups = 1 }, Fails},
 		{"the tasks have failed", "01:00", june(2, 2), func(c *overdueCase) {
 			c.Failed = &FailedBackups{Any: true, Guests: map[StoredGuest]bool{vm100OnPBS: true}}
