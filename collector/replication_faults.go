@@ -16,10 +16,20 @@ var replicationFailed = NewGauge("quorate_replication_failed",
 
 // addFailedReplications judges the replication jobs of the nodes that this exporter watches.
 func (s *Scrape) addFailedReplications(m *Metrics, state cluster.State) {
+	var nodes []string
+	if state.HasQuorum() {
+		nodes = state.NodeNames()
+	}
+
 	byNode := map[string]map[jobKey]watch.Judgement{}
 	for node, jobs := range s.metrics.replications {
+		nodeTime := state.At
+		if remote := s.metrics.remote; remote != nil {
+			nodeTime = nodeTime.Add(remote.Nodes[node].ClockAhead)
+		}
+
 		byNode[node] = map[jobKey]watch.Judgement{}
-		for id, judgement := range watch.JudgeReplications(jobs, state.At) {
+		for id, judgement := range watch.JudgeReplications(jobs, nodes, nodeTime) {
 			byNode[node][jobKey{id: id}] = judgement
 		}
 	}

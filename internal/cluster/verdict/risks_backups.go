@@ -20,7 +20,10 @@ func replicationRisks(s cluster.State) (all []cluster.Problem) {
 		}
 		p.Text += " to " + r.Target
 
+		_, hasTarget := s.Node(r.Target)
 		switch {
+		case !hasTarget && s.HasQuorum() && len(s.Nodes) > 0:
+			p.Text += " cannot run: that node is no longer in the cluster"
 		case r.Failures > 1:
 			p.Text += fmt.Sprintf(" has failed %d times in a row", r.Failures)
 		case r.LastSync.IsZero():

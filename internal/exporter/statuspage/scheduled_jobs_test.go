@@ -40,6 +40,10 @@ func TestThePageShowsTheJudgementOfScheduledJobsInBothWays(t *testing.T) {
 			[]string{"replication job 100-0 of vm:100 (gateway1) to pve2 has not made its first copy"},
 		},
 		{
+			[]string{`pve_replication_info{id="100-0",target="node/pve9"} 1`, `quorate_replication_failed{id="100-0"} 1`},
+			[]string{"replication job 100-0 of vm:100 (gateway1) to pve9 cannot run: that node is no longer in the cluster"},
+		},
+		{
 			[]string{`quorate_guest_backup_overdue{id="qemu/100",storage="pbs"} 1`, `quorate_guest_backup_overdue{id="qemu/101",storage="pbs"} 1`},
 			[]string{"the scheduled backup to pbs is overdue for 2 guests: vm:100 (gateway1), vm:101 (web1)"},
 		},

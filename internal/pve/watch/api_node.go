@@ -35,6 +35,8 @@ type NodeView struct {
 
 	// Zone is the time zone of the node. It is nil while that is unknown.
 	Zone *time.Location
+	// ClockAhead is how far the clock of the node is ahead of ours. It is 0 while that is unknown.
+	ClockAhead time.Duration
 
 	// Processes has the guests that run, as the node itself lists them. It is nil unless the node's pvestatd reports nothing.
 	Processes map[pve.GuestID]bool
@@ -213,6 +215,7 @@ func (n *nodeWatch) lastView() NodeView {
 	v.isOnline = n.online
 	v.backupsReadAfter = n.backupsReadAfter
 	v.Zone = n.reader.clock.zone()
+	v.ClockAhead, _ = n.reader.clock.reading().offset(n.cluster.now())
 
 	v.Boot = n.clock.boot
 	if summary.listedBoot.Equal(v.Boot) {

@@ -17,11 +17,12 @@ const (
 	maxFirstReplication = 24 * time.Hour
 )
 
-// JudgeReplications judges the replication jobs of one node, by their IDs.
+// JudgeReplications judges the replication jobs of one node, by their IDs. now is from the clock of that node. nodes has all nodes of
+// the cluster, and is empty if they are unknown.
 //
 // The values are those of job_status in PVE::ReplicationState. After a failure, a job is not tried again while its target is offline. So
-// a node that is off causes one failed run, and no fault.
-func JudgeReplications(jobs []pve.ReplicationJob, now time.Time) map[string]Judgement {
+// a node that is off causes one failed run, and no fault. A job whose target was removed from the cluster would wait forever.
+func JudgeReplications(jobs []pve.ReplicationJob, nodes []string, now time.Time) map[string]Judgement {
 	// A node runs one job at a time, so all its jobs wait for a first run.
 	copiesWholeDisks := slices.ContainsFunc(jobs, func(j pve.ReplicationJob) bool {
 		isUnfinished := j.LastSync.V == 0 && j.FailCount.V == 0 && !j.Disable.V
@@ -32,11 +33,12 @@ func JudgeReplications(jobs []pve.ReplicationJob, now time.Time) map[string]Judg
 	for _, j := range jobs {
 		isBeingRemoved := j.NextSync.V == 1
 		isLate := j.NextSync.V > 1 && now.Sub(time.Unix(j.NextSync.V, 0)) > maxReplicationDelay
+		hasLostTarget := j.FailCount.V > 0 && len(nodes) > 0 && !slices.Contains(nodes, j.Target)
 
 		switch {
 		case j.Disable.V, isBeingRemoved:
 			all[j.ID] = Works
-		case j.FailCount.V >= replicationFailures, isLate && !copiesWholeDisks:
+		case j.FailCount.V >= replicationFailures, hasLostTarget, isLate && !copiesWholeDisks:
 			all[j.ID] = Fails
 		case j.FailCount.V > 0, isLate, !j.FailCount.Known, !j.NextSync.Known:
 			all[j.ID] = Undecided

@@ -40,9 +40,17 @@ func TestAReplicationFailsAfterTwoFailedRunsOrAnHourOfDelay(t *testing.T) {
 		"it waits for another's first run":  {[]pve.ReplicationJob{late, job("101-0", 0, 0, now-2*hour, now-hour)}, Undecided},
 		"its state is missing in an answer": {[]pve.ReplicationJob{{ID: "100-0"}}, Undecided},
 	} {
-		if got := JudgeReplications(tt.jobs, time.Unix(now, 0))["100-0"]; got != tt.want {
+		if got := JudgeReplications(tt.jobs, nil, time.Unix(now, 0))["100-0"]; got != tt.want {
 			t.Errorf("%s: got judgement %d, want %d", name, got, tt.want)
 		}
+	}
+}
+
+func TestTheViewOfANodeHasTheClockThatItsReplicationsUse(t *testing.T) {
+	s := newSiteWithClock(t, 2*time.Hour)
+	s.pass(time.Minute)
+	if got := s.view.Nodes["pve1"].ClockAhead; got != -2*time.Hour {
+		t.Errorf("the node is %s ahead, want -2h", got)
 	}
 }
 
