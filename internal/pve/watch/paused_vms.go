@@ -41,6 +41,7 @@ type vmHistory struct {
 	pausedAt   time.Time // the first reading since then in which it was paused
 	isLasting  bool      // a later report has shown that pause again
 	isReported bool      // it was a PausedVM in the last reading
+	seemsToRun bool      // it was reported, and the last report has shown it as running
 }
 
 // observe takes a reading, and returns the paused VMs of the online nodes.
@@ -123,8 +124,11 @@ func (h vmHistory) with(g pve.Guest, isNew bool, now time.Time) vmHistory {
 		h.pausedAt = now
 	case isPaused(g):
 		h.isLasting = h.isLasting || isNew
+		h.seemsToRun = false
 	case g.IsOff():
 		return vmHistory{}
+	case g.IsOn() && isNew && h.isReported && !h.seemsToRun: // pvestatd also reports "running" if QEMU does not answer in time
+		h.seemsToRun = true
 	case g.IsOn() && isNew:
 		return vmHistory{ranAt: now}
 	}

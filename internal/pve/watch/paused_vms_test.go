@@ -94,6 +94,7 @@ func TestAVMCountsAsPausedByItsMigrationOnlyIfNothingElseHasPausedIt(t *testing.
 		stop        = request("qmstop", "OK", "stopped")
 		start       = request("qmstart", "OK", "running")
 		sleep       = func(s *pauseSite) { s.status = "suspended" }
+		hiccup      = func(s *pauseSite) { s.status = "running"; s.pass(15 * time.Second); halt(s) } // pvestatd has got no answer from QEMU
 		restart     = func(s *pauseSite) { s.watch = &pauseWatch{} }
 		loseSource  = func(s *pauseSite) { s.offline = "pve1" }
 		loseTarget  = func(s *pauseSite) { s.offline = "pve2" }
@@ -107,6 +108,7 @@ func TestAVMCountsAsPausedByItsMigrationOnlyIfNothingElseHasPausedIt(t *testing.
 	}{
 		"its resume fails":                            {steps{stick}, true},
 		"its task succeeds all the same":              {steps{stickAtOK}, true},
+		"one report shows it as running":              {steps{stick, hiccup}, true},
 		"its status is late":                          {steps{stickLate}, true},
 		"its status is minutes late":                  {steps{silence, moveBadly, reportPause}, true},
 		"the exporter restarts":                       {steps{stick, restart}, true},
