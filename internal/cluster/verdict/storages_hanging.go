@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A storage that hangs has no status: pvestatd waits for it, and then reports nothing at all. A request for its status would hang too, and
@@ -68,6 +67,5 @@ func (c *StorageCondition) addHang(s cluster.State, reports []cluster.Storage) {
 
 // hangText returns the text of the problem of a storage that probably hangs.
 func (c StorageCondition) hangText() string {
-	guestsHave := human.Count(len(c.guests), "running guest") + human.Plural(len(c.guests), " has", " have")
-	return fmt.Sprintf("%s probably hangs: pvestatd has stopped reporting on several nodes together, and %s disks there", c.title(), guestsHave)
+	return fmt.Sprintf("%s probably hangs: pvestatd has stopped reporting on several nodes together, and %s disks there", c.title(), c.guestsHave())
 }
