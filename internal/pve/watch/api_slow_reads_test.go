@@ -64,7 +64,7 @@ func (s *slowSite) change(do func()) {
 // scrapeFor scrapes each 15 s, and calls each before. It fails unless each scrape can judge the guests of pve1.
 func (s *slowSite) scrapeFor(d time.Duration, each func()) {
 	s.t.Helper()
-	for end := time.Now().Add(d); time.Now().Before(end); {
+	for range d / (15 * time.Second) {
 		time.Sleep(15*time.Second + time.Millisecond) // never at the same moment as a round
 		s.change(each)
 		s.scrape()
