@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -15,7 +16,11 @@ import (
 type coreWatch struct {
 	engine *engine
 	rules  []*coreRule
+	beside coreStep // can be nil
 }
+
+// A coreStep evaluates further rules in the tick that begins at now, each time that the core is evaluated.
+type coreStep func(ctx context.Context, origin time.Time, now time.Duration) error
 
 type coreRule struct {
 	*shippedRule
@@ -37,14 +42,33 @@ func (a coreAlert) String() string {
 // watchCore does nothing without the option core. It must run before the first scrape, because a query finds only series that are
 // created after it.
 func (m *monitor) watchCore() (err error) {
-	if m.core {
-		m.coreWatch, err = newCoreWatch(m.prometheus.engine)
+	if !m.core {
+		return nil
+	}
+
+	m.coreWatch, err = newCoreWatch(m.prometheus.engine)
+	if err == nil && m.besideCore != nil {
+		m.coreWatch.beside = m.besideCore(m.prometheus.engine)
 	}
 	return err
 }
 
 func newCoreWatch(e *engine) (*coreWatch, error) {
-	groups, err := alerts.Load(alerts.Core())
+	rules, err := parseCore(alerts.Core())
+	if err != nil {
+		return nil, err
+	}
+
+	c := &coreWatch{engine: e}
+	for _, r := range rules {
+		c.rules = append(c.rules, &coreRule{shippedRule: r, query: e.newQuery(r.Expr, r.tree, usualInterval)})
+	}
+	return c, nil
+}
+
+// parseCore returns the rules of a version of the core.
+func parseCore(files fs.FS) (all []*shippedRule, err error) {
+	groups, err := alerts.Load(files)
 	if err != nil {
 		return nil, err
 	}
@@ -53,13 +77,10 @@ func newCoreWatch(e *engine) (*coreWatch, error) {
 		return nil, err
 	}
 
-	c := &coreWatch{engine: e}
 	for _, g := range parsed.groups {
-		for _, r := range g.rules {
-			c.rules = append(c.rules, &coreRule{shippedRule: r, query: e.newQuery(r.Expr, r.tree, usualInterval)})
-		}
+		all = append(all, g.rules...)
 	}
-	return c, nil
+	return all, nil
 }
 
 // stepCore evaluates the core alerts if the option core is set, and if they are due.
@@ -80,6 +101,10 @@ func (m *monitor) stepCore(ctx context.Context) error {
 			return fmt.Errorf("at %s, core alert %s fails: %w", now, r.Alert, err)
 		}
 		m.coreAlerts = append(m.coreAlerts, fired...)
+	}
+
+	if beside := m.coreWatch.beside; beside != nil {
+		return beside(ctx, m.world.origin, now)
 	}
 	return nil
 }

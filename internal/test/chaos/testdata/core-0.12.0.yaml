@@ -1,0 +1,613 @@
+# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file, add it to rule_files, and change what you like.
+#
+# If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, this job doubles their metric names, which can break your
+# own rules. Use `quorate bundle write --rules core` then. Otherwise, add this to prometheus.yml, with all nodes as targets:
+#
+#   rule_files: [core.yaml]
+#   scrape_configs:
+#     - job_name: quorate
+#       scrape_interval: 15s
+#       honor_labels: true
+#       params: {copies: ['3']}
+#       metric_relabel_configs: [{source_labels: [__name__], regex: 'ceph_disk_occupation.*', action: drop}]
+#       static_configs:
+#         - targets: ['pve1:9921', 'pve2:9921', 'pve3:9921']
+#
+# A job of any name works, if it has no other targets. Scrape from outside: an agent on a node cannot report the loss of that node.
+# An exporter with only an API token is the one target of its cluster. Do not mix it with exporters on the nodes.
+# If you have several clusters, give their targets the label "cluster". A standalone node counts as a cluster.
+# After `quorate setup --secure`, the job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
+#
+# Load either this file or the full set of rules, not both. These rules are simpler than the full set:
+# - One fault can fire several true alerts, such as NodeDown and CephOSDDown. With core-inhibit-rules.yml, Alertmanager sends fewer.
+# - Without data, alerts with [35m:15s] keep their last state for 35 minutes, and the others for about 2. Then they end, so "resolved"
+#   proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
+#
+# Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
+# Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
+# Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
+# A wait of 15 minutes or more lets a node reboot without an alert.
+# Start Prometheus with --rules.alert.for-grace-period=0s. Otherwise its restart can resolve an alert until that has waited again.
+# With a scrape every 15 s, a gap of a minute, as in a restart of an exporter, neither ends an alert nor restarts its wait:
+# - last_over_time(X[90s]) and last_over_time(X[80s:15s]) are the last value of X. keep_firing_for only delays the end.
+# - count_over_time(X[140s:15s]) > 4 waits until X was true for more than 4 steps of 15 s. Unlike "for", it does not count a gap.
+# The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
+groups:
+  - name: quorate-core-cluster
+    interval: 15s
+    rules:
+      # None of the nodes that answer had quorum at its last reading. There is no wait, because HA resets such nodes after 60 s.
+      - alert: ClusterQuorumLost
+        expr: last_over_time(max by (cluster) (last_over_time(pve_cluster_quorum[2m]) and on (cluster, job, instance) up == 1)[35m:15s]) == 0
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: quorum}
+        annotations:
+          summary: No node that answers has quorum
+          description: >-
+            The cluster has no quorum on any node that answers. These nodes cannot start guests, and those with active HA guests reset themselves.
+            First step: Find out which nodes are off (ping, IPMI), and start them. If all nodes run, repair the corosync network.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
+
+      # The vote of a node or of the quorum device is missing, and one more failure can end the quorum.
+      - alert: ClusterQuorumAtRisk
+        expr: last_over_time(max by (cluster) (quorate_quorum_at_risk)[35m:15s]) == 1
+        for: 15m
+        labels: {severity: warning, subject: quorum}
+        annotations:
+          summary: The cluster can lose quorum with the next failure
+          description: >-
+            The cluster can lose quorum with the next failure, because a node or the quorum device does not vote. Do not reboot another node.
+            First step: Start the missing node, or repair the quorum device, before you do any other work on the cluster.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
+
+      # A node with quorum does not get the vote of the quorum device. The server of the device can reboot in about 4 minutes.
+      - alert: CorosyncQdeviceLost
+        expr: max by (cluster) (last_over_time(quorate_qdevice_lost[90s])) == 1
+        for: 5m
+        labels: {severity: warning, subject: quorum}
+        annotations:
+          summary: The quorum device does not vote
+          description: >-
+            The vote of the quorum device is missing, so the next failure of a node can end the quorum.
+            First step: Run `corosync-qdevice-tool -s` on each node, and check that the server of the device runs.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
+
+      # The nodes with quorum have lost a node, and it was not shut down (for that, quorate_node_failed is 0).
+      # The value is the number of its guests, or 0 if that is unknown. It is -1 for a node that is online, was shut down, or was removed
+      # from the cluster (third line). The last line is for a node whose exporter answers, but whose corosync does not.
+      # A gap restarts only its wait, because each shutdown has that state for a moment.
+      - alert: NodeDown
+        expr: |
+          last_over_time((max by (cluster, node) (quorate_node_lost_guests) or max by (cluster, node) (quorate_node_failed) - 1
+            or -min by (cluster, node) (corosync_member_up and on (cluster, instance) corosync_quorate == 1 or quorate_remote_node_up)
+            or -group by (cluster, node) (quorate_node_failed offset 1m and on (cluster) pve_cluster_quorum == 1))[35m:15s]) >= 0
+          or 0 * group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
+        for: 1m
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: quorum}
+        annotations:
+          summary: Node {{ $labels.node }} is offline in the cluster
+          description: >-
+            Node {{ $labels.node }} has failed or is cut off, or its corosync does not work.
+            {{ if gt $value 0.0 }}Number of guests that ran there: {{ $value }}.{{ else }}Its guests may be off.{{ end }}
+            The exporter's status page shows their state.
+            First step: Find out if the node still runs: try ping, SSH and its console. If it runs, do not reset it: check corosync.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+
+      # The service pve-cluster (pmxcfs) of a node is dead or hangs for 30 s. Corosync can still count that node as a member.
+      # The last line leaves out the moments at both ends of a quick reboot.
+      - alert: NodeClusterServiceDown
+        expr: |
+          count_over_time((max by (cluster, node) (quorate_node_pmxcfs_down) == 1)[110s:15s]) > 2
+          unless on (cluster, node) last_over_time(quorate_node_failed[2m]) == 0
+        for: 0s
+        keep_firing_for: 1m
+        labels: {severity: critical, subject: quorum}
+        annotations:
+          summary: pve-cluster does not work on node {{ $labels.node }}
+          description: >-
+            Node {{ $labels.node }} cannot start guests, because pve-cluster does not work. If it has active HA guests, it resets itself.
+            First step: On {{ $labels.node }}, run `systemctl restart pve-cluster`. This stops no guest.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClusterServiceDown.md
+
+      # A node left the cluster in an orderly way, as in a shutdown or a reboot, and has not joined again.
+      - alert: NodeNotBack
+        expr: last_over_time(max by (cluster, node) (quorate_node_failed unless on (cluster, instance) pve_cluster_quorum == 0)[80s:15s]) == 0
+        for: 15m
+        keep_firing_for: 1m
+        labels: {severity: warning, subject: quorum}
+        annotations:
+          summary: Node {{ $labels.node }} has left the cluster and is not back
+          description: >-
+            Node {{ $labels.node }} was shut down, or its corosync was stopped, and it is not back. Guests that stayed on it may be off.
+            This alert also ends if the cluster loses quorum, so "resolved" is no proof.
+            First step: Find out if the node is off on purpose. If not, look at its console (IPMI), and start it.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
+
+      # A node has booted in the last hour, and its journal or its tasks show no shutdown. A quick boot ends before NodeDown fires.
+      - alert: NodeRebootedUnexpectedly
+        expr: group by (cluster, node, reason) (time() - quorate_boot_timestamp_seconds{journal=~"read|tasks", reason!="orderly"} < 3600)
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: warning, subject: boot}
+        annotations:
+          summary: Node {{ $labels.node }} rebooted without a shutdown
+          description: >-
+            Node {{ $labels.node }} has booted without a shutdown, so the guests that ran there have crashed. The reason is {{ $labels.reason }}.
+            First step: On {{ $labels.node }}, read the end of the previous boot: `journalctl -b -1 -n 200`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
+
+      # A corosync link between two nodes is down for a minute, while another link between them works.
+      - alert: CorosyncLinkDown
+        expr: |
+          count_over_time(group by (cluster, link) (
+            corosync_link_connected == 0 and on (cluster, instance, peer) corosync_link_connected == 1)[140s:15s]) > 4
+        for: 0s
+        labels: {severity: warning, subject: links}
+        annotations:
+          summary: Corosync link {{ $labels.link }} is down between some nodes
+          description: >-
+            Corosync link {{ $labels.link }} is down between some nodes, which now use another link.
+            The query `corosync_link_connected == 0` shows the nodes.
+            First step: On these nodes, check the ports of this link with `ip -br link`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
+
+  - name: quorate-core-ceph
+    interval: 15s
+    rules:
+      # A monitor is not in the quorum of Ceph's monitors. The last two lines end the alert if the monitor was removed.
+      - alert: CephMonDown
+        expr: |
+          last_over_time(min by (cluster, ceph_daemon) (ceph_mon_quorum_status and on (job) quorate_source_up)[35m:15s]) == 0
+          and on (cluster, ceph_daemon)
+            (ceph_mon_quorum_status or last_over_time(ceph_mon_quorum_status[35m]) unless on (cluster, job) ceph_mon_quorum_status)
+        for: 15m
+        labels: {severity: warning, subject: ceph, node: '{{ $labels.ceph_daemon | reReplaceAll "^mon[.]" "" }}'}
+        annotations:
+          summary: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
+          description: >-
+            Ceph monitor {{ $labels.ceph_daemon }} is not in quorum. Ceph stops if it loses half of its monitors.
+            First step: If its node is up, run there: `systemctl reset-failed ceph-mon@NODE; systemctl start ceph-mon@NODE`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
+
+      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. The second line adds its host, if that is known.
+      # If that node has left the cluster, the OSD keeps its previous state for 630 s, so a reboot can take 15 minutes.
+      # The last line ends the alert if the OSD was removed.
+      - alert: CephOSDDown
+        expr: |
+          last_over_time((max by (cluster, ceph_daemon, hostname) (
+              (ceph_osd_metadata{exported_hostname=""} or on (cluster, job, ceph_daemon) group by (cluster, job, ceph_daemon) (ceph_osd_up))
+              * on (cluster, job, ceph_daemon) group_left max by (cluster, job, ceph_daemon) (max_over_time(ceph_osd_up[70s]))
+              and on (job) quorate_source_up) unless on (cluster, hostname) label_replace(last_over_time(quorate_node_failed[130s])
+              unless on (cluster, node) quorate_node_failed offset 630s, "hostname", "$1", "node", "(.+)"))[35m:15s]) == 0
+          and on (cluster, ceph_daemon) (ceph_osd_up == 0 or last_over_time(ceph_osd_up[35m]) unless on (cluster, job) ceph_osd_up)
+        for: 270s
+        labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
+        annotations:
+          summary: Ceph daemon {{ $labels.ceph_daemon }}{{ with $labels.hostname }} on {{ . }}{{ end }} is down
+          description: >-
+            Ceph daemon {{ $labels.ceph_daemon }}{{ with $labels.hostname }} on {{ . }}{{ end }} is down, so its copies of the data are not available.
+            First step: If its node is up, look for disk errors there with `dmesg -T`. On any node, `ceph osd tree down` shows the OSD.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
+
+      # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them. A few seconds of that are normal.
+      - alert: CephPGsInactive
+        expr: |
+          count_over_time(group by (cluster) (
+            (ceph_pg_total - ceph_pg_active > 0 or ceph_pg_stale > 0) and on (job) quorate_source_up)[140s:15s]) > 4
+        for: 0s
+        keep_firing_for: 1m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Guests cannot read or write some of the data in Ceph
+          description: >-
+            Some placement groups in Ceph are inactive. A guest hangs when it uses one of them.
+            This alert also ends if Ceph stops answering, so "resolved" is no proof.
+            First step: On a node, run `ceph osd tree down`, and start the nodes and OSDs that it shows.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
+
+      # Some PGs lack a copy of their data. Ceph calls them degraded, or only undersized if they are empty.
+      - alert: CephPGsDegraded
+        expr: |
+          last_over_time(sum by (cluster) (max by (cluster, pool_id) (
+            (ceph_pg_degraded > ceph_pg_undersized or ceph_pg_undersized) and on (job) quorate_source_up))[35m:15s]) > 0
+        for: 20m
+        keep_firing_for: 1m
+        labels: {severity: warning, subject: ceph}
+        annotations:
+          summary: Placement groups in Ceph are degraded
+          description: >-
+            Number of placement groups in Ceph that lack a copy of their data: {{ $value }}. Do not stop another OSD or node.
+            First step: Open the exporter's status page. It shows the OSDs that are down, and whether Ceph restores the copies.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
+
+      # An OSD is above one of Ceph's limits for used space. By default, the lowest one is 85 %.
+      - alert: CephOSDNearFull
+        expr: |
+          last_over_time(group by (cluster) (
+            ceph_health_detail{name=~"OSD_NEARFULL|OSD_BACKFILLFULL|OSD_FULL"} == 1 and on (job) quorate_source_up)[80s:15s])
+        for: 5m
+        labels: {severity: warning, subject: ceph}
+        annotations:
+          summary: An OSD is full or nearly full
+          description: >-
+            An OSD of Ceph is full or nearly full. Ceph refuses writes when one OSD is full.
+            First step: On a node, compare the used space of the OSDs with `ceph osd df`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
+
+      # A health check of Ceph reports an error, such as OSD_FULL, for a minute, and is not muted. Insecure keys do not count,
+      # and a failed module of the manager is only a warning.
+      - alert: CephHealthError
+        expr: |
+          count_over_time((group by (cluster, name) (ceph_health_detail{severity="HEALTH_ERR", name!~"AUTH_INSECURE_.+|MGR_MODULE_ERROR"} == 1
+            and on (job) quorate_source_up)
+          unless on (cluster, name) quorate_ceph_health_muted)[140s:15s]) > 4
+        for: 0s
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Ceph reports the error {{ $labels.name }}
+          description: >-
+            Ceph reports the error {{ $labels.name }}. Data can be blocked or damaged.
+            First step: On a node, run `ceph health detail`. It names the daemons, pools or PGs with the problem.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
+
+      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The last line leaves out what the rules above report.
+      - alert: CephHealthWarning
+        expr: |
+          last_over_time(group by (cluster, name) ((ceph_health_detail{severity="HEALTH_WARN"} or ceph_health_detail{name="MGR_MODULE_ERROR"})
+            == 1 and on (job) quorate_source_up unless on (cluster, name) quorate_ceph_health_muted
+            unless ceph_health_detail{name=~"(MON|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL"})[80s:15s])
+        for: 15m
+        labels: {severity: warning, subject: ceph}
+        annotations:
+          summary: Ceph reports {{ $labels.name }}
+          description: >-
+            Ceph reports the warning {{ $labels.name }}. To accept this state, run `ceph health mute {{ $labels.name }}` on a node.
+            First step: On a node, run `ceph health detail`, and look up the check on docs.ceph.com, page "Health checks".
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
+
+  - name: quorate-core-guests
+    interval: 15s
+    rules:
+      # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
+      # That time begins again when a node joins or leaves, so the end is delayed.
+      - alert: HAManagerDead
+        expr: group by (cluster) (last_over_time(quorate_ha_condition_seconds{condition=~"manager|no_master"}[90s]) >= 150)
+        for: 30s
+        keep_firing_for: 4m
+        labels: {severity: critical, subject: ha}
+        annotations:
+          summary: The HA manager does not work
+          description: >-
+            No HA manager works in the cluster. If a node fails now, its HA guests do not start on another node.
+            First step: On every node, run `systemctl start watchdog-mux pve-ha-crm`. A node becomes HA master within two minutes.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
+
+      # An HA guest has not run since the loss of its node, and either 330 s have passed or HA has given up (state error).
+      # A failover normally takes 140 to 200 s. The last two lines give the value 0 to a guest without any condition, but only while the
+      # state of HA is known.
+      - alert: HAFailoverFailed
+        expr: |
+          last_over_time(max by (cluster, id, node) (quorate_ha_condition_seconds{condition="lost"} and on (cluster, id)
+            (quorate_ha_condition_seconds{condition="lost"} >= 330 or quorate_ha_condition_seconds{condition="error"} > 0)
+            or 0 * last_over_time(quorate_ha_condition_seconds{condition="lost"}[35m]) and on (cluster) quorate_ha_condition_seconds
+              unless on (cluster, id) quorate_ha_condition_seconds > 0)[35m:15s]) > 0
+        for: 30s
+        labels: {severity: critical, subject: ha}
+        annotations:
+          summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
+          description: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost with node {{ $labels.node }},
+            and HA has not started it on another node. After a restart of the exporter, "resolved" is no proof: see if GuestDown fires.
+            First step: Open the exporter's status page. It shows why the guest does not run.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
+
+      # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
+      # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and those that may wait
+      # for their turn to start: their node has booted less than 15 minutes ago, and still runs a task, such as "Start all".
+      # If pvestatd is dead, other nodes have an old status of a guest. So a guest whose process runs is left out too.
+      # The second line bridges a gap, but only if no exporter reports the guest now. The fifth line gives other guests the value 0,
+      # but only while a node with quorum answers. The last line waits 30 s, so that one scrape before a gap cannot fire the alert.
+      - alert: GuestDown
+        expr: |
+          last_over_time(max by (cluster, id, name) ((quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}
+              or on (cluster, id) last_over_time(quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}[90s]))
+            unless on (cluster, job, id) (last_over_time(pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}[90s]) or quorate_guest_process_up == 1)
+            unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0)
+            or 0 * last_over_time(quorate_guest_off_timestamp_seconds[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
+          and on (cluster, id) count_over_time((quorate_guest_off_timestamp_seconds > 0)[40m:15s]) > 2
+        for: 150s
+        keep_firing_for: 1m
+        labels: {severity: critical, subject: guests}
+        annotations:
+          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) does not run
+          description: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) should run,
+            but has crashed, was shut down from inside, or has not started. If its node or its exporter fails, "resolved" is no proof.
+            First step: Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+      # For 3 minutes, running guests have a disk on a storage that does not work on their node.
+      - alert: GuestStorageLost
+        expr: count by (cluster) (count_over_time(quorate_guest_affected_info{effect="storage"}[260s:15s]) > 12)
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: backups}
+        annotations:
+          summary: Running guests have lost a storage
+          description: >-
+            Number of running guests that have lost a storage, and can hang: {{ $value }}. The exporter's status page names the storage.
+            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
+
+      # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
+      - alert: VMStoppedByError
+        expr: |
+          count_over_time(group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600
+            or label_replace(quorate_guest_status{status=~"io-error|internal-error|guest-panicked|watchdog"}, "vmid", "$1", "id", "qemu/(.+)")
+          )[110s:15s]) > 2
+        for: 0s
+        keep_firing_for: 1m
+        labels: {severity: critical, subject: migration}
+        annotations:
+          summary: VM {{ $labels.vmid }} was stopped by an error, or hangs
+          description: >-
+            VM {{ $labels.vmid }} is halted or hangs: QEMU {{ with $labels.status }}reports the status {{ . }}{{ else }}does not answer{{ end }}.
+            First step: {{ if eq $labels.status "io-error" }}Make space on its storage or repair it, then resume the VM in the web interface.
+            {{- else }}Look at its console in the web interface before you reset it.{{ end }}
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
+
+      # A VM is still paused 30 s after its migration. A VM that was already paused before a migration is left out for a week.
+      - alert: VMPausedAfterMigration
+        expr: |
+          group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30)
+            unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: migration}
+        annotations:
+          summary: VM {{ $labels.vmid }} has been paused since its migration
+          description: >-
+            VM {{ $labels.vmid }} has been paused since its migration, and does not continue by itself.
+            First step: Check that it does not run on another node before you resume it.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
+
+      # Three minutes after its first pass over the memory, a live migration still runs. It has made no progress for much of the
+      # last 4 minutes, and also in the last one. That has held for 30 s. Proxmox VE can force its end with a long pause after 4.5 minutes.
+      # The first two lines read QEMU's numbers. The others read the task log, for an exporter with only a token.
+      - alert: MigrationNotConverging
+        expr: |
+          count_over_time(group by (cluster, vmid) (qemu_migration_converging and last_over_time(qemu_migration_converging[1m] offset 150s)
+            and avg_over_time(qemu_migration_converging[4m]) < 0.6 and min_over_time(qemu_migration_converging[1m]) == 0
+            or quorate_migration_converging and last_over_time(quorate_migration_converging[1m] offset 150s)
+            and avg_over_time(quorate_migration_converging[4m]) < 0.6 and min_over_time(quorate_migration_converging[1m]) == 0)[110s:15s]) > 2
+        for: 0s
+        labels: {severity: warning, subject: migration}
+        annotations:
+          summary: The migration of VM {{ $labels.vmid }} makes no progress
+          description: >-
+            The migration of VM {{ $labels.vmid }} makes no progress: the VM changes its memory as fast as QEMU sends it, or nothing is sent.
+            First step: If a long freeze is a problem for this VM, stop the migration task now.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
+
+      # The migration of a guest, with or without HA, has failed in the last 10 minutes. One that a user has stopped does not count.
+      - alert: HAMigrationFailed
+        expr: |
+          group by (cluster, node, id, target) (quorate_guest_migration_failed_target_info)
+          or on (cluster, node, id) group by (cluster, node, id) (quorate_guest_migration_failed_timestamp_seconds)
+        for: 0s
+        keep_firing_for: 90s
+        labels: {severity: warning, subject: migration}
+        annotations:
+          summary: The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} failed
+          description: >-
+            The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.target }} to {{ . }}{{ end }}
+            has failed. The guest usually stays on {{ $labels.node }}.
+            First step: Open the failed task of the node in the web interface. The last lines of its log show the reason.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
+
+      # A live migration of the last 10 minutes has paused a running VM for more than 5 s. Up to about 1 s is normal.
+      # The second and third lines read the downtime in the task log, which is only the first part of the pause. A token shows no more.
+      - alert: MigrationLongPause
+        expr: |
+          max by (cluster, vmid) (last_over_time(qemu_migration_longest_pause_seconds[90s])
+            or last_over_time((quorate_migration_downtime_seconds
+              and quorate_migration_start_timestamp_seconds + quorate_migration_duration_seconds > time() - 600)[80s:15s])) > 5
+            unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
+        for: 30s
+        labels: {severity: warning, subject: migration}
+        annotations:
+          summary: VM {{ $labels.vmid }} was paused for long by its migration
+          description: >-
+            VM {{ $labels.vmid }} was paused for at least {{ $value | humanizeDuration }} by its migration. Clients may have lost their connections.
+            First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
+
+  - name: quorate-core-storage
+    interval: 15s
+    rules:
+      # More than 90 % of a storage for guests or backups are used. Thick LVM is left out: its disks have all their space.
+      # The second line removes the node from a shared storage, so that it fires only one alert.
+      - alert: StorageNearFull
+        expr: |
+          last_over_time(group by (cluster, node, storage) (
+          (group by (cluster, id, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1) or on (cluster, id) pve_storage_info)
+          and on (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0) > 0.9 and on (job) quorate_source_up
+            and on (cluster, job, id) pve_storage_info{plugintype!="lvm", content=~".*(images|rootdir|backup).*"}))[80s:15s])
+        for: 15m
+        keep_firing_for: 1m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is nearly full
+          description: >-
+            Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is more than 90 % full.
+            If the rest is used up, guests with disks there can stop, and backups to it fail.
+            First step: Open the storage in the web interface of Proxmox VE, and find out what needs the space.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
+
+      # More than 98 % of a storage for the disks of guests are used. It is built like StorageNearFull.
+      - alert: StorageFull
+        expr: |
+          last_over_time(group by (cluster, node, storage) (
+          (group by (cluster, id, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1) or on (cluster, id) pve_storage_info)
+          and on (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0) > 0.98 and on (job) quorate_source_up
+            and on (cluster, job, id) pve_storage_info{plugintype!="lvm", content=~".*(images|rootdir).*"}))[80s:15s])
+        for: 5m
+        keep_firing_for: 1m
+        labels: {severity: critical, subject: backups}
+        annotations:
+          summary: Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is full
+          description: >-
+            Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is more than 98 % full.
+            Guests with disks there can stop, and lose data. On ZFS without thin provisioning, the space may only be reserved.
+            First step: Delete what is not needed: old snapshots, backups, ISO images and unused disks of guests.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
+
+      # A storage is not available on a node that is online. The wait is longer than the reboot of a file server or a backup server.
+      - alert: StorageUnavailable
+        expr: sum by (cluster, storage) (last_over_time(quorate_storage_unavailable[90s])) > 0
+        for: 15m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Storage {{ $labels.storage }} is not available
+          description: >-
+            Number of nodes without access to storage {{ $labels.storage }}: {{ $value }}. Guests with disks there cannot start, and backups to it fail.
+            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
+
+      # A backup task of a node has failed, and its guests have not been saved since.
+      - alert: BackupFailed
+        expr: max by (cluster, node) (quorate_node_backup_failed) == 1
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: A backup on node {{ $labels.node }} failed
+          description: >-
+            A backup on node {{ $labels.node }} has failed, so some of its guests may have no new backup.
+            First step: Open the log of the task in the web interface (node > Task History). It shows the error of each guest.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
+
+  - name: quorate-core-missing-data
+    interval: 15s
+    rules:
+      # No exporter of a cluster answers. A job counts as Quorate's if it has delivered pve_cluster_quorum in the last day.
+      # A target that has vanished counts as down for a day, so silence this alert if you remove a cluster. That does not
+      # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
+      # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself.
+      - alert: ClusterUnreachable
+        expr: |
+          max by (cluster) (quorate_remote_up or (up == 0 and last_over_time(quorate_remote_up[1d])) - 1
+            or up and on (job) last_over_time(pve_cluster_quorum[1d])
+            or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
+            or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) <= 0
+        for: 2m
+        labels: {severity: critical, subject: quorum}
+        annotations:
+          summary: >-
+            {{ if lt $value 0.0 }}The exporter does not answer{{ else }}No node of the cluster answers{{ end }}
+          description: >-
+            {{ if lt $value 0.0 -}}
+            The exporter that reads the cluster's API is stopped, or Prometheus cannot reach it. The cluster may work, but is not monitored.
+            First step: Start the exporter, `quorate serve`. If it runs, read its error on the page Targets of Prometheus.
+            {{- else -}}
+            The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is unknown.
+            With only an API token, the token or a certificate can also be the cause: see the exporter's status page.
+            First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.
+            {{- end }}
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
+
+      # None of the exporters that answer could read Ceph's monitors for 30 s, and then for the wait. An election takes up to 30 s.
+      - alert: CephMonitorsUnreachable
+        expr: |
+          last_over_time(max by (cluster) (
+            max_over_time(quorate_source_up{source="ceph"}[40s]) and quorate_source_up)[35m:15s]) == 0
+        for: 1m
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Ceph monitors do not answer or have no quorum
+          description: >-
+            Ceph's monitors do not answer or have no quorum. Guests with disks in Ceph can hang.
+            First step: On a node, run `ceph -s`. If it hangs, start the monitors. If it works, read the exporter's log.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
+
+      # An exporter does not answer, while another one of the same cluster does. The label node is the target without domain and port.
+      - alert: QuorateDown
+        expr: last_over_time(min by (cluster, instance) (up and on (cluster, job) quorate_source_up)[35m:15s]) == 0 and on (cluster, instance) up
+        for: 15m
+        labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
+        annotations:
+          summary: The exporter at {{ $labels.instance }} does not answer
+          description: >-
+            The exporter at {{ $labels.instance }} does not answer, so most alerts about the guests of its node cannot fire.
+            First step: If the node is up, run `systemctl restart quorate` there, or `quorate setup` if it is new. This does not affect guests.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
+
+      # One or more exporters answer, but cannot read a source, such as corosync, the API of Proxmox VE or Ceph's manager.
+      - alert: QuorateSourceDown
+        expr: group by (cluster, source) (last_over_time(quorate_source_up[80s]) == 0)
+        for: 5m
+        keep_firing_for: 2m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: An exporter gets no data from {{ $labels.source }}
+          description: >-
+            An exporter gets no data from the source {{ $labels.source }}, so alerts that need this data cannot fire.
+            The query `quorate_source_up == 0` shows the exporter.
+            First step: Run `quorate check` where it runs; with only a token, add the exporter's flags. If it shows no reason, read the exporter's log.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
+
+      # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
+      - alert: NodeStatusUnknown
+        expr: max by (cluster, node) (last_over_time(quorate_node_status_unknown[90s])) == 1
+        for: 2m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: pvestatd on node {{ $labels.node }} reports nothing
+          description: >-
+            pvestatd on {{ $labels.node }} is dead, or waits for a storage. Alerts about the storages of this node cannot fire.
+            First step: On {{ $labels.node }}, run `pvesm status`. If it hangs, repair that storage. Otherwise run `systemctl restart pvestatd`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
+
+      # The API token of the exporter expires within a week.
+      - alert: QuorateTokenExpires
+        expr: min by (cluster) (last_over_time(quorate_pve_token_expiry_timestamp_seconds[3m])) - time() < 7 * 86400
+        for: 0s
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The API token of the exporter expires soon
+          description: >-
+            The exporter's API token expires in {{ $value | humanizeDuration }}. After that, alerts about guests, storages and HA cannot fire.
+            This alert also ends when the token has expired.
+            First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
+
+      # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one
+      # finds clusters of the same name: there are more exporters than a cluster has nodes.
+      - alert: QuorateClustersMixed
+        expr: |
+          last_over_time((count by (cluster) (group by (cluster, id) (pve_cluster_info and on (job) quorate_source_up)
+            or (pve_cluster_quorum == 1 unless on (cluster, instance) (quorate_source_up{source="corosync"} or pve_cluster_info))) > 1
+          or count by (cluster) (pve_cluster_quorum) > max by (cluster) (count by (cluster, instance) (corosync_member_up)))[80s:15s])
+        for: 5m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: Prometheus treats several clusters as one, or scrapes a node twice
+          description: >-
+            Prometheus treats several clusters or standalone nodes as one, or scrapes a node twice. The quorum of one can hide its loss in another.
+            First step: Keep one target for each node, and add `labels: {cluster: NAME}` to the targets of each cluster.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md
+
+      # Prometheus has no data from any exporter: the scrape job is missing or wrong, or none of its targets answers.
+      - alert: QuorateNoTargets
+        expr: absent(pve_cluster_quorum) and absent(quorate_remote_up)
+        for: 10m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: Prometheus gets no metrics of Quorate
+          description: >-
+            Prometheus gets no metrics from any exporter of Quorate, so no cluster is monitored.
+            First step: Check the scrape job on the page Targets of Prometheus.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateNoTargets.md
