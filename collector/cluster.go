@@ -399,24 +399,43 @@ func (r *stateReader) readActiveStorages() {
 
 // readStorages reads the storages and the root file systems.
 func (r *stateReader) readStorages() {
-	r.Storages = nil
+	r.Storages = r.storages()
 	size := r.By(metricname.PVEDiskSizeBytes, "id")
 	used := r.By(metricname.PVEDiskUsageBytes, "id")
-	shared := r.By(metricname.PVEStorageShared, "id")
-	for s := range r.Each(metricname.PVEStorageInfo) {
+	for i, n := range r.Nodes {
+		r.Nodes[i].RootSize, r.Nodes[i].RootUsed = cluster.Usage(lookUp(size, "node/"+n.Name), lookUp(used, "node/"+n.Name))
+	}
+}
+
+// storages returns each storage as each node reports it.
+func (f Facts) storages() (all []cluster.Storage) {
+	up := f.ofStorages(metricname.PVEUp)
+	size := f.ofStorages(metricname.PVEDiskSizeBytes)
+	used := f.ofStorages(metricname.PVEDiskUsageBytes)
+	shared := f.ofStorages(metricname.PVEStorageShared)
+	for s := range f.Each(metricname.PVEStorageInfo) {
 		id := s.Label("id")
-		r.Storages = append(r.Storages, cluster.Storage{
+		all = append(all, cluster.Storage{
 			Name:      s.Label("storage"),
 			Node:      s.Label("node"),
 			Type:      s.Label("plugintype"),
 			Content:   s.Label("content"),
 			Shared:    shared[id] == 1,
-			Available: r.up[id] == 1,
+			Available: up[id] == 1,
 		}.WithUsage(lookUp(size, id), lookUp(used, id)))
 	}
-	for i, n := range r.Nodes {
-		r.Nodes[i].RootSize, r.Nodes[i].RootUsed = cluster.Usage(lookUp(size, "node/"+n.Name), lookUp(used, "node/"+n.Name))
+	return all
+}
+
+// ofStorages returns the values that a metric has for storages, by ID. It is cheaper than By, because most series are those of guests.
+func (f Facts) ofStorages(name string) map[string]float64 {
+	all := map[string]float64{}
+	for s, v := range f.Each(name) {
+		if id := s.Label("id"); strings.HasPrefix(id, "storage/") {
+			all[id] = v
+		}
 	}
+	return all
 }
 
 // lookUp returns the value of a series, which may be absent.
@@ -456,17 +475,23 @@ func (r *stateReader) readCeph() {
 		c.RecoveryRate += rate
 	}
 
-	muted := r.By(metricname.CephHealthMuted, "name")
-	for k, raised := range r.Each(metricname.CephHealthDetail) {
-		if code := k.Label("name"); raised == 1 {
-			c.Checks = append(c.Checks, cluster.Check{Code: code, Muted: muted[code] == 1, Error: k.Label("severity") == "HEALTH_ERR"})
-		}
-	}
-	slices.SortFunc(c.Checks, func(a, b cluster.Check) int { return cmp.Compare(a.Code, b.Code) })
-
+	c.Checks = r.cephChecks()
 	r.readFlags(c)
 	r.readDaemons(c)
 	r.readRebuilds(c)
+}
+
+// cephChecks returns the health checks that Ceph raises, ordered by their codes.
+func (f Facts) cephChecks() (all []cluster.Check) {
+	muted := f.By(metricname.CephHealthMuted, "name")
+	for k, raised := range f.Each(metricname.CephHealthDetail) {
+		if code := k.Label("name"); raised == 1 {
+			all = append(all, cluster.Check{Code: code, Muted: muted[code] == 1, Error: k.Label("severity") == "HEALTH_ERR"})
+		}
+	}
+
+	slices.SortFunc(all, func(a, b cluster.Check) int { return cmp.Compare(a.Code, b.Code) })
+	return all
 }
 
 // readFlags reads the OSD flags of the whole cluster, and of groups: single OSDs, CRUSH buckets and device classes. c.Checks must already

@@ -37,7 +37,7 @@ This page is generated from the code by `+"`make docs`"+`. Do not edit it.
 			fmt.Fprintf(&want, "| `%s` | %s | %s | %s |\n", f.Name, f.Kind, strings.Join(f.Labels, ", "), strings.ReplaceAll(f.Help, "|", "\\|"))
 		}
 	}
-	section("quorate", "Metrics about the exporter, its collectors and the sources that they read. Also whether the cluster survives the loss of a node.", SelfFamilies())
+	section("quorate", "Metrics about the exporter, its collectors and the sources that they read. Also whether the cluster survives the loss of a node, and the faults that the core alerts read.", SelfFamilies())
 	for _, s := range Specs() {
 		section(s.Name, fmt.Sprintf("%s Scope: %s.", s.Help, s.Scope), s.Families)
 	}

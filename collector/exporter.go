@@ -56,6 +56,7 @@ type Exporter struct {
 	guests     atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
 	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
 	states     seenStates
+	judge      *Judge
 }
 
 // NewExporter returns an Exporter for the collectors in specs. It returns an error if src lacks the source of one of them.
@@ -67,7 +68,7 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 		o.Now = time.Now
 	}
 
-	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log)}
+	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewJudge(o.Now())}
 	for _, s := range specs {
 		if s.Scope == Cluster && o.Clusters == ScopeNone {
 			continue
@@ -212,6 +213,10 @@ func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 		more, _ := derived.Gather()
 		families = append(families, more...) // not sorted by name; the HTTP server sorts the families
 	}
+	judged := s.judged(NewFacts(families))
+	more, _ := judged.Gather() // its labels are from series that were checked
+	families = append(families, more...)
+
 	if err != nil {
 		err = droppedError{err}
 	}
@@ -399,7 +404,8 @@ var (
 
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
-	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
+	own := []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
+	return append(own, judgedFamilies()...)
 }
 
 // addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because

@@ -175,7 +175,7 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 					isOwnQuorum := strings.HasPrefix(s.Label("id"), "cluster/")
 					return !isOwnQuorum && !ownGuests[s.Label("id")]
 				})
-			case pveGuestInfo: // without the tag, GuestDown would fire
+			case pveGuestInfo: // without the tag, GuestDown of the full set would fire
 				facts.omit(f, func(s Series) bool {
 					return !ownGuests[s.Label("id")] || !cluster.HasNoAlertTag(pve.Guest{Tags: s.Label("tags")})
 				})
@@ -184,9 +184,17 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 			}
 		}
 
-		if c.Name == "pve" {
+		// quorate_osd_down stays, because this node may be the only one that has seen how the node of an OSD has left.
+		switch c.Name {
+		case "pve":
 			facts.omitAll(nodeLossTolerated)
+			facts.omitAll(storageUsed)
 			r.omitFaultsOfOthers(facts)
+		case "ha":
+			facts.omitAll(failoverFailed)
+		case "ceph":
+			facts.omitAll(cephCheckRaised)
+			facts.omitAll(osdsKnown)
 		}
 	}
 	return omitted
@@ -210,7 +218,9 @@ func (r *ring) omitFaultsOfOthers(facts Facts) {
 		_, isSeen := seen[s.Label("node")]
 		return !isSeen
 	})
-	facts.omit(guestOffAt, func(s Series) bool { return s.Label("node") != r.self })
+	for _, f := range []*Family{guestOffAt, guestDown} {
+		facts.omit(f, func(s Series) bool { return s.Label("node") != r.self })
+	}
 }
 
 // guestsToKeep returns the IDs of the guests whose pve_up this node exports even if it omits the cluster-wide metrics. With quorum there

@@ -2,6 +2,7 @@
 #
 # series: "12 SERIES = VALUE" says that the exporters of pve1 and pve2 report a series. It replaces the healthy one.
 #         VALUE is a constant, or has the notation of promtool, with a step of 15 s.
+#         The real code of the exporter adds its judgements, such as quorate_osd_down. It restarts without memory while up is 0.
 # gone:   the nodes whose exporters answer only the first scrape.
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
 # lasts:  a time until which no alert that has begun may end.

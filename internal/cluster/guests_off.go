@@ -42,10 +42,13 @@ func (s State) isWatched(g pve.Guest) bool {
 // mayStartGuests reports whether a node has just booted, and its guests may wait for their turn in "Start all".
 func (s State) mayStartGuests(node string) bool {
 	n, _ := s.Node(node)
-	if tasks, known := s.Locking[node]; known && tasks == (pve.LockingTasks{}) {
-		return n.UpFor() <= startAllDelay
-	}
-	return n.UpFor() <= guestStartupPeriod
+	tasks, known := s.Locking[node]
+	return n.UpFor() <= startAllDelay || StartsGuests(n.UpFor(), !known || tasks != pve.LockingTasks{})
+}
+
+// StartsGuests reports whether a task of a node can be "Start all", in which guests wait for their turn. upFor is the time since its boot.
+func StartsGuests(upFor time.Duration, runsTask bool) bool {
+	return runsTask && upFor < guestStartupPeriod
 }
 
 // HasNoAlertTag reports whether the user has tagged a guest as one that may be off.

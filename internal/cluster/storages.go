@@ -34,6 +34,11 @@ func (v Storage) HasGuestDisks() bool {
 	return strings.Contains(v.Content, "images") || strings.Contains(v.Content, "rootdir")
 }
 
+// CanFillUp reports whether the used space of the storage is watched: it is for disks of guests or for backups, and is not thick LVM.
+func (v Storage) CanFillUp() bool {
+	return (v.HasGuestDisks() || strings.Contains(v.Content, "backup")) && v.Type != "lvm"
+}
+
 // UsedFraction returns the used fraction, from 0 to 1. It returns 0 for thick LVM: each disk has all its space from the start there, so a full
 // storage stops no guest.
 func (v Storage) UsedFraction() float64 {

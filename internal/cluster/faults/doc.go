@@ -10,6 +10,8 @@
 // and the HA agents. Each node whose tasks are read is judged as an exporter on that node would judge it. An exporter on a node asks the
 // same tasks about a departure that it has not seen in the ring.
 //
+// An OSDWatch and an OutageWatch have the short memory with which the exporter judges OSDs and guests for the core alerts.
+//
 // The package does no I/O and starts no goroutines. The exporter calls the Tracker, and saves its Memory.
 //
 // # Terms

@@ -22,6 +22,7 @@ type OffGuest struct {
 	Name, Node string
 	Cause      Cause
 	Since      time.Time // since when the guest is off; zero if the outage has ended
+	NoAlert    bool      // it has the tag no-alert
 }
 
 // AddTo adds a guest that is still off to s.Ended or s.Missing. It leaves out the causes that the verdict finds without the
@@ -59,7 +60,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		// A guest that was running when its node was lost may still run: a node that was only cut off comes back with its guests.
 		mayStillRun := g.Off.Cause == NodeLost && g.Ran
 		if g.Off.Cause != "" && !mayStillRun {
-			off := OffGuest{ID: id, Name: g.Name, Node: g.Node, Cause: g.Off.Cause}
+			off := OffGuest{ID: id, Name: g.Name, Node: g.Node, Cause: g.Off.Cause, NoAlert: g.NoAlert}
 			if g.Off.isOngoing() {
 				off.Since = g.Off.Since
 			}

@@ -128,6 +128,7 @@ type Facts struct {
 	NotJoined   bool      // this node has had no quorum or no pmxcfs since its boot, so no guest has started
 	RingChanged time.Time // see cluster.State
 	Absences    []cluster.Absence
+	LastSigns   map[string]time.Time          // by absent node: its last task, or the last status of its HA agent; can be zero
 	Continuity  map[string]cluster.Continuity // see cluster.State
 	Guests      []cluster.LastSeen            // ordered by VMID
 	Lost        []LostGuest
@@ -161,6 +162,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 
 	f := Facts{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
 	f.RingChanged = t.memory.RingChanged
+	f.LastSigns = r.lastSigns(t.memory.Absent)
 	t.noteContinuity(r.State, f.Absences)
 	f.Continuity = maps.Clone(t.continuity)
 	f.NotJoined = t.hasNotJoined(r) || t.lacksPmxcfsSinceBoot(r)

@@ -1,10 +1,6 @@
 package verdict
 
-import (
-	"strings"
-
-	"github.com/quorate/quorate/internal/cluster"
-)
+import "github.com/quorate/quorate/internal/cluster"
 
 // A StorageUsage is how full a storage or a root file system is.
 type StorageUsage struct {
@@ -30,9 +26,8 @@ func StorageUsages(s cluster.State) (all []StorageUsage) {
 
 	for _, c := range StorageConditions(s) {
 		n, _ := s.Node(c.Node)
-		hasDisksOrBackups := c.HasGuestDisks() || strings.Contains(c.Content, "backup")
 		isOnRoot := c.Type == "dir" && c.Size > 0 && c.Size == n.RootSize
-		if hasDisksOrBackups && c.Type != "lvm" && !isOnRoot && !s.IsOffline(c.Node) {
+		if c.CanFillUp() && !isOnRoot && !s.IsOffline(c.Node) {
 			all = append(all, usageOf(c.Storage))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
 
@@ -33,6 +34,9 @@ type target struct {
 	changedAt, scrapedAt time.Duration       // the last times
 	trackerChanges       uint64              // at the last scrape
 	forgetsAt            []time.Duration     // after these times, the tracker can drop an outage that is over
+
+	differedAt time.Duration // the last scrape with an unexpected sample
+	judgeWaits bool          // a judgement of the last scrape can change only because time passes
 }
 
 // trackerIsDue returns whether the facts of the tracker can have changed only because time has passed.
@@ -63,6 +67,7 @@ func (t *target) scrape(ctx context.Context, s *store, from *node, version int) 
 	}
 	t.conditions = ha.Conditions
 	t.scrapedAt = t.now
+	t.judgeWaits = false
 	changes := s.changes
 	last := t.last
 	t.last = make([]*series, 0, len(last))
@@ -82,8 +87,24 @@ func (t *target) scrape(ctx context.Context, s *store, from *node, version int) 
 		t.forgetsAt = append(t.forgetsAt, t.now+10*time.Minute)
 	}
 	t.version = version
-	t.settled = s.changes == changes && len(ha.InProgress) == 0 && len(ha.Late) == 0
+	if s.changes != changes {
+		t.differedAt = t.now
+	}
+	t.settled = s.changes == changes && len(ha.InProgress) == 0 && len(ha.Late) == 0 && !t.judgeWaits
 	return nil
+}
+
+// endsWithTime returns whether a sample of the exporter's judge can change although the world does not.
+func (t *target) endsWithTime(metric string, v float64) bool {
+	switch metric {
+	case "quorate_osd_down":
+		return v == 2
+	case "quorate_guest_down":
+		return v == 0 && t.now-t.differedAt < faults.GuestDownDelay
+	case "quorate_vm_pause_seconds":
+		return v > 1 // no rule reads a normal pause
+	}
+	return metric == "quorate_guest_excused"
 }
 
 func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job scrapeJob, answers bool) error {
@@ -168,5 +189,6 @@ func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*
 		return
 	}
 	s.write(one, at, v)
+	t.judgeWaits = t.judgeWaits || t.endsWithTime(name, v)
 	t.last = append(t.last, one)
 }

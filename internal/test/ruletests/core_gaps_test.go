@@ -35,10 +35,9 @@ func TestCoreAlertsSurviveGapsOfAMinute(t *testing.T) {
 				t.Parallel()
 				due := time.Duration(at) + gapLength
 				gaps := []time.Duration{max(time.Duration(at)-coreStep, coreStep), due + 2*time.Minute}
-				test := coreTest{Name: alert, Interval: coreStep.String()}
-				for _, series := range c.input(t, all, coreJob{Name: "quorate"}) {
-					test.Input = append(test.Input, withGaps(t, series, gaps))
-				}
+				interrupted := c
+				interrupted.gaps = gaps
+				test := coreTest{Name: alert, Interval: coreStep.String(), Input: interrupted.input(t, all, coreJob{Name: "quorate"})}
 
 				for now := due; now <= gaps[1]+2*gapLength; now += coreStep {
 					test.Checks = append(test.Checks, coreCheck{Expr: "group(" + firing + ")", At: model.Duration(now), Want: []coreSample{{"{}", 1}}})
@@ -55,10 +54,13 @@ func TestCoreAlertsSurviveGapsOfAMinute(t *testing.T) {
 	}
 }
 
-// withGaps returns a series as Prometheus stores it if all scrapes fail for gapLength after each of some times.
-func withGaps(t *testing.T, series inputSeries, starts []time.Duration) inputSeries {
+// withGaps returns the samples of a metric as Prometheus stores them if all scrapes fail for gapLength after each of some times.
+func withGaps(t *testing.T, metric, text string, starts []time.Duration) string {
 	t.Helper()
-	_, samples, err := parser.NewParser(parser.Options{}).ParseSeriesDesc("x " + series.Values)
+	if starts == nil {
+		return text
+	}
+	_, samples, err := parser.NewParser(parser.Options{}).ParseSeriesDesc("x " + text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +70,7 @@ func withGaps(t *testing.T, series inputSeries, starts []time.Duration) inputSer
 		now := time.Duration(i) * coreStep
 		isInGap := slices.ContainsFunc(starts, func(start time.Duration) bool { return now >= start && now < start+gapLength })
 		switch {
-		case isInGap && strings.HasPrefix(series.Series, "up{"):
+		case isInGap && metric == "up":
 			values = append(values, "0")
 		case isInGap, math.IsNaN(sample.Value):
 			values = append(values, "stale")
@@ -78,5 +80,5 @@ func withGaps(t *testing.T, series inputSeries, starts []time.Duration) inputSer
 			values = append(values, fmt.Sprint(sample.Value))
 		}
 	}
-	return inputSeries{series.Series, strings.Join(values, " ")}
+	return strings.Join(values, " ")
 }

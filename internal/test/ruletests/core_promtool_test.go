@@ -42,6 +42,8 @@ type coreCase struct {
 	Brief  bool
 	Alone  bool
 	Remote bool
+
+	gaps []time.Duration // after each of these times, all scrapes fail for gapLength
 }
 
 // A coreTest is a test for promtool that compares the list of all firing alerts.
@@ -216,24 +218,12 @@ func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
 
 // input returns the series of one cluster, those of another exporter, and a target of another job that is down.
 func (c coreCase) input(t *testing.T, common coreCases, job coreJob) (all []inputSeries) {
-	known := metricLabels(t)
 	values := map[string]string{}
-	if c.Remote {
-		common.Healthy = common.Remote
-	}
-	for _, line := range slices.Concat(common.Healthy, c.Series) {
-		nodes, rest, _ := strings.Cut(line, " ")
-		series, value, _ := strings.Cut(rest, " = ")
-		name, own := parseCoreSeries(t, series)
-		own.Range(func(l labels.Label) {
-			if !slices.Contains(known[name], l.Name) {
-				t.Errorf("%s has no label %s", name, l.Name)
-			}
-		})
-
-		for _, digit := range nodes {
-			node := int(digit - '0')
-			values[name+job.stored(own.Labels(), fmt.Sprint("pve", node)).String()] = coreValues(name, value, slices.Contains(c.Gone, node))
+	for node, exporter := range c.exporters(t, common) {
+		exporter.addJudgements(t)
+		for series, v := range exporter {
+			name, own := parseCoreSeries(t, series)
+			values[name+job.stored(own.Labels(), fmt.Sprint("pve", node)).String()] = v
 		}
 	}
 
@@ -249,6 +239,35 @@ func (c coreCase) input(t *testing.T, common coreCases, job coreJob) (all []inpu
 	}
 	printer := labels.FromStrings("job", "other", "instance", "printer", "cluster", job.cluster).WithoutEmpty()
 	return append(all, inputSeries{"up" + printer.String(), coreValues("up", "0", false)})
+}
+
+// exporters returns the series that the case gives each exporter, by the number of its node.
+func (c coreCase) exporters(t *testing.T, common coreCases) map[int]caseExporter {
+	known := metricLabels(t)
+	if c.Remote {
+		common.Healthy = common.Remote
+	}
+
+	all := map[int]caseExporter{}
+	for _, line := range slices.Concat(common.Healthy, c.Series) {
+		nodes, rest, _ := strings.Cut(line, " ")
+		series, value, _ := strings.Cut(rest, " = ")
+		name, own := parseCoreSeries(t, series)
+		own.Range(func(l labels.Label) {
+			if !slices.Contains(known[name], l.Name) {
+				t.Errorf("%s has no label %s", name, l.Name)
+			}
+		})
+
+		for _, digit := range nodes {
+			node := int(digit - '0')
+			if all[node] == nil {
+				all[node] = caseExporter{}
+			}
+			all[node][name+own.Labels().String()] = withGaps(t, name, coreValues(name, value, slices.Contains(c.Gone, node)), c.gaps)
+		}
+	}
+	return all
 }
 
 // coreValues returns the samples of a series in the notation of promtool.

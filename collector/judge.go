@@ -1,0 +1,72 @@
+package collector
+
+import (
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// CoreMetricsVersion is the value of quorate_core_metrics_version. It rises when core.yaml begins to need a metric that older exporters lack.
+const CoreMetricsVersion = 1
+
+var coreVersion = NewGauge(metricname.CoreMetricsVersion,
+	"Version of the metrics that this exporter provides for core.yaml. Absent in Quorate 0.12.0 and older.")
+
+// judgedFamilies returns the metrics of a Judge.
+func judgedFamilies() []*Family {
+	return []*Family{
+		coreVersion, nodeDown, nodeCorosyncDown, osdDown, osdsKnown, cephCheckRaised, guestDown, guestExcused, failoverFailed,
+		storageUsed, vmConverging, vmPause,
+	}
+}
+
+// A Judge derives the metrics that the core alerts read from the other metrics of an exporter. It joins facts and applies excuses, so that
+// a rule only combines the exporters and waits. It needs no particular collector, and is safe for concurrent use.
+//
+// Most of its metrics have a series only for an object with a fault. An exporter that restarts without its files cannot know what it has
+// reported before, so it is the rule that ends the alert of an object that is no longer listed.
+type Judge struct {
+	mu      sync.Mutex
+	osds    *faults.OSDWatch
+	outages *faults.OutageWatch
+}
+
+// NewJudge returns the Judge of an exporter that starts at a time.
+func NewJudge(started time.Time) *Judge {
+	return &Judge{osds: faults.NewOSDWatch(started), outages: faults.NewOutageWatch(started)}
+}
+
+// Observe adds to m the judgements on the metrics f of one scrape. tracked are the results of the fault tracker, or nil if the scrape
+// does not include the collector faults.
+func (j *Judge) Observe(m *Metrics, now time.Time, f Facts, tracked *faults.Facts) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	m.Add(coreVersion, CoreMetricsVersion)
+	m.addNodesDown(f)
+	m.addCephChecks(f)
+	m.addFailedFailovers(f)
+	m.addStorageUse(f)
+	m.addMigrationFaults(now, f)
+
+	var lastSigns map[string]time.Time
+	if tracked != nil {
+		lastSigns = tracked.LastSigns
+		j.addGuestsDown(m, now, f, tracked.Off)
+	}
+	j.osds.ObserveNodes(now, f.offlineNodes(), f.departures(lastSigns))
+	j.addOSDsDown(m, now, f)
+}
+
+// judged returns the metrics of the exporter's Judge for the other metrics of this scrape.
+func (s *Scrape) judged(f Facts) (m Metrics) {
+	var tracked *faults.Facts
+	if s.hasCollector("faults") {
+		tracked = &s.faults
+	}
+
+	s.exporter.judge.Observe(&m, s.exporter.opts.Now(), f, tracked)
+	return m
+}
