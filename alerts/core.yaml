@@ -171,17 +171,13 @@ groups:
             First step: If its node is up, run there: `systemctl reset-failed ceph-mon@NODE; systemctl start ceph-mon@NODE`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
-      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. The second line adds its host, if that is known.
-      # If that node has left the cluster, the OSD keeps its previous state for 630 s, so a reboot can take 15 minutes.
-      # The last line ends the alert if the OSD was removed.
+      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. While its node may reboot, quorate_osd_down is 2,
+      # and "< 2" keeps the previous state. So a reboot can take 15 minutes.
       - alert: CephOSDDown
         expr: |
-          last_over_time((max by (cluster, ceph_daemon, hostname) (
-              (ceph_osd_metadata{exported_hostname=""} or on (cluster, job, ceph_daemon) group by (cluster, job, ceph_daemon) (ceph_osd_up))
-              * on (cluster, job, ceph_daemon) group_left max by (cluster, job, ceph_daemon) (max_over_time(ceph_osd_up[70s]))
-              and on (job) quorate_source_up) unless on (cluster, hostname) label_replace(last_over_time(quorate_node_failed[130s])
-              unless on (cluster, node) quorate_node_failed offset 630s, "hostname", "$1", "node", "(.+)"))[35m:15s]) == 0
-          and on (cluster, ceph_daemon) (ceph_osd_up == 0 or last_over_time(ceph_osd_up[35m]) unless on (cluster, job) ceph_osd_up)
+          last_over_time((max by (cluster, ceph_daemon, hostname) (label_replace(
+            quorate_osd_down or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
+            "hostname", "$1", "osd_host", "(.*)")) < 2)[35m:15s]) > 0
         for: 270s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
         annotations:

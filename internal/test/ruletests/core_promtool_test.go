@@ -174,10 +174,10 @@ func TestCoreReportsAClusterThatVanishesBesideAnotherOne(t *testing.T) {
 	test.run(t)
 }
 
-func TestCoreNamesNoWrongHostIfATargetLabelReplacesIt(t *testing.T) {
+func TestCoreNamesTheHostOfAnOSDDespiteATargetLabel(t *testing.T) {
 	c := coreCase{
 		Series: []string{`123 ceph_osd_up{ceph_daemon="osd.2"} = 0`, `123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1`},
-		Fires:  map[string]model.Duration{`CephOSDDown{ceph_daemon="osd.2", node="unknown"}`: model.Duration(270 * time.Second)},
+		Fires:  map[string]model.Duration{`CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}`: model.Duration(270 * time.Second)},
 	}
 	c.test(t, readCoreCases(t), coreJob{Name: "pve", hostLabels: []string{"hostname"}}).run(t)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/cluster/faults"
 )
 
 const fullSetHeading = "### With the full set\n"
@@ -53,7 +54,7 @@ func parseWait(t *testing.T, text string) time.Duration {
 	return time.Duration(wait)
 }
 
-// coreWait returns the time from the first sample of a fault to its alert: "for", and the steps that the expression itself waits.
+// coreWait returns the time from the first sample of a fault to its alert: "for", and what the expression and the exporter wait.
 func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 	t.Helper()
 	wait := parseWait(t, r.For)
@@ -66,6 +67,11 @@ func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 	}
 	if m := regexp.MustCompile(`max_over_time\([^\[]+\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
 		wait += parseWait(t, m[1]).Truncate(coreStep)
+	}
+	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": faults.OSDDownDelay, "quorate_guest_down": faults.GuestDownDelay} {
+		if strings.Contains(r.Expr, metric) {
+			wait += inExporter
+		}
 	}
 	return wait
 }
