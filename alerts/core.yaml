@@ -299,20 +299,14 @@ groups:
             First step: Open the exporter's status page. It shows why the guest does not run.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
-      # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
-      # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and those that may wait
-      # for their turn to start: their node has booted less than 15 minutes ago, and still runs a task, such as "Start all".
-      # If pvestatd is dead, other nodes have an old status of a guest. So a guest whose process runs is left out too.
-      # The second line bridges a gap, but only if no exporter reports the guest now. The fifth line gives other guests the value 0,
-      # but only while a node with quorum answers. The last line waits 30 s, so that one scrape before a gap cannot fire the alert.
+      # A guest has been off for 30 s and then for the wait, but no task has stopped it. It counts if it is under HA, has "Start at boot", was
+      # killed for lack of memory, or ran when its node failed and that node is back. Guests with the tag no-alert do not count.
+      # The node of a guest excuses it while it may wait for its turn in "Start all", or if it runs and only its status is old.
       - alert: GuestDown
         expr: |
-          last_over_time(max by (cluster, id, name) ((quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}
-              or on (cluster, id) last_over_time(quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}[90s]))
-            unless on (cluster, job, id) (last_over_time(pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}[90s]) or quorate_guest_process_up == 1)
-            unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0)
-            or 0 * last_over_time(quorate_guest_off_timestamp_seconds[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
-          and on (cluster, id) count_over_time((quorate_guest_off_timestamp_seconds > 0)[40m:15s]) > 2
+          last_over_time(max by (cluster, id, name) (
+            (quorate_guest_down or on (cluster, id) last_over_time(quorate_guest_down[90s])) unless on (cluster, id) quorate_guest_excused
+            or 0 * last_over_time(quorate_guest_down[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
         for: 150s
         keep_firing_for: 1m
         labels: {severity: critical, subject: guests}
