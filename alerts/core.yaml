@@ -73,16 +73,14 @@ groups:
             First step: Run `corosync-qdevice-tool -s` on each node, and check that the server of the device runs.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
 
-      # The nodes with quorum have lost a node, and it was not shut down (for that, quorate_node_failed is 0).
-      # The value is the number of its guests, or 0 if that is unknown. It is -1 for a node that is online, was shut down, or was removed
-      # from the cluster (third line). The last line is for a node whose exporter answers, but whose corosync does not.
-      # A gap restarts only its wait, because each shutdown has that state for a moment.
+      # The nodes with quorum have lost a node, and it was not shut down. An exporter that has seen how the node left overrules the others.
+      # The value is the number of its guests, or 0 if that is unknown.
+      # A node whose exporter answers, but whose corosync does not, counts too. A gap restarts that wait, because each shutdown looks like that.
       - alert: NodeDown
         expr: |
-          last_over_time((max by (cluster, node) (quorate_node_lost_guests) or max by (cluster, node) (quorate_node_failed) - 1
-            or -min by (cluster, node) (corosync_member_up and on (cluster, instance) corosync_quorate == 1 or quorate_remote_node_up)
-            or -group by (cluster, node) (quorate_node_failed offset 1m and on (cluster) pve_cluster_quorum == 1))[35m:15s]) >= 0
-          or 0 * group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
+          last_over_time(max by (cluster, node) (quorate_node_down{departure!=""} or on (cluster, node) quorate_node_down
+            or 0 * last_over_time(quorate_node_down[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) - 1 >= 0
+          or 0 * group by (cluster, node) (quorate_node_corosync_down)
         for: 1m
         keep_firing_for: 2m
         labels: {severity: critical, subject: quorum}
