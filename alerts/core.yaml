@@ -279,14 +279,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
       # An HA guest has not run since the loss of its node, and either 330 s have passed or HA has given up (state error).
-      # A failover normally takes 140 to 200 s. The last two lines give the value 0 to a guest without any condition, but only while the
-      # state of HA is known.
+      # A failover normally takes 140 to 200 s. The alert ends only when the state of HA is known, and the guest has no condition of HA at all.
       - alert: HAFailoverFailed
         expr: |
-          last_over_time(max by (cluster, id, node) (quorate_ha_condition_seconds{condition="lost"} and on (cluster, id)
-            (quorate_ha_condition_seconds{condition="lost"} >= 330 or quorate_ha_condition_seconds{condition="error"} > 0)
-            or 0 * last_over_time(quorate_ha_condition_seconds{condition="lost"}[35m]) and on (cluster) quorate_ha_condition_seconds
-              unless on (cluster, id) quorate_ha_condition_seconds > 0)[35m:15s]) > 0
+          last_over_time(max by (cluster, id, node) (quorate_ha_failover_failed
+            or 0 * last_over_time(quorate_ha_failover_failed[35m]) and on (cluster) quorate_ha_condition_seconds{condition="manager"}
+              unless on (cluster, id) quorate_ha_condition_seconds{id!=""} > 0)[35m:15s]) > 0
         for: 30s
         labels: {severity: critical, subject: ha}
         annotations:
