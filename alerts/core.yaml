@@ -414,13 +414,11 @@ groups:
     interval: 15s
     rules:
       # More than 90 % of a storage for guests or backups are used. Thick LVM is left out: its disks have all their space.
-      # The second line removes the node from a shared storage, so that it fires only one alert.
+      # A shared storage has no node, so it fires only one alert.
       - alert: StorageNearFull
         expr: |
           last_over_time(group by (cluster, node, storage) (
-          (group by (cluster, id, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1) or on (cluster, id) pve_storage_info)
-          and on (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0) > 0.9 and on (job) quorate_source_up
-            and on (cluster, job, id) pve_storage_info{plugintype!="lvm", content=~".*(images|rootdir|backup).*"}))[80s:15s])
+            label_replace(quorate_storage_used_ratio > 0.9, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 15m
         keep_firing_for: 1m
         labels: {severity: warning, subject: backups}
@@ -432,13 +430,11 @@ groups:
             First step: Open the storage in the web interface of Proxmox VE, and find out what needs the space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
 
-      # More than 98 % of a storage for the disks of guests are used. It is built like StorageNearFull.
+      # More than 98 % of a storage for the disks of guests are used.
       - alert: StorageFull
         expr: |
           last_over_time(group by (cluster, node, storage) (
-          (group by (cluster, id, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1) or on (cluster, id) pve_storage_info)
-          and on (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0) > 0.98 and on (job) quorate_source_up
-            and on (cluster, job, id) pve_storage_info{plugintype!="lvm", content=~".*(images|rootdir).*"}))[80s:15s])
+            label_replace(quorate_storage_used_ratio{holds="guests"} > 0.98, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 5m
         keep_firing_for: 1m
         labels: {severity: critical, subject: backups}
