@@ -233,10 +233,7 @@ groups:
       # A health check of Ceph reports an error, such as OSD_FULL, for a minute, and is not muted. Insecure keys do not count,
       # and a failed module of the manager is only a warning.
       - alert: CephHealthError
-        expr: |
-          count_over_time((group by (cluster, name) (ceph_health_detail{severity="HEALTH_ERR", name!~"AUTH_INSECURE_.+|MGR_MODULE_ERROR"} == 1
-            and on (job) quorate_source_up)
-          unless on (cluster, name) quorate_ceph_health_muted)[140s:15s]) > 4
+        expr: count_over_time(group by (cluster, name) (quorate_ceph_check_raised{level="error", name!~"AUTH_INSECURE_.+"})[140s:15s]) > 4
         for: 0s
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -246,12 +243,11 @@ groups:
             First step: On a node, run `ceph health detail`. It names the daemons, pools or PGs with the problem.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
 
-      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The last line leaves out what the rules above report.
+      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The pattern leaves out what the rules above report.
       - alert: CephHealthWarning
         expr: |
-          last_over_time(group by (cluster, name) ((ceph_health_detail{severity="HEALTH_WARN"} or ceph_health_detail{name="MGR_MODULE_ERROR"})
-            == 1 and on (job) quorate_source_up unless on (cluster, name) quorate_ceph_health_muted
-            unless ceph_health_detail{name=~"(MON|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL"})[80s:15s])
+          last_over_time(group by (cluster, name) (
+            quorate_ceph_check_raised{level="warning", name!~"(MON|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL"})[80s:15s])
         for: 15m
         labels: {severity: warning, subject: ceph}
         annotations:
