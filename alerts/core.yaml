@@ -357,13 +357,10 @@ groups:
 
       # Three minutes after its first pass over the memory, a live migration still runs. It has made no progress for much of the
       # last 4 minutes, and also in the last one. That has held for 30 s. Proxmox VE can force its end with a long pause after 4.5 minutes.
-      # The first two lines read QEMU's numbers. The others read the task log, for an exporter with only a token.
       - alert: MigrationNotConverging
         expr: |
-          count_over_time(group by (cluster, vmid) (qemu_migration_converging and last_over_time(qemu_migration_converging[1m] offset 150s)
-            and avg_over_time(qemu_migration_converging[4m]) < 0.6 and min_over_time(qemu_migration_converging[1m]) == 0
-            or quorate_migration_converging and last_over_time(quorate_migration_converging[1m] offset 150s)
-            and avg_over_time(quorate_migration_converging[4m]) < 0.6 and min_over_time(quorate_migration_converging[1m]) == 0)[110s:15s]) > 2
+          count_over_time(group by (cluster, vmid) (quorate_vm_converging and last_over_time(quorate_vm_converging[1m] offset 150s)
+            and avg_over_time(quorate_vm_converging[4m]) < 0.6 and min_over_time(quorate_vm_converging[1m]) == 0)[110s:15s]) > 2
         for: 0s
         labels: {severity: warning, subject: migration}
         annotations:
@@ -390,12 +387,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
       # A live migration of the last 10 minutes has paused a running VM for more than 5 s. Up to about 1 s is normal.
-      # The second and third lines read the downtime in the task log, which is only the first part of the pause. A token shows no more.
+      # A token shows only the downtime in the task log, which is the first part of the pause.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid) (last_over_time(qemu_migration_longest_pause_seconds[90s])
-            or last_over_time((quorate_migration_downtime_seconds
-              and quorate_migration_start_timestamp_seconds + quorate_migration_duration_seconds > time() - 600)[80s:15s])) > 5
+          max by (cluster, vmid) (last_over_time(quorate_vm_pause_seconds[90s])) > 5
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s
         labels: {severity: warning, subject: migration}
