@@ -518,6 +518,20 @@ groups:
             First step: If the node is up, run `systemctl restart quorate` there, or `quorate setup` if it is new. This does not affect guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
+      # An exporter is older than this file. The label node is as in QuorateDown.
+      - alert: QuorateExporterTooOld
+        expr: |
+          group by (cluster, instance) (last_over_time(quorate_source_up[90s]))
+            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 1
+        for: 5m
+        labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
+        annotations:
+          summary: The exporter at {{ $labels.instance }} is too old for these alerts
+          description: >-
+            The exporter at {{ $labels.instance }} is older than core.yaml. Alerts about lost nodes, guests, OSDs and full storages cannot fire.
+            First step: Upgrade the exporter to the release of core.yaml. Until then, use the core.yaml of the exporter's release.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
+
       # One or more exporters answer, but cannot read a source, such as corosync, the API of Proxmox VE or Ceph's manager.
       - alert: QuorateSourceDown
         expr: group by (cluster, source) (last_over_time(quorate_source_up[80s]) == 0)

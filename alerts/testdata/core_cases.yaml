@@ -382,6 +382,20 @@ cases:
     fires:
       QuorateClustersMixed: 5m
 
+  - name: one exporter is of 0.12.0
+    series:
+      - 3 quorate_core_metrics_version = _x240
+    fires:
+      QuorateExporterTooOld{instance="pve3:9921", node="pve3"}: 5m
+
+  - name: an exporter with only a token is of 0.12.0, and is upgraded after 10 minutes
+    remote: true
+    series:
+      - 1 quorate_core_metrics_version = _x40 1x200
+    fires:
+      QuorateExporterTooOld{instance="pve1:9921", node="pve1"}: 5m
+    ends: 10m
+
   - name: a target belongs to a cluster of another name
     series:
       - 3 pve_cluster_info{id="cluster/second"} = 1
@@ -715,3 +729,37 @@ cases:
     remote: true
     series:
       - 1 quorate_source_up{source="ceph"} = 1x8 0x4 1x240
+
+  - name: an exporter with only a token is stopped while a node, an OSD, a failover and a guest are repaired
+    remote: true
+    series:
+      - 1 up = 1x67 0x3 1x240
+      - 1 quorate_remote_up = 1x67 stale _x3 1x240
+      - 1 pve_cluster_quorum = 1x67 stale _x3 1x240
+      - 1 quorate_remote_node_up{node="pve3"} = 0x67 stale _x3 1x240
+      - 1 ceph_osd_up{ceph_daemon="osd.2"} = 0x67 stale _x3 1x240
+      - 1 quorate_ha_condition_seconds{condition="manager"} = 0x67 stale _x3 0x240
+      - 1 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x67 stale
+      - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="onboot"} = 1x67 stale
+    fires:
+      NodeDown{node="pve3"}: 1m
+      GuestDown{id="qemu/101", name="db"}: 3m
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 4m30s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+    ends: 20m15s
+
+  - name: a node reboots for 10 minutes, and only one exporter has seen it leave
+    series:
+      - 12 corosync_member_up{node="pve3"} = 1x3 0x39 1x240
+      - 1 quorate_node_failed{node="pve3"} = _x4 0x39 stale
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x43 1x240
+      - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+
+  - name: an HA guest waits for its turn after a boot, which only its own node knows
+    series:
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1
+      - 3 pve_onboot_status{id="qemu/100", node="pve3"} = 0
+      - 3 quorate_guest_tasks_running{node="pve3", kind="other"} = 1
+      - 3 quorate_boot_timestamp_seconds{node="pve3"} = 0
+    fires:
+      GuestDown{id="qemu/100", name="db"}: 17m30s

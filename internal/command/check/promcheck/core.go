@@ -3,6 +3,7 @@ package promcheck
 import (
 	"context"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A coreSetup describes a Prometheus that has the core alerts, and no rule of the full set.
@@ -139,6 +141,21 @@ func (s snapshot) compareCore() []check.Item {
 	}
 	return []check.Item{failed(name, "from an older or newer version of Quorate, or edited: "+list(different),
 		"run `quorate bundle write` again with the newest version, and reload Prometheus")}
+}
+
+// checkExporterVersions fails for the exporters that are older than the loaded core. An older core works with each exporter.
+func (s snapshot) checkExporterVersions() []check.Item {
+	readsNewMetrics := regexp.MustCompile(metricname.CoreMetricsVersion + `|quorate_(node|guest|osd)_down\b`)
+	if s.core == nil || !slices.ContainsFunc(s.rules, func(r rule) bool { return readsNewMetrics.MatchString(r.Query) }) {
+		return nil
+	}
+
+	old := s.targetNames(func(t target) bool { return t.isMain() && t.isExporter && !t.servesCore })
+	if old == nil {
+		return nil
+	}
+	return []check.Item{failed("exporters", "older than the core alerts, so lost nodes, guests and OSDs are not reported: "+list(old),
+		"upgrade these exporters to the release of core.yaml, and restart them")}
 }
 
 // checkLoneTargets fails for a node that has a job to itself. The core's QuorateDown needs another target of the same job and cluster.

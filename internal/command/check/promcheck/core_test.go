@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -38,10 +39,22 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 	}
 
 	run("a changed copy with a job without labels", func(s *site) {
-		s.rules["pve.yaml"] = bytes.ReplaceAll(core, []byte("no-alert"), []byte("test"))
+		s.rules["pve.yaml"] = bytes.ReplaceAll(core, []byte("unless on (cluster, id) quorate_guest_excused"), nil)
 	})
 
 	run("an exporter with only a token", func(s *site) { s.jobs[0].Static[0].Targets = []string{s.remoteExporter()} })
+
+	oldExporter := func(s *site) {
+		s.jobs[0].Static[0].Targets = []string{s.serve(false, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintln(w, "quorate_build_info 1\nquorate_remote_up 1\n"+`pve_node_info{name="pve1"} 1`)
+		})}
+	}
+	run("an exporter of 0.12.0", oldExporter, "failed exporters: older than the core alerts.* => upgrade these exporters")
+
+	run("an exporter of 0.12.0 with its own core", func(s *site) {
+		oldExporter(s)
+		s.rules["pve.yaml"] = must(os.ReadFile("../../../test/chaos/testdata/core-0.12.0.yaml"))
+	})
 
 	run("an exporter with only a token beside those on the nodes", func(s *site) {
 		s.jobs[0].Static[0].Targets = append(s.jobs[0].Static[0].Targets, s.remoteExporter())
@@ -87,7 +100,7 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 
 	run("a bundle with other names, one changed alert, and old inhibitions", func(s *site) {
 		s.render(bundle.Settings{Rules: bundle.CoreRules, Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}, MetricPrefix: "my_"})
-		s.rules["core.yaml"] = bytes.ReplaceAll(s.rules["core.yaml"], []byte("no-alert"), []byte("test"))
+		s.rules["core.yaml"] = bytes.ReplaceAll(s.rules["core.yaml"], []byte("unless on (cluster, id) quorate_guest_excused"), nil)
 		s.routing = strings.ReplaceAll(exampleRouting(), "127.0.0.1:9095", testkit.Address(s))
 	},
 		"failed rules: .* or edited: GuestDown =>",

@@ -38,6 +38,7 @@ type target struct {
 	isRead       bool     // the alert rules read the metrics of the target's job
 	inNodeJob    bool     // the target is in the job from which the rules take the state of nodes
 	isExporter   bool     // the target delivers metrics of Quorate
+	servesCore   bool     // the exporter has the metrics that the core alerts need
 	isRemote     bool     // the exporter is not on a node
 	node         string   // the node on which the exporter runs; "" if it does not report that
 	recordedNode string   // the node that the recording rule quorate:instance_node assigns to the target
@@ -74,7 +75,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 	// Read all series that identify an exporter, its node or its cluster in one query. The user's prefix for metric names is optional
 	// in the pattern, because a job that the rules do not read may lack it.
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
-		metricname.RemoteUp+`|(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status|ceph_mon_metadata)"}`, time.Time{})
+		metricname.CoreMetricsVersion+`|`+metricname.RemoteUp+`|(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status|ceph_mon_metadata)"}`, time.Time{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -142,6 +143,8 @@ func (t *target) add(m model.Metric, names rulegen.Names) {
 	switch string(m[model.MetricNameLabel]) {
 	case "quorate_build_info", metricname.SourceUp:
 		t.isExporter = true
+	case metricname.CoreMetricsVersion:
+		t.servesCore = true
 	case metricname.RemoteUp:
 		t.isRemote = true
 	case metricname.NodeInfo:
@@ -173,7 +176,7 @@ func (s snapshot) checkTargets() []check.Item {
 		return []check.Item{failed("job name", "Prometheus has no job "+s.names.NodeJob+" that scrapes the exporters",
 			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
 	}
-	return slices.Concat(s.checkJobName(), s.checkHealth(), s.checkInterval(), s.checkClusters())
+	return slices.Concat(s.checkJobName(), s.checkHealth(), s.checkExporterVersions(), s.checkInterval(), s.checkClusters())
 }
 
 // checkTargetsWithoutNames runs only the checks that do not depend on the jobs and metric names that the rules read. Advice for the
