@@ -1,7 +1,18 @@
-# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file, add it to rule_files, and change what you like.
+# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file to the directory of prometheus.yml.
 #
-# If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, this job doubles their metric names, which can break your
-# own rules. Use `quorate bundle write --rules core` then. Otherwise, add this to prometheus.yml, with all nodes as targets:
+# Safe to change: "for", the labels, the texts, and a threshold such as 0.9. You can also delete a whole alert.
+# Keep "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
+#
+# With only an API token, the exporter is the one target of its cluster. Add this to prometheus.yml:
+#
+#   rule_files: [core.yaml]
+#   scrape_configs:
+#     - job_name: quorate
+#       scrape_interval: 15s
+#       static_configs:
+#         - targets: ['localhost:9921']
+#
+# With the package, all nodes are targets instead. Scrape from outside: an agent on a node cannot report the loss of that node.
 #
 #   rule_files: [core.yaml]
 #   scrape_configs:
@@ -13,17 +24,18 @@
 #       static_configs:
 #         - targets: ['pve1:9921', 'pve2:9921', 'pve3:9921']
 #
-# A job of any name works, if it has no other targets. Scrape from outside: an agent on a node cannot report the loss of that node.
-# An exporter with only an API token is the one target of its cluster. Do not mix it with exporters on the nodes.
+# After `quorate setup --secure`, that job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
+# A job of any name works, if it has no other targets. Do not mix both kinds of exporters in one cluster.
 # If you have several clusters, give their targets the label "cluster". A standalone node counts as a cluster.
-# After `quorate setup --secure`, the job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
+# If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, the job doubles their metric names, which can break your
+# own rules. Use `quorate bundle write --rules core` then.
 #
 # Load either this file or the full set of rules, not both. These rules are simpler than the full set:
 # - One fault can fire several true alerts, such as NodeDown and CephOSDDown. With core-inhibit-rules.yml, Alertmanager sends fewer.
 # - Without data, alerts with [35m:15s] keep their last state for 35 minutes, and the others for about 2. Then they end, so "resolved"
 #   proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
 #
-# Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
+# The exporter judges, and a rule waits. Upgrade the exporters before this file.
 # Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
 # Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
 # A wait of 15 minutes or more lets a node reboot without an alert.
@@ -31,6 +43,7 @@
 # With a scrape every 15 s, a gap of a minute, as in a restart of an exporter, neither ends an alert nor restarts its wait:
 # - last_over_time(X[90s]) and last_over_time(X[80s:15s]) are the last value of X. keep_firing_for only delays the end.
 # - count_over_time(X[140s:15s]) > 4 waits until X was true for more than 4 steps of 15 s. Unlike "for", it does not count a gap.
+# - "X or 0 * last_over_time(X[35m]) and on (cluster) Y" ends the alert of an object that X no longer lists, if Y shows that there is data.
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
 groups:
   - name: quorate-core-cluster
@@ -94,7 +107,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
       # The service pve-cluster (pmxcfs) of a node is dead or hangs for 30 s. Corosync can still count that node as a member.
-      # The last line leaves out the moments at both ends of a quick reboot.
+      # A node that was just shut down does not count, because a quick reboot has that state at both ends.
       - alert: NodeClusterServiceDown
         expr: |
           count_over_time((max by (cluster, node) (quorate_node_pmxcfs_down) == 1)[110s:15s]) > 2
@@ -154,7 +167,7 @@ groups:
   - name: quorate-core-ceph
     interval: 15s
     rules:
-      # A monitor is not in the quorum of Ceph's monitors. The last two lines end the alert if the monitor was removed.
+      # A monitor is not in the quorum of Ceph's monitors. The alert also ends if the monitor was removed.
       - alert: CephMonDown
         expr: |
           last_over_time(min by (cluster, ceph_daemon) (ceph_mon_quorum_status and on (job) quorate_source_up)[35m:15s]) == 0
@@ -311,6 +324,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node.
+      # The subject is "backups", as for all storage alerts. It stays as released, because users route by it.
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[260s:15s]) > 12)
         for: 0s
@@ -324,6 +338,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
+      # The subject is "migration", as for all alerts from QEMU. It stays as released, because users route by it.
       - alert: VMStoppedByError
         expr: |
           count_over_time(group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600
@@ -401,6 +416,7 @@ groups:
             First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
+  # The subject of the storage alerts is "backups". It stays as released, because users route by it.
   - name: quorate-core-storage
     interval: 15s
     rules:
@@ -571,8 +587,8 @@ groups:
             First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
-      # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one
-      # finds clusters of the same name: there are more exporters than a cluster has nodes.
+      # Several clusters or standalone nodes have the same label cluster, or none.
+      # Clusters of the same name are found too, because there are then more exporters than a cluster has nodes.
       - alert: QuorateClustersMixed
         expr: |
           last_over_time((count by (cluster) (group by (cluster, id) (pve_cluster_info and on (job) quorate_source_up)

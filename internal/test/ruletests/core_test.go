@@ -50,19 +50,41 @@ func TestCoreIsShortAndPlain(t *testing.T) {
 		if !regexp.MustCompile(`# .+\n +- alert: ` + r.Alert + `\n`).Match(text) {
 			t.Errorf("%s has no comment", r.Alert)
 		}
-		lines := 4
-		switch r.Alert {
-		case "GuestDown": // one exporter reports some guests, and all report others; its wait has two parts
-			lines = 6
-		case "CephOSDDown": // it has two waits, and must find the node of the OSD to choose one
-			lines = 6
-		}
-		if !regexp.MustCompile(fmt.Sprintf(`^(.{1,140}\n){1,%d}$`, lines)).MatchString(strings.TrimSpace(r.Expr) + "\n") {
-			t.Errorf("%s: want at most %d lines of at most 140 characters:\n%s", r.Alert, lines, r.Expr)
+		if !regexp.MustCompile(`^(.{1,140}\n){1,4}$`).MatchString(strings.TrimSpace(r.Expr) + "\n") {
+			t.Errorf("%s: want at most 4 lines of at most 140 characters:\n%s", r.Alert, r.Expr)
 		}
 		if regexp.MustCompile(`{{[^}]*\bquery\b`).MatchString(fmt.Sprint(r.Annotations, r.Labels)) {
 			t.Errorf("%s has a query in a template", r.Alert)
 		}
+	}
+}
+
+func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
+	const limit = 300
+	exceptions := map[string]string{
+		"ClusterUnreachable":   "only Prometheus sees that no exporter answers, or that its targets have vanished",
+		"QuorateClustersMixed": "only Prometheus sees which exporters have the same label cluster",
+	}
+
+	for _, r := range coreAlerts(t) {
+		reason, isException := exceptions[r.Alert]
+		if isLong := len(r.Expr) > limit; isLong && !isException {
+			t.Errorf("%s has %d characters: let the exporter do its joins and excuses", r.Alert, len(r.Expr))
+		} else if isException && !isLong {
+			t.Errorf("%s is short now: remove its exception (%s)", r.Alert, reason)
+		}
+	}
+}
+
+func TestNoCommentOfTheCoreCountsLines(t *testing.T) {
+	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	counts := regexp.MustCompile(`(?i)#.*\b(first|second|third|fourth|fifth|last)( \w+)? lines?\b.*`)
+	for _, comment := range counts.FindAll(text, -1) {
+		t.Errorf("name the metric or the case instead of its line: %s", comment)
 	}
 }
 
@@ -212,10 +234,19 @@ func TestCoreReadsDocumentedMetricsOfAnyJobAndKeepsClustersApart(t *testing.T) {
 	}
 }
 
-func TestCoreAndTheManualHaveOneJobForTheNodes(t *testing.T) {
-	want := testkit.CoreConfig(t, "../../../docs/04-prometheus.md")
-	if got := testkit.CoreConfig(t, "../../../alerts/core.yaml"); got != want {
-		t.Errorf("core.yaml has\n%s\nbut chapter 4 has\n%s", got, want)
+func TestCoreHasTheJobsOfTheManualWithThatForATokenFirst(t *testing.T) {
+	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	rest := strings.ReplaceAll(string(text), "\n#   ", "\n")
+	for _, page := range []string{"01-token.md", "04-prometheus.md"} {
+		job := testkit.CoreConfig(t, "../../../docs/"+page)
+		var found bool
+		if _, rest, found = strings.Cut(rest, job); !found {
+			t.Fatalf("the next job in core.yaml is not that of %s:\n%s", page, job)
+		}
 	}
 }
 
