@@ -45,6 +45,8 @@ func TestLabCost(t *testing.T) {
 	t.Run("node", b.pagerNode)
 	t.Run("core-30", b.coreRules(smallSize()))
 	t.Run("core-500", b.coreRules(mediumSize()))
+	t.Run("core-token", b.coreWithAToken)
+	t.Run("core-package", b.coreWithThePackage)
 	t.Run("pager-30", b.pager30)
 	t.Run("pager-500", b.pager500)
 	t.Run("pager-5000", b.pager5000)
