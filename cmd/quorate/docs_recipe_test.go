@@ -40,7 +40,7 @@ func parseRecipe(t *testing.T, text string) (config prometheusConfig) {
 
 // The test reads all pages, so it also fails for a further copy of a job.
 func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
-	forNodes := parseRecipe(t, testkit.CoreConfig(t, "../../alerts/core.yaml"))
+	forNodes := parseRecipe(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md"))
 	forToken := prometheusConfig{
 		RuleFiles: []string{"core.yaml"},
 		Jobs:      []recipeJob{{Name: "quorate", Interval: "15s", Static: []targetGroup{{Targets: []string{"localhost:9921"}}}}},
