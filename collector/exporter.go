@@ -57,6 +57,8 @@ type Exporter struct {
 	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
 	states     seenStates
 	judge      *Judge
+
+	replicationFaults, backupFaults recentFaults
 }
 
 // NewExporter returns an Exporter for the collectors in specs. It returns an error if src lacks the source of one of them.
@@ -274,7 +276,9 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		m.addProcesses(corrected, s.faults.Guests)
 		state = s.withLastSeen(state)
 		s.addAffectedGuests(&m, state)
-		m.addStorageFaults(state, s.metrics.withOldValues)
+		m.addStorageFaults(state, s.metrics.silent)
+		s.addFailedReplications(&m, state)
+		s.addOverdueBackups(&m, state)
 		e.guests.Store(new(s.faults.Guests))
 	}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
@@ -70,9 +71,12 @@ type Metrics struct {
 
 	processes map[pve.GuestID]bool // of the collector pve-node
 	daemons   []bootwatch.Daemon   // of the collector boot
+	silent    faults.SilentNodes   // of the collector pve
 	osdUpFrom map[string]float64   // of the collector ceph
 
-	withOldValues map[string]bool              // of the collector pve: the silent nodes whose last values Proxmox VE still repeats
+	replications map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
+	schedules    *[]watch.GuestSchedule          // of the collector schedules
+
 	shutdownSigns map[string]pve.ShutdownSigns // of the collector faults
 
 	// Most samples of a large cluster are states with the value 0 or 1. To save memory, they share these values and label pairs.
@@ -98,15 +102,19 @@ func (m *Metrics) merge(other Metrics) {
 	m.ha = cmp.Or(m.ha, other.ha)
 	m.remote = cmp.Or(m.remote, other.remote)
 	m.tasks = cmp.Or(m.tasks, other.tasks)
+	m.schedules = cmp.Or(m.schedules, other.schedules)
 	m.daemons = append(m.daemons, other.daemons...)
+	if other.replications != nil {
+		m.replications = other.replications
+	}
 	if other.osdUpFrom != nil {
 		m.osdUpFrom = other.osdUpFrom
 	}
 	if other.processes != nil {
 		m.processes = other.processes
 	}
-	if other.withOldValues != nil {
-		m.withOldValues = other.withOldValues
+	if other.silent != nil {
+		m.silent = other.silent
 	}
 	if other.shutdownSigns != nil {
 		m.shutdownSigns = other.shutdownSigns

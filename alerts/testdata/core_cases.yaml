@@ -730,6 +730,74 @@ cases:
     series:
       - 1 quorate_source_up{source="ceph"} = 1x8 0x4 1x240
 
+  - name: a replication fails, and a backup is overdue
+    series:
+      - 1 quorate_replication_failed{id="100-0"} = 1
+      - 2 quorate_replication_failed{id="100-0"} = 0x39 stale # the guest has moved
+      - 1 quorate_guest_backup_overdue{id="lxc/101", storage="pbs"} = 1
+    fires:
+      ReplicationFailed{id="100-0"}: 30m
+      GuestBackupOld{id="lxc/101", storage="pbs"}: 30m
+
+  - name: with only a token, a failed replication and an overdue backup outlast the reboot of their node, and end with the repair
+    remote: true
+    series:
+      - 1 quorate_replication_failed{id="100-0"} = 1x127 stale _x59 1x10 0x39 stale
+      - 1 quorate_guest_backup_overdue{id="qemu/101", storage="pbs"} = 1x127 stale _x59 1x10 0x39 stale
+    fires:
+      ReplicationFailed{id="100-0"}: 30m
+      GuestBackupOld{id="qemu/101", storage="pbs"}: 30m
+    lasts: 49m
+    ends: 50m
+
+  - name: a replication and a backup catch up, or are late only for a moment after a boot
+    series:
+      - 1 quorate_replication_failed{id="100-0"} = 1x100 0x39 stale
+      - 1 quorate_replication_failed{id="101-0"} = 1x8 stale
+      - 1 quorate_guest_backup_overdue{id="qemu/100", storage="pbs"} = 1x100 0x39 stale
+      - 1 quorate_guest_backup_overdue{id="qemu/101", storage="pbs"} = 1x8 stale
+    ends: 40m
+
+  - name: with only a token, one VM stays paused after its migration, and one is resumed in time
+    remote: true
+    series:
+      - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/100", vmid="100"} = 0+15x240
+      - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/101", vmid="101"} = 0 15 30 stale
+    fires:
+      VMPausedAfterMigration{vmid="100"}: 45s
+
+  - name: the exporter with only a token stops, and is started again without its flags
+    remote: true
+    series:
+      - 1 up = 1x8 0x20 1x240
+      - 1 quorate_remote_up = 1x8 stale
+      - 1 pve_cluster_quorum = 1x8 stale
+      - 1 quorate_source_up{source="pve"} = 1x8 stale
+      - 1 quorate_source_up{source="ceph"} = 1x8 stale
+    fires:
+      ClusterUnreachable: 4m15s
+      QuorateNoTargets: 12m15s
+    lasts: 30m
+
+  - name: the package replaces the exporter with only a token at the same address
+    series:
+      - 1 quorate_remote_up = 1x8 stale
+      - 23 up = _x240
+
+  - name: one exporter cannot save its state, and another one cannot for 20 minutes
+    series:
+      - 1 quorate_faults_unsaved{node="pve1"} = 1
+      - 2 quorate_faults_unsaved{node="pve2"} = 1x80 0x160
+    fires:
+      QuorateFaultsNotSaved{node="pve1"}: 30m
+
+  - name: the exporter with only a token cannot save its state
+    remote: true
+    series:
+      - 1 quorate_faults_unsaved = 1
+    fires:
+      QuorateFaultsNotSaved: 30m
+
   - name: an exporter with only a token is stopped while a node, an OSD, a failover and a guest are repaired
     remote: true
     series:

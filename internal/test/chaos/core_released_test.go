@@ -21,8 +21,10 @@ const releasedTolerance = 30 * time.Second
 // differsFromReleasedCore returns the alerts that are meant to differ from the released core, with the reason.
 func differsFromReleasedCore() map[string]string {
 	return map[string]string{
-		"GuestBackupOld":    "the released core lacks it",
-		"ReplicationFailed": "the released core lacks it",
+		"GuestBackupOld":         "the released core lacks it",
+		"QuorateFaultsNotSaved":  "the released core lacks it",
+		"VMPausedAfterMigration": "the released core cannot fire it with a token",
+		"ReplicationFailed":      "the released core lacks it",
 	}
 }
 

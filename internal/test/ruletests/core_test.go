@@ -116,6 +116,7 @@ ClusterQuorumLost critical quorum
 ClusterUnreachable critical quorum
 CorosyncLinkDown warning links link
 CorosyncQdeviceLost warning quorum
+GuestBackupOld warning backups id storage
 GuestDown critical guests id name
 GuestStorageLost critical backups
 HAFailoverFailed critical ha id node
@@ -131,9 +132,11 @@ NodeStatusUnknown warning exporter node
 QuorateClustersMixed warning exporter
 QuorateDown warning exporter instance node
 QuorateExporterTooOld warning exporter instance node
+QuorateFaultsNotSaved warning exporter node
 QuorateNoTargets warning exporter
 QuorateSourceDown warning exporter source
 QuorateTokenExpires warning exporter
+ReplicationFailed warning backups id
 StorageFull critical backups node storage
 StorageNearFull warning backups node storage
 StorageUnavailable warning backups storage
