@@ -7,8 +7,9 @@ import (
 
 var (
 	osdDown = NewGauge("quorate_osd_down",
-		"1 for each OSD that is down. 2 while a reboot can explain that: in its first minute, and for 630 s after its node has left the "+
-			"cluster, but at most until 2 minutes after its return. Label osd_host is empty if the host is unknown.", "ceph_daemon", "osd_host")
+		"1 for each OSD that is down, then 0 for 10 minutes. 2 while a reboot can explain that: in its first minute, and for 630 s "+
+			"after its node has left the cluster, but at most until 2 minutes after its return. "+
+			"Label osd_host is empty if the host is unknown.", "ceph_daemon", "osd_host")
 	osdsKnown = NewGauge("quorate_osds_known",
 		"1 if the OSDs were read, so that quorate_osd_down lists all that are down. Else absent.")
 	cephCheckRaised = NewGauge("quorate_ceph_check_raised",
@@ -44,6 +45,8 @@ func (j *Judge) addOSDsDown(m *Metrics, now time.Time, f Facts) {
 	for osd, isUp := range up {
 		node, _, _ := strings.Cut(hosts[osd], ".")
 		switch {
+		case isUp && j.osds.WasDown(osd): // a series that vanishes while Prometheus restarts would keep its value for 5 minutes
+			m.Add(osdDown, 0, osd, hosts[osd])
 		case isUp:
 		case j.osds.MayReboot(now, osd, node):
 			m.Add(osdDown, osdMayReboot, osd, hosts[osd])

@@ -16,7 +16,7 @@ import (
 // judgedCluster has a dead OSD, a full storage, and two HA guests that are off on pve6. The second guest has the tag no-alert.
 type judgedCluster struct {
 	sixNodes
-	apiFails bool
+	apiFails, osdIsUp bool
 }
 
 func (c *judgedCluster) ClusterStatus(context.Context) (pve.Members, error) {
@@ -52,7 +52,7 @@ func (c *judgedCluster) start(t *testing.T) func(Filter) Facts {
 	}
 	sources.Ceph = func(ctx context.Context) (ceph.Snapshot, error) {
 		s, err := c.ceph(ctx)
-		s.Mon.OSDMap = &ceph.OSDMap{OSDs: []ceph.OSD{{ID: 0, Up: true}, {ID: 1}}}
+		s.Mon.OSDMap = &ceph.OSDMap{OSDs: []ceph.OSD{{ID: 0, Up: true}, {ID: 1, Up: ceph.Flag(c.osdIsUp)}}}
 		return s, err
 	}
 
@@ -110,4 +110,16 @@ func TestTheTagOfAGuestCountsWhileTheAPIFails(t *testing.T) {
 
 	c.apiFails = true
 	wantJudged(t, scrape(Filter{}), guestDown, "id", map[string]float64{"qemu/101": 1, "qemu/102": 0})
+}
+
+func TestARepairedOSDHasTheValue0ForTenMinutes(t *testing.T) {
+	c := &judgedCluster{sixNodes: sixNodes{self: 1}}
+	scrape := c.start(t)
+	scrape(Filter{})
+
+	c.osdIsUp = true
+	for range 40 {
+		wantJudged(t, scrape(Filter{}), osdDown, "ceph_daemon", map[string]float64{"osd.1": 0})
+	}
+	wantJudged(t, scrape(Filter{}), osdDown, "ceph_daemon", nil)
 }

@@ -21,6 +21,7 @@ const (
 type OSDWatch struct {
 	started    time.Time
 	notUpSince map[string]time.Time // of each OSD that was seen up; zero while it is up
+	downAt     map[string]time.Time // when each OSD was last seen down; only recent times
 	away       map[string]awayNode
 	offline    map[string]bool // in the last reading with quorum; nil before that
 }
@@ -30,7 +31,7 @@ type awayNode struct{ left, lastAbsent time.Time }
 
 // NewOSDWatch returns the OSDWatch of an exporter that starts at a time.
 func NewOSDWatch(started time.Time) *OSDWatch {
-	return &OSDWatch{started: started, notUpSince: map[string]time.Time{}, away: map[string]awayNode{}}
+	return &OSDWatch{started: started, notUpSince: map[string]time.Time{}, downAt: map[string]time.Time{}, away: map[string]awayNode{}}
 }
 
 // ObserveNodes takes the nodes of a reading. offline is nil if they are unknown. left has each node that is known to have failed or shut
@@ -59,9 +60,15 @@ func (w *OSDWatch) ObserveOSDs(now time.Time, up map[string]bool) {
 	for osd, isUp := range up {
 		if isUp {
 			w.notUpSince[osd] = time.Time{}
+		} else {
+			w.downAt[osd] = now
 		}
 	}
+	maps.DeleteFunc(w.downAt, func(_ string, at time.Time) bool { return now.Sub(at) > endedOutageRetention })
 }
+
+// WasDown reports whether an OSD was seen down in the last minutes.
+func (w *OSDWatch) WasDown(osd string) bool { return !w.downAt[osd].IsZero() }
 
 // MayReboot reports whether an OSD can be down only because its node reboots. node is "" if it is unknown.
 func (w *OSDWatch) MayReboot(now time.Time, osd, node string) bool {
