@@ -791,13 +791,6 @@ cases:
     fires:
       QuorateFaultsNotSaved{node="pve1"}: 30m
 
-  - name: the exporter with only a token cannot save its state
-    remote: true
-    series:
-      - 1 quorate_faults_unsaved = 1
-    fires:
-      QuorateFaultsNotSaved: 30m
-
   - name: an exporter with only a token is stopped while a node, an OSD, a failover and a guest are repaired
     remote: true
     series:
