@@ -258,8 +258,8 @@ func TestASourceThisMachineDoesNotHaveIsNotDown(t *testing.T) {
 	stats.SetConfigured(false)
 	o := Options{Statuses: map[string][]func() source.Status{"ceph": {stats.Status}}}
 	e := newTestExporter(t, o, Sources{}, spec("ceph", Cluster, sends()))
-	if got := e.scrape(t, Filter{}); len(got) != 2 {
-		t.Errorf("got %v, want only the collector's success and duration", got)
+	if got := e.scrape(t, Filter{}); len(got) != 3 {
+		t.Errorf("got %v, want only the version of the metrics, and the collector's success and duration", got)
 	}
 	stats.SetConfigured(true)
 	stats.Record(context.DeadlineExceeded)
