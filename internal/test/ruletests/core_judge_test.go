@@ -15,7 +15,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/cluster/faults"
+	tracker "github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -61,11 +61,11 @@ func scrapeAt(all []caseSeries, step int) collector.Facts {
 }
 
 // trackedTags returns what the fault tracker would know about the tags of the guests in a scrape.
-func trackedTags(f collector.Facts) *faults.Facts {
-	var tracked faults.Facts
+func trackedTags(f collector.Facts) *tracker.Facts {
+	var tracked tracker.Facts
 	for g := range f.Each("pve_guest_info") {
 		id, _ := pve.ParseGuestID(g.Label("id")) // a case with a wrong ID fails by its alerts
-		tracked.Off = append(tracked.Off, faults.OffGuest{ID: id, NoAlert: cluster.HasNoAlertTag(pve.Guest{Tags: g.Label("tags")})})
+		tracked.Off = append(tracked.Off, tracker.OffGuest{ID: id, NoAlert: cluster.HasNoAlertTag(pve.Guest{Tags: g.Label("tags")})})
 	}
 	return &tracked
 }

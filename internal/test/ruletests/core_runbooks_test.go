@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/cluster/faults"
+	tracker "github.com/quorate/quorate/internal/cluster/faults"
 )
 
 const fullSetHeading = "### With the full set\n"
@@ -68,7 +68,7 @@ func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 	if m := regexp.MustCompile(`max_over_time\([^\[]+\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
 		wait += parseWait(t, m[1]).Truncate(coreStep)
 	}
-	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": faults.OSDDownDelay, "quorate_guest_down": faults.GuestDownDelay} {
+	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": tracker.OSDDownDelay, "quorate_guest_down": tracker.GuestDownDelay} {
 		if strings.Contains(r.Expr, metric) {
 			wait += inExporter
 		}
