@@ -24,11 +24,14 @@ var (
 
 // addGuestsDown adds the guests that should run and do not. tracked has their tags, also while the API does not answer.
 func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faults.OffGuest) {
+	nodeBoots := f.By(bootTime.Name, "node")
 	ongoing := map[string]bool{}
+	boots := map[string]time.Time{}
 	for outage, since := range f.Each(guestOffAt.Name) {
 		ongoing[outage.Label("id")] = since > 0
+		boots[outage.Label("id")] = time.Unix(int64(nodeBoots[outage.Label("node")]), 0) // 1970 if it is unknown
 	}
-	j.outages.Observe(now, ongoing)
+	j.outages.Observe(now, ongoing, boots)
 
 	mayBeOff := map[string]bool{}
 	for _, g := range tracked {

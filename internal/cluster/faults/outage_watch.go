@@ -8,6 +8,8 @@ const (
 	GuestDownDelay = 30 * time.Second
 	// takeoverTime is how long a new exporter needs to find the outages that the one before it has reported.
 	takeoverTime = guestStartTimeout + statusSettleTime
+	// firstAlertTime is the time after the boot of a node in which no alert about its guests fires.
+	firstAlertTime = 3 * time.Minute
 	// outageMemory is longer than the time for which the core keeps an alert without data, as during a loss of quorum.
 	outageMemory = 40 * time.Minute
 )
@@ -36,8 +38,9 @@ func NewOutageWatch(started time.Time) *OutageWatch {
 	return &OutageWatch{started: started, guests: map[string]seenOutage{}}
 }
 
-// Observe takes the outages of a reading: whether each is ongoing, by the ID of its guest.
-func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool) {
+// Observe takes the outages of a reading: whether each is ongoing, by the ID of its guest. boots has the boot of each guest's node, if
+// that is known.
+func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool, boots map[string]time.Time) {
 	for id, o := range w.guests {
 		switch {
 		case ongoing[id]:
@@ -55,8 +58,9 @@ func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool) {
 		}
 
 		o := w.guests[id]
+		mayBeReported := now.Sub(w.started) < takeoverTime && now.Sub(boots[id]) > firstAlertTime
 		switch {
-		case now.Sub(w.started) < takeoverTime: // an alert may already fire for this outage, and a new wait would end it
+		case mayBeReported: // an alert may already fire for this outage, and a new wait would end it
 			o.seenFor = GuestDownDelay
 		case o.isOngoing:
 			o.seenFor += max(now.Sub(o.seenAt), 0)

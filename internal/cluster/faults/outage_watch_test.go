@@ -8,20 +8,22 @@ import (
 // Each character is a scrape: x if the guest is off, and 1 if that is confirmed.
 func TestAnOutageIsConfirmedByItsThirdScrape(t *testing.T) {
 	for _, tt := range []struct {
-		name      string
-		age       time.Duration // of the exporter
-		off, want string
+		name        string
+		age, uptime time.Duration // of the exporter, and of the node
+		off, want   string
 	}{
-		{"a crash", time.Hour, ".xxxx.", "...11."},
-		{"single scrapes", time.Hour, "x..x..x", "......."},
-		{"a second crash, or quorum is back", time.Hour, "xxx...x", "..1...1"},
-		{"after a restart", 0, ".....xx", ".....11"},
+		{"a crash", time.Hour, time.Hour, ".xxxx.", "...11."},
+		{"single scrapes", time.Hour, time.Hour, "x..x..x", "......."},
+		{"a second crash, or quorum is back", time.Hour, time.Hour, "xxx...x", "..1...1"},
+		{"after a restart", 0, time.Hour, ".....xx", ".....11"},
+		{"after a boot", 0, time.Minute, "xxx", "..1"},
 	} {
 		now := time.Unix(1e9, 0)
 		w := NewOutageWatch(now.Add(-tt.age))
+		boots := map[string]time.Time{"qemu/100": now.Add(-tt.uptime)}
 		got := ""
 		for _, c := range tt.off {
-			w.Observe(now, map[string]bool{"qemu/100": c == 'x'})
+			w.Observe(now, map[string]bool{"qemu/100": c == 'x'}, boots)
 			if w.IsConfirmed("qemu/100") {
 				got += "1"
 			} else {
