@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -26,6 +27,12 @@ func differsFromReleasedCore() map[string]string {
 		"VMPausedAfterMigration": "the released core cannot fire it with a token",
 		"ReplicationFailed":      "the released core lacks it",
 	}
+}
+
+// isFalseInReleasedCore reports whether an alert of a test is a known mistake of the released core.
+func isFalseInReleasedCore(test string, e *episode) bool {
+	// The node reboots twice, 630 s apart. The released rule takes that for one long absence.
+	return test == "TestRandomFaultsWithAToken/seed_1" && strings.HasPrefix(e.alert, "CephOSDDown") && strings.Contains(e.alert, `"pve1"`)
 }
 
 // A coreComparison evaluates the core of the last release beside the current one, on the scrapes of the current exporter. It leaves out
@@ -135,7 +142,7 @@ func (c *coreComparison) check(t *testing.T) {
 	t.Helper()
 	released, current := episodesOf(c.released), episodesOf(c.current)
 	for _, e := range released {
-		if at, is := c.firesAlone(e, current); is {
+		if at, is := c.firesAlone(e, current); is && !isFalseInReleasedCore(t.Name(), e) {
 			t.Errorf("at %s, only the released core fires %s; the current one has %v", at, e, current)
 		}
 	}
