@@ -1,7 +1,18 @@
-# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file, add it to rule_files, and change what you like.
+# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file to the directory of prometheus.yml.
 #
-# If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, this job doubles their metric names, which can break your
-# own rules. Use `quorate bundle write --rules core` then. Otherwise, add this to prometheus.yml, with all nodes as targets:
+# Safe to change: "for", the labels, the texts, and a threshold such as 0.9. You can also delete a whole alert.
+# Keep "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
+#
+# With only an API token, the exporter is the one target of its cluster. Add this to prometheus.yml:
+#
+#   rule_files: [core.yaml]
+#   scrape_configs:
+#     - job_name: quorate
+#       scrape_interval: 15s
+#       static_configs:
+#         - targets: ['localhost:9921']
+#
+# With the package, all nodes are targets instead. Scrape from outside: an agent on a node cannot report the loss of that node.
 #
 #   rule_files: [core.yaml]
 #   scrape_configs:
@@ -13,17 +24,18 @@
 #       static_configs:
 #         - targets: ['pve1:9921', 'pve2:9921', 'pve3:9921']
 #
-# A job of any name works, if it has no other targets. Scrape from outside: an agent on a node cannot report the loss of that node.
-# An exporter with only an API token is the one target of its cluster. Do not mix it with exporters on the nodes.
+# After `quorate setup --secure`, that job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
+# A job of any name works, if it has no other targets. Do not mix both kinds of exporters in one cluster.
 # If you have several clusters, give their targets the label "cluster". A standalone node counts as a cluster.
-# After `quorate setup --secure`, the job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
+# If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, the job doubles their metric names, which can break your
+# own rules. Use `quorate bundle write --rules core` then.
 #
 # Load either this file or the full set of rules, not both. These rules are simpler than the full set:
 # - One fault can fire several true alerts, such as NodeDown and CephOSDDown. With core-inhibit-rules.yml, Alertmanager sends fewer.
 # - Without data, alerts with [35m:15s] or [20m:15s] keep their last state for that time, and the others for about 2 minutes. Then they
 #   end, so "resolved" proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
 #
-# Several exporters report the same fault. "by (cluster, ...)" makes one alert of their reports.
+# The exporter judges, and a rule waits. Upgrade the exporters before this file.
 # Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
 # Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
 # A wait of 15 minutes or more lets a node reboot without an alert.
@@ -31,6 +43,7 @@
 # With a scrape every 15 s, a gap of a minute, as in a restart of an exporter, neither ends an alert nor restarts its wait:
 # - last_over_time(X[90s]) and last_over_time(X[80s:15s]) are the last value of X. keep_firing_for only delays the end.
 # - count_over_time(X[140s:15s]) > 4 waits until X was true for more than 4 steps of 15 s. Unlike "for", it does not count a gap.
+# - "X or 0 * last_over_time(X[35m]) and on (cluster) Y" ends the alert of an object that X no longer lists, if Y shows that there is data.
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
 groups:
   - name: quorate-core-cluster
@@ -73,16 +86,14 @@ groups:
             First step: Run `corosync-qdevice-tool -s` on each node, and check that the server of the device runs.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
 
-      # The nodes with quorum have lost a node, and it was not shut down (for that, quorate_node_failed is 0).
-      # The value is the number of its guests, or 0 if that is unknown. It is -1 for a node that is online, was shut down, or was removed
-      # from the cluster (third line). The last line is for a node whose exporter answers, but whose corosync does not.
-      # A gap restarts only its wait, because each shutdown has that state for a moment.
+      # The nodes with quorum have lost a node, and it was not shut down. An exporter that has seen how the node left overrules the others.
+      # The value is the number of its guests, or 0 if that is unknown.
+      # A node whose exporter answers, but whose corosync does not, counts too. A gap restarts that wait, because each shutdown looks like that.
       - alert: NodeDown
         expr: |
-          last_over_time((max by (cluster, node) (quorate_node_lost_guests) or max by (cluster, node) (quorate_node_failed) - 1
-            or -min by (cluster, node) (corosync_member_up and on (cluster, instance) corosync_quorate == 1 or quorate_remote_node_up)
-            or -group by (cluster, node) (quorate_node_failed offset 1m and on (cluster) pve_cluster_quorum == 1))[35m:15s]) >= 0
-          or 0 * group by (cluster, node) (quorate_node_info and on (cluster, instance) (pve_cluster_quorum == 0 unless corosync_quorate))
+          last_over_time(max by (cluster, node) (quorate_node_down{departure!=""} or on (cluster, node) quorate_node_down
+            or 0 * last_over_time(quorate_node_down[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) - 1 >= 0
+          or 0 * group by (cluster, node) (quorate_node_corosync_down)
         for: 1m
         keep_firing_for: 2m
         labels: {severity: critical, subject: quorum}
@@ -96,7 +107,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
       # The service pve-cluster (pmxcfs) of a node is dead or hangs for 30 s. Corosync can still count that node as a member.
-      # The last line leaves out the moments at both ends of a quick reboot.
+      # A node that was just shut down does not count, because a quick reboot has that state at both ends.
       - alert: NodeClusterServiceDown
         expr: |
           count_over_time((max by (cluster, node) (quorate_node_pmxcfs_down) == 1)[110s:15s]) > 2
@@ -156,7 +167,7 @@ groups:
   - name: quorate-core-ceph
     interval: 15s
     rules:
-      # A monitor is not in the quorum of Ceph's monitors. The last two lines end the alert if the monitor was removed.
+      # A monitor is not in the quorum of Ceph's monitors. The alert also ends if the monitor was removed.
       - alert: CephMonDown
         expr: |
           last_over_time(min by (cluster, ceph_daemon) (ceph_mon_quorum_status and on (job) quorate_source_up)[35m:15s]) == 0
@@ -171,17 +182,13 @@ groups:
             First step: If its node is up, run there: `systemctl reset-failed ceph-mon@NODE; systemctl start ceph-mon@NODE`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
-      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. The second line adds its host, if that is known.
-      # If that node has left the cluster, the OSD keeps its previous state for 630 s, so a reboot can take 15 minutes.
-      # The last line ends the alert if the OSD was removed.
+      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. While its node may reboot, quorate_osd_down is 2,
+      # and "< 2" keeps the previous state. So a reboot can take 15 minutes.
       - alert: CephOSDDown
         expr: |
-          last_over_time((max by (cluster, ceph_daemon, hostname) (
-              (ceph_osd_metadata{exported_hostname=""} or on (cluster, job, ceph_daemon) group by (cluster, job, ceph_daemon) (ceph_osd_up))
-              * on (cluster, job, ceph_daemon) group_left max by (cluster, job, ceph_daemon) (max_over_time(ceph_osd_up[70s]))
-              and on (job) quorate_source_up) unless on (cluster, hostname) label_replace(last_over_time(quorate_node_failed[130s])
-              unless on (cluster, node) quorate_node_failed offset 630s, "hostname", "$1", "node", "(.+)"))[35m:15s]) == 0
-          and on (cluster, ceph_daemon) (ceph_osd_up == 0 or last_over_time(ceph_osd_up[35m]) unless on (cluster, job) ceph_osd_up)
+          last_over_time((max by (cluster, ceph_daemon, hostname) (label_replace(
+            quorate_osd_down or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
+            "hostname", "$1", "osd_host", "(.*)")) < 2)[35m:15s]) > 0
         for: 270s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
         annotations:
@@ -239,10 +246,7 @@ groups:
       # A health check of Ceph reports an error, such as OSD_FULL, for a minute, and is not muted. Insecure keys do not count,
       # and a failed module of the manager is only a warning.
       - alert: CephHealthError
-        expr: |
-          count_over_time((group by (cluster, name) (ceph_health_detail{severity="HEALTH_ERR", name!~"AUTH_INSECURE_.+|MGR_MODULE_ERROR"} == 1
-            and on (job) quorate_source_up)
-          unless on (cluster, name) quorate_ceph_health_muted)[140s:15s]) > 4
+        expr: count_over_time(group by (cluster, name) (quorate_ceph_check_raised{level="error", name!~"AUTH_INSECURE_.+"})[140s:15s]) > 4
         for: 0s
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -252,12 +256,11 @@ groups:
             First step: On a node, run `ceph health detail`. It names the daemons, pools or PGs with the problem.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
 
-      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The last line leaves out what the rules above report.
+      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The pattern leaves out what the rules above report.
       - alert: CephHealthWarning
         expr: |
-          last_over_time(group by (cluster, name) ((ceph_health_detail{severity="HEALTH_WARN"} or ceph_health_detail{name="MGR_MODULE_ERROR"})
-            == 1 and on (job) quorate_source_up unless on (cluster, name) quorate_ceph_health_muted
-            unless ceph_health_detail{name=~"(MON|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL"})[80s:15s])
+          last_over_time(group by (cluster, name) (
+            quorate_ceph_check_raised{level="warning", name!~"(MON|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL"})[80s:15s])
         for: 15m
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -285,14 +288,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
       # An HA guest has not run since the loss of its node, and either 330 s have passed or HA has given up (state error).
-      # A failover normally takes 140 to 200 s. The last two lines give the value 0 to a guest without any condition, but only while the
-      # state of HA is known.
+      # A failover normally takes 140 to 200 s. The alert ends only when the state of HA is known, and the guest has no condition of HA at all.
       - alert: HAFailoverFailed
         expr: |
-          last_over_time(max by (cluster, id, node) (quorate_ha_condition_seconds{condition="lost"} and on (cluster, id)
-            (quorate_ha_condition_seconds{condition="lost"} >= 330 or quorate_ha_condition_seconds{condition="error"} > 0)
-            or 0 * last_over_time(quorate_ha_condition_seconds{condition="lost"}[35m]) and on (cluster) quorate_ha_condition_seconds
-              unless on (cluster, id) quorate_ha_condition_seconds > 0)[35m:15s]) > 0
+          last_over_time(max by (cluster, id, node) (quorate_ha_failover_failed
+            or 0 * last_over_time(quorate_ha_failover_failed[35m]) and on (cluster) quorate_ha_condition_seconds{condition="manager"}
+              unless on (cluster, id) quorate_ha_condition_seconds{id!=""} > 0)[35m:15s]) > 0
         for: 30s
         labels: {severity: critical, subject: ha}
         annotations:
@@ -303,20 +304,14 @@ groups:
             First step: Open the exporter's status page. It shows why the guest does not run.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
-      # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
-      # or ran when its node failed and that node is back. Left out are guests with the tag no-alert, and those that may wait
-      # for their turn to start: their node has booted less than 15 minutes ago, and still runs a task, such as "Start all".
-      # If pvestatd is dead, other nodes have an old status of a guest. So a guest whose process runs is left out too.
-      # The second line bridges a gap, but only if no exporter reports the guest now. The fifth line gives other guests the value 0,
-      # but only while a node with quorum answers. The last line waits 30 s, so that one scrape before a gap cannot fire the alert.
+      # A guest has been off for 30 s and then for the wait, but no task has stopped it. It counts if it is under HA, has "Start at boot", was
+      # killed for lack of memory, or ran when its node failed and that node is back. Guests with the tag no-alert do not count.
+      # The node of a guest excuses it while it may wait for its turn in "Start all", or if it runs and only its status is old.
       - alert: GuestDown
         expr: |
-          last_over_time(max by (cluster, id, name) ((quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}
-              or on (cluster, id) last_over_time(quorate_guest_off_timestamp_seconds{cause=~"ha|onboot|oom_kill|interrupted"}[90s]))
-            unless on (cluster, job, id) (last_over_time(pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}[90s]) or quorate_guest_process_up == 1)
-            unless on (cluster, node) (time() - quorate_boot_timestamp_seconds < 900 and on (cluster, node) quorate_guest_tasks_running > 0)
-            or 0 * last_over_time(quorate_guest_off_timestamp_seconds[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
-          and on (cluster, id) count_over_time((quorate_guest_off_timestamp_seconds > 0)[40m:15s]) > 2
+          last_over_time(max by (cluster, id, name) (
+            (quorate_guest_down or on (cluster, id) last_over_time(quorate_guest_down[90s])) unless on (cluster, id) quorate_guest_excused
+            or 0 * last_over_time(quorate_guest_down[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
         for: 150s
         keep_firing_for: 1m
         labels: {severity: critical, subject: guests}
@@ -330,6 +325,7 @@ groups:
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared file storage also counts if
       # pvestatd has stopped reporting on several nodes together: the storage is then only the probable cause.
+      # The subject is "backups", as for all storage alerts. It stays as released, because users route by it.
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[260s:15s]) > 12)
         for: 0s
@@ -344,6 +340,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
+      # The subject is "migration", as for all alerts from QEMU. It stays as released, because users route by it.
       - alert: VMStoppedByError
         expr: |
           count_over_time(group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600
@@ -378,13 +375,10 @@ groups:
 
       # Three minutes after its first pass over the memory, a live migration still runs. It has made no progress for much of the
       # last 4 minutes, and also in the last one. That has held for 30 s. Proxmox VE can force its end with a long pause after 4.5 minutes.
-      # The first two lines read QEMU's numbers. The others read the task log, for an exporter with only a token.
       - alert: MigrationNotConverging
         expr: |
-          count_over_time(group by (cluster, vmid) (qemu_migration_converging and last_over_time(qemu_migration_converging[1m] offset 150s)
-            and avg_over_time(qemu_migration_converging[4m]) < 0.6 and min_over_time(qemu_migration_converging[1m]) == 0
-            or quorate_migration_converging and last_over_time(quorate_migration_converging[1m] offset 150s)
-            and avg_over_time(quorate_migration_converging[4m]) < 0.6 and min_over_time(quorate_migration_converging[1m]) == 0)[110s:15s]) > 2
+          count_over_time(group by (cluster, vmid) (quorate_vm_converging and last_over_time(quorate_vm_converging[1m] offset 150s)
+            and avg_over_time(quorate_vm_converging[4m]) < 0.6 and min_over_time(quorate_vm_converging[1m]) == 0)[110s:15s]) > 2
         for: 0s
         labels: {severity: warning, subject: migration}
         annotations:
@@ -411,12 +405,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
       # A live migration of the last 10 minutes has paused a running VM for more than 5 s. Up to about 1 s is normal.
-      # The second and third lines read the downtime in the task log, which is only the first part of the pause. A token shows no more.
+      # A token shows only the downtime in the task log, which is the first part of the pause.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid) (last_over_time(qemu_migration_longest_pause_seconds[90s])
-            or last_over_time((quorate_migration_downtime_seconds
-              and quorate_migration_start_timestamp_seconds + quorate_migration_duration_seconds > time() - 600)[80s:15s])) > 5
+          max by (cluster, vmid) (last_over_time(quorate_vm_pause_seconds[90s])) > 5
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s
         labels: {severity: warning, subject: migration}
@@ -427,17 +419,16 @@ groups:
             First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
+  # The subject of the storage alerts is "backups". It stays as released, because users route by it.
   - name: quorate-core-storage
     interval: 15s
     rules:
       # More than 90 % of a storage for guests or backups are used. Thick LVM is left out: its disks have all their space.
-      # The second line removes the node from a shared storage, so that it fires only one alert.
+      # A shared storage has no node, so it fires only one alert.
       - alert: StorageNearFull
         expr: |
           last_over_time(group by (cluster, node, storage) (
-          (group by (cluster, id, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1) or on (cluster, id) pve_storage_info)
-          and on (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0) > 0.9 and on (job) quorate_source_up
-            and on (cluster, job, id) pve_storage_info{plugintype!="lvm", content=~".*(images|rootdir|backup).*"}))[80s:15s])
+            label_replace(quorate_storage_used_ratio > 0.9, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 15m
         keep_firing_for: 1m
         labels: {severity: warning, subject: backups}
@@ -449,13 +440,11 @@ groups:
             First step: Open the storage in the web interface of Proxmox VE, and find out what needs the space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
 
-      # More than 98 % of a storage for the disks of guests are used. It is built like StorageNearFull.
+      # More than 98 % of a storage for the disks of guests are used.
       - alert: StorageFull
         expr: |
           last_over_time(group by (cluster, node, storage) (
-          (group by (cluster, id, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1) or on (cluster, id) pve_storage_info)
-          and on (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0) > 0.98 and on (job) quorate_source_up
-            and on (cluster, job, id) pve_storage_info{plugintype!="lvm", content=~".*(images|rootdir).*"}))[80s:15s])
+            label_replace(quorate_storage_used_ratio{holds="guests"} > 0.98, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 5m
         keep_firing_for: 1m
         labels: {severity: critical, subject: backups}
@@ -576,6 +565,20 @@ groups:
             First step: If the node is up, run `systemctl restart quorate` there, or `quorate setup` if it is new. This does not affect guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
+      # An exporter is older than this file. The label node is as in QuorateDown.
+      - alert: QuorateExporterTooOld
+        expr: |
+          group by (cluster, instance) (last_over_time(quorate_source_up[90s]))
+            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 1
+        for: 5m
+        labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
+        annotations:
+          summary: The exporter at {{ $labels.instance }} is too old for these alerts
+          description: >-
+            The exporter at {{ $labels.instance }} is older than core.yaml. Alerts about lost nodes, guests, OSDs and full storages cannot fire.
+            First step: Upgrade the exporter to the release of core.yaml. Until then, use the core.yaml of the exporter's release.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
+
       # One or more exporters answer, but cannot read a source, such as corosync, the API of Proxmox VE or Ceph's manager.
       - alert: QuorateSourceDown
         expr: group by (cluster, source) (last_over_time(quorate_source_up[80s]) == 0)
@@ -629,8 +632,8 @@ groups:
             First step: Read the error in the exporter's log, and check the free space of its state directory.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
 
-      # Several clusters or standalone nodes have the same label cluster, or none. The first two lines count them. The last one
-      # finds clusters of the same name: there are more exporters than a cluster has nodes.
+      # Several clusters or standalone nodes have the same label cluster, or none.
+      # Clusters of the same name are found too, because there are then more exporters than a cluster has nodes.
       - alert: QuorateClustersMixed
         expr: |
           last_over_time((count by (cluster) (group by (cluster, id) (pve_cluster_info and on (job) quorate_source_up)
