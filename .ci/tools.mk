@@ -29,6 +29,7 @@ dashboards: ## generate dashboards/json and the list in docs/reference/dashboard
 reference: rules
 	$(GENERATE) ./collector -run '^TestMetricsDocIsCurrent$$' -update
 	$(GENERATE) ./internal/test/chaos -run '^TestSingleFaultsDocIsCurrent$$' -update
+	$(GENERATE) ./internal/bundle/amtemplate -run '^TestTheExampleTemplateIsCurrent$$' -update
 	$(GENERATE) ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
 	$(GENERATE) ./provision/preflight -run '^TestChecksDocIsCurrent$$' -update
 	$(GENERATE) ./cmd/quorate -run '^TestReferenceAndManPagesAreCurrent$$' -update

@@ -135,7 +135,7 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 		want = append(want, "/usr/share/doc/quorate/"+strings.TrimPrefix(file, "../"))
 	}
 	for _, name := range []string{
-		"alertmanager.yml", "systemd/quorate@.service", "systemd/flags", "kubernetes/exporter.yaml",
+		"alertmanager.yml", "quorate.tmpl", "heartbeat.yaml", "systemd/quorate@.service", "systemd/flags", "kubernetes/exporter.yaml",
 		"compose/compose.yaml", "compose/env.example", "compose/prometheus.yml",
 	} {
 		want = append(want, "/usr/share/doc/quorate/examples/"+name)

@@ -13,7 +13,10 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-const tokenUnit = "/usr/local/lib/systemd/system/quorate@.service"
+const (
+	tokenUnit    = "/usr/local/lib/systemd/system/quorate@.service"
+	mailTemplate = "/usr/local/share/quorate/quorate.tmpl"
+)
 
 // makeInstall installs a stand-in for the program below root, and returns what make prints.
 func makeInstall(t *testing.T, root string) string {
@@ -49,6 +52,7 @@ func TestMakeInstallKeepsTheTokenFromOtherUsers(t *testing.T) {
 	for name, want := range map[string]fs.FileMode{
 		"/usr/local/bin/quorate": 0o755,
 		tokenUnit:                0o644,
+		mailTemplate:             0o644,
 		"/etc/quorate/pve":       0o700,
 		"/etc/quorate/pve/flags": 0o600,
 		"/etc/quorate/pve/token": 0o600,
@@ -60,6 +64,20 @@ func TestMakeInstallKeepsTheTokenFromOtherUsers(t *testing.T) {
 		if got := info.Mode().Perm(); got != want {
 			t.Errorf("%s has the mode %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestMakeInstallPutsTheTemplateWhereTheExampleOfAlertmanagerReadsIt(t *testing.T) {
+	root := t.TempDir()
+	writeOwnFile(t, root+"/etc/quorate/pve/flags") // also in an upgrade
+	makeInstall(t, root)
+
+	config, err := os.ReadFile("../examples/alertmanager.yml")
+	if err != nil || !strings.Contains(string(config), "\ntemplates: ["+mailTemplate+"]\n") {
+		t.Errorf("the example does not list %s: %v", mailTemplate, err)
+	}
+	if text, err := os.ReadFile(root + mailTemplate); err != nil || !strings.Contains(string(text), `define "quorate.mail.body"`) {
+		t.Errorf("%s has %.40q, %v", mailTemplate, text, err)
 	}
 }
 

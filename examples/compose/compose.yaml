@@ -6,7 +6,7 @@
 #   docker compose up -d
 # After a change of .env or of the clone: docker compose up -d --build --force-recreate
 #
-# Grafana listens on port 3000 of all addresses, without TLS. The others listen on 127.0.0.1 only.
+# Grafana listens on port 3000 of all addresses, without TLS. The others listen on 127.0.0.1 only; .env can change that for the exporter.
 name: quorate-stack
 
 services:
@@ -19,7 +19,7 @@ services:
       - '@flags'
       - --pve.token-file=token
       - --state.dir=/state # without it, a restart can fire false alerts
-      - --web.listen-address=127.0.0.1:9921
+      - --web.listen-address=${QUORATE_LISTEN_ADDRESS:-127.0.0.1:9921}
     working_dir: /run/secrets
     secrets: [flags, token, ca.pem]
     volumes:
@@ -40,6 +40,7 @@ services:
     volumes:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ../../alerts/core.yaml:/etc/prometheus/core.yaml:ro
+      - ../heartbeat.yaml:/etc/prometheus/heartbeat.yaml:ro # loaded only if you add it to rule_files
       - prometheus:/prometheus
 
   alertmanager:
@@ -56,6 +57,7 @@ services:
     secrets: [alertmanager.yml]
     volumes:
       - ../../alerts/core-inhibit-rules.yml:/etc/alertmanager/core-inhibit-rules.yml:ro
+      - ../quorate.tmpl:/usr/local/share/quorate/quorate.tmpl:ro
       - alertmanager:/alertmanager
 
   grafana:

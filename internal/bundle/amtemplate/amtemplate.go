@@ -28,8 +28,8 @@ const header = `{{/* Message templates for Alertmanager. Written by "quorate bun
 {{- end }}
 `
 
-// mainAlert is template code that sets $main to the alert that the message is about, and $title to its title. $more is empty unless other
-// alerts have the same status.
+// mainAlert is template code that sets $main to the alert that the message is about, and $mainTitle to its title. $more is empty unless
+// other alerts have the same status. $title is $mainTitle with their number.
 //
 //go:embed main_alert.tmpl
 var mainAlert string
@@ -54,6 +54,9 @@ const (
 	ellipsis = `reReplaceAll "\\S{0,30}$" "…" | reReplaceAll "&[a-z]{0,3}…$" "…"`
 )
 
+// firingDescription is template code for the description of a firing alert, without its first step. Other alerts get their $summary.
+const firingDescription = `or (and (eq .Status "firing") (reReplaceAll "(?s)\\s*First step: .*" "" .Annotations.description)) $summary`
+
 // A format has the escapes and the length limit of one kind of message, such as HTML mail or Telegram.
 type format struct {
 	name       string
@@ -61,6 +64,7 @@ type format struct {
 	escapeURL  string
 	finish     string // last pipeline stages for the title and for the text
 	paragraphs bool   // only an empty line breaks a line, as in Markdown
+	detailed   bool   // there is room for empty lines between the parts, and for the description of each firing alert
 	limit      int
 }
 
@@ -78,7 +82,7 @@ func File() []byte {
 	} {
 		text += "\n" + f.templates("true")
 	}
-	return []byte(text)
+	return []byte(text + "\n" + mailTemplates())
 }
 
 // Files returns all template files, by their places in the bundle.
@@ -91,10 +95,19 @@ func Files() map[string][]byte {
 }
 
 // templates returns the definitions of a format. They print only the alerts for which the template condition selected is true.
-func (f format) templates(selected string) string {
+func (f format) templates(selected string) string { return f.expand(formatTemplates, selected) }
+
+// expand fills in the placeholders of a template source.
+func (f format) expand(source, selected string) string {
 	lineBreak := `\n`
 	if f.paragraphs {
 		lineBreak = `\n\n`
+	}
+	gap := lineBreak
+	item := "$summary"
+	if f.detailed {
+		gap = `\n\n`
+		item = firingDescription
 	}
 	room := f.limit - countsSize
 
@@ -105,8 +118,10 @@ func (f format) templates(selected string) string {
 		"@ESCAPE_URL@", oneLine+f.escapeURL,
 		"@ELLIPSIS@", ellipsis,
 		"@BREAK@", lineBreak,
+		"@GAP@", gap,
+		"@ITEM@", item,
 		"@FINISH@", f.finish,
 		"@LIMIT@", strconv.Itoa(room),
 		"@ADVICE_LIMIT@", strconv.Itoa(room/4), // the longest title, first step and link together still leave room in each format
-	).Replace(strings.ReplaceAll(formatTemplates, "@MAIN@", mainAlert))
+	).Replace(strings.ReplaceAll(source, "@MAIN@", mainAlert))
 }

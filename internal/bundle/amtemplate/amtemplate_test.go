@@ -47,7 +47,7 @@ func TestEachServiceGetsTheFaultAndItsEnd(t *testing.T) {
 	a.post(t, down.ended())
 	a.want(t, `No longer reported: "Node pve3 is down (pve)"
 Reported from Mar 1 03:12 UTC to Mar 1 04:12 UTC.
-An alert also ends if Prometheus has no data for it. To confirm the repair, run "quorate status" on a node.`, "telegram.text")
+An alert also ends if Prometheus has no data for it. To confirm the repair, open the status page.`, "telegram.text")
 	a.want(t, "#808080", "slack.attachments.color")
 }
 

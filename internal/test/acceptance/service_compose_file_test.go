@@ -1,6 +1,7 @@
 package acceptance
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -93,9 +94,18 @@ func (c bareCompose) start(t *testing.T, name string) {
 	}
 	argv := slices.Clone(entrypoint)
 	for _, argument := range service.Command {
-		argv = append(argv, c.ports.Replace(belowRoot(root, argument)))
+		argv = append(argv, c.ports.Replace(belowRoot(root, c.interpolate(argument))))
 	}
 	startInDir(t, root+service.WorkingDir, argv, "PATH="+c.bin+":"+os.Getenv("PATH"))
+}
+
+// interpolate replaces each ${NAME:-DEFAULT} in an argument, as Compose does.
+func (c bareCompose) interpolate(argument string) string {
+	variable := regexp.MustCompile(`\$\{(\w+):-([^}]*)\}`)
+	return variable.ReplaceAllStringFunc(argument, func(text string) string {
+		found := variable.FindStringSubmatch(text)
+		return cmp.Or(c.env[found[1]], found[2])
+	})
 }
 
 // mount returns a new directory with the volumes and the secrets of a service.
@@ -119,7 +129,7 @@ func (c bareCompose) mount(t *testing.T, service composeService) (root string) {
 		if !isSet {
 			t.Fatalf("env.example has no variable for the secret %s", name)
 		}
-		c.put(t, root+"/run/secrets/"+name, value)
+		c.put(t, root+"/run/secrets/"+name, strings.ReplaceAll(value, "templates: [/", "templates: ["+root+"/"))
 	}
 	return root
 }

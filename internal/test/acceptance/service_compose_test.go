@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -76,10 +77,10 @@ func filledInEnv(t *testing.T, site *tokenSite, receiver *webhook) string {
 	t.Helper()
 	text := site.withURLs(readExample(t, "compose/env.example"), "https://pve%d:8006")
 	for pattern, value := range map[string]string{
-		`monitor@pve!quorate=SECRET`:          site.token,
-		`(?s)-----BEGIN.*CERTIFICATE-----\n`:  string(site.CAPEM()),
-		`    email_configs:\n(?:      .*\n)+`: fmt.Sprintf("    webhook_configs: [{url: %q}]\n", receiver.url),
-		`GRAFANA_PASSWORD=''`:                 "GRAFANA_PASSWORD='" + grafanaPassword + "'",
+		`monitor@pve!quorate=SECRET`:             site.token,
+		`(?s)-----BEGIN.*CERTIFICATE-----\n`:     string(site.CAPEM()),
+		`    email_configs:\n(?:      .*\n|\n)+`: fmt.Sprintf("    webhook_configs: [{url: %q}]\n", receiver.url),
+		`GRAFANA_PASSWORD=''`:                    "GRAFANA_PASSWORD='" + grafanaPassword + "'",
 	} {
 		placeholder := regexp.MustCompile(pattern)
 		if !placeholder.MatchString(text) {
@@ -144,10 +145,26 @@ func TestComposeHasTheRouteAndTheReceiverOfTheExample(t *testing.T) {
 	}
 }
 
+func TestComposeOpensTheStatusPageOnlyOnRequest(t *testing.T) {
+	const setting = "QUORATE_LISTEN_ADDRESS='127.0.0.1:9921'\n"
+	example := readExample(t, "compose/env.example")
+	for name, tt := range map[string]struct{ env, want string }{
+		"the example":              {example, "127.0.0.1:9921"},
+		"an .env without it":       {strings.Replace(example, setting, "", 1), "127.0.0.1:9921"},
+		"the setting of the guide": {strings.Replace(example, setting, "QUORATE_LISTEN_ADDRESS=':9921'\n", 1), ":9921"},
+	} {
+		c := bareCompose{composeFile: readComposeFile(t), env: envValues(tt.env)}
+		command := c.interpolate(strings.Join(c.Services["exporter"].Command, " "))
+		if strings.Count(command, "--web.listen-address") != 1 || !slices.Contains(strings.Fields(command), "--web.listen-address="+tt.want) {
+			t.Errorf("with %s, the exporter runs as %q", name, command)
+		}
+	}
+}
+
 func TestTheExampleOfAlertmanagerIsValidWithTheInhibitions(t *testing.T) {
 	joined := write(t, "alertmanager.yml", readExample(t, "alertmanager.yml")+readExample(t, "../alerts/core-inhibit-rules.yml"))
 	out, err := exec.CommandContext(t.Context(), testkit.Program(t, "amtool", "prometheus-alertmanager"), "check-config", joined).CombinedOutput()
-	if err != nil || !regexp.MustCompile(`[1-9]\d* inhibit rules\s+- 1 receivers`).Match(out) {
+	if err != nil || !regexp.MustCompile(`[1-9]\d* inhibit rules\s+- 2 receivers`).Match(out) {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
