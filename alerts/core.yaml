@@ -89,9 +89,19 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} is offline in the cluster
           description: >-
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $lost := "group by (id, name) (quorate_guest_lost_info{cluster=%q, node=%q, outcome=~%q})" -}}
+            {{ $cluster := or $labels.cluster "" -}}
             Node {{ $labels.node }} has failed or is cut off, or its corosync does not work.
-            {{ if gt $value 0.0 }}Number of guests that ran there: {{ $value }}.{{ else }}Its guests may be off.{{ end }}
-            The exporter's status page shows their state.
+            {{ if gt $value 0.0 }}{{ $value }} guest{{ if gt $value 1.0 }}s{{ end }} ran there.{{ else }}Its guests may be off.{{ end }}
+            {{- with printf $lost $cluster $labels.node "starts" | query | sortByLabel "id" }}
+            HA restarts {{ template "five" . }} on another node.{{ end }}
+            {{- with printf $lost $cluster $labels.node "may-not-start|unknown" | query | sortByLabel "id" }}
+            HA may fail to restart {{ template "five" . }}.{{ end }}
+            {{- with printf $lost $cluster $labels.node "no-ha|stays-off|disarmed" | query | sortByLabel "id" }}
+            Nothing restarts {{ template "five" . }} while the node is offline.{{ end }}
             First step: Find out if the node still runs: try ping, SSH and its console. If it runs, do not reset it: check corosync.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
@@ -167,8 +177,9 @@ groups:
         annotations:
           summary: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
           description: >-
+            {{ $unit := $labels.ceph_daemon | reReplaceAll "^mon[.]" "ceph-mon@" -}}
             Ceph monitor {{ $labels.ceph_daemon }} is not in quorum. Ceph stops if it loses half of its monitors.
-            First step: If its node is up, run there: `systemctl reset-failed ceph-mon@NODE; systemctl start ceph-mon@NODE`.
+            First step: If its node is up, run there: `systemctl reset-failed {{ $unit }}; systemctl start {{ $unit }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
       # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. The second line adds its host, if that is known.
@@ -218,8 +229,9 @@ groups:
         annotations:
           summary: Placement groups in Ceph are degraded
           description: >-
-            Number of placement groups in Ceph that lack a copy of their data: {{ $value }}. Do not stop another OSD or node.
-            First step: Open the exporter's status page. It shows the OSDs that are down, and whether Ceph restores the copies.
+            In Ceph, {{ $value }} placement {{ if gt $value 1.0 }}groups lack a copy of their{{ else }}group lacks a copy of its{{ end }} data.
+            Do not stop another OSD or node.
+            First step: On a node, run `ceph osd tree down` to see the OSDs that are down, and `ceph -s` to see if Ceph restores the copies.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
 
       # An OSD is above one of Ceph's limits for used space. By default, the lowest one is 85 %.
@@ -263,7 +275,7 @@ groups:
         annotations:
           summary: Ceph reports {{ $labels.name }}
           description: >-
-            Ceph reports the warning {{ $labels.name }}. To accept this state, run `ceph health mute {{ $labels.name }}` on a node.
+            Ceph reports the warning {{ $labels.name }}.
             First step: On a node, run `ceph health detail`, and look up the check on docs.ceph.com, page "Health checks".
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
 
@@ -299,8 +311,8 @@ groups:
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
           description: >-
             Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost with node {{ $labels.node }},
-            and HA has not started it on another node. After a restart of the exporter, "resolved" is no proof: see if GuestDown fires.
-            First step: Open the exporter's status page. It shows why the guest does not run.
+            and HA has not started it on another node.
+            First step: Open the exporter's status page, which shows why the guest does not run. Or run `ha-manager status` on a node.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
       # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory,
@@ -324,8 +336,9 @@ groups:
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) does not run
           description: >-
             Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) should run,
-            but has crashed, was shut down from inside, or has not started. If its node or its exporter fails, "resolved" is no proof.
+            but has crashed, was shut down from inside, or has not started.
             First step: Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
+            If it is off on purpose, turn off its option "Start at boot", or give it the tag no-alert.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared file storage also counts if
@@ -338,8 +351,18 @@ groups:
         annotations:
           summary: Running guests have lost a storage, or it probably hangs
           description: >-
-            Number of running guests whose storage is lost or probably hangs: {{ $value }}. These guests can hang too.
-            The exporter's status page names the storage.
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $hit := printf "quorate_guest_affected_info{cluster=%q, effect='storage'}" $cluster -}}
+            {{ $lost := printf "quorate_storage_unavailable{cluster=%q} == 1 and on (node) %s" $cluster $hit -}}
+            {{ $value }} running guest{{ if gt $value 1.0 }}s{{ end }} can hang, because a storage is lost or probably hangs
+            {{- with printf "group by (id, name) (%s)" $hit | query | sortByLabel "id" }}: {{ template "five" . }}{{ end }}.
+            {{- range printf "group by (storage) (%s)" $lost | query | sortByLabel "storage" }}
+            Storage {{ .Labels.storage }} is not available.{{ end }}
+            {{- range printf "group by (storage) (quorate_storage_probably_hangs{cluster=%q})" $cluster | query | sortByLabel "storage" }}
+            Storage {{ .Labels.storage }} probably hangs.{{ end }}
             First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error, or hangs with the storage.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
@@ -421,7 +444,7 @@ groups:
         for: 30s
         labels: {severity: warning, subject: migration}
         annotations:
-          summary: VM {{ $labels.vmid }} was paused for long by its migration
+          summary: The migration of VM {{ $labels.vmid }} paused it for at least {{ $value | humanizeDuration }}
           description: >-
             VM {{ $labels.vmid }} was paused for at least {{ $value | humanizeDuration }} by its migration. Clients may have lost their connections.
             First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
@@ -475,7 +498,8 @@ groups:
         annotations:
           summary: Storage {{ $labels.storage }} is not available
           description: >-
-            Number of nodes without access to storage {{ $labels.storage }}: {{ $value }}. Guests with disks there cannot start, and backups to it fail.
+            Storage {{ $labels.storage }} is not available on {{ $value }} node{{ if gt $value 1.0 }}s{{ end }}.
+            Guests with disks there cannot start, and backups to it fail.
             First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
 
@@ -488,7 +512,15 @@ groups:
         annotations:
           summary: A backup on node {{ $labels.node }} failed
           description: >-
-            A backup on node {{ $labels.node }} has failed, so some of its guests may have no new backup.
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $failed := printf "quorate_guest_backup_failed{cluster=%q, node=%q}" $cluster $labels.node -}}
+            {{ $named := printf "pve_guest_info{cluster=%q} and on (job, id) %s" $cluster $failed -}}
+            A backup on node {{ $labels.node }} has failed, so
+            {{ with printf "group by (id, name) (%s or on (id) %s)" $named $failed | query | sortByLabel "id" -}}
+            there is no new backup of {{ template "five" . }}.{{ else }}some of its guests may have no new backup.{{ end }}
             First step: Open the log of the task in the web interface (node > Task History). It shows the error of each guest.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
 
@@ -587,7 +619,7 @@ groups:
           description: >-
             An exporter gets no data from the source {{ $labels.source }}, so alerts that need this data cannot fire.
             The query `quorate_source_up == 0` shows the exporter.
-            First step: Run `quorate check` where it runs; with only a token, add the exporter's flags. If it shows no reason, read the exporter's log.
+            First step: With a token, read `journalctl -e -u 'quorate@*'`, or the log of the container. With the package, run `quorate check` on its node.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
@@ -613,7 +645,7 @@ groups:
           description: >-
             The exporter's API token expires in {{ $value | humanizeDuration }}. After that, alerts about guests, storages and HA cannot fire.
             This alert also ends when the token has expired.
-            First step: On a node, run `pveum user token modify USER NAME --expire 0`. With the package, run `quorate setup`.
+            First step: In the web interface, give the token a later date (Datacenter > Permissions > API Tokens). With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
       # The exporter cannot write to its state directory. One with only a token has no label node.

@@ -89,6 +89,8 @@ func (s Settings) adaptCoreAlert(text string, r alerts.Rule) (string, error) {
 		text = strings.Replace(text, line, s.Names().Query(line), 1)
 	}
 
+	text = s.Names().Template(text) // the queries in the annotations
+
 	summary := r.Annotations["summary"]
 	text = strings.Replace(text, summary+"\n", summary+"{{ with $labels.cluster }} ({{ . }}){{ end }}\n", 1)
 

@@ -60,9 +60,6 @@ func TestCoreIsShortAndPlain(t *testing.T) {
 		if !regexp.MustCompile(fmt.Sprintf(`^(.{1,140}\n){1,%d}$`, lines)).MatchString(strings.TrimSpace(r.Expr) + "\n") {
 			t.Errorf("%s: want at most %d lines of at most 140 characters:\n%s", r.Alert, lines, r.Expr)
 		}
-		if regexp.MustCompile(`{{[^}]*\bquery\b`).MatchString(fmt.Sprint(r.Annotations, r.Labels)) {
-			t.Errorf("%s has a query in a template", r.Alert)
-		}
 	}
 }
 

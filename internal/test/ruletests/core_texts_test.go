@@ -29,7 +29,7 @@ type textAlert struct {
 }
 
 func TestCoreTextsDependOnTheValue(t *testing.T) {
-	const checkNode = " The exporter's status page shows their state. First step: Find out if the node still runs: " +
+	const checkNode = " First step: Find out if the node still runs: " +
 		"try ping, SSH and its console. If it runs, do not reset it: check corosync."
 	for _, tt := range []struct {
 		name                 string
@@ -48,7 +48,7 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			alert:       "NodeDown",
 			node:        "pve3",
 			summary:     "Node pve3 is offline in the cluster",
-			description: "Node pve3 has failed or is cut off, or its corosync does not work. Number of guests that ran there: 4." + checkNode,
+			description: "Node pve3 has failed or is cut off, or its corosync does not work. 4 guests ran there." + checkNode,
 		},
 		{
 			name:        "unknown guests are not counted",
