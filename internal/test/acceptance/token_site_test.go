@@ -44,7 +44,7 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	t.Helper()
 	const past = 20 * time.Minute // in which the cluster settles
 	o.Start = time.Now().Add(-past)
-	o.HAPace = 10
+	o.HAPace = cmp.Or(o.HAPace, 10)
 	c, _ := simulateProxmox(t, o, guests, underHA)
 	c.Advance(past)
 
