@@ -293,7 +293,7 @@ func TestEachCoreAlertFiresInACaseWithTheLabelsOfItsTexts(t *testing.T) {
 	for _, c := range readCoreCases(t).Cases {
 		for alert := range c.Fires {
 			name, own := parseCoreSeries(t, alert)
-			fired[name] += own.Labels().String()
+			fired[name] += own.Set("cluster", "a").Labels().String() // as in the second run of a case
 		}
 	}
 
