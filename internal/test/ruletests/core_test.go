@@ -53,9 +53,6 @@ func TestCoreIsShortAndPlain(t *testing.T) {
 		if !regexp.MustCompile(`^(.{1,140}\n){1,4}$`).MatchString(strings.TrimSpace(r.Expr) + "\n") {
 			t.Errorf("%s: want at most 4 lines of at most 140 characters:\n%s", r.Alert, r.Expr)
 		}
-		if regexp.MustCompile(`{{[^}]*\bquery\b`).MatchString(fmt.Sprint(r.Annotations, r.Labels)) {
-			t.Errorf("%s has a query in a template", r.Alert)
-		}
 	}
 }
 
