@@ -1,7 +1,6 @@
 package ruletests
 
 import (
-	"fmt"
 	"io/fs"
 	"maps"
 	"regexp"
