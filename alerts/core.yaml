@@ -648,7 +648,8 @@ groups:
           description: >-
             The exporter's API token expires in {{ $value | humanizeDuration }}. After that, alerts about guests, storages and HA cannot fire.
             This alert also ends when the token has expired.
-            First step: In the web interface, give the token a later date (Datacenter > Permissions > API Tokens). With the package, run `quorate setup`.
+            First step: In the web interface, give the token a later date (Datacenter > Permissions > API Tokens), and its user too if that expires.
+            With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
       # The exporter cannot write to its state directory. One with only a token has no label node.

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/docs/runbooks"
 	tracker "github.com/quorate/quorate/internal/cluster/faults"
 )
 
@@ -116,6 +117,19 @@ func TestRunbooksOfTheCoreMarkCommandsThatNeedThePackage(t *testing.T) {
 		page := readRunbook(t, r.Alert)
 		if command.MatchString(page) && !strings.Contains(page, "Commands that begin with `quorate` need the package") {
 			t.Errorf("the runbook of %s has `%s`, and does not say that it needs the package", r.Alert, command.FindString(page))
+		}
+	}
+}
+
+func TestTheFirstStepOfACoreRunbookNeedsNoPackage(t *testing.T) {
+	for _, r := range coreAlerts(t) {
+		if r.Alert == "QuorateDown" { // it fires only with the package
+			continue
+		}
+
+		forAll, _, _ := strings.Cut(runbooks.FirstStep(r.Alert), "With the package")
+		if forAll == "" || strings.Contains(forAll, "`quorate ") {
+			t.Errorf("%s: the first step must work with only a token: %s", r.Alert, runbooks.FirstStep(r.Alert))
 		}
 	}
 }

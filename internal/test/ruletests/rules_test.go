@@ -405,7 +405,7 @@ func TestMessagesNameGuestsInOneForm(t *testing.T) {
 	}
 }
 
-var runbookSections = []string{"Meaning", "Confirm", "Likely causes", "What to do", "Never", "Over when"}
+var runbookSections = []string{"What to do", "Never", "Meaning", "Confirm", "Likely causes", "Over when"}
 
 func TestRulesHaveRunbooks(t *testing.T) {
 	pages := map[string]bool{}
