@@ -105,9 +105,10 @@ func startMailingPrometheus(t *testing.T, rules, jobs, alertmanager string) stri
 	return "http://" + address
 }
 
-// comparableMail removes the time of its alert from a mail, and joins its lines, because the manual wraps them.
+// comparableMail removes the time of its alert from a mail. Like the manual, it shortens the link, and ignores where lines end.
 func comparableMail(mail string) string {
 	words := strings.Join(strings.Fields(mail), " ")
+	words = strings.Replace(words, "github.com/quorate/quorate/blob/main", "…", 1)
 	return regexp.MustCompile(`since \w+ \d+ \d\d:\d\d \S+\.`).ReplaceAllString(words, "since then.")
 }
 
