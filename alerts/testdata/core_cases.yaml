@@ -105,7 +105,7 @@ cases:
       - 12 corosync_member_up{node="pve3"} = 0
       - 12 quorate_quorum_at_risk = 1
       - 12 ceph_mon_quorum_status{ceph_daemon="mon.pve3"} = 0
-      - 12 ceph_osd_up{ceph_daemon="osd.2"} = 0
+      - 12 ceph_osd_up{ceph_daemon="osd.2"} = 1 0x240
       - 12 ceph_pg_degraded{pool_id="1"} = 128
       - 12 ceph_health_detail{name="OSD_HOST_DOWN", severity="HEALTH_WARN"} = 1
       - 12 ceph_health_detail{name="PG_DEGRADED", severity="HEALTH_WARN"} = 1

@@ -39,7 +39,7 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 	}
 
 	run("a changed copy with a job without labels", func(s *site) {
-		s.rules["pve.yaml"] = bytes.ReplaceAll(core, []byte("unless on (cluster, id) quorate_guest_excused"), nil)
+		s.rules["pve.yaml"] = bytes.ReplaceAll(core, []byte("quorate_guest_excused"), []byte("my_excuse"))
 	})
 
 	run("an exporter with only a token", func(s *site) { s.jobs[0].Static[0].Targets = []string{s.remoteExporter()} })
@@ -100,7 +100,7 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 
 	run("a bundle with other names, one changed alert, and old inhibitions", func(s *site) {
 		s.render(bundle.Settings{Rules: bundle.CoreRules, Clusters: []bundle.Cluster{s.cluster("home")}, JobLabels: []string{"mine"}, MetricPrefix: "my_"})
-		s.rules["core.yaml"] = bytes.ReplaceAll(s.rules["core.yaml"], []byte("unless on (cluster, id) quorate_guest_excused"), nil)
+		s.rules["core.yaml"] = bytes.ReplaceAll(s.rules["core.yaml"], []byte("quorate_guest_excused"), []byte("my_excuse"))
 		s.routing = strings.ReplaceAll(exampleRouting(), "127.0.0.1:9095", testkit.Address(s))
 	},
 		"failed rules: .* or edited: GuestDown =>",
