@@ -37,6 +37,7 @@
 #
 # The exporter judges, and a rule waits. Upgrade the exporters before this file.
 # Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
+# Three descriptions name guests with a query. Their template "five" lists five, and counts the rest.
 # Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
 # A wait of 15 minutes or more lets a node reboot without an alert.
 # Start Prometheus with --rules.alert.for-grace-period=0s. Otherwise its restart can resolve an alert until that has waited again.
