@@ -105,9 +105,12 @@ func (f format) expand(source, selected string) string {
 	}
 	gap := lineBreak
 	item := "$summary"
+	isListed := "ne .Fingerprint $main.Fingerprint"
 	if f.detailed {
 		gap = `\n\n`
 		item = firingDescription
+		// The text does not name a main alert that has ended, so a list without it would look as if that alert still fired.
+		isListed = `or (` + isListed + `) (and $more (ne $main.Status "firing"))`
 	}
 	room := f.limit - countsSize
 
@@ -120,6 +123,7 @@ func (f format) expand(source, selected string) string {
 		"@BREAK@", lineBreak,
 		"@GAP@", gap,
 		"@ITEM@", item,
+		"@IS_LISTED@", isListed,
 		"@FINISH@", f.finish,
 		"@LIMIT@", strconv.Itoa(room),
 		"@ADVICE_LIMIT@", strconv.Itoa(room/4), // the longest title, first step and link together still leave room in each format

@@ -76,7 +76,7 @@ func TestAMailNamesTwoAlertsAndCountsNoEndedOneAsFiring(t *testing.T) {
 
 	am.post(t, b.ended(), c.ended())
 	am.wantMail(t, `No longer reported: "pve: c"; "b"`, "Reported from Mar 1 03:12 UTC to Mar 1 04:12 UTC.\n\n"+
-		"An alert also ends if Prometheus has no data for it. To confirm the repair, open the status page.\n\nNo longer reported:\n- b")
+		"An alert also ends if Prometheus has no data for it. To confirm the repair, open the status page.\n\nNo longer reported:\n- b\n- c")
 }
 
 func TestAMailAboutAWarningWithoutACluster(t *testing.T) {
