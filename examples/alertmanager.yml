@@ -12,7 +12,7 @@ route:
   group_interval: 1m
   repeat_interval: 4h
   routes:
-    - {matchers: [alertname = Heartbeat], receiver: heartbeat, group_wait: 0s, repeat_interval: 50s}
+    - {matchers: [alertname = Heartbeat], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 50s}
     - {matchers: [severity = warning], repeat_interval: 1d}
 
 receivers:
@@ -38,5 +38,5 @@ receivers:
 
   # Off by default. heartbeat.yaml says how to turn it on.
   - name: heartbeat
-    # webhook_configs: [{url: "https://hc-ping.com/UUID", send_resolved: false}]
+    #webhook_configs: [{url: "https://hc-ping.com/UUID", send_resolved: false}]
 

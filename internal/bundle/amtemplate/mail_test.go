@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"flag"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/test/mailserver"
 )
@@ -110,4 +114,21 @@ func TestAMailAboutAnAlertOfTheUserHasItsLabels(t *testing.T) {
 	am := startWithTheExample(t)
 	am.post(t, alert{Labels: map[string]string{"alertname": "InstanceDown", "instance": "printer"}, StartsAt: firing("", "", "").StartsAt})
 	am.wantMail(t, "[FIRING:1] InstanceDown (printer)", "Firing:\nLabels:\n - alertname = InstanceDown\n - instance = printer\nAnnotations:\nSource: \n")
+}
+
+// A user turns the heartbeat on as chapter 1 says, in a file with Alertmanager's default of 5 minutes between the messages of a group.
+func TestTheHeartbeatOfTheExampleKeepsItsPaceInAnotherFile(t *testing.T) {
+	text := string(must(os.ReadFile(examplesDir + "alertmanager.yml")))
+	text = strings.Replace(text, "\n  group_interval: 1m\n", "\n  group_interval: 5m\n", 1)
+	text = regexp.MustCompile(`#( *webhook_configs)`).ReplaceAllString(text, "$1")
+
+	var config struct{ Route yaml.Node }
+	if err := yaml.Unmarshal([]byte(text), &config); err != nil {
+		t.Fatal(err)
+	}
+
+	route := must(amroute.Read(&config.Route)).Find(amroute.Labels{"alertname": "Heartbeat"})[0]
+	if got := route.Duration("group_interval"); got != time.Minute {
+		t.Errorf("the heartbeat is sent every %s, want 1m", got)
+	}
 }
