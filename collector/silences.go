@@ -44,3 +44,16 @@ func (s *Scrape) withLastSeen(state cluster.State) cluster.State {
 	state.LastSeen = s.faults.Guests
 	return state.WithLostGuests()
 }
+
+// AddSilentNodes marks the online nodes of s that are silent in the metrics of an exporter, and those on which a storage probably hangs.
+// It is for a state from a single read of the API, which shows a silent node only after five minutes.
+func (f Facts) AddSilentNodes(s *cluster.State) {
+	seen := f.readLossState(s.At).State
+	hangs := f.By(storageHangs.Name, "node")
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		inMetrics, _ := seen.Node(n.Name)
+		n.Silent = n.Silent || n.Online && inMetrics.Silent
+		n.SilentWithOthers = n.SilentWithOthers || n.Silent && hangs[n.Name] == 1
+	}
+}

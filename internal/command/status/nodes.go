@@ -64,10 +64,12 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		return report, nil // the errors are in the report
 	})
 
-	// A guest can go off without a task, for example in a crash. A pager reports such guests. If there is no pager, ask the exporters.
+	// A guest can go off without a task, for example in a crash, and a storage can hang. A pager reports both. If there is no pager, ask
+	// the exporters.
 	s := &r.state
 	if !slices.ContainsFunc(reports, func(n nodeReport) bool { return n.pager != nil }) {
 		readEnded(ctx, s, names, reports)
+		readSilences(ctx, s, names, reports)
 	}
 	r.addNodeReports(names, reports)
 

@@ -129,7 +129,8 @@ func TestSingleFaultsWithTheCoreAlone(t *testing.T) {
 			r.checkCore(t)
 
 			for _, a := range r.coreAlerts {
-				if node := a.labels.Get("node"); node != "" && node != r.world.faultyNode().name {
+				isOfEachNode := slices.ContainsFunc(row.alerts, func(want wantedAlert) bool { return want.name == a.name && want.isOfEachNode })
+				if node := a.labels.Get("node"); node != "" && node != r.world.faultyNode().name && !isOfEachNode {
 					t.Errorf("%s names a good node", a)
 				}
 				if a.name == "QuorateClustersMixed" {
