@@ -198,7 +198,7 @@ groups:
       - alert: CephOSDDown
         expr: |
           last_over_time((max by (cluster, ceph_daemon, hostname) (label_replace(
-            quorate_osd_down or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
+            quorate_osd_down > 0 or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
             "hostname", "$1", "osd_host", "(.*)")) < 2)[35m:15s]) > 0
         for: 270s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}

@@ -28,9 +28,10 @@ func judgedFamilies() []*Family {
 // Most of its metrics have a series only for an object with a fault. An exporter that restarts without its files cannot know what it has
 // reported before, so it is the rule that ends the alert of an object that is no longer listed.
 type Judge struct {
-	mu      sync.Mutex
-	osds    *faults.OSDWatch
-	outages *faults.OutageWatch
+	mu       sync.Mutex
+	osds     *faults.OSDWatch
+	osdHosts map[string]string
+	outages  *faults.OutageWatch
 }
 
 // NewJudge returns the Judge of an exporter that starts at a time.

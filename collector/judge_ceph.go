@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -38,10 +39,7 @@ func (j *Judge) addOSDsDown(m *Metrics, now time.Time, f Facts) {
 	}
 	m.Add(osdsKnown, 1)
 
-	hosts := map[string]string{}
-	for osd := range f.Each(cephOSDMeta.Name) {
-		hosts[osd.Label("ceph_daemon")] = osd.Label("hostname")
-	}
+	hosts := j.noteOSDHosts(f, up)
 	for osd, isUp := range up {
 		node, _, _ := strings.Cut(hosts[osd], ".")
 		switch {
@@ -54,6 +52,22 @@ func (j *Judge) addOSDsDown(m *Metrics, now time.Time, f Facts) {
 			m.Add(osdDown, osdIsDown, osd, hosts[osd])
 		}
 	}
+}
+
+// noteOSDHosts returns the last known host of each OSD in existing. Ceph lists the hosts in a separate answer, which can be missing.
+// An OSD without its host would lose the excuse of a reboot, and get a second alert.
+func (j *Judge) noteOSDHosts(f Facts, existing map[string]bool) map[string]string {
+	read := map[string]string{}
+	for osd := range f.Each(cephOSDMeta.Name) {
+		read[osd.Label("ceph_daemon")] = osd.Label("hostname")
+	}
+
+	hosts := make(map[string]string, len(existing))
+	for osd := range existing {
+		hosts[osd] = cmp.Or(read[osd], j.osdHosts[osd])
+	}
+	j.osdHosts = hosts
+	return hosts
 }
 
 func (m *Metrics) addCephChecks(f Facts) {

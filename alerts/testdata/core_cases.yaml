@@ -824,3 +824,17 @@ cases:
       - 3 quorate_boot_timestamp_seconds{node="pve3"} = 0
     fires:
       GuestDown{id="qemu/100", name="db"}: 17m30s
+
+  - name: a new OSD is down for a moment, and has a host only from its first start on
+    remote: true
+    series:
+      - 1 ceph_osd_up{ceph_daemon="osd.3"} = _x12 0x1 1x240
+      - 1 ceph_osd_metadata{ceph_daemon="osd.3", hostname="pve3"} = _x14 1x240
+
+  - name: a node reboots for 10 minutes, and one exporter once fails to read the hosts of the OSDs
+    series:
+      - 12 corosync_member_up{node="pve3"} = 1x3 0x39 1x240
+      - 12 quorate_node_failed{node="pve3"} = _x4 0x39 stale
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x43 1x240
+      - 13 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+      - 2 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1x11 stale 1x240
