@@ -15,24 +15,24 @@ func ReadHACurrent(ctx context.Context, api API) (HACurrent, error) {
 	return HACurrent(current), err
 }
 
-// HasQuorumOn reports whether the reply is from this node, and the node has quorum. The reply says that also if HA was never used. It has
+// Quorum returns the node that has sent the reply, or "", and whether it has quorum. The reply says that also if HA was never used. It has
 // the same flag of pmxcfs as /cluster/status, which is set on a standalone node.
-func (c HACurrent) HasQuorumOn(node string) bool {
+func (c HACurrent) Quorum() (node string, isQuorate bool) {
 	var rows []struct {
 		Type    Text `json:"type"`
 		Node    Text `json:"node"`
 		Quorate Bool `json:"quorate"`
 	}
 	if json.Unmarshal(c, &rows) != nil {
-		return false
+		return "", false
 	}
 
 	for _, r := range rows {
 		if r.Type == "quorum" {
-			return r.Quorate.V && string(r.Node) == node
+			return string(r.Node), r.Quorate.V
 		}
 	}
-	return false
+	return "", false
 }
 
 // ReadRest reads the second reply of ReadHA, and returns the HA state.

@@ -124,7 +124,7 @@ func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {
 // check reads the views at some URLs, and what their nodes know about the votes.
 func (c *Cluster) check(ctx context.Context, indexes []int) []View {
 	views, _ := parallel.Map(indexes, func(i int) (View, error) {
-		v := c.readView(i)
+		v := c.checkURL(i)
 		c.readDevice(ctx, v)
 		return v, nil
 	})

@@ -31,7 +31,7 @@ func (c *Cluster) readOrConfirm(ctx context.Context, v *View) error {
 	isUsable := time.Since(known.at) < statusLifetime && known.at.After(c.failedAt)
 	c.mu.Unlock()
 
-	if isUsable && v.confirm(ctx, known.members) {
+	if isUsable && c.confirm(ctx, v, known.members) {
 		return nil
 	}
 	return c.readStatus(ctx, v)
@@ -56,14 +56,22 @@ func (c *Cluster) readStatus(ctx context.Context, v *View) error {
 
 // confirm takes over members, if the same node answers, it has quorum, and the same nodes are online and offline. After an error it
 // returns false, and /cluster/status decides.
-func (v *View) confirm(ctx context.Context, members pve.Members) bool {
+func (c *Cluster) confirm(ctx context.Context, v *View, members pve.Members) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 
 	ha, err := pve.ReadHACurrent(ctx, v.Client)
-	if err != nil || !ha.HasQuorumOn(members.Node) {
+	if err != nil {
 		return false
 	}
+	node, isQuorate := ha.Quorum()
+	if node != "" && node != members.Node {
+		c.noteShared(v.index)
+	}
+	if node != members.Node || !isQuorate {
+		return false
+	}
+
 	online, err := pve.ReadOnlineNodes(ctx, v.Client)
 	if err != nil || !maps.Equal(online, members.OnlineNodes()) {
 		return false

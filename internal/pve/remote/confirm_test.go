@@ -179,3 +179,32 @@ func TestAQuorumDeviceIsFoundAtTheFirstCheckAfterItsSetup(t *testing.T) {
 		t.Errorf("got %+v, %v, %v", votes, device, err)
 	}
 }
+
+// If a load balancer takes the nodes in turn, /cluster/status can reach the same one each time.
+func TestAReplyOfHAFromAnotherNodeShowsALoadBalancer(t *testing.T) {
+	sim, c := simulateOneURL(t)
+	sim.Inject(pvesim.Rule{Path: "/cluster/ha/status/current", Status: http.StatusOK, Body: `{"data":[{"type":"quorum","node":"pve2","quorate":1}]}`})
+
+	wantView(t, c, "pve1 quorate=true map[pve1:true pve2:true pve3:true]")
+	if len(c.sharedAddresses()) != 1 {
+		t.Error("the URL does not count as that of a load balancer")
+	}
+}
+
+func TestTheFirstCheckOfAURLAsksTwiceWhichNodeAnswers(t *testing.T) {
+	sim, c := simulate(t, 3)
+	c.endpoints = c.endpoints[:1]
+
+	for _, want := range []int{2, 3} {
+		c.check(t.Context(), []int{0})
+		got := 0
+		for _, call := range sim.Calls() {
+			if strings.HasSuffix(call.Path, "/cluster/status") {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("/cluster/status was read %d times, want %d", got, want)
+		}
+	}
+}

@@ -27,6 +27,7 @@ type urlState struct {
 	// outsideSince is since when the node has answered each read without quorum.
 	outsideSince time.Time
 	isShared     bool // different nodes have answered there
+	wasCompared  bool // a check has asked twice in a row which node answers
 }
 
 // noteURL records a read of a URL.
@@ -59,6 +60,30 @@ func (c *Cluster) noteURL(v View) {
 	if v.Quorate {
 		c.members = v.Members
 	}
+}
+
+// noteShared records that different nodes have answered at a URL.
+func (c *Cluster) noteShared(index int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endpoints[index].url.isShared = true
+}
+
+// checkURL reads the view at a URL. It repeats the first read that works: only two requests in a row are certain to reach different nodes
+// behind a load balancer that takes them in turn.
+func (c *Cluster) checkURL(index int) View {
+	v := c.readView(index)
+
+	c.mu.Lock()
+	u := &c.endpoints[index].url
+	isFirst := v.Err == nil && !u.wasCompared
+	u.wasCompared = u.wasCompared || isFirst
+	c.mu.Unlock()
+
+	if isFirst {
+		return c.readView(index)
+	}
+	return v
 }
 
 // isExplained reports whether a URL that has failed may have done so because its node is offline. c.mu must be locked.
