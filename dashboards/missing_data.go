@@ -9,8 +9,11 @@ const tokenOnly = `quorate_remote_up{CLUSTER} unless on (cluster) quorate_node_i
 func unknownWord() Word { return Word{-1, "unknown", purple, ""} }
 
 // needsPackage marks a row for which an exporter with only an API token has no data. Its title then says so, and its tiles show "-".
+// Grafana cannot hide a row by the result of a query, so the row is collapsed for all users.
 func (r Row) needsPackage() Row {
 	r.onlyOnNodes = true
+	r.Collapsed = true
+
 	for i := range r.Panels {
 		if p := &r.Panels[i]; p.Kind == Tile {
 			p.Queries[0].Expr += "\nor -2 * group by (cluster) (" + tokenOnly + ")"

@@ -14,8 +14,12 @@ func TestEachClusterHasItsOwnTiles(t *testing.T) {
 			if d.Type == "row" {
 				row = d
 			}
-			if d.Type == string(Tile) && (row.Repeat != "cluster" || !strings.Contains(row.Title, "$cluster")) {
-				t.Errorf("%s: %s is in the row %q, which is not repeated with the name of each cluster", p.UID, d.Title, row.Title)
+			for _, inner := range append([]drawn{d}, d.Panels...) {
+				// The tile of the full set is about Prometheus, and not about a cluster.
+				isRepeated := row.Repeat == "cluster" && strings.Contains(row.Title, "$cluster")
+				if inner.Type == string(Tile) && !isRepeated && row.Title != fullSetRow().Title {
+					t.Errorf("%s: %s is in the row %q, which is not repeated with the name of each cluster", p.UID, inner.Title, row.Title)
+				}
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // firstScreen is the number of lines of Grafana's grid on a laptop.
 const firstScreen = 20
 
-func TestRowsThatNeedThePackageAreLastAndBelowTheFirstScreen(t *testing.T) {
+func TestRowsThatNeedThePackageAreCollapsedAndLast(t *testing.T) {
 	for _, p := range pages(t) {
 		var first string // of these rows
 		for _, d := range p.Panels {
@@ -17,6 +17,8 @@ func TestRowsThatNeedThePackageAreLastAndBelowTheFirstScreen(t *testing.T) {
 			switch {
 			case needsPackage && d.Type != "row":
 				t.Errorf("%s: the title of the panel %q names the package", p.UID, d.Title)
+			case needsPackage && !d.Collapsed:
+				t.Errorf("%s: the row %q is open", p.UID, d.Title)
 			case needsPackage && d.GridPos.Y < firstScreen:
 				t.Errorf("%s: the row %q is at line %d", p.UID, d.Title, d.GridPos.Y)
 			case needsPackage && first == "":
