@@ -117,6 +117,33 @@ func TestCephFromTheAPIOfBothReleases(t *testing.T) {
 	}
 }
 
+func TestTheIOOfClientsFromTheAPI(t *testing.T) {
+	const busy = `"read_bytes_sec":4096,"write_bytes_sec":8192,"read_op_per_sec":1,"write_op_per_sec":2,"num_pgs"`
+	for name, tt := range map[string]struct {
+		edits []string // of the recorded status: pairs of old and new text
+		want  string   // bytes read, bytes written, reads, writes
+	}{
+		"idle":        {nil, "0 0 0 0"},
+		"busy":        {[]string{`"num_pgs"`, busy}, "4096 8192 1 2"},
+		"only writes": {[]string{`"num_pgs"`, `"write_bytes_sec":8192,"read_op_per_sec":0,"write_op_per_sec":2,"num_pgs"`}, "0 8192 0 2"},
+		"wrong value": {[]string{`"num_pgs"`, strings.Replace(busy, "4096", "-1", 1)}, "8192 1 2"},
+		"no manager":  {[]string{`"num_pgs"`, busy, `"available":true`, `"available":false`}, ""},
+		"new manager": {[]string{`"bytes_total":12884901888`, `"bytes_total":0`}, ""},
+	} {
+		s, err := cephAPI(func(_, what string) []byte {
+			return []byte(strings.NewReplacer(tt.edits...).Replace(string(recordedAnswer(t, cephAPIData+"healthy/"+what))))
+		}).client().Ceph(t.Context())
+
+		var values []string
+		for _, sample := range withPrefix(cephSamples(t, s), "quorate_ceph_client_") {
+			values = append(values, strings.Fields(sample)[1])
+		}
+		if got := strings.Join(values, " "); got != tt.want || !s.HasMon {
+			t.Errorf("%s: got %q, want %q (%v)", name, got, tt.want, err)
+		}
+	}
+}
+
 func TestCephFromTheAPIIsFoundOnAnyNode(t *testing.T) {
 	for _, tt := range []struct {
 		first, others string // the recorded states of pve1, and of the other nodes

@@ -24,6 +24,10 @@ var (
 		"1 if a PG would have fewer copies than its pool's min_size without the OSDs of the host, else 0. Only for hosts with OSDs that are up.", "hostname")
 	quorateRecovery = NewGauge("quorate_ceph_recovery_bytes_per_second",
 		"Bytes per second that recovery and backfill move in the whole cluster.")
+	quorateClientBytes = NewGauge("quorate_ceph_client_bytes_per_second",
+		"Bytes per second that all clients, such as guests, read or write. Label operation is read or write.", "operation")
+	quorateClientOperations = NewGauge("quorate_ceph_client_operations_per_second",
+		"Reads or writes per second (IOPS) of all clients, such as guests. Label operation is read or write.", "operation")
 	quorateOldestInactive = NewGauge("quorate_ceph_oldest_inactive_pg_seconds",
 		"Longest time that a PG has been inactive without interruption, 0 if all PGs are active. Absent while more than 50 PGs are inactive.")
 )
@@ -43,7 +47,8 @@ var cephPGStates = func() map[string]*Family {
 func cephPGFamilies() []*Family {
 	return append([]*Family{
 		cephPGTotal, cephDegraded, cephMisplaced, cephUnfound,
-		quorateSurvivable, quorateHostNeeded, quorateRecovery, quorateOldestInactive, cephRebuildFill, cephBackfillFull,
+		quorateSurvivable, quorateHostNeeded, quorateRecovery, quorateClientBytes, quorateClientOperations,
+		quorateOldestInactive, cephRebuildFill, cephBackfillFull,
 	}, sortedFamilies(cephPGStates)...)
 }
 
@@ -72,6 +77,12 @@ func addCephPGs(m *Metrics, mgr ceph.MgrPart) {
 	m.addMeasured(cephMisplaced, mgr.PGs.Misplaced)
 	m.addMeasured(cephUnfound, mgr.PGs.Unfound)
 	m.addMeasured(quorateRecovery, mgr.PGs.RecoveryBytesPerSec)
+	if rates := mgr.ClientIO; rates != nil {
+		m.addMeasured(quorateClientBytes, rates.ReadBytes, "read")
+		m.addMeasured(quorateClientBytes, rates.WriteBytes, "write")
+		m.addMeasured(quorateClientOperations, rates.ReadOps, "read")
+		m.addMeasured(quorateClientOperations, rates.WriteOps, "write")
+	}
 
 	for domain, n := range mgr.Survivable {
 		m.Add(quorateSurvivable, float64(n), domain)

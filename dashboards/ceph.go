@@ -21,7 +21,8 @@ func ceph() Dashboard {
 					coloured(orange, `max by (cluster) (ceph_num_objects_degraded{CLUSTER})`, "missing {{cluster}}"),
 					coloured(blue, `max by (cluster) (ceph_num_objects_misplaced{CLUSTER})`, "misplaced {{cluster}}"),
 				).runbooks("CephPGsDegraded", "CephObjectsUnfound"),
-				recoveryGraph(),
+				recoveryGraph().size(6, 8),
+				iopsGraph().size(6, 8),
 			}},
 			{Title: "OSDs", Panels: []Panel{
 				timeline("OSDs by host", "Shows whether all OSDs of the host are up.", osdsByHost, "{{hostname}}",
@@ -51,6 +52,7 @@ func ceph() Dashboard {
 			tileRow("Redundancy", canLoseHostsTile()).needsPackage(),
 			Row{Title: "Details of pools", Panels: []Panel{
 				poolTable(),
+				// Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a reset, and show a peak.
 				graph("Requests by pool", "Reads and writes per second.", "ops",
 					line(byPool(`clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0)`), "{{name}}")).size(24, 8),
 			}}.needsPackage(),
@@ -156,14 +158,26 @@ func pgGraph() Panel {
 	).withoutZeroLines().atMostPoints(timelinePoints).runbooks("CephPGsInactive", "CephPGsUndersized", "CephPGsStuck", "CephPGsDamaged", "CephPGRepairFailed")
 }
 
-// recoveryGraph uses deriv(), because Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a
-// reset, and show a peak.
+// clientLines returns the lines for the reads and writes in a metric. Ceph measures each value over a few seconds, so a point is their mean.
+func clientLines(metric, legend string) []Query {
+	mean := func(operation string) string {
+		return `max by (cluster) (avg_over_time(` + metric + `{CLUSTER, operation="` + operation + `"}[$__rate_interval]))`
+	}
+	return []Query{coloured(read, mean("read"), legend+"read {{cluster}}"), coloured(write, mean("write"), legend+"write {{cluster}}")}
+}
+
+// recoveryGraph shows Ceph's throughput.
 func recoveryGraph() Panel {
-	return graph("Recovery and guest traffic", "Data that Ceph moves for recovery, and data that guests read and write. Strong recovery can slow down guests. The traffic of guests needs the package.", "Bps",
-		coloured(yellow, `max by (cluster) (quorate_ceph_recovery_bytes_per_second{CLUSTER})`, "recovery {{cluster}}"),
-		coloured(read, sumOfPools(`clamp_min(deriv(ceph_pool_rd_bytes{CLUSTER}[$__rate_interval]), 0)`), "clients read {{cluster}}"),
-		coloured(write, sumOfPools(`clamp_min(deriv(ceph_pool_wr_bytes{CLUSTER}[$__rate_interval]), 0)`), "clients write {{cluster}}"),
+	recovery := coloured(yellow, `max by (cluster) (quorate_ceph_recovery_bytes_per_second{CLUSTER})`, "recovery {{cluster}}")
+	return graph("Recovery and guest traffic", "Data that guests and other clients read and write, and data that Ceph moves for recovery. Strong recovery can slow down guests.", "Bps",
+		append(clientLines("quorate_ceph_client_bytes_per_second", "clients "), recovery)...,
 	).runbooks("CephRecoveryStarvesClients")
+}
+
+// iopsGraph shows the number of Ceph's reads and writes.
+func iopsGraph() Panel {
+	return graph("Guest IOPS", "Reads and writes per second of guests and other clients, in all pools.", "iops",
+		clientLines("quorate_ceph_client_operations_per_second", "")...)
 }
 
 func flagTimeline() Panel {

@@ -130,7 +130,7 @@ func (w walk) inputs() []input {
 }
 
 // invented are series that the walk does not have: its lab has no quorum device, no replication and no guest that cannot fail over.
-// Its exporters read no journal and no ports.
+// Its exporters read no journal, no ports and no I/O of Ceph's clients.
 func invented() []recording {
 	const (
 		target  = `job="proxmox",` + walkNode
@@ -157,6 +157,10 @@ func invented() []recording {
 		{"node_network_receive_errs_total", port, "0+0x100"},
 		{"node_network_transmit_errs_total", port, "0+0x100"},
 		{"node_network_receive_crc_errors_total", port, "0+0x100"},
+		{"quorate_ceph_client_bytes_per_second", `operation="read",` + target, "4096+0x100"},
+		{"quorate_ceph_client_bytes_per_second", `operation="write",` + target, "8192+0x100"},
+		{"quorate_ceph_client_operations_per_second", `operation="read",` + target, "1+0x100"},
+		{"quorate_ceph_client_operations_per_second", `operation="write",` + target, "2+0x100"},
 		{"corosync_qdevice_configured", target, "1+0x100"},
 		{"corosync_qdevice_cast_vote", target, "1+0x100"},
 		{"quorate_backup_timestamp_seconds", target, "1+0x100"},

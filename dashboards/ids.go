@@ -165,6 +165,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			27: {Timeline, "OSD flags"},
 			28: {rowKind, "Redundancy"},
 			29: {rowKind, "Details of pools"},
+			30: {Graph, "Guest IOPS"},
 		},
 		uidHA: {
 			1:  {rowKind, "Current state"},

@@ -89,8 +89,10 @@ type CephPGMap struct {
 	RecoveryBytes measured.Number `json:"recovering_bytes_per_sec"`
 	Total         Measured        `json:"bytes_total" allow:"wrong"`
 	Used          Measured        `json:"bytes_used" allow:"wrong"`
-	ReadBytes     Measured        `json:"read_bytes_sec" allow:"wrong"`
-	WriteBytes    Measured        `json:"write_bytes_sec" allow:"wrong"`
+	ReadBytes     measured.Number `json:"read_bytes_sec"`
+	WriteBytes    measured.Number `json:"write_bytes_sec"`
+	ReadOps       measured.Number `json:"read_op_per_sec"`
+	WriteOps      measured.Number `json:"write_op_per_sec"`
 	States        []struct {
 		Name  string `json:"state_name"`
 		Count int    `json:"count"`

@@ -100,10 +100,12 @@ func (s apiStatus) mgrPart() MgrPart {
 			Unfound:             s.PGMap.Unfound,
 			RecoveryBytesPerSec: s.PGMap.RecoveryBytes,
 		},
-		Usage: &Usage{Total: Space{Total: orUnknown(s.PGMap.Total), Used: unknown(), UsedRaw: orUnknown(s.PGMap.Used)}},
+		ClientIO: &ClientIO{ReadBytes: s.PGMap.ReadBytes, WriteBytes: s.PGMap.WriteBytes, ReadOps: s.PGMap.ReadOps, WriteOps: s.PGMap.WriteOps},
+		Usage:    &Usage{Total: Space{Total: orUnknown(s.PGMap.Total), Used: unknown(), UsedRaw: orUnknown(s.PGMap.Used)}},
 	}
 	if p.Usage.Total.Total == 0 { // no OSD has reported to a manager that has just started
 		p.Usage.Total = Space{Total: unknown(), Used: unknown(), UsedRaw: unknown()}
+		p.ClientIO = nil
 	}
 
 	states := map[string]int{}

@@ -57,6 +57,25 @@ func (p pgReport) hasTotals(totals PGSummary) bool {
 	return maps.Equal(reported, expected) && reflect.DeepEqual(p.PGSummary, totals)
 }
 
+// ClientIO has what all clients read and write per second, from `status`. Ceph omits the rates of an idle cluster
+// (PGMapDigest::client_io_rate_summary).
+type ClientIO struct {
+	ReadBytes  measured.Number `json:"read_bytes_sec"`
+	WriteBytes measured.Number `json:"write_bytes_sec"`
+	ReadOps    measured.Number `json:"read_op_per_sec"`
+	WriteOps   measured.Number `json:"write_op_per_sec"`
+}
+
+// clientIO returns the rates in the manager's last report, or nil if the report is unreadable. The monitors also repeat the report of a
+// manager that hangs, so the rates count only if the manager has answered.
+func (s Status) clientIO() *ClientIO {
+	var rates ClientIO
+	if Unmarshal(s.PGMap, &rates) != nil {
+		return nil
+	}
+	return &rates
+}
+
 // Usage is the answer to `df detail`.
 type Usage struct {
 	Total   Space            `json:"stats"`
@@ -177,6 +196,7 @@ func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
 
 	p = m.readStatistics(r)
 	p.PGs = *totals
+	p.ClientIO = mon.Status.clientIO()
 	pgs := readPGs(r, p.PGs, mon.OSDMap)
 	p.PoolPGs = pgs.states
 	p.Survivable, p.HostsNeeded = pgs.redundancy(mon.OSDMap)

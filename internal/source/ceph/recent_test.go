@@ -176,8 +176,12 @@ func TestNewReportsOfTheManagerReplacePGStat(t *testing.T) {
 		for scrape := range 12 {
 			time.Sleep(5 * time.Second)
 			reportIO(t, f, scrape)
-			if got := mustRead(t, c).Mgr.PGs; !reflect.DeepEqual(got, want) {
-				t.Errorf("got %+v, want %+v", got, want)
+			got := mustRead(t, c).Mgr
+			if !reflect.DeepEqual(got.PGs, want) {
+				t.Errorf("got %+v, want %+v", got.PGs, want)
+			}
+			if int(got.ClientIO.WriteOps) != scrape {
+				t.Errorf("got %v writes per second, want the %d of the last report", got.ClientIO.WriteOps, scrape)
 			}
 		}
 		if f.count("pg stat") != 0 || f.count("status") != 12 || f.count("osd perf") != 4 {

@@ -28,6 +28,7 @@ type MonPart struct {
 // MgrPart is the part of a Snapshot that is read from the active manager. A field that could not be read is nil.
 type MgrPart struct {
 	PGs         PGSummary
+	ClientIO    *ClientIO
 	Usage       *Usage
 	Latencies   []OSDLatency
 	OSDUsage    []OSDUsage

@@ -73,6 +73,7 @@ func healthyPanels() paneltext.Texts {
 		"ceph: Health checks":                     "health = OK (green)",
 		"ceph: Missing and misplaced copies":      "misplaced = 0; missing = 0; unfound = 0",
 		"ceph: Recovery and guest traffic":        "clients read = #; clients write = #; recovery = 0",
+		"ceph: Guest IOPS":                        "read = #; write = #",
 		"ceph: OSDs by host":                      "pve1 = all up (green); pve2 = all up (green); pve3 = all up (green)",
 		"ceph: Write latency of the slowest OSDs": "osd.0 pve# = #; osd.1 pve# = #; osd.2 pve# = #",
 		"ceph: OSDs":                              "In …; PGs …; Size …; Up osd.2 = up (green); Used …; Weight …; Write time …pve3 = 1…",
