@@ -2,39 +2,36 @@ package dashboards
 
 import "github.com/quorate/quorate/internal/source/boot/bootreason"
 
-const lastBoots = `max by (cluster, node, reason, before, journal) (quorate_boot_timestamp_seconds{CLUSTER, node=~"$node"})`
-
-// bootRow shows why the nodes have booted, and when their watchdog nearly expired.
+// bootRow shows when and why the nodes have booted.
 func bootRow() Row {
-	// boots is 1 for each node. It gives the column of the watchdog all labels of the table's keys. "or 0 * boots" gives 0, shown as "-",
-	// for a node whose watchdog never nearly expired.
-	const boots = `group by (cluster, node, reason, before, journal) (quorate_boot_id{CLUSTER, node=~"$node"})`
+	const about = "When and why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause. " +
+		"With only a token, the reason is from the tasks, which show only whether the node was shut down."
 	return Row{Title: "Resets", Panels: []Panel{
-		table("Last boot", "Why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause. "+
-			"With only a token, the reason is from the tasks, which show only an orderly shutdown, and the watchdog is not read.",
+		table("Last boot", about,
 			[]Key{
 				{Label: "node", Title: "Node", Width: 90},
-				{Label: "reason", Title: "Reason", Texts: reasonTexts},
-				{Label: "before", Title: "Fault before", Texts: faultTexts},
-				{Label: "journal", Title: "Journal", Width: 95},
+				{Label: "why", Title: "Reason", Texts: reasonTexts, isLast: true},
+				{Label: "before", Title: "Fault before", Texts: faultTexts, isLast: true},
 			},
-			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: lastBoots + ` * 1000`},
-			Column{
-				Title: "Watchdog nearly expired", Unit: "dateTimeFromNow", Words: []Word{{0, "-", grey, ""}}, Plain: true,
-				Expr: boots + `
-* on (cluster, node) group_left () max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds{CLUSTER}) * 1000
-or 0 * ` + boots,
-			},
-		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired"),
+			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: `1000 * max by (cluster, node, why, before) (
+  label_join(quorate_boot_timestamp_seconds{CLUSTER, node=~"$node"}, "why", "/", "journal", "reason"))`},
+		).none("unknown").descending("Booted").size(24, 6).runbooks("NodeRebootedUnexpectedly"),
 	}}
 }
 
+// reasonTexts has the texts for the labels journal and reason, joined by a slash. What the reason "unknown" means depends on the journal.
 func reasonTexts() map[string]string {
 	texts := map[string]string{}
-	for _, c := range bootreason.Codes() {
-		texts[string(c)] = c.Sentence()
+	for _, journal := range []bootreason.JournalState{bootreason.JournalRead, bootreason.JournalUnreadable, bootreason.OnlyTasks} {
+		for _, code := range bootreason.Codes() {
+			if why := (bootreason.Summary{Reason: code, Journal: journal}); why.Valid() {
+				texts[string(journal)+"/"+string(code)] = why.Sentence()
+			}
+		}
 	}
-	texts[string(bootreason.Unknown)] = "unknown" // this code is also used if the journal could not be read
+
+	// An exporter with only a token also reports this, if it knows no tasks from before the boot. So the text names no journal.
+	texts[string(bootreason.JournalMissing)+"/"+string(bootreason.Unknown)] = "not recorded"
 	return texts
 }
 
@@ -44,4 +41,16 @@ func faultTexts() map[string]string {
 		texts[string(f)] = f.Sentence()
 	}
 	return texts
+}
+
+// watchdogTable shows when the watchdog of each node nearly expired. Only an exporter on the node has quorate_boot_id.
+func watchdogTable() Panel {
+	return table("HA watchdog", "The last time since the boot at which an HA daemon updated the watchdog less than 10 s before it would have reset the node.",
+		[]Key{{Label: "node", Title: "Node"}},
+		Column{
+			Title: "Nearly expired", Unit: "dateTimeFromNow", Words: []Word{{0, "not seen", grey, ""}}, Plain: true,
+			Expr: `max by (cluster, node) (1000 * quorate_watchdog_near_miss_timestamp_seconds{CLUSTER, node=~"$node"}
+  or 0 * quorate_boot_id{CLUSTER, node=~"$node"})`,
+		},
+	).none("no data").descending("Nearly expired").runbooks("WatchdogNearlyExpired")
 }

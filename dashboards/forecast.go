@@ -1,41 +1,50 @@
 package dashboards
 
 // forecastTable shows for each HA guest what happens if its node fails now. If the exporters differ, the worst known outcome is shown.
-// "unknown" is shown only if all of them report that.
+// "unknown" is shown only if all of them report that, or if none has a forecast.
 func forecastTable() Panel {
+	// orAllStarted supplies the started HA guests of a cluster without a forecast, with the value 1.
+	const orAllStarted = `
+  or on (cluster) pve_ha_state{CLUSTER, id=~"$guest", state="started"} == 1`
+
 	// The metric is always 1, so the factors turn each outcome into its number in forecastWords. "group" gives 1, which is "unknown".
 	const outcome = `max by (cluster, id) (
   0 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="starts"}` + withQuorum + `
   or 2 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="may-not-start"}
   or 3 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"}
 )
-or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
+or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` + orAllStarted + `)`
 
 	// A reason that affects all guests of a node has no series of quorate_guest_failover_issue.
 	const quorumReason = `label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"},
-    "text", "the cluster can lose quorum with the next node", "", "") and on (cluster) corosync_quorum_at_risk == 1`
+    "text", "the cluster can lose quorum", "", "") and on (cluster) (corosync_quorum_at_risk or quorate_quorum_at_risk) == 1`
 	const otherReason = `label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest"},
-    "text", "Ceph or HA itself: see quorate what-if", "outcome", "may-not-start|stays-off")`
+    "text", "quorum, Ceph or HA: see the status page", "outcome", "may-not-start|stays-off")`
 
-	return table("If its node fails", "Whether each HA guest starts on another node, and one reason if not. `quorate what-if` shows all reasons.",
+	const about = "Whether HA restarts each of its guests on another node if the guest's node fails now, and one reason if not. " +
+		"unknown: a fact that the start depends on was not read. The status page lists the risks."
+	return table("If its node fails", about,
 		[]Key{
-			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name", Width: 150},
-			{Label: "target", Title: "HA chooses", Width: 110}, {Label: "text", Title: "Reason"},
+			{Label: "id", Title: "Guest", Width: 70, guest: true},
+			{Label: "name", Title: "Name", Width: 110},
+			{Label: "node", Title: "Node", Width: 70},
+			{Label: "target", Title: "Moves to", Width: 80, isLast: true},
+			{Label: "text", Title: "Reason", isLast: true},
 		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
-		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))` + named},
+		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` + orAllStarted + `))` + named},
 		// Show one reason for each guest. Skip an "unknown" that only means that one exporter cannot see a device on another node.
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}
   unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{reason="FailoverUnknown"}
   or on (cluster, id) ` + quorumReason + `
   or on (cluster, id) ` + otherReason + `
 ))`},
-	).runbooks("HAFailoverImpossible")
+	).none("no HA guest runs, or no HA data").descending("Forecast").runbooks("HAFailoverImpossible")
 }
 
 func forecastWords() []Word {
 	return []Word{
-		{0, "starts", green, ""},
+		{0, "restarted by HA", green, ""},
 		{1, "unknown", purple, ""},
 		{2, "may not start", orange, "HAFailoverImpossible"},
 		{3, "stays off", orange, "HAFailoverImpossible"},

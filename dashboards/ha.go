@@ -12,16 +12,26 @@ func ha() Dashboard {
 			guestMenu(`pve_ha_service_node_info{CLUSTER}`),
 		},
 		Rows: []Row{
-			tileRow("Current state", haTiles()...),
-			tileRow("Selected time range", haRangeTiles()...),
-			{Title: "Offline guests", Panels: []Panel{reportedOffTable().size(24, 5)}},
-			{Title: "History", Panels: []Panel{
-				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.", haHistory(), guestLegend, haWords()...).
-					size(24, 8).atMostPoints(fewPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
-				timeline("Nodes", "HA state of each node. The HA manager starts to fence a lost node after 60 s.",
-					haNodes, "{{node}}", haNodeWords()...).size(24, 5).runbooks("HAMaintenanceLeftOn"),
+			tileRow("Current state", sized(4, 3, haTiles()...)...),
+			{Title: "Nodes and offline guests", Panels: []Panel{
+				timeline("Nodes", "HA state of each node. The HA manager starts to fence an offline node after 60 s.",
+					haNodes, "{{node}}", haNodeWords()...).size(12, 5).runbooks("HAMaintenanceLeftOn"),
+				reportedOffTable().size(12, 5),
 			}},
-			{Title: "HA guests", Panels: []Panel{haTable()}},
+			{Title: "Forecast and history of each guest", Panels: []Panel{
+				forecastTable().size(14, 9),
+				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.", haHistory(), guestLegend, haWords()...).
+					size(10, 9).atMostPoints(fewPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
+			}},
+			tileRow("Selected time range", haRangeTiles()...),
+			{Title: "HA guests", Panels: []Panel{haTable().size(24, 9)}},
+			{Title: "History", Collapsed: true, Panels: []Panel{
+				graph("Fenced nodes and failovers", "Fenced nodes, guests that HA restarted on another node, and failovers that failed.", "none",
+					coloured(yellow, haEventsPerStep("pve_ha_fence_total", "cluster"), "fenced nodes {{cluster}}"),
+					coloured(blue, haEventsPerStep("pve_ha_failover_total", "cluster"), "failovers {{cluster}}"),
+					coloured(orange, haEventsPerStep("pve_ha_failover_failed_total", "cluster"), "failed {{cluster}}")).
+					bars().size(24, 8).runbooks("HAFenceNotConfirmed", "HAFailoverFailed"),
+			}},
 			{Title: "Failovers", Collapsed: true, Panels: []Panel{
 				graph("Duration of failovers", "Mean time from the loss of a node until its guests run on another node.", "s",
 					coloured(blue, `max by (cluster) (
@@ -29,14 +39,8 @@ func ha() Dashboard {
   / (pve_ha_failover_duration_seconds_count - pve_ha_failover_duration_seconds_count offset $__interval > 0)
  `+ofBestWitness("pve_ha_failover_duration_seconds_count")+`
 )`, "mean {{cluster}}")).
-					steps(from(240, orange, "HAFailoverSlow")).points().shows(AfterFailover),
-				graph("Fenced nodes and failovers", "Fenced nodes, guests that HA restarted on another node, and failovers that failed.", "none",
-					coloured(yellow, haEventsPerStep("pve_ha_fence_total", "cluster"), "fenced nodes {{cluster}}"),
-					coloured(blue, haEventsPerStep("pve_ha_failover_total", "cluster"), "failovers {{cluster}}"),
-					coloured(orange, haEventsPerStep("pve_ha_failover_failed_total", "cluster"), "failed {{cluster}}")).
-					bars().runbooks("HAFenceNotConfirmed", "HAFailoverFailed"),
+					steps(from(240, orange, "HAFailoverSlow")).points().size(24, 8).shows(AfterFailover),
 			}},
-			Row{Title: "Forecast", Panels: []Panel{forecastTable()}}.needsPackage(),
 		},
 	}
 }
@@ -106,7 +110,7 @@ or on (cluster) label_replace(group by (cluster) (up{CLUSTER}), "node", "no HA d
 			name("{{node}}").runbooks("HANoMaster").none("no HA data"),
 		tile("Guests in error", "Guests that the HA manager could not start, stop or move. It ignores them until you act.",
 			count(`pve_ha_state{CLUSTER, state="error"}`)).of(guests).steps(fromOne(red, "HAServiceError")).none("no HA data"),
-		tile("Failovers now", "Guests of lost nodes that do not run on another node yet.",
+		tile("Failovers now", "HA guests of offline nodes that do not run on another node yet.",
 			count(`pve_ha_failover_in_progress_seconds{CLUSTER} > bool 0
   or pve_ha_service_node_info`+onOfflineNodes+`
     and on (cluster, instance, id) pve_ha_state{state=~"started|fence|recovery"} == 1`)).none("no HA data"),
@@ -127,7 +131,7 @@ or 0 * group by (cluster) (pve_ha_quorate{CLUSTER}`+withQuorum+`)`).steps(fromOn
 		tile("Mean failover time", "Mean duration of the failovers in the selected time range, from the exporter that has seen the most.",
 			`max by (cluster) (increase(pve_ha_failover_duration_seconds_sum{CLUSTER}[$__range]) / (increase(pve_ha_failover_duration_seconds_count[$__range]) > 0)
  `+ofBestWitness("pve_ha_failover_duration_seconds_count")+`)`).
-			unit("s").runbooks("HAFailoverSlow").none("none").shows(AfterFailover),
+			unit("s").runbooks("HAFailoverSlow").none("none measured").shows(AfterFailover),
 	)
 }
 
@@ -135,7 +139,7 @@ func haTable() Panel {
 	guest := func(metric string) string {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"}` + withQuorum + `)`
 	}
-	return table("HA guests", "State and settings of each guest, as the HA manager has them. It shows the guest of a lost node as started until the node is fenced.",
+	return table("HA guests", "State and settings of each guest, as the HA manager has them. It shows the guest of an offline node as started until the node is fenced.",
 		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 90}, Key{Label: "requested", Title: "Requested", Width: 100},
 			Key{Label: "state", Title: "State", Width: 130, Colours: map[string]string{"error": red, "fence": orange, "recovery": orange}}),
 		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, state) (pve_ha_state{CLUSTER, id=~"$guest", id!~"node/.+"} == 1` + withQuorum + `))`},

@@ -14,8 +14,14 @@ func (d drawn) plainTitle() string {
 }
 
 func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
-	// This table answers the same question under another title.
-	renamed := strings.NewReplacer("table Nodes, updates and reboots", "table State and load of nodes")
+	// These answer the same question under another title.
+	renamed := strings.NewReplacer(
+		"table Nodes, updates and reboots", "table State and load of nodes",
+		"row Offline nodes and guests", "row Nodes and offline guests",
+		"table Offline nodes", "table Nodes",
+		"row Offline guests", "row Nodes and offline guests",
+		"20 row Forecast", "20 row Forecast and history of each guest",
+	)
 
 	var have []string
 	for _, p := range pages(t) {

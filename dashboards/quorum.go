@@ -10,22 +10,13 @@ func quorum() Dashboard {
 			nodeMenu(),
 		},
 		Rows: []Row{
-			tileRow("Current state", sized(4, 4, quorumTile(), canLoseNode(), nodesOnlineTile(), nodesDownTile(), votesTile(), quorumDeviceTile())...),
-			{Title: "Offline nodes and guests", Panels: []Panel{offlineTable().size(14, 5), reportedOffTable().size(10, 5)}},
+			tileRow("Current state", sized(4, 3, quorumTile(), canLoseNode(), nodesOnlineTile(), nodesDownTile(), votesTile(), quorumDeviceTile())...),
+			{Title: "Nodes and offline guests", Panels: []Panel{memberTable().size(12, 5), reportedOffTable().size(12, 5)}},
 			{Title: "Membership", Panels: []Panel{
 				quorumTimeline().size(8, 6),
 				nodeTimeline("Node states", "$node").size(16, 6).runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
 			}},
 			bootRow(),
-			tileRow("Corosync", corosyncTiles()...).needsPackage(),
-			Row{Title: "Membership on each node", Panels: []Panel{
-				timeline("Quorum on each node", "unknown: the node gave no data, for example because it was off.",
-					quorumOfNodes, "{{node}}", append(quorumWords(), unknownWord())...).size(24, 6),
-				membershipMatrix(),
-				graph("Lost tokens", "How often each node lost the token. A lost token can mean a slow network or an overloaded node.", "none",
-					line(`max by (cluster, node) ((`+newEvents(`corosync_token_lost_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`)`, "{{node}}")).
-					bars().runbooks("CorosyncTokenLosses"),
-			}}.needsPackage(),
 			Row{Title: "Links", Panels: []Panel{
 				timeline("Links that were down", "A link has its own bar while most of the nodes with quorum do not reach the node on it.",
 					linkStates, "{{peer}} {{link}}", upWords("up", "down", orange, "CorosyncLinkDown")...).size(24, 6).runbooks("CorosyncLinkFlapping"),
@@ -39,6 +30,16 @@ func quorum() Dashboard {
 					line(`max by (cluster, peer, link) (rate(corosync_link_probe_lost_total{CLUSTER, peer=~"$node"}[$__rate_interval])
   / (rate(corosync_link_probe_sent_total[$__rate_interval]) > 0))`, "{{peer}} link {{link}}")).
 					steps(from(0.01, orange, "CorosyncLinkLossy")).runbooks("QuorateLinksNotMeasured"),
+			}}.needsPackage(),
+			tileRow("Corosync", corosyncTiles()...).needsPackage(),
+			Row{Title: "Membership on each node", Panels: []Panel{
+				timeline("Quorum on each node", "unknown: the node gave no data, for example because it was off.",
+					quorumOfNodes, "{{node}}", append(quorumWords(), unknownWord())...).size(16, 6),
+				watchdogTable().size(8, 6),
+				membershipMatrix(),
+				graph("Lost tokens", "How often each node lost the token. A lost token can mean a slow network or an overloaded node.", "none",
+					line(`max by (cluster, node) ((`+newEvents(`corosync_token_lost_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`)`, "{{node}}")).
+					bars().runbooks("CorosyncTokenLosses"),
 			}}.needsPackage(),
 			networkRow(),
 		},
@@ -65,20 +66,37 @@ const linkStates = `label_replace(0 * (avg by (cluster, peer, link) (min_over_ti
 or on (cluster, peer) group by (cluster, peer) (corosync_link_connected{CLUSTER, peer=~"$node"} == 1
  ` + quorumInStep + `)`
 
-// offlineTable lists the nodes that have left the cluster, with what the other exporters have recorded about them.
-func offlineTable() Panel {
+// memberTable lists the nodes, those that have left the cluster first.
+func memberTable() Panel {
+	const about = "Each node with its state. Guests: those that run, or that ran there when it failed. " +
+		"Network: the corosync links to the node, which need the package. partly down: some of the other nodes do not reach it on one link. " +
+		"An offline node that still answers on a network of Ceph can still run its guests."
 	fact := func(expr string) string { return `max by (cluster, node) (` + expr + unlessOutvoted + `)` }
-	const about = "Nodes that have left the cluster. A node that still answers on a network of Ceph can still run its guests. " +
-		"Guests: those that ran there, also if HA has moved them since the failure."
-	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
+
+	// The network is a label, so that Grafana leaves out its column if no node has a value. The numbers are those of networkWords.
+	// The average is the share of the other nodes that reach a node on one link.
+	const network = `count_values by (cluster, node) ("network", 3 + max by (cluster, node) (quorate_node_alive{CLUSTER}` + unlessOutvoted + `)
+or floor(2 * min by (cluster, node) (label_replace(avg by (cluster, peer, link) (
+  corosync_link_connected{CLUSTER} unless corosync_link_enabled == 0` + unlessOutvoted + `
+), "node", "$1", "peer", "(.+)"))))`
+
+	return table("Nodes", about,
+		[]Key{{Label: "node", Title: "Node", Link: uidGuests, minPixels: 60}, {Label: "network", Title: "Network", Width: 130, isLast: true, words: networkWords()}},
+		Column{Title: "State", Expr: nodeStates(".+"), Words: nodeWords()},
 		Column{
-			Title: "How it left", Expr: fact(`(quorate_node_failed{CLUSTER} or (corosync_member_up{CLUSTER} or ` + nodeFromID(`pve_up{CLUSTER, id=~"node/.+"}`) + `) - 1 < 0)`), Plain: true,
-			Words: []Word{{0, "shut down", blue, "NodeAway"}, {1, "failed", red, "NodeDown"}, unknownWord()},
+			Title: "Last contact", Unit: "dateTimeFromNow", Words: []Word{{0, "now", grey, ""}}, Plain: true,
+			Expr: fact(`1000 * quorate_node_absent_timestamp_seconds{CLUSTER}`) + "\nor 0 * (" + nodeUp + ` == 1)`,
 		},
-		Column{Title: "Last contact", Expr: fact(`1000 * quorate_node_absent_timestamp_seconds{CLUSTER}`), Unit: "dateTimeFromNow"},
-		Column{Title: "Still answers", Expr: fact(`quorate_node_alive{CLUSTER}`), Words: []Word{{0, "no", grey, ""}, {1, "yes", orange, ""}}, Plain: true},
-		Column{Title: "Guests", Expr: fact(`quorate_node_lost_guests{CLUSTER}`)},
-	).shows(WhileNodeOffline)
+		Column{Title: "Guests", Expr: fact(`quorate_node_lost_guests{CLUSTER}`) + "\nor " + runningGuests(`pve_guest_info{CLUSTER}`), pixels: 66},
+		Column{Expr: network},
+	).none("unknown").ascending("State").runbooks("NodeDown", "CorosyncLinkDown")
+}
+
+func networkWords() []Word {
+	return []Word{
+		{0, "LINK DOWN", orange, "CorosyncLinkDown"}, {1, "link partly down", orange, "CorosyncLinkDown"}, {2, "all links up", green, ""},
+		{3, "no answer", grey, ""}, {4, "still answers", orange, ""},
+	}
 }
 
 func quorumTile() Panel {

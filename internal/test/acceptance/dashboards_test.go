@@ -357,7 +357,7 @@ var boardStates = []boardState{
 		says:  map[string]string{"Quorum and links / Links down": "4", "Cluster / Ceph": "1", "Cluster / Guests off/lost": "1", "Cluster / HA guests": "6", "HA and failover / Guests in error": "1"}},
 	{name: "monitors down", enter: []string{"mon-quorum-lost"}, gone: withoutCeph, shows: []dashboards.When{dashboards.AfterErrors},
 		says: map[string]string{"Cluster / Ceph": "3", "Ceph / Monitors down": "", "Ceph / Space used": ""}},
-	{name: "node down", enter: []string{"node-down 3"}, shows: []dashboards.When{dashboards.WhileFailingOver, dashboards.WhileNodeOffline}, stays: true,
+	{name: "node down", enter: []string{"node-down 3"}, shows: []dashboards.When{dashboards.WhileFailingOver}, stays: true,
 		says: withoutAnExporter(map[string]string{"Cluster / Nodes down": "1", "Cluster / Can lose a node": "0", "Cluster / Quorum": "1"})},
 	{name: "failed over", shows: []dashboards.When{dashboards.AfterFailover},
 		says: withoutAnExporter(map[string]string{"Cluster / HA guests": "0", "Exporters / Exporters down": "1"})},

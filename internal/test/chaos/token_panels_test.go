@@ -52,7 +52,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: HA guests":                   "recovering (orange)",
 			"cluster: Guests that are off or lost": "State … pve3 = lost (red)",
 			"quorum: Votes":                        "2; of 3",
-			"quorum: Offline nodes":                "Guests pve3 = +; How it left pve3 = failed (red); Last contact pve3 = +…",
+			"quorum: Nodes":                        "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
 			"migration: Without progress":          "",
 		})
 	})
