@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	demoCopyTime = time.Minute
-	demoDowntime = 48 * time.Millisecond
+	demoCopyTime   = time.Minute
+	demoDowntime   = 48 * time.Millisecond
+	demoResumeWait = 310 * time.Millisecond
 	// dirtyShare is the part of the throughput that the guest writes again.
 	dirtyShare = 0.4
 )
@@ -120,6 +121,10 @@ func (d *Demo) qemuView(v viewpoint) qemu.View {
 	for vmid, pause := range view.LongestPause {
 		view.LongestPause[vmid] = demoDowntime
 		view.SourceStopped[vmid] = view.SourceStopped[vmid].Add(pause - demoDowntime)
+	}
+	view.ResumeWait = map[int]time.Duration{}
+	for vmid := range view.DestinationRunning {
+		view.ResumeWait[vmid] = demoResumeWait
 	}
 	for _, m := range d.migrations {
 		switch {

@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -13,16 +12,18 @@ import (
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
-const (
-	// loadLasts is the time after which the load of the guests changes.
-	loadLasts  = time.Minute
-	guestCores = 4
-)
+// loadLasts is the longest time for which the Prometheus of a Demo keeps the load of the guests.
+const loadLasts = time.Minute
 
 // equip adds the values that a person expects on the page, and that no check needs.
 func (d *Demo) equip(e *exporter, all *collector.Sources) error {
 	if err := d.week.addSources(e, all); err != nil {
 		return err
+	}
+	usualRoundTrip := e.roundTrip
+	e.roundTrip = func(peer *node, link int) time.Duration {
+		load := newWave(link, e.self.name+peer.name, 0.9).at(d.week.now)
+		return time.Duration(2 * load * load * float64(usualRoundTrip(peer, link)))
 	}
 	all.PVE.API = d.apiOf(e.self)
 	all.PVE.Facts = d.facts
@@ -35,7 +36,7 @@ func (d *Demo) equip(e *exporter, all *collector.Sources) error {
 	return nil
 }
 
-// readCeph adds the sizes of the OSDs and the pool.
+// readCeph adds the sizes and the load of the OSDs and the pool.
 func (d *Demo) readCeph(ctx context.Context, e *exporter) (ceph.Snapshot, error) {
 	k := d.week
 	s, err := siteSources{k, e, e.self}.readCeph(ctx)
@@ -47,12 +48,21 @@ func (d *Demo) readCeph(ctx context.Context, e *exporter) (ceph.Snapshot, error)
 	for i := range s.Mgr.OSDUsage {
 		osd := &s.Mgr.OSDUsage[i]
 		osd.KB, osd.KBUsed = d.spaceOf(k.ceph.osds[osd.ID])
+		osd.PGs = measured.Number(pgCount * poolSize / len(k.ceph.osds))
 	}
+	for i := range s.Mgr.Latencies {
+		osd := &s.Mgr.Latencies[i]
+		osd.Stats.CommitMS = max(osd.Stats.CommitMS, d.latencyOf(k.ceph.osds[osd.ID]))
+	}
+	s.Mgr.ClientIO = new(d.clientIO())
 	s.Mon.OSDMap.Pools[0].PGNum = pgCount
 	s.Mgr.Usage.Total = ceph.Space{Total: size * poolSize, Used: size * poolSize * used, UsedRaw: size * poolSize * used}
 	stats := s.Mgr.Usage.Pools[0].Stats
 	stats["stored"] = size * used
 	stats["max_avail"] = size * (1 - used)
+	stats["objects"] = size * used / (4 << 20)
+	stats["quota_bytes"] = 0
+	stats["rd"], stats["wr"] = d.poolRequests()
 	if k.has(osdFull) {
 		stats["max_avail"] = 0
 		stats["percent_used"] = 1
@@ -73,10 +83,13 @@ func (d *Demo) spaceOf(o *daemon) (size, used measured.Number) {
 }
 
 // A demoAPI is the API of a node, with the load of guests and nodes.
-type demoAPI struct{ siteAPI }
+type demoAPI struct {
+	siteAPI
+	demo *Demo
+}
 
 func (d *Demo) apiOf(n *node) demoAPI {
-	return demoAPI{siteAPI{exporterAPI{viewpoint: viewpoint{d.week.world, n}}, d.week}}
+	return demoAPI{siteAPI{exporterAPI{viewpoint: viewpoint{d.week.world, n}}, d.week}, d}
 }
 
 func (a demoAPI) Version(context.Context) (pve.Version, error) {
@@ -98,27 +111,50 @@ func (demoAPI) QDevice(context.Context) (map[string]pve.Text, error) { return ni
 // TokenExpiry returns zero, because the token does not expire.
 func (demoAPI) TokenExpiry(context.Context) (time.Time, error) { return time.Time{}, nil }
 
-// loadOf returns the used share of the cores of a guest. It varies around a value of its own.
-func (a demoAPI) loadOf(vmid int) float64 {
-	usual := 0.05 + 0.5*newRandom(uint64(vmid), "load").Float64()
-	return usual * (0.8 + 0.4*newRandom(uint64(vmid), fmt.Sprint(a.now/loadLasts)).Float64())
-}
-
 func (a demoAPI) Resources(ctx context.Context) ([]pve.Resource, error) {
 	rows, err := a.siteAPI.Resources(ctx)
-	busyCores := map[string]float64{}
-	for i, row := range rows {
-		if row.Status == "running" {
-			rows[i].MaxCPU = knownFloat(guestCores)
-			rows[i].CPU = knownFloat(a.loadOf(int(row.VMID.V)))
-			rows[i].Mem = known(row.MaxMem.V * (35 + newRandom(uint64(row.VMID.V), "memory").Int64N(40)) / 100)
-			busyCores[row.Node] += guestCores * rows[i].CPU.V
-		}
+	a.demo.addLoad(rows)
+	return rows, err
+}
+
+// addLoad sets the load and the disks of the running guests, and adds it to that of their nodes.
+func (d *Demo) addLoad(rows []pve.Resource) {
+	guests := map[string]*guest{}
+	for _, g := range d.week.guests {
+		guests[g.id()] = g
 	}
+
+	busyCores := map[string]float64{}
+	moreMemory := map[string]int64{}
+	for i, before := range rows {
+		if before.Status != "running" {
+			continue
+		}
+
+		row, load := &rows[i], d.loadOf(guests[before.ID])
+		row.MaxCPU = knownFloat(guestCores)
+		row.CPU = knownFloat(load.cpu)
+		row.Mem = known(int64(load.memory * float64(row.MaxMem.V)))
+		row.MaxDisk = known(guestDisk)
+		row.Disk = known(0) // Proxmox VE does not know it for a VM
+		if row.Type == pve.KindContainer {
+			row.Disk = known(guestDisk * (20 + row.VMID.V%7*8) / 100)
+		}
+		row.NetIn = known(load.received.total)
+		row.NetOut = known(load.sent.total)
+		row.DiskRead = known(load.read.total)
+		row.DiskWrite = known(load.written.total)
+		busyCores[row.Node] += guestCores * load.cpu
+		moreMemory[row.Node] += row.Mem.V - before.Mem.V
+	}
+
 	for i, row := range rows {
 		if row.Type == "node" && row.CPU.Known {
 			rows[i].CPU.V += busyCores[row.Node] / row.MaxCPU.V
+			rows[i].Mem.V += moreMemory[row.Node]
+			root := d.week.storageNamed("local")
+			rows[i].MaxDisk = known(root.Size)
+			rows[i].Disk = known(int64(float64(root.Size) * d.week.usedOf(root)))
 		}
 	}
-	return rows, err
 }

@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/dashboards"
@@ -19,37 +19,62 @@ import (
 // TestDashboardPictures draws the dashboards of the demo into the directory QUORATE_PICTURES: see make pictures.
 func TestDashboardPictures(t *testing.T) {
 	dir := picturesDir(t, "QUORATE_PICTURES")
-	d := playDemo(t)
-	p := newPainter(t, network{d.week.sequence.monitorOn(d.week.nodes[0])})
-	draw := func(name string, lines int) {
-		p.draw(name, d.clock.now, filepath.Join(dir, "dashboard-"+name+".png"), fmt.Sprint("--lines=", lines))
+	p := newPainter(t, buildScript(t), playPackageDemo(t))
+	draw := func(name string, at time.Duration, lines int) {
+		p.draw(t, name, at, filepath.Join(dir, "dashboard-"+name+".png"), fmt.Sprint("--lines=", lines))
 	}
 
-	d.after(15*time.Minute, "lab: healthy")
-	d.must(d.Inject("node-down", "3"))
-	d.after(100 * time.Second)
-	draw("cluster", 28)
-	draw("quorum", 18)
-
-	d.after(4 * time.Minute)
-	draw("ha", 29)
+	draw("cluster", tokenDemoLost+usualInterval, 28)
+	draw("quorum", tokenDemoLost+usualInterval, 18)
+	draw("ha", tokenDemoForgotten, 29)
 }
 
-// TestDashboardPicturesWithAToken draws each whole dashboard into the directory QUORATE_TOKEN_PICTURES.
-func TestDashboardPicturesWithAToken(t *testing.T) {
-	dir := picturesDir(t, "QUORATE_TOKEN_PICTURES")
-	p := newPainter(t, network{&monitor{prometheus: &prometheus{engine: playTokenDemo(t)}}})
-	draw := func(name, state string, at time.Duration) {
-		p.draw(name, epoch().Add(at), filepath.Join(dir, name+"-"+state+".png"))
+// TestAllDashboardPictures draws each dashboard in both ways into the directory QUORATE_ALL_PICTURES. The subtests are named
+// WAY/DASHBOARD/STATE. QUORATE_DRAW has further options for the drawing script.
+func TestAllDashboardPictures(t *testing.T) {
+	dir := picturesDir(t, "QUORATE_ALL_PICTURES")
+	script := buildScript(t)
+	flags := append([]string{"--width=1920"}, strings.Fields(os.Getenv("QUORATE_DRAW"))...)
+	states := map[string]time.Duration{
+		"migrating": tokenDemoMigrating, "healthy": tokenDemoHealthy, "lost-node": tokenDemoLost, "after-failover": tokenDemoForgotten,
 	}
 
-	for _, d := range dashboards.All() {
-		name := strings.TrimPrefix(d.UID, "quorate-")
-		draw(name, "healthy", tokenDemoHealthy)
-		draw(name, "lost-node", tokenDemoLost)
+	drawAll := func(t *testing.T, way string, e *engine) {
+		p := newPainter(t, script, e)
+		for _, d := range dashboards.All() {
+			name := strings.TrimPrefix(d.UID, "quorate-")
+			t.Run(name, func(t *testing.T) {
+				for state, at := range states {
+					file := filepath.Join(dir, name+"-"+way+"-"+state+".png")
+					t.Run(state, func(t *testing.T) { p.draw(t, name, at, file, flags...) })
+				}
+			})
+		}
 	}
-	draw("migration", "running", tokenDemoMigrating)
-	draw("guests", "after-failover", tokenDemoForgotten)
+
+	t.Run("token", func(t *testing.T) { drawAll(t, "token", playTokenDemo(t)) })
+	t.Run("package", func(t *testing.T) { drawAll(t, "package", playPackageDemo(t)) })
+}
+
+// playPackageDemo is playTokenDemo with the package on each node. It returns the Prometheus of the first pager.
+func playPackageDemo(t *testing.T) (e *engine) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(epoch())) // the collectors drop facts that are old by the clock of the machine
+		d := playDemo(t)
+		k := d.week
+		d.must(d.Advance(t.Context(), epoch().Add(rulesTime)))
+		d.planEvents(t)
+		e = k.sequence.monitorOn(k.nodes[0]).prometheus.engine
+
+		for range tokenDemoForgotten/usualInterval + 1 {
+			k.changes++ // so that each scrape reads a new load, and the rates of counters are smooth
+			d.must(d.Advance(t.Context(), k.clock(k.now+usualInterval+rulesTime)))
+			for _, n := range where(k.nodes, func(n *node) bool { return n.on }) {
+				writeProcess(e.store, d.clock.now, "proxmox", n.name+":9921")
+			}
+		}
+	})
+	return e
 }
 
 // picturesDir returns the directory that an environment variable names, and skips the test without one.
@@ -62,32 +87,43 @@ func picturesDir(t *testing.T, variable string) string {
 	return dir
 }
 
+// buildScript returns a directory with the built drawing script. QUORATE_DRAW_SCRIPT can name one that exists.
+func buildScript(t *testing.T) string {
+	t.Helper()
+	if built := os.Getenv("QUORATE_DRAW_SCRIPT"); built != "" {
+		return built
+	}
+
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/pictures")); err != nil {
+		t.Fatal(err)
+	}
+	runIn(t, dir, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
+	runIn(t, dir, "node", "build.mjs")
+	return dir
+}
+
 // A painter runs the drawing script on a simulated Prometheus.
 type painter struct {
-	t          *testing.T
-	work       string
+	script     string // its directory
 	prometheus string // URL
 }
 
-func newPainter(t *testing.T, n network) painter {
-	t.Helper()
-	work := t.TempDir()
-	if err := errors.Join(os.CopyFS(work, os.DirFS("testdata/pictures")), os.CopyFS(work, dashboards.Files())); err != nil {
-		t.Fatal(err)
-	}
-	runIn(t, work, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
-	runIn(t, work, "node", "build.mjs")
-
-	server := httptest.NewServer(queryHandler(n))
+func newPainter(t *testing.T, script string, e *engine) painter {
+	server := httptest.NewServer(queryHandler(network{&monitor{prometheus: &prometheus{engine: e}}}))
 	t.Cleanup(server.Close)
-	return painter{t, work, server.URL}
+	return painter{script, server.URL}
 }
 
-// draw draws the 15 minutes before a time.
-func (p painter) draw(name string, to time.Time, file string, flags ...string) {
-	p.t.Helper()
-	args := []string{"draw.mjs", "--dashboard=quorate-" + name + ".json", "--prometheus=" + p.prometheus, "--minutes=15", fmt.Sprint("--to=", to.Unix()), "--out=" + file}
-	runIn(p.t, p.work, "node", append(args, flags...)...)
+// draw draws the 15 minutes before a moment of a demo. It reads the dashboard from the checkout, so a compiled test also draws later changes.
+func (p painter) draw(t *testing.T, name string, at time.Duration, file string, flags ...string) {
+	t.Helper()
+	to := epoch().Add(at + rulesTime)
+	args := []string{
+		filepath.Join(p.script, "draw.mjs"), "--dashboard=../../../dashboards/json/quorate-" + name + ".json",
+		"--prometheus=" + p.prometheus, "--minutes=15", fmt.Sprint("--to=", to.Unix()), "--out=" + file,
+	}
+	runIn(t, ".", "node", append(args, flags...)...)
 }
 
 // queryHandler answers queries from a simulated Prometheus, which can run only one at a time.

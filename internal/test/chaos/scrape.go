@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"math"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,7 +118,7 @@ func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job scrapeJo
 	}
 	t.write(s, at, job, "up", nil, 1)
 	if job.Name == "proxmox" {
-		t.write(s, at, job, "quorate_build_info", nil, 1)
+		t.write(s, at, job, "quorate_build_info", buildLabels(), 1)
 		t.write(s, at, job, "process_start_time_seconds", nil, float64(t.clock(t.self.exporterStartedAt).Unix()))
 	}
 	filter, reduction, err := job.request(t.own)
@@ -135,6 +136,11 @@ func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job scrapeJo
 		}
 	}
 	return err
+}
+
+// buildLabels returns the labels of quorate_build_info.
+func buildLabels() []*dto.LabelPair {
+	return []*dto.LabelPair{{Name: new("goversion"), Value: new(runtime.Version())}, {Name: new("version"), Value: new("demo")}}
 }
 
 // writeBuckets writes the buckets of a histogram that has counted something. No rule reads the others.

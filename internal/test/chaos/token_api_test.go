@@ -38,6 +38,8 @@ type tokenAPI struct {
 
 	// amend returns an answer of the model with changes. It can be nil.
 	amend func(path string, answer any) any
+	// addLoad changes the resources of a site. It can be nil.
+	addLoad func([]pve.Resource)
 
 	requests sync.WaitGroup
 }
@@ -200,12 +202,16 @@ func (a *tokenAPI) resources(v viewpoint) (_ []object, err error) {
 			return nil, refusal(595, err.Error())
 		}
 	}
+	if a.addLoad != nil {
+		a.addLoad(all)
+	}
 
 	var rows []object
 	for _, r := range all {
 		if r.Type == "node" && r.Status == "offline" {
 			r.Uptime = pve.Int{}
 			r.Mem = pve.Int{}
+			r.CPU = pve.Float{}
 		}
 		isRepeated := v.has(storageAway) && v.now-a.storageSeenAt <= statusLasts
 		if r.PluginType == "nfs" && isRepeated && v.hasStatus(v.nodeNamed(r.Node)) {
@@ -214,6 +220,13 @@ func (a *tokenAPI) resources(v viewpoint) (_ []object, err error) {
 
 		row := resourceRow(r)
 		row["template"] = r.Template.V
+		if a.addLoad != nil && r.CPU.Known {
+			row["cpu"], row["maxcpu"] = r.CPU.V, r.MaxCPU.V
+		}
+		if r.NetIn.Known {
+			row["netin"], row["netout"] = r.NetIn.V, r.NetOut.V
+			row["diskread"], row["diskwrite"] = r.DiskRead.V, r.DiskWrite.V
+		}
 		rows = append(rows, row)
 	}
 	return rows, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/test/sites"
 )
 
-// The moments of playTokenDemo.
+// The moments of the events that planEvents plans.
 const (
 	tokenDemoMigrating = 14*time.Minute + 45*time.Second // the second migration runs
 	tokenDemoHealthy   = 16 * time.Minute                // pve3 then loses power
@@ -31,18 +31,14 @@ func playTokenDemo(t *testing.T) (e *engine) {
 		}
 
 		d := &Demo{week: k, clock: &steppedClock{}}
-		migrateTo := func(node string) {
-			if _, err := d.Migrate("100", node); err != nil {
-				t.Fatal(err)
-			}
-		}
-		k.after(5*time.Minute, func() { migrateTo("pve2") })
-		k.after(14*time.Minute, func() { migrateTo("pve1") })
-		k.after(tokenDemoHealthy+tick, func() { k.cutPower(k.nodes[2], never) })
+		d.planEvents(t)
 
 		r := startTokenRun(t, b, k.world, k)
 		r.job.Name = rulegen.DefaultNames().NodeJob // a panelReader has no menu Job
-		r.api.step(func() { r.api.amend = d.addUsage })
+		r.api.step(func() {
+			r.api.amend = d.addUsage
+			r.api.addLoad = d.addLoad
+		})
 		step := func() {
 			k.step()
 			k.stepJournals(1)
@@ -50,22 +46,32 @@ func playTokenDemo(t *testing.T) (e *engine) {
 		}
 		r.play(tokenDemoForgotten, step, func() {
 			r.writeAlerts()
-			r.writeProcess()
+			writeProcess(r.engine.store, r.origin.Add(r.now), r.job.Name, r.target.instanceOf("up"))
 		})
 		e = r.engine
 	})
 	return e
 }
 
-// addUsage adds the load, the used space and a guest without a backup job to an answer of the API. Only the dashboards need them.
+// planEvents plans two migrations and the loss of a node, from now on.
+func (d *Demo) planEvents(t *testing.T) {
+	k := d.week
+	migrateTo := func(node string) {
+		if _, err := d.Migrate("100", node); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	k.after(5*time.Minute, func() { migrateTo("pve2") })
+	k.after(14*time.Minute, func() { migrateTo("pve1") })
+	k.after(tokenDemoHealthy+tick, func() { k.cutPower(k.nodes[2], never) })
+}
+
+// addUsage adds Ceph's load, the used space and a guest without a backup job to an answer of the API. Only the dashboards need them.
 func (d *Demo) addUsage(request string, answer any) any {
 	k := d.week
 	pool := k.storageNamed("rbd")
 	switch path.Base(request) {
-	case "resources":
-		for _, row := range answer.([]object) {
-			d.addLoad(row)
-		}
 	case "osd":
 		for _, row := range answer.(object)["root"].(object)["children"].([]object) {
 			o := k.ceph.osds[row["id"].(int)]
@@ -75,7 +81,7 @@ func (d *Demo) addUsage(request string, answer any) any {
 			row["pgs"] = pgCount / 2
 			row["total_space"] = 1024 * size
 			row["bytes_used"] = 1024 * used
-			row["commit_latency_ms"] = 1 + o.number%3
+			row["commit_latency_ms"] = d.latencyOf(o)
 		}
 	case "pool":
 		answer.([]object)[0]["percent_used"] = k.usedOf(pool)
@@ -84,36 +90,16 @@ func (d *Demo) addUsage(request string, answer any) any {
 			pgs := status["pgmap"].(object)
 			pgs["bytes_total"] = pool.Size * poolSize
 			pgs["bytes_used"] = int64(float64(pool.Size*poolSize) * k.usedOf(pool))
+
+			rates := d.clientIO()
+			pgs["read_bytes_sec"], pgs["write_bytes_sec"] = int64(rates.ReadBytes), int64(rates.WriteBytes)
+			pgs["read_op_per_sec"], pgs["write_op_per_sec"] = int64(rates.ReadOps), int64(rates.WriteOps)
 		}
 	case "not-backed-up":
 		g := k.guests[len(k.guests)-1]
 		return []object{{"vmid": g.vmid, "type": g.kind, "name": g.name}}
 	}
 	return answer
-}
-
-func (d *Demo) addLoad(row object) {
-	k := d.week
-	n := k.nodeNamed(row["node"].(string))
-	api := d.apiOf(n)
-
-	switch {
-	case row["type"] == "node" && row["status"] == "online":
-		cores := float64(k.site.Nodes[0].CPU.Threads)
-		busy := 1.0
-		for _, g := range where(k.guestsOn(n), func(g *guest) bool { return g.running }) {
-			busy += guestCores * api.loadOf(g.vmid)
-		}
-		row["maxcpu"] = cores
-		row["cpu"] = busy / cores
-	case row["status"] == "running":
-		vmid := row["vmid"].(int64)
-		row["maxcpu"] = guestCores
-		row["cpu"] = api.loadOf(int(vmid))
-		for _, counter := range []string{"netin", "netout", "diskread", "diskwrite"} {
-			row[counter] = int64(k.now.Seconds()) * (1 + vmid%10) * 100_000
-		}
-	}
 }
 
 // writeAlerts writes the series ALERTS for the last evaluation.
@@ -142,15 +128,14 @@ func (r *tokenRun) writeAlerts() {
 }
 
 // writeProcess writes invented values for the series that come from the exporter's process and from Prometheus, and from no collector.
-func (r *tokenRun) writeProcess() {
-	store, at := r.engine.store, r.origin.Add(r.now).UnixMilli()
-	write := func(name string, value float64, more ...string) {
-		pairs := append([]string{"__name__", name, "cluster", clusterName, "job", r.job.Name, "instance", r.target.instanceOf(name)}, more...)
-		store.write(store.get(labels.FromStrings(pairs...), usualInterval.Milliseconds()), at, value)
+func writeProcess(s *store, at time.Time, job, instance string) {
+	write := func(name string, value float64) {
+		pairs := []string{"__name__", name, "cluster", clusterName, "job", job, "instance", instance}
+		s.write(s.get(labels.FromStrings(pairs...), usualInterval.Milliseconds()), at.UnixMilli(), value)
 	}
 
-	write("scrape_duration_seconds", 0.1)
-	write("process_resident_memory_bytes", 30<<20)
-	write("process_cpu_seconds_total", r.now.Seconds()/1000)
-	write("quorate_build_info", 1, "version", "demo")
+	now, load := at.Sub(epoch()), newWave(0, instance, 0.3)
+	write("scrape_duration_seconds", 0.1*load.at(now))
+	write("process_resident_memory_bytes", (40+4*load.at(now))*(1<<20))
+	write("process_cpu_seconds_total", load.area(longAgo, now)/300)
 }

@@ -153,6 +153,7 @@ func (r *tokenRun) scrape() {
 	last := r.target.last
 	r.target.last = nil
 	r.target.write(store, at, r.job, "up", nil, 1)
+	r.target.write(store, at, r.job, "quorate_build_info", buildLabels(), 1)
 	for _, f := range families {
 		for _, m := range f.Metric {
 			r.target.write(store, at, r.job, f.GetName(), m.Label, m.GetGauge().GetValue()+m.GetCounter().GetValue()+m.GetUntyped().GetValue())

@@ -19,6 +19,7 @@ const { values: options } = parseArgs({
     minutes: { type: 'string', default: '60' }, // the length of the time range
     width: { type: 'string', default: '1400' },
     lines: { type: 'string', default: 'Infinity' }, // leaves out the panels that end below this line of Grafana's grid
+    crop: { type: 'boolean', default: false }, // cuts the panels at that line instead, as a screen does
     open: { type: 'boolean', default: false }, // opens the collapsed rows
   },
 });

@@ -25,29 +25,25 @@ function repeated(row, clusters) {
   return (clusters.length > 0 ? clusters : ['']).map((cluster) => ({ ...row, cluster }));
 }
 
-// layOut returns the rows and panels, each with its box, and the height of the page.
-export function layOut(all, clusters, { width, lines, open }) {
+// layOut returns the rows and panels, each with its box, and the height of the page. As in Grafana, a panel keeps its column, and moves up
+// until it touches another one.
+export function layOut(all, clusters, { width, lines, crop, open }) {
   const columnWidth = (width - gap) / columns;
+  const bottoms = new Array(columns).fill(0);
   const panels = [];
-  let x = 0;
-  let y = 0;
-  let bottom = 0;
 
   for (const row of rowsOf(all, open).flatMap((r) => repeated(r, clusters))) {
-    for (const panel of [row, ...row.panels]) {
-      const { w, h } = panel.gridPos;
-      if (x + w > columns) {
-        x = 0;
-        y = bottom;
-      }
-      bottom = Math.max(bottom, y + h);
+    const inOrder = row.panels.toSorted((a, b) => a.gridPos.y - b.gridPos.y || a.gridPos.x - b.gridPos.x);
+    for (const panel of [row, ...inOrder]) {
+      const { x, w, h } = panel.gridPos;
+      const y = Math.max(...bottoms.slice(x, x + w));
+      bottoms.fill(y + h, x, x + w);
 
       const box = { left: gap + x * columnWidth, top: headerHeight + y * lineHeight, width: w * columnWidth - gap, height: h * lineHeight - gap };
-      if (y + h <= lines) {
+      if (crop ? y < lines : y + h <= lines) {
         panels.push({ ...panel, box, cluster: row.cluster });
       }
-      x += w;
     }
   }
-  return { panels, height: headerHeight + Math.min(bottom, lines) * lineHeight };
+  return { panels, height: headerHeight + Math.min(Math.max(...bottoms), lines) * lineHeight };
 }
