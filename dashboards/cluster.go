@@ -72,8 +72,8 @@ func nodeOverviewTable() Panel {
 	return table("State and load of nodes", about, keys,
 		Column{Title: "State", Expr: nodeStates(".+"), Words: nodeWords()},
 		Column{Title: "Guests", Expr: runningGuests(`pve_guest_info{CLUSTER}`), pixels: 66},
-		Column{Title: "CPU", Expr: nodeLoad(".+", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true, pixels: 72, grows: true},
-		Column{Title: "Memory", Expr: nodeLoad(".+", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true, pixels: 72, grows: true},
+		Column{Title: "CPU", Expr: nodeLoad(".+", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true, pixels: 72},
+		Column{Title: "Memory", Expr: nodeLoad(".+", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true, colour: memory, pixels: 72},
 		Column{Expr: asLabel("updates", "quorate_updates_pending")},
 		Column{Expr: asLabel("reboot", "quorate_reboot_pending")},
 	).none("unknown").ascending("State").thenDescending("Updates").detail(uidGuests)

@@ -8,6 +8,7 @@
 //	model.go panel.go        the types of which a page is made, and their constructors
 //	queries.go               the joins that choose the exporters whose values count
 //	events.go nodes.go …     expressions and value texts that several pages share
+//	all_clear.go             the row of a table that is proven to be empty
 //	missing_data.go          what a panel shows without its data
 //	render.go render_*.go    from these types to Grafana's JSON, with Grafana's Foundation SDK
 //	json/UID.json            the shipped files; `make dashboards` writes them, and a test checks that they are current
@@ -26,5 +27,6 @@
 //   - Only thresholds of alerts. A threshold names its alert, has a number from that alert's expression, and has the colour of the
 //     alert's severity: red for critical, orange for warning, blue for info.
 //
-// Apart from thresholds, green means healthy, blue means on purpose or in progress, and purple means unknown.
+// Apart from thresholds, green means healthy, blue means on purpose or in progress, and purple means unknown. A bar without a
+// threshold has the colour of its resource, whatever its value.
 package dashboards

@@ -112,7 +112,7 @@ func guestTable() Panel {
 		guestStateColumn(),
 		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true},
 		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`)},
-		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory},
 		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes"},
 		Column{Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit", Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true},
 		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},

@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/rulegen"
@@ -28,7 +29,7 @@ type Variable struct {
 	hidden     bool
 }
 
-// A Row is a heading and the panels under it, from left to right and top to bottom.
+// A Row is a heading and the panels under it, from left to right and top to bottom. Low panels are stacked beside a high one.
 type Row struct {
 	Title     string
 	Collapsed bool
@@ -75,12 +76,14 @@ type Panel struct {
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
 
-	secondSort string // of a table: title of the column that orders rows with equal values of Sort, the highest value first
-	maxPoints  int    // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
-	hasTotal   bool   // of a tile: the second query is shown beside the first, as in "2 of 6"
-	decimals   int    // the digits after the point; with 0, Grafana shows three significant digits
-	hidesZeros bool   // of a graph: the queries after the first are areas without a line
-	signed     bool   // of a graph: values can be below zero
+	secondSort  string // of a table: title of the column that orders rows with equal values of Sort
+	secondDesc  bool   // of a table: the highest value of that column comes first
+	hasAllClear bool   // of a table: see orAllClear
+	maxPoints   int    // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
+	hasTotal    bool   // of a tile: the second query is shown beside the first, as in "2 of 6"
+	decimals    int    // the digits after the point; with 0, Grafana shows three significant digits
+	hidesZeros  bool   // of a graph: the queries after the first are areas without a line
+	signed      bool   // of a graph: values can be below zero
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
@@ -147,6 +150,11 @@ func (k Key) minWidth() int {
 	return pixelsPerCharacter*longest + cellPadding
 }
 
+// isName reports whether the label is the name of an object, which is short.
+func (k Key) isName() bool {
+	return slices.Contains([]string{"name", "node", "hostname", "instance", "storage", "pool", "place"}, k.Label)
+}
+
 // A Column shows the values of one query in a table.
 type Column struct {
 	Title string // if empty, the value is hidden, and the query only adds labels for the keys
@@ -157,9 +165,9 @@ type Column struct {
 	Bar   bool // a ratio from 0 to 1, drawn as a bar
 	Plain bool // the colours of Words are those of the text, not of the cell
 
-	whole  bool // shown without decimals
-	grows  bool // the width is only the least one, and the column shares the space that the others leave
-	pixels int  // the width; with 0, it follows from the title and the longest value
+	whole  bool   // shown without decimals
+	pixels int    // the least width; with 0, it follows from the title and the longest value
+	colour string // of a bar without Steps; if empty, it is that of CPU load
 }
 
 // width returns the width in pixels that the column needs for its title and its longest value.

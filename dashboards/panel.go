@@ -109,6 +109,7 @@ func (p Panel) descending(column string) Panel {
 // thenDescending sorts the rows that are equal in the first sort column by a second one, the highest value first.
 func (p Panel) thenDescending(column string) Panel {
 	p.secondSort = column
+	p.secondDesc = true
 	return p
 }
 

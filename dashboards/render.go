@@ -67,6 +67,7 @@ func (d Dashboard) JSON() ([]byte, error) {
 		return nil, fmt.Errorf("dashboard %s: %w", d.UID, err)
 	}
 	setIDs(page.Panels, d.ids())
+	layOut(page.Panels)
 
 	text, err := json.Marshal(page)
 	if err != nil {

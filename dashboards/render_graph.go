@@ -44,7 +44,7 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 	for i, q := range p.Queries {
 		var own []property
 		if q.Colour != "" {
-			own = append(own, property{Id: "color", Value: dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(q.Colour)}})
+			own = append(own, fixedColour(q.Colour))
 		}
 		if p.hidesZeros && i > 0 {
 			own = append(own, property{Id: "custom.lineWidth", Value: 0}, property{Id: "custom.fillOpacity", Value: 100})

@@ -56,18 +56,32 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 			b.OverrideByName(k.Title, k.properties())
 		}
 	}
+	if p.hasAllClear {
+		b.OverrideByName(allClearKey().Title, allClearKey().properties())
+	}
 	for _, c := range p.Columns {
 		if c.Title != "" {
-			b.OverrideByName(c.Title, c.properties())
+			b.OverrideByName(c.Title, append(c.properties(), p.columnWidth(c)))
 		}
 	}
 	return b
 }
 
+// columnWidth returns the width of a column of values. Grafana divides the free space equally among the columns that have only a least
+// width. These are bars and texts. In a table with neither, all values share it, so that a name does not take half of the table.
+func (p Panel) columnWidth(c Column) property {
+	hasBar := slices.ContainsFunc(p.Columns, func(c Column) bool { return c.Bar })
+	hasText := slices.ContainsFunc(p.Keys, func(k Key) bool { return k.Title != "" && k.Width == 0 && !k.isName() })
+	if !c.Bar && (hasBar || hasText) {
+		return width(c.width())
+	}
+	return property{Id: "custom.minWidth", Value: c.width()}
+}
+
 func (p Panel) sortColumns() []cog.Builder[common.TableSortByFieldState] {
 	all := []cog.Builder[common.TableSortByFieldState]{common.NewTableSortByFieldStateBuilder().DisplayName(p.Sort).Desc(p.Newest)}
 	if p.secondSort != "" {
-		all = append(all, common.NewTableSortByFieldStateBuilder().DisplayName(p.secondSort).Desc(true))
+		all = append(all, common.NewTableSortByFieldStateBuilder().DisplayName(p.secondSort).Desc(p.secondDesc))
 	}
 	return all
 }
@@ -87,6 +101,9 @@ func (p Panel) organizeColumns() organizeOptions {
 		Order:  map[string]int{},
 		Titles: map[string]string{},
 		Hidden: map[string]bool{"Time": true, "__name__": true}, // VictoriaMetrics often keeps __name__ in a result
+	}
+	if p.hasAllClear {
+		o.add(allClearKey().Label, allClearKey().Title)
 	}
 	for _, k := range p.Keys {
 		if !k.isLast {
@@ -143,7 +160,7 @@ func (k Key) properties() []property {
 		}
 	}
 	for value, colour := range k.Colours {
-		results[value] = dashboard.ValueMappingResult{Text: new(value), Color: new(colour)}
+		results[value] = dashboard.ValueMappingResult{Text: cmp.Or(results[value].Text, new(value)), Color: new(colour)}
 	}
 	if k.Colours != nil {
 		all = append(all, colouredCell(), noColour())
@@ -187,12 +204,14 @@ func (c Column) properties() []property {
 		all = append(all, property{Id: "mappings", Value: wordMap(c.Words)}, cell)
 	}
 
-	if len(c.Steps) > 0 {
-		thresholds := dashboard.ThresholdsConfig{Mode: dashboard.ThresholdsModeAbsolute, Steps: thresholdSteps(grey, c.Steps)}
-		all = append(all, property{Id: "thresholds", Value: thresholds})
-		if !c.Bar {
-			all = append(all, colouredText())
-		}
+	// A bar is green only below the threshold of an alert. Without one, its colour is no judgement.
+	switch {
+	case c.Bar && len(c.Steps) > 0:
+		all = append(all, cellThresholds(green, c.Steps))
+	case c.Bar:
+		all = append(all, fixedColour(cmp.Or(c.colour, cpu)))
+	case len(c.Steps) > 0:
+		all = append(all, cellThresholds(grey, c.Steps), colouredText())
 	}
 
 	if c.whole || c.Bar {
@@ -201,10 +220,11 @@ func (c Column) properties() []property {
 	if c.Bar {
 		all = append(all, property{Id: "min", Value: 0}, property{Id: "max", Value: 1}, barCell())
 	}
-	if c.grows {
-		return append(all, property{Id: "custom.minWidth", Value: c.width()})
-	}
-	return append(all, width(c.width()))
+	return all
+}
+
+func cellThresholds(base string, steps []Step) property {
+	return property{Id: "thresholds", Value: dashboard.ThresholdsConfig{Mode: dashboard.ThresholdsModeAbsolute, Steps: thresholdSteps(base, steps)}}
 }
 
 // emptyCell shows "-" in a cell without a value. Otherwise Grafana would fill the cell with Panel.None, the text that is meant for an empty
@@ -226,10 +246,11 @@ func colouredText() property {
 	return property{Id: "custom.cellOptions", Value: common.NewTableColorTextCellOptions()}
 }
 
+// barCell uses the mode gradient, which fills a bar of one colour fully. The mode basic draws it pale.
 func barCell() property {
 	return property{Id: "custom.cellOptions", Value: common.TableBarGaugeCellOptions{
 		Type:             common.TableCellDisplayModeGauge,
-		Mode:             new(common.BarGaugeDisplayModeBasic),
+		Mode:             new(common.BarGaugeDisplayModeGradient),
 		ValueDisplayMode: new(common.BarGaugeValueModeText),
 	}}
 }
@@ -238,6 +259,8 @@ func barCell() property {
 func width(pixels int) property { return property{Id: "custom.width", Value: pixels} }
 
 // noColour leaves the background of a value without a mapping as it is.
-func noColour() property {
-	return property{Id: "color", Value: dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(transparent)}}
+func noColour() property { return fixedColour(transparent) }
+
+func fixedColour(colour string) property {
+	return property{Id: "color", Value: dashboard.FieldColor{Mode: dashboard.FieldColorModeIdFixed, FixedColor: new(colour)}}
 }

@@ -14,8 +14,8 @@ const (
 	yellow = "yellow"     // the cluster is repairing a fault by itself
 	read   = "light-blue" // data that is read from a storage
 	write  = "dark-blue"  // data that is written to a storage
-	cpu    = "super-light-blue"
-	memory = "semi-dark-blue"
+	cpu    = "semi-dark-blue"
+	memory = "#2bb3ad" // teal, for which Grafana has no name
 )
 
 const (
