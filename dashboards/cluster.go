@@ -1,10 +1,12 @@
 package dashboards
 
-// cluster returns the overview page. It fits on one screen, and each tile links to the page with the details.
+import "strings"
+
+// cluster returns the overview page. Its first two rows fit on one screen, and each tile links to the page with the details.
 func cluster() Dashboard {
 	return Dashboard{
 		UID: uidCluster, Title: "Cluster",
-		Question: "What is wrong, which guests does it hit, and do backups, storages or updates need attention?",
+		Question: "What is wrong, which guests does it hit, what is busy, and do backups, storages or updates need attention?",
 		First:    "Alerts",
 		Rows: []Row{
 			tileRow("Now", sized(4, 3,
@@ -16,17 +18,21 @@ func cluster() Dashboard {
 				cephTile("Ceph").detail(uidCeph),
 			)...),
 			{Title: "Alerts, guests and nodes", Panels: []Panel{
-				nodeOverviewTable().size(12, 8),
-				alertTable().size(12, 8),
-				reportedOffTable().size(9, 6),
-				oldestBackupsTable().size(9, 6),
-				fullestStoragesTable().size(6, 6),
+				nodeOverviewTable().size(12, 6),
+				alertTable().size(12, 6),
+				busiestGuestsTable().size(14, 13),
+				highestLoadGraph().size(5, 7).detail(uidGuests),
+				recoveryGraph().size(5, 7).detail(uidCeph),
+				fullestStoragesTable().size(10, 6),
+			}},
+			{Title: "Guests that are down, and backups", Panels: []Panel{
+				reportedOffTable().size(12, 6),
+				oldestBackupsTable().size(12, 6),
 			}},
 			{Title: "Selected time range", Panels: []Panel{
-				nodeTimeline("Nodes", ".+").size(6, 7).detail(uidQuorum),
-				highestLoadGraph().size(6, 7).detail(uidGuests),
-				pgGraph().size(6, 7).detail(uidCeph),
-				recoveryGraph().size(6, 7).detail(uidCeph),
+				nodeTimeline("Nodes", ".+").size(8, 7).detail(uidQuorum),
+				pgGraph().size(8, 7).detail(uidCeph),
+				iopsGraph().size(8, 7).detail(uidCeph),
 			}},
 			fullSetRow(),
 		},
@@ -36,20 +42,60 @@ func cluster() Dashboard {
 // ourSubjects matches the alerts of both sets of rules, and not the user's own.
 const ourSubjects = `subject=~"backups|boot|ceph|exporter|guests|ha|hardware|links|migration|network|quorum"`
 
+// ourAlerts has the pending and the firing alerts.
+const ourAlerts = `ALERTS{CLUSTER, ` + ourSubjects + `}`
+
+// rulesAreLoaded has the clusters for which Prometheus has one of the sets of rules. The core records no series, so it shows only in a
+// Prometheus that scrapes itself.
+const rulesAreLoaded = `(quorate:instance_node
+  or pve_cluster_quorum == scalar(group(prometheus_rule_group_rules{rule_group=~".*;quorate-core-.+"})))`
+
+// lowestSeverity stands for info. Grafana sorts by the value of a label, and info would come before warning.
+const lowestSeverity = "z-info"
+
 func alertTable() Panel {
+	const about = "The alerts of the core or of the full set, also silenced ones. pending: the fault has not yet lasted long enough for a message. " +
+		"No alerts: the rules are loaded, and all exporters answer and have quorum. For the core, Prometheus must scrape itself to show that."
 	alerts := `max by (cluster, severity, alertname, id, where) (` + withWhere(`
-  label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", `+ourSubjects+`}
-    or 0 * ALERTS{CLUSTER, `+ourSubjects+`},
-    "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)")`) + `)`
-	return table("Alerts", "The alerts of the core or of the full set, also silenced ones. pending: the fault has not yet lasted long enough for a message.",
-		[]Key{
-			{Label: "severity", Title: "Severity", Width: 75, Colours: map[string]string{"critical": red, "warning": orange, "info": blue}},
-			{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
-			{Label: "id", Title: "Guest", Width: 70, guest: true},
-			{Label: "where", Title: "Where", Width: 125},
+  label_replace(label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", `+ourSubjects+`}
+    or 0 * `+ourAlerts+`,
+    "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)"), "severity", "`+lowestSeverity+`", "severity", "info")`) + `)`
+	keys := []Key{
+		{
+			Label: "severity", Title: "Severity", Width: 75,
+			Texts:   func() map[string]string { return map[string]string{lowestSeverity: "info"} },
+			Colours: map[string]string{"critical": red, "warning": orange, lowestSeverity: blue},
 		},
+		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
+		{Label: "id", Title: "Guest", Width: 70, guest: true},
+		{Label: "where", Title: "Where", Width: 125},
+	}
+
+	// The first query only carries the all-clear, for which the second is too long.
+	return table("Alerts", about, keys,
+		Column{Expr: `group by (cluster) (` + ourAlerts + `)`},
 		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
-	).none("no alert, or no rules are loaded").ascending("Severity").thenDescending("State").shows(WhileAlerting)
+	).
+		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1`)+` and on (cluster) `+rulesAreLoaded).
+		none("none listed; rules or data may be missing").ascending("Severity").thenDescending("State").shows(WhileAlerting)
+}
+
+// busiestGuestsTable is full on a healthy day, and begins with the affected guests in an outage.
+func busiestGuestsTable() Panel {
+	// A guest that is lost with its node keeps its last load for 5 minutes.
+	load := func(expr string) string {
+		return `max by (cluster, id) (` + expr + withGuestLabels + allGuests + onOnlineNodes + `)`
+	}
+	names := strings.ReplaceAll(guestsWithNames, `, node=~"$node", id=~"$guest"`, "")
+
+	return table("Guests: down first, then the busiest", "All guests, by their state and then by their CPU load. "+aboutDownWords,
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 60}),
+		guestStateColumn(allGuests),
+		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 68},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 68},
+		lastBackupColumn(allGuests),
+		Column{Expr: names},
+	).none("unknown").descending("State").thenDescending("CPU").detail(uidGuests)
 }
 
 // nodeOverviewTable lists the nodes that are down first, and then those with the most updates.
@@ -93,20 +139,17 @@ const unknownNodes = `-group by (cluster, node) (corosync_member_up{CLUSTER})`
 func oldestBackupsTable() Panel {
 	const about = "The age of the last good backup of each guest. none known: no node that has answered in the last day has the log of such a " +
 		"backup, or the exporter has just started. Quorate does not check that a backup still exists."
-	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template!="1"})`
 	return table("Oldest backups", about, guestKeys(),
-		Column{
-			Title: "Last backup", Unit: "dateTimeFromNow", Words: []Word{{0, "none known", purple, ""}}, Plain: true,
-			Expr: `1000 * max by (cluster, id) (last_over_time(quorate_guest_backup_timestamp_seconds{CLUSTER}[1d])) and ` + guests + `
-or 0 * ` + guests,
-		},
-		Column{Expr: guests + named},
+		lastBackupColumn(allGuests),
+		Column{Expr: `group by (cluster, id) (` + allGuests + `)` + named},
 	).none("unknown").ascending("Last backup").runbooks("GuestBackupOld", "BackupFailed")
 }
 
 func fullestStoragesTable() Panel {
-	return table("Fullest storages", "The used share of each storage, on the node where it is the highest.",
-		[]Key{{Label: "storage", Title: "Storage"}},
-		Column{Title: "Used", Expr: storageUse(".+"), Unit: "percentunit", Bar: true, Steps: storageSteps()},
+	const about = "The used share of each storage, on the node where it is the highest. Ceph, all OSDs: its raw space, with all copies."
+	const cephSpace = `label_replace(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes),
+  "storage", "Ceph, all OSDs", "", "")`
+	return table("Fullest storages", about, []Key{{Label: "storage", Title: "Storage"}},
+		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true, Steps: storageSteps()},
 	).none("unknown").descending("Used").detail(uidGuests)
 }

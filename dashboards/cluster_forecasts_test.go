@@ -2,25 +2,11 @@ package dashboards
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/rulegen"
 )
-
-// A line of Grafana's grid takes 38 pixels, and its bars at the top take about 130 of the 900 of a laptop.
-func TestTheMorningsQuestionsAreOnTheFirstScreen(t *testing.T) {
-	var want []string
-	for _, p := range []Panel{alertTable(), reportedOffTable(), nodeOverviewTable(), oldestBackupsTable(), fullestStoragesTable()} {
-		want = append(want, uidCluster+": "+p.Title)
-	}
-	eachDrawn(t, func(where string, d drawn) {
-		if bottom := d.GridPos.Y + d.GridPos.H; slices.Contains(want, where) && bottom > firstScreen {
-			t.Errorf("%s ends at line %d", where, bottom)
-		}
-	})
-}
 
 // constant returns inputs that keep their values.
 func constant(values map[string]string) (inputs []input) {

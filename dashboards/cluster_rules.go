@@ -70,7 +70,7 @@ const movedGuests = `topk by (cluster, id) (1,
 )`
 
 func guestsOffTable() Panel {
-	const about = "Guests that are off or do not answer, although no task has stopped them. lost: the cluster has lost its node, which can still run it. " +
+	const about = "Guests that are off or do not answer, although no task has stopped them. node offline: the cluster has lost its node, which can still run it. " +
 		"moved: it runs on another node, and its own is still offline. The time until HA restarts one is an estimate."
 	const rows = `(` + guestsOff + ` or ` + movedGuests + `)`
 	keys := []Key{
@@ -85,7 +85,7 @@ func guestsOffTable() Panel {
 			Expr: `0 * (` + guestsOff + ` and quorate:guest_node_lost unless on (cluster, node) quorate:node_alive == 0)
 or ` + guestsOff + ` > bool 0
 or 0 * ` + movedGuests + ` + 2`,
-			Words: []Word{{0, "lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}, {2, "moved", blue, ""}},
+			Words: []Word{{0, "node offline", red, "NodeDown"}, {1, "off", red, "GuestDown"}, {2, "moved", blue, ""}},
 		},
 		Column{Title: "Seen for", Expr: `time() - ` + guestsOff, Unit: "s", whole: true},
 		Column{

@@ -20,8 +20,8 @@
 //   - A title, a description, a unit, and a text for a missing value. The title of a tile must fit on a small screen.
 //   - Queries that read only the clusters that the user has chosen. For that, a selector contains CLUSTER, which also matches a series
 //     without the label cluster.
-//   - Queries that use only metrics of the exporter and ALERTS, outside of that one row. If several exporters export the same value of
-//     the whole cluster, the result must count it only once.
+//   - Queries that use only metrics of the exporter and ALERTS, outside of that one row and of rulesAreLoaded. If several exporters export
+//     the same value of the whole cluster, the result must count it only once.
 //   - No zero for an unknown value. A tile must have no value while its metric is missing, so a count is written sum(x == bool 0),
 //     and never with "or vector(0)".
 //   - Only thresholds of alerts. A threshold names its alert, has a number from that alert's expression, and has the colour of the

@@ -45,7 +45,7 @@ func TestGuestsThatCameBackDuringARestartOfPrometheusAreNotOff(t *testing.T) {
 		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/102",cause="onboot"}`, "1"},
 		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/103",cause="onboot"}`, "1x50"},
 	}
-	before, after := wantTile(t, uidCluster, "Guests off/lost", "a", 4), wantTile(t, uidCluster, "Guests off/lost", "a", 1)
+	before, after := wantTile(t, uidCluster, "Guests down", "a", 4), wantTile(t, uidCluster, "Guests down", "a", 1)
 	before.At = "1m"
 	after.At = "2m"
 	withoutRules(t, inputs, before, after)
@@ -63,7 +63,7 @@ func TestAGuestThatHAHasMovedIsNotOffOnItsOldNode(t *testing.T) {
 		inputs = append(inputs, guestInfo(labels+`,node="pve1"`, "1"), input{`pve_ha_service_node_info{` + labels + `,node="pve1"}`, "1"},
 			input{`pve_ha_requested_state{` + labels + `,state="started"}`, "1"})
 	}
-	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/101",node="pve1"}`, 1}))
+	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/101",node="pve1"}`, 4}))
 }
 
 func TestAGuestOfALostNodeKeepsItsNameAndItsLastBackup(t *testing.T) {
@@ -96,7 +96,7 @@ func TestGuestsStayOffBetweenTwoRareScrapes(t *testing.T) {
 		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/101",cause="ha"}`, "1x2"},
 		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/102",cause="onboot"}`, "1x2"},
 	}
-	want := wantTile(t, uidCluster, "Guests off/lost", "a", 3)
+	want := wantTile(t, uidCluster, "Guests down", "a", 3)
 	want.At = "230s"
 	runPromtool(t, nil, "2m", inputs, []exprTest{want})
 }
@@ -127,5 +127,5 @@ func TestAVMThatATokenSeesPausedAfterItsMigrationIsHalted(t *testing.T) {
 		`quorate_migration_paused_seconds{cluster="a",id="qemu/100",node="pve1",vmid="100"}`: "31",
 	})
 	inputs = append(inputs, guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"))
-	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/100",node="pve1"}`, 3}))
+	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/100",node="pve1"}`, 9}))
 }

@@ -19,14 +19,12 @@ func guestsAndNodes() Dashboard {
 		},
 		Rows: []Row{
 			tileRow("Current state", guestTiles()...),
-			{Title: "Nodes", Panels: []Panel{
-				nodeTable(),
+			{Title: "Nodes", Panels: []Panel{nodeTable()}},
+			{Title: "Guests", Panels: []Panel{guestTable()}},
+			{Title: "Load", Panels: []Panel{
 				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeLoad("$node", "pve_cpu_usage_ratio", ""), "{{node}}")),
 				graph("Memory of nodes", "Used share of the memory. If a node fails, the other nodes need memory for its HA guests.", "percentunit",
 					line(nodeLoad("$node", "pve_memory_usage_bytes", "pve_memory_size_bytes"), "{{node}}")),
-			}},
-			{Title: "Guests", Panels: []Panel{
-				guestTable(),
 				topGuests("CPU of guests", "Number of used CPUs", "none", `pve_cpu_usage_ratio{CLUSTER} * pve_cpu_usage_limit`),
 				topGuests("Memory of guests", "Used memory", "bytes", `pve_memory_usage_bytes{CLUSTER}`),
 				topGuests("Network of guests", "Received and sent data", "Bps",
@@ -39,7 +37,7 @@ func guestsAndNodes() Dashboard {
 				graph("Use of storages", "The used share of each storage, on the node where it is the highest.", "percentunit",
 					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).runbooks("StorageGrowth"),
 				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
-					Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`}).size(24, 6).runbooks("GuestNotBackedUp", "GuestBackupOld"),
+					Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`}).size(12, 6).runbooks("GuestNotBackedUp", "GuestBackupOld"),
 			}},
 			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
 				replicationTable(),
@@ -61,6 +59,9 @@ func guestsAndNodes() Dashboard {
 }
 
 const (
+	// allGuests has the guests without the templates.
+	allGuests = `pve_guest_info{CLUSTER, template!="1"}`
+
 	// chosenGuests has the guests that the user has chosen in the menus. Those of a lost node lose the label template.
 	chosenGuests = `pve_guest_info{CLUSTER, template!="1", node=~"$node", id=~"$guest"}`
 
@@ -85,41 +86,47 @@ func topGuests(title, what, unit, expr string) Panel {
 }
 
 func guestTiles() []Panel {
-	const guests = `pve_guest_info{CLUSTER, template!="1"}`
 	// While pvestatd reports nothing, pve_up is absent, and the process of a guest counts.
-	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + guests + onOnlineNodes + `
-  or quorate_guest_process_up{CLUSTER}` + withQuorum + ` or 0 * ` + guests + withQuorum + `)`
+	const states = `max by (cluster, id) (pve_up{CLUSTER}` + withGuestLabels + allGuests + onOnlineNodes + `
+  or quorate_guest_process_up{CLUSTER}` + withQuorum + ` or 0 * ` + allGuests + withQuorum + `)`
 	return []Panel{
-		nodesOnlineTile().size(5, 4),
-		nodesDownTile().size(5, 4),
+		nodesOnlineTile().size(5, 3),
+		nodesDownTile().size(5, 3),
 		tile("Guests running", "Guests that run on an online node. That includes VMs that are paused, or stopped by an error. Templates are not counted.",
-			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+guests+withQuorum+`))`).runbooks("VMStoppedByError").size(6, 4),
+			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+allGuests+withQuorum+`))`).runbooks("VMStoppedByError").size(6, 3),
 		tile("Not backed up", "Guests that are in no enabled backup job.",
 			`count by (cluster) (group by (cluster, id) (`+notBackedUp+`))
-or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp").size(4, 4),
+or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp").size(4, 3),
 		tile("Failed backups", "Backup tasks that failed in the selected time range.",
-			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed").size(4, 4),
+			`sum by (cluster) (`+newEvents(`pve_task_failed_total{CLUSTER, type="vzdump"}`, "$__range")+`)`).runbooks("BackupFailed").size(4, 3),
 	}
 }
 
 func guestTable() Panel {
+	const about = "All guests with their resource usage, those that are down first. " +
+		"Proxmox VE knows how full the root disk of a container is, but not the disk of a VM. " + aboutDownWords
 	setting := func(expr string) string {
 		return `max by (cluster, id) (` + expr + ` and on (cluster, id) ` + chosenGuests + `)`
 	}
 	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
-	return table("Guests", "All guests with their resource usage. Proxmox VE knows how full the root disk of a container is, but not the disk of a VM.",
-		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 80}, Key{Label: "cause", Title: "Why off", Texts: causeTexts}),
-		guestStateColumn(),
-		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true},
-		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`)},
-		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory},
-		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes"},
-		Column{Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit", Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true},
-		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},
-		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s"},
+
+	return table("Guests", about,
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 70}, Key{Label: "cause", Title: "Why off", Texts: causeTexts, Width: 110}),
+		guestStateColumn(chosenGuests),
+		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 72},
+		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`), pixels: 52},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 72},
+		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes", pixels: 72},
+		Column{
+			Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
+			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 80,
+		},
+		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes", pixels: 76},
+		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s", whole: true, pixels: 76},
+		lastBackupColumn(chosenGuests),
 		Column{Expr: guestsWithNames},
 		Column{Expr: guestCauses},
-	).size(24, 10).none("unknown").ascending("Guest")
+	).size(24, 14).none("unknown").descending("State").thenAscending("Guest")
 }
 
 // guestsWithNames has the labels node and name for each chosen guest. Proxmox VE forgets the names on a lost node after 5 minutes, so
@@ -127,15 +134,29 @@ func guestTable() Panel {
 const guestsWithNames = `topk by (cluster, id) (1, max by (cluster, id, node, name) ((` + chosenGuests + `
   or 2 * quorate_guest_lost_info{CLUSTER, node=~"$node", id=~"$guest", name!=""})` + unlessOutvoted + `))`
 
-func guestStateColumn() Column {
-	// The highest value wins, and pve_up supplies 0 and 1.
-	states := `max by (cluster, id) ((3 * ` + guestsWithActivity(pve.Faulted) + `
+// statePixels is the width of the longest of downWords.
+const statePixels = 126
+
+// guestStateColumn has the state of each guest in a selector of pve_guest_info. The guests that need attention have the highest numbers.
+func guestStateColumn(guests string) Column {
+	// pve_up supplies 0 and 1.
+	states := `max by (cluster, id) (` + reportedOffStates + ` and on (cluster, id) ` + guests + `)
+or max by (cluster, id) ((9 * ` + guestsWithActivity(pve.Faulted) + `
   or 2 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + ` or pve_up)
-  and on (cluster, instance, id) (` + chosenGuests + onOnlineNodes + `))
-or -group by (cluster, id) (` + chosenGuests + `)`
-	return Column{Title: "State", Expr: states, Words: []Word{
-		unknownWord(), {0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "paused", grey, ""}, {3, "error", red, "VMStoppedByError"},
-	}}
+  and on (cluster, instance, id) (` + guests + onOnlineNodes + `))
+or 3 * group by (cluster, id) (` + guests + `)`
+
+	words := []Word{{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "paused", grey, ""}, {3, "unknown", purple, ""}}
+	return Column{Title: "State", Expr: states, Words: append(words, downWords()...), pixels: statePixels}
+}
+
+// lastBackupColumn has the last good backup of each guest in a selector of pve_guest_info. It keeps those of a lost node for a day.
+func lastBackupColumn(guests string) Column {
+	return Column{
+		Title: "Last backup", Unit: "dateTimeFromNow", Words: []Word{{0, "none known", purple, ""}}, Plain: true, pixels: 116,
+		Expr: `1000 * max by (cluster, id) (last_over_time(quorate_guest_backup_timestamp_seconds[1d]) or 0 * pve_guest_info)
+and on (cluster, id) ` + guests,
+	}
 }
 
 // guestsWithActivity has the VMs whose status belongs to one of the activities. pve_up cannot show these states, because it is also 1 for a
@@ -186,7 +207,7 @@ or -group by (cluster, id) (` + storages + `)`,
 		Column{Title: "Used", Expr: `max by (cluster, id) (pve_disk_usage_bytes` + chosen + ` / (pve_disk_size_bytes > 0))`, Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: `max by (cluster, id) (pve_disk_size_bytes` + chosen + `)`, Unit: "bytes"},
 		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
-	).size(12, 8).none("unknown").ascending("State").runbooks("StorageUnavailable")
+	).size(12, 14).none("unknown").ascending("State").thenDescending("Used").runbooks("StorageUnavailable")
 }
 
 func replicationTable() Panel {

@@ -10,8 +10,13 @@ const (
 	// beforeLastScrape leaves a minute for samples that reach a remote store later than up.
 	beforeLastScrape = ` < ignoring (node, id, name, outcome, cause) group_left () timestamp(up) - 60`
 
+	// lostOutcomes has lostGuests with the number in downWords for what HA does. An outcome that is not listed is unknown.
+	lostOutcomes = `(5 * quorate_guest_lost_info{outcome="starts"} or 7 * quorate_guest_lost_info{outcome="may-not-start"}
+    or 8 * quorate_guest_lost_info{outcome=~"stays-off|disarmed|no-ha"} or 6 * quorate_guest_lost_info)
+    and (` + lostGuests + `)`
+
 	// reportedLost has the guests that ran on a node that is not a member, unless the node was shut down or still runs guests.
-	reportedLost = lostGuests + `
+	reportedLost = lostOutcomes + `
     unless on (cluster, node) (max by (cluster, node) (quorate_node_failed) == 0 or quorate_guests_running > 0` + unlessDown + `)`
 
 	// offOnOwnNode has the guests that should run and are off, as their own node reports it, also without quorum.
@@ -33,15 +38,33 @@ const (
 	// haltedVMs has the VMs that QEMU or Proxmox VE reports as halted.
 	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) (quorate_guest_status{status=~".+-error|guest-panicked|watchdog"} or ` + haltedInQEMU + `)`
 
-	// reportedOffStates has one series for each of these guests. The factors are the numbers of the Words in reportedOffTable.
+	// reportedOffStates has one series for each of these guests, with a number of downWords. If the exporters differ, the highest wins, so
+	// a restart is promised only if all of them expect it.
 	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
-  3 * ` + haltedVMs + `
-  or 2 * ` + reportedLost + `
-  or clamp_max(` + reportedOff + `, 1)
-  or ` + offWithoutQuorum + `
+  9 * ` + haltedVMs + `
+  or ` + reportedLost + `
+  or 4 * clamp_max(` + reportedOff + `, 1)
+  or 4 * ` + offWithoutQuorum + `
 )` + unlessOutvoted + `
-or ` + offOnOwnNode + `))`
+or 4 * ` + offOnOwnNode + `))`
 )
+
+// downWords are the texts for reportedOffStates. Their numbers are above those of the other states of a guest.
+func downWords() []Word {
+	return []Word{
+		{4, "off", red, "GuestDown"},
+		{5, "restarted by HA", orange, ""},
+		{6, "restart unknown", red, "NodeDown"},
+		{7, "may not restart", red, "NodeDown"},
+		{8, "stays off", red, "NodeDown"},
+		{9, "halted", red, "VMStoppedByError"},
+	}
+}
+
+// aboutDownWords explains downWords.
+const aboutDownWords = "For a guest of a lost node, the state is what happens next. restarted by HA: HA will start it on another node. " +
+	"stays off: nothing starts it before its node is back. A node that is only cut off can still run it. " +
+	"off: no task has stopped it. halted: QEMU has stopped it after an error, or a migration has left it paused."
 
 // haltedInQEMU has the label id of each VM that QEMU has stopped after an error, or that a migration has left paused.
 const haltedInQEMU = `label_replace(
@@ -54,19 +77,27 @@ const allGuestsAreRead = allTasksAreRead + `
   unless on (cluster) quorate_node_status_unknown == 1
   unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) (pve_up == 1 or pve_onboot_status))`
 
+// knowsItsGuests has the exporters that would report a guest that is down.
+const knowsItsGuests = `(quorate_guests_running or ` + allGuestsAreRead + `) and pve_cluster_quorum == 1`
+
+// unlessAGuestRests drops the clusters with a guest that is stopped or paused, or with an offline node, whose guests keep their old status.
+const unlessAGuestRests = `
+  unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) pve_up == 1
+    or quorate_guest_status or quorate_guest_process_up == 0 or pve_up{id=~"node/.+"} == 0)`
+
 func reportedOffTile() Panel {
-	return tile("Guests off/lost", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
-		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(`(quorate_guests_running or `+allGuestsAreRead+`) and pve_cluster_quorum == 1`)).
+	return tile("Guests down", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
+		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(knowsItsGuests)).
 		steps(fromOne(red, "GuestDown"))
 }
 
 // reportedOffTable lists the guests that do not run. Unlike guestsOffTable it needs no rules, and so has only what an exporter reports now.
 func reportedOffTable() Panel {
-	const about = "Guests that do not run although no task has stopped them, with and without HA. " +
-		"lost: the cluster has lost its node, which can still run it. halted: QEMU has stopped it after an error, or a migration has left it paused."
-	return table("Guests that are off or lost", about, guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
-		Column{Title: "State", Expr: reportedOffStates, Words: []Word{
-			{1, "off", red, "GuestDown"}, {2, "lost", red, "NodeDown"}, {3, "halted", red, "VMStoppedByError"},
-		}},
-	).ascending("Guest").shows(WhileAlerting)
+	return table("Guests that are down", "Guests that should run and do not, with and without HA. "+aboutDownWords,
+		guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
+		Column{Title: "State", Expr: reportedOffStates, Words: downWords(), pixels: statePixels},
+	).
+		orAllClear("All guests run", allAnswer(knowsItsGuests)+unlessAGuestRests).
+		orAllClear("No guest is down; some are stopped or paused", allAnswer(knowsItsGuests)).
+		none("unknown: not all nodes are read").descending("State").thenAscending("Guest").shows(WhileAlerting)
 }

@@ -17,6 +17,8 @@ func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
 	// These answer the same question under another title.
 	renamed := strings.NewReplacer(
 		"table Nodes, updates and reboots", "table State and load of nodes",
+		"stat Guests off/lost", "stat Guests down",
+		"table Guests that are off or lost", "table Guests that are down",
 		"row Offline nodes and guests", "row Nodes and offline guests",
 		"table Offline nodes", "table Nodes",
 		"row Offline guests", "row Nodes and offline guests",

@@ -276,21 +276,6 @@ func TestPagesFillTheScreenWithoutOverlaps(t *testing.T) {
 	}
 }
 
-// The page for the wall has to be seen without scrolling: a line of Grafana's grid takes 38 pixels, so
-// that a screen of 1080 has 28 in kiosk mode.
-func TestClusterPageFitsOneScreen(t *testing.T) {
-	for _, p := range pages(t) {
-		if p.UID != uidCluster {
-			continue
-		}
-		for _, d := range p.Panels {
-			if bottom := d.GridPos.Y + d.GridPos.H; bottom > 28 {
-				t.Errorf("%s ends at line %d", d.Title, bottom)
-			}
-		}
-	}
-}
-
 // A link that leads nowhere costs minutes at night.
 func TestPagesLinkToWhatExists(t *testing.T) {
 	uids, variables := map[string]bool{}, map[string][]string{}

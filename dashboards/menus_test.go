@@ -57,8 +57,8 @@ func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
 		return "max by (id, cause) (" + ofAll(strings.ReplaceAll(expr, "$node", "pve1")) + ")"
 	}
 	promtool(t, inputs, []exprTest{
-		{Expr: onPVE1(guestStateColumn().Expr), At: at(0), Samples: []sample{
-			{`{id="qemu/101"}`, 0}, {`{id="qemu/102"}`, 0}, {`{id="qemu/103"}`, 0}, {`{id="qemu/104"}`, 1},
+		{Expr: onPVE1(guestStateColumn(chosenGuests).Expr), At: at(0), Samples: []sample{
+			{`{id="qemu/101"}`, 4}, {`{id="qemu/102"}`, 0}, {`{id="qemu/103"}`, 0}, {`{id="qemu/104"}`, 1},
 		}},
 		{Expr: onPVE1(guestCauses), At: at(0), Samples: []sample{
 			{`{id="qemu/101",cause="oom_kill"}`, 1}, {`{id="qemu/102",cause="node_lost"}`, 1}, {`{id="qemu/103"}`, 1}, {`{id="qemu/104"}`, 1},
@@ -67,8 +67,8 @@ func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
 }
 
 func TestTheTableOfGuestsShowsNoHaltedVMAsRunning(t *testing.T) {
-	words := map[string]string{"": "running", "finish-migrate": "running", "suspended": "paused", "prelaunch": "paused", "io-error": "error"}
-	column := guestStateColumn()
+	words := map[string]string{"": "running", "finish-migrate": "running", "suspended": "paused", "prelaunch": "paused", "io-error": "halted"}
+	column := guestStateColumn(chosenGuests)
 
 	inputs := lostNode()
 	var want []sample

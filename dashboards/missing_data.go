@@ -26,8 +26,7 @@ func (r Row) needsPackage() Row {
 // orZeroIfAllAnswer completes a count of faults that each exporter reports for its own node. It supplies the 0 only if each target of the
 // cluster has the series proof.
 func orZeroIfAllAnswer(proof string) string {
-	return `
-or 0 * (min by (cluster) (up{CLUSTER, job="proxmox"} and on (cluster, instance) ` + proof + ` or 0 * up{CLUSTER, job="proxmox"}) == 1)`
+	return "\nor 0 * (" + allAnswer(proof) + ")"
 }
 
 // allTasksAreRead is a proof for orZeroIfAllAnswer. It has an exporter with only a token, if the tasks of each node are current. Those of

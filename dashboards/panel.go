@@ -113,6 +113,12 @@ func (p Panel) thenDescending(column string) Panel {
 	return p
 }
 
+// thenAscending is thenDescending with the lowest value first.
+func (p Panel) thenAscending(column string) Panel {
+	p.secondSort = column
+	return p
+}
+
 // name makes a tile show the legend of its series instead of the value.
 func (p Panel) name(legend string) Panel {
 	p.Queries[0].Legend = legend

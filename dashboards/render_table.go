@@ -56,8 +56,8 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 			b.OverrideByName(k.Title, k.properties())
 		}
 	}
-	if p.hasAllClear {
-		b.OverrideByName(allClearKey().Title, allClearKey().properties())
+	if p.allClears != nil {
+		b.OverrideByName(p.allClearKey().Title, p.allClearKey().properties())
 	}
 	for _, c := range p.Columns {
 		if c.Title != "" {
@@ -102,8 +102,8 @@ func (p Panel) organizeColumns() organizeOptions {
 		Titles: map[string]string{},
 		Hidden: map[string]bool{"Time": true, "__name__": true}, // VictoriaMetrics often keeps __name__ in a result
 	}
-	if p.hasAllClear {
-		o.add(allClearKey().Label, allClearKey().Title)
+	if p.allClears != nil {
+		o.add(p.allClearKey().Label, p.allClearKey().Title)
 	}
 	for _, k := range p.Keys {
 		if !k.isLast {

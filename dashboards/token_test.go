@@ -42,7 +42,7 @@ func withToken(nodes ...string) []input {
 
 func TestWithATokenACountIsZeroOnlyIfTheTasksOfAllNodesAreRead(t *testing.T) {
 	inputs := append(withToken("pve1"), input{`quorate_remote_node_up{cluster="a",node="pve2"}`, "1"})
-	withoutRules(t, inputs, wantNoValue(t, uidCluster, "Guests off/lost"), wantNoValue(t, uidMigration, "Without progress"))
+	withoutRules(t, inputs, wantNoValue(t, uidCluster, "Guests down"), wantNoValue(t, uidMigration, "Without progress"))
 }
 
 func TestATokenShowsNoMoreOfTheVotesThanItHas(t *testing.T) {
@@ -111,17 +111,17 @@ func TestMigrationsAreCountedOnlyIfTheTasksOfAllOnlineNodesAreRead(t *testing.T)
 
 func TestWithATokenNoGuestIsOffOnlyIfTheStatesAndTheSettingsAreRead(t *testing.T) {
 	stopped := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "0"})
-	withoutRules(t, stopped, wantNoValue(t, uidCluster, "Guests off/lost"))
+	withoutRules(t, stopped, wantNoValue(t, uidCluster, "Guests down"))
 
 	read := slices.Concat(stopped, []input{
 		{`pve_onboot_status{cluster="a",id="qemu/100"}`, "0"},
 		guestInfo(`cluster="a",id="qemu/101"`, "1"), {`pve_up{cluster="a",id="qemu/101"}`, "1"},
 		{`pve_guest_info{cluster="a",id="qemu/900",template="1"}`, "1"},
 	})
-	withoutRules(t, read, wantTile(t, uidCluster, "Guests off/lost", "a", 0))
+	withoutRules(t, read, wantTile(t, uidCluster, "Guests down", "a", 0))
 
 	withoutPvestatd := append(read, input{`quorate_node_status_unknown{cluster="a",node="pve1"}`, "1"})
-	withoutRules(t, withoutPvestatd, wantNoValue(t, uidCluster, "Guests off/lost"))
+	withoutRules(t, withoutPvestatd, wantNoValue(t, uidCluster, "Guests down"))
 }
 
 func TestTheLossOfANodeIsNotCheckedIfTheVotesAreNotRead(t *testing.T) {

@@ -64,7 +64,8 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 	for _, q := range plainQueries(t) {
 		for _, s := range reading(t, q.expr).Selectors {
 			hasChosenJob := slices.ContainsFunc(s.Matchers, func(m testkit.Matcher) bool { return m.Value == "$job" || m.Value == "$main_job" })
-			if !hasChosenJob && s.Name != "ALERTS" {
+			isAboutRules := s.Name == "ALERTS" || q.where == uidCluster+": Alerts" && strings.Contains(rulesAreLoaded, s.Name)
+			if !hasChosenJob && !isAboutRules {
 				t.Errorf("%s reads %s with %v", q.where, s.Name, s.Matchers)
 			}
 		}
@@ -117,7 +118,7 @@ func TestTheOverviewListsEachAlertOfBothSetsAndNoOthers(t *testing.T) {
 		inputs = append(inputs, input{fmt.Sprintf(`ALERTS{alertname=%q,subject=%[1]q,vmid="100"}`, subject), "1"})
 		want = append(want, sample{fmt.Sprintf(`{alertname=%q,id="qemu/100"}`, subject), 1})
 	}
-	withoutRules(t, inputs, exprTest{"count by (alertname, id) (" + of(panelQuery(t, uidCluster, "Alerts"), "") + ")", at(0), want})
+	withoutRules(t, inputs, exprTest{"count by (alertname, id) (" + of(alertTable().Columns[1].Expr, "") + ")", at(0), want})
 }
 
 func TestPanelsThatAreCopiedToAnOwnPageNeedNoMenuJob(t *testing.T) {

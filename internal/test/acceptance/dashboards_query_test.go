@@ -28,6 +28,9 @@ type shown struct {
 	reads       []string // names of the series that it is made of, also by way of recording rules
 }
 
+// allClearLabel marks the row of a table that is proven to be empty.
+const allClearLabel = "all_clear"
+
 const annotation = dashboards.Kind("annotation")
 
 // allShown are the queries of all pages. Annotations are those of every page.
@@ -194,7 +197,7 @@ func (s shown) readable(have vector) error {
 	if s.kind == dashboards.Tile && len(have) > 1 {
 		return fmt.Errorf("a tile has %d values: %s", len(have), s.expr)
 	}
-	allowed := append(slices.Clone(s.labels), "cluster")
+	allowed := append(slices.Clone(s.labels), "cluster", allClearLabel)
 	if s.labels == nil {
 		for _, m := range labelInLegend.FindAllStringSubmatch(s.legend, -1) {
 			allowed = append(allowed, m[1])

@@ -148,6 +148,9 @@ func (b *boards) look(t *testing.T, st boardState) (now map[string]int, wrong []
 			b.broken[fmt.Sprintf("%s: %v", s, err)] = st.name
 		}
 		n := len(have)
+		if n == 1 && have[0].Metric[allClearLabel] != "" && s.shows != dashboards.Always {
+			n = 0
+		}
 		now[s.key()] = n
 		if want, ok := st.says[s.String()]; ok && s.kind == dashboards.Tile && have.said() != want {
 			wrong = append(wrong, flaw{"value of " + s.key(), fmt.Sprintf("%s: %s says %q, not %q: %s", st.name, s, have.said(), want, s.expr)})
@@ -345,7 +348,7 @@ func withoutAnExporter(says map[string]string) map[string]string {
 var boardStates = []boardState{
 	{name: "healthy", sound: true, says: map[string]string{
 		"Cluster / Quorum": "1", "Cluster / Can lose a node": "2", "Cluster / Nodes down": "0", "Cluster / HA guests": "0", "Cluster / Ceph": "0",
-		"Cluster / Guests off/lost": "0", "Ceph / Monitors down": "0", "Exporters / Exporters down": "0",
+		"Cluster / Guests down": "0", "Ceph / Monitors down": "0", "Exporters / Exporters down": "0",
 		"Quorum and links / Votes": "3", "Quorum and links / Split brain": "1", "Quorum and links / Links down": "0",
 		"Live migration / Migrations": "0", "Exporters / Exporters down, total": "3", "Exporters / Sources down": "0"}},
 	{name: "migration, OSD out", begin: []func(*testing.T, *boards){rebalance, migrate}, shows: []dashboards.When{dashboards.WhileMigrating},
@@ -354,7 +357,7 @@ var boardStates = []boardState{
 		says: map[string]string{"Live migration / Migrations": "0", "Live migration / Paused after migration": "0"}},
 	{name: "link, OSD, HA, tasks", enter: []string{"backup-fail 2", "ha-error 102", "link-down 3 1", "osd-down 0"},
 		shows: []dashboards.When{dashboards.WhilePaging, dashboards.WhileAlerting, dashboards.WhileWarned, dashboards.WhileLinkDown, dashboards.AfterTaskFailure},
-		says:  map[string]string{"Quorum and links / Links down": "4", "Cluster / Ceph": "1", "Cluster / Guests off/lost": "1", "Cluster / HA guests": "6", "HA and failover / Guests in error": "1"}},
+		says:  map[string]string{"Quorum and links / Links down": "4", "Cluster / Ceph": "1", "Cluster / Guests down": "1", "Cluster / HA guests": "6", "HA and failover / Guests in error": "1"}},
 	{name: "monitors down", enter: []string{"mon-quorum-lost"}, gone: withoutCeph, shows: []dashboards.When{dashboards.AfterErrors},
 		says: map[string]string{"Cluster / Ceph": "3", "Ceph / Monitors down": "", "Ceph / Space used": ""}},
 	{name: "node down", enter: []string{"node-down 3"}, shows: []dashboards.When{dashboards.WhileFailingOver}, stays: true,

@@ -40,10 +40,11 @@ func (r panelReader) checkTexts(t *testing.T, step time.Duration, want paneltext
 func wantedTexts() map[string]paneltext.Texts {
 	return map[string]paneltext.Texts{
 		"healthy": {
-			"cluster: Full rules":             "loaded (transparent)",
-			"ceph: Can lose hosts":            "1 (green)",
-			"ha: Failed failovers":            "0 (green)",
-			"ha: Guests that are off or lost": "",
+			"cluster: Full rules":      "loaded (transparent)",
+			"ceph: Can lose hosts":     "1 (green)",
+			"ha: Failed failovers":     "0 (green)",
+			"ha: Guests that are down": "State All guests run = OK (green)",
+			"cluster: Alerts":          "No alerts = OK (green)",
 		},
 		"lost-master": {
 			"ha: Worst guest":   "recovering (orange)",
@@ -51,15 +52,15 @@ func wantedTexts() map[string]paneltext.Texts {
 			"ha: Nodes":         "pve1 = unknown (purple); pve2 = online (green); pve3 = online (green)",
 		},
 		"failed-failover": {
-			"ha: Worst guest":                 "down (red)",
-			"ha: Failed failovers":            "2 (red)",
-			"ha: Guests that are off or lost": "State lxc/107 srv-ah pve3 = lost (red); State lxc/108 srv-ai pve3 = lost (red); State qemu/106 srv-ag pve3 = lost (red)",
+			"ha: Worst guest":          "down (red)",
+			"ha: Failed failovers":     "2 (red)",
+			"ha: Guests that are down": "State lxc/107 srv-ah pve3 = stays off (red); State lxc/108 srv-ai pve3 = may not restart (red); State qemu/106 srv-ag pve3 = may not restart (red)",
 		},
 		"lost-quorum": {
-			"cluster: Guests off/lost":            "9 (red)",
-			"quorum: Quorum":                      "LOST (red)",
-			"quorum: Node states":                 "pve1 = no quorum or no data (purple); pve2 = no answer (red); pve3 = no answer (red)",
-			"quorum: Guests that are off or lost": "…/100 …/103 …/107 …/108 …/101 …/102 …/104 …/105 …/106 …",
+			"cluster: Guests down":         "9 (red)",
+			"quorum: Quorum":               "LOST (red)",
+			"quorum: Node states":          "pve1 = no quorum or no data (purple); pve2 = no answer (red); pve3 = no answer (red)",
+			"quorum: Guests that are down": "…/100 …/103 …/107 …/108 …/101 …/102 …/104 …/105 …/106 …",
 		},
 		"degraded-pgs": {
 			"ceph: OSDs down":      "1 (orange); of 6",
@@ -78,16 +79,16 @@ func TestPanelsIgnoreTheOldValuesOfANodeWithoutQuorum(t *testing.T) {
 	isolation := event{at: situationStart, action: "cut-off", pick: 2, lasts: never}
 	situation{"isolated", []event{isolation}, 6 * time.Minute}.play(t, testBundle(t), func(t *testing.T, r panelReader) error {
 		r.checkTexts(t, usualInterval, paneltext.Texts{
-			"quorum: Quorum":                  "yes (green)",
-			"quorum: Quorum on each node":     "pve1 = yes (green); pve2 = yes (green); pve3 = LOST (red)",
-			"quorum: Node states":             "pve1 = online (green); pve2 = online (green); pve3 = down (red)",
-			"quorum: Links down":              "8 (orange); of 12",
-			"quorum: Votes":                   "2; of 3",
-			"quorum: Nodes":                   "2 pve1 = 1; 2 pve2 = 1; 4 pve3 = 1; …State pve3 = down (red)",
-			"ha: Worst guest":                 "OK (green)",
-			"ha: Failovers now":               "0",
-			"ha: Nodes":                       "pve1 = online (green); pve2 = online (green); pve3 = unknown (purple)",
-			"ha: Guests that are off or lost": "State lxc/107 srv-ah pve3 = lost (red)",
+			"quorum: Quorum":              "yes (green)",
+			"quorum: Quorum on each node": "pve1 = yes (green); pve2 = yes (green); pve3 = LOST (red)",
+			"quorum: Node states":         "pve1 = online (green); pve2 = online (green); pve3 = down (red)",
+			"quorum: Links down":          "8 (orange); of 12",
+			"quorum: Votes":               "2; of 3",
+			"quorum: Nodes":               "2 pve1 = 1; 2 pve2 = 1; 4 pve3 = 1; …State pve3 = down (red)",
+			"ha: Worst guest":             "OK (green)",
+			"ha: Failovers now":           "0",
+			"ha: Nodes":                   "pve1 = online (green); pve2 = online (green); pve3 = unknown (purple)",
+			"ha: Guests that are down":    "State lxc/107 srv-ah pve3 = stays off (red)",
 		})
 		return nil
 	})

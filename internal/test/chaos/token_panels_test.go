@@ -23,7 +23,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 	t.Run("healthy", func(t *testing.T) {
 		at(tokenDemoHealthy).checkTexts(t, usualInterval, paneltext.Texts{
 			"cluster: Can lose a node":          "no known risk (transparent)",
-			"cluster: Guests off/lost":          "0 (green)",
+			"cluster: Guests down":              "0 (green)",
 			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
 			"quorum: Last boot":                 "Booted …pve1 …",
@@ -46,14 +46,15 @@ func TestDashboardsWithAToken(t *testing.T) {
 	})
 	t.Run("lost node", func(t *testing.T) {
 		at(tokenDemoLost).checkTexts(t, usualInterval, paneltext.Texts{
-			"cluster: Can lose a node":             "NO (orange)",
-			"cluster: Nodes down":                  "1 (red); of 3",
-			"cluster: Guests off/lost":             "+ (red)",
-			"cluster: HA guests":                   "recovering (orange)",
-			"cluster: Guests that are off or lost": "State … pve3 = lost (red)",
-			"quorum: Votes":                        "2; of 3",
-			"quorum: Nodes":                        "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
-			"migration: Without progress":          "",
+			"cluster: Can lose a node": "NO (orange)",
+			"cluster: Nodes down":      "1 (red); of 3",
+			"cluster: Guests down":     "+ (red)",
+			"cluster: HA guests":       "recovering (orange)",
+			"cluster: Guests that are down": "State lxc/106 dns2 pve3 = restarted by HA (orange); State qemu/103 db1 pve3 = restarted by HA (orange); " +
+				"State qemu/104 ci-runner pve3 = stays off (red)",
+			"quorum: Votes":               "2; of 3",
+			"quorum: Nodes":               "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
+			"migration: Without progress": "",
 		})
 	})
 }

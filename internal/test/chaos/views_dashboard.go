@@ -17,8 +17,8 @@ type tile struct {
 }
 
 const (
-	guestsTile = "Guests off/lost"
-	offTable   = "Guests that are off or lost"
+	guestsTile = "Guests down"
+	offTable   = "Guests that are down"
 )
 
 // couldBe returns a test for the troubles that a tile may count now.
@@ -98,7 +98,7 @@ func (s viewer) lostGuests(ctx context.Context) (lost []*guest, err error) {
 
 	words, err := table.wordsOf("State")
 	for _, row := range rows {
-		if words.word(row.F) == "lost" {
+		if slices.Contains([]string{"restarted by HA", "restart unknown", "may not restart", "stays off"}, words.word(row.F)) {
 			lost = append(lost, s.about(row, "").guests...)
 		}
 	}
@@ -136,7 +136,7 @@ func (s viewer) checkGuests(ctx context.Context) error {
 		}
 
 		guestsShouldRun(&about)
-		if state != "lost" {
+		if state != "node offline" {
 			guestsAreOff(&about)
 			continue
 		}

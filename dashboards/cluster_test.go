@@ -1,0 +1,131 @@
+package dashboards
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// A line of Grafana's grid takes 38 pixels, so a screen of 1080 has 24 below Grafana's bars.
+func TestTheFirstScreenOfClusterHasTheFaultsAndTheLoad(t *testing.T) {
+	var missing []string
+	for _, p := range []Panel{alertTable(), nodeOverviewTable(), busiestGuestsTable(), highestLoadGraph(), recoveryGraph(), fullestStoragesTable()} {
+		missing = append(missing, uidCluster+": "+p.Title)
+	}
+
+	eachDrawn(t, func(where string, d drawn) {
+		if d.GridPos.Y+d.GridPos.H <= 24 {
+			missing = slices.DeleteFunc(missing, func(name string) bool { return name == where })
+		}
+	})
+	if len(missing) > 0 {
+		t.Errorf("the first screen lacks %q", missing)
+	}
+}
+
+// wantAllClear expects the text of a table's all-clear for the cluster "a", or that it has none.
+func wantAllClear(p Panel, text string) exprTest {
+	test := exprTest{Expr: fmt.Sprintf("group by (all_clear) ((%s) == %d)", of(p.Queries[0].Expr, "a"), allClearValue), At: at(5)}
+	if text != "" {
+		test.Samples = []sample{{fmt.Sprintf("{all_clear=%q}", text), 1}}
+	}
+	return test
+}
+
+func TestNoAlertsNeedsRulesAndData(t *testing.T) {
+	const (
+		core   = `prometheus_rule_group_rules{job="prometheus",rule_group="/etc/prometheus/core.yaml;quorate-core-cluster"}`
+		up     = `up{cluster="a"}`
+		quorum = `pve_cluster_quorum{cluster="a"}`
+	)
+	for name, c := range map[string]struct {
+		series map[string]string
+		want   string
+	}{
+		"the core":              {map[string]string{up: "1", quorum: "1", core: "8"}, "No alerts"},
+		"the full set":          {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="a"}`: "1"}, "No alerts"},
+		"only the user's rules": {map[string]string{up: "1", quorum: "1", `prometheus_rule_group_rules{rule_group="a.yml;web"}`: "1"}, ""},
+		"rules of another":      {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
+		"no quorum":             {map[string]string{up: "1", quorum: "0", core: "8"}, ""},
+		"the API is not read":   {map[string]string{up: "1", core: "8"}, ""},
+		"one exporter is down":  {map[string]string{up: "1", quorum: "1", core: "8", `up{cluster="a",instance="pve2"}`: "0"}, ""},
+		"a pending alert":       {map[string]string{up: "1", quorum: "1", core: "8", `ALERTS{cluster="a",alertstate="pending",subject="ha"}`: "1"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) { withoutRules(t, constant(c.series), wantAllClear(alertTable(), c.want)) })
+	}
+}
+
+func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
+	const someRest = "No guest is down; some are stopped or paused"
+	running := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"})
+	second := guestInfo(`cluster="a",id="qemu/101"`, "1")
+
+	for name, c := range map[string]struct {
+		more []input
+		want string
+	}{
+		"all run":          {nil, "All guests run"},
+		"a stopped guest":  {[]input{second, {`pve_onboot_status{cluster="a",id="qemu/101"}`, "0"}}, someRest},
+		"a paused guest":   {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
+		"an unread guest":  {[]input{second}, ""},
+		"an unread node":   {[]input{{`quorate_remote_node_up{cluster="a",node="pve2"}`, "0"}}, ""},
+		"a silent target":  {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
+		"a lost guest":     {[]input{{`quorate_guest_lost_info{cluster="a",id="qemu/101",node="pve3"}`, "1"}}, ""},
+		"a node no quorum": {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_running{cluster="a",instance="2"}`: "1"}), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withoutRules(t, slices.Concat(running, c.more), wantAllClear(reportedOffTable(), c.want))
+		})
+	}
+}
+
+func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {
+	words := map[string]string{
+		"starts": "restarted by HA", "may-not-start": "may not restart", "stays-off": "stays off", "disarmed": "stays off",
+		"no-ha": "stays off", "unknown": "restart unknown", "of-a-later-release": "restart unknown",
+	}
+	inputs := lostNode()
+	lose := func(id, outcome string) {
+		inputs = append(inputs, input{fmt.Sprintf(`quorate_guest_lost_info{cluster="a",node="pve3",id=%q,outcome=%q}`, id, outcome), "1"})
+	}
+	for outcome := range words {
+		lose(outcome, outcome)
+	}
+	lose("disputed", "starts")
+	lose("disputed", "unknown")
+	words["disputed"] = "restart unknown"
+	for id := range words {
+		inputs = append(inputs, guestInfo(`cluster="a",node="pve3",id="`+id+`"`, "1"))
+	}
+
+	var tests []exprTest
+	for _, p := range []Panel{reportedOffTable(), busiestGuestsTable(), guestTable()} {
+		state := p.Columns[0]
+		var want []sample
+		for id, text := range words {
+			i := slices.IndexFunc(state.Words, func(w Word) bool { return w.Text == text })
+			want = append(want, sample{`{id="` + id + `"}`, float64(state.Words[i].Value)})
+		}
+		tests = append(tests, exprTest{"max by (id) (" + of(state.Expr, "a") + ")", at(5), want})
+	}
+	withoutRules(t, inputs, tests...)
+}
+
+func TestGuestsThatAreDownComeFirst(t *testing.T) {
+	for _, p := range []Panel{busiestGuestsTable(), guestTable()} {
+		words := slices.SortedFunc(slices.Values(p.Columns[0].Words), func(a, b Word) int { return a.Value - b.Value })
+		if p.Sort != "State" || !p.Newest || !slices.Equal(words[len(words)-len(downWords()):], downWords()) {
+			t.Errorf("%s is sorted by %s, with the words %v", p.Title, p.Sort, words)
+		}
+	}
+}
+
+func TestInfoSortsAfterWarning(t *testing.T) {
+	if !slices.IsSorted([]string{"critical", "warning", lowestSeverity}) {
+		t.Errorf("%q does not sort last", lowestSeverity)
+	}
+
+	inputs := constant(map[string]string{`ALERTS{cluster="a",subject="ha",severity="info"}`: "1"})
+	expr := "group by (severity) (" + of(alertTable().Columns[1].Expr, "a") + ")"
+	withoutRules(t, inputs, exprTest{expr, at(5), []sample{{`{severity="` + lowestSeverity + `"}`, 1}}})
+}
