@@ -107,6 +107,23 @@ func TestMakeInstallKeepsAnEditedUnit(t *testing.T) {
 	wantOwnFile(t, edited)
 }
 
+func TestMakeInstallSavesEachFileThatItChanges(t *testing.T) {
+	for _, name := range []string{tokenUnit, mailTemplate} {
+		root := t.TempDir()
+		saved := root + name + ".old"
+		for range 2 {
+			writeOwnFile(t, root+name)
+			if out := makeInstall(t, root); !strings.Contains(out, saved) {
+				t.Errorf("make does not name %s:\n%s", saved, out)
+			}
+		}
+		wantOwnFile(t, saved+".~1~")
+
+		makeInstall(t, root) // changes nothing, so it saves nothing
+		wantOwnFile(t, saved)
+	}
+}
+
 func TestMakeInstallKeepsTheProgramOfANode(t *testing.T) {
 	for _, installed := range []string{"/usr/bin/quorate", "/etc/systemd/system/quorate.service"} {
 		root := t.TempDir()
