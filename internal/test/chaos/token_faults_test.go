@@ -12,10 +12,10 @@ type tokenResult struct {
 	limit  string        // why a fault has no alert, or no critical one
 }
 
-// The reasons for a missing alert. GET /nodes/{node}/services has the states of the units, but cannot tell a crash from a stop.
+// The reasons for a missing alert. PVEAuditor may read /nodes/{node}/services, but /nodes/{node}/journal needs Sys.Syslog.
 const (
-	unitIsUnseen  = "only the journal shows it"
-	causeIsUnseen = "the API does not say why a process has ended"
+	unitIsUnseen  = "the exporter does not read services"
+	causeIsUnseen = "the token may not read the journal"
 	coreLacksIt   = "the core has no alert for it"
 	isOnlyAReset  = "the node is back too soon, so only the warning about its reset fires"
 	bootIsUnseen  = "without pve-cluster the node has no API, and looks as if it were still off"
