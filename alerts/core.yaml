@@ -3,14 +3,14 @@
 # Safe to change: "for", the labels, the texts, and a threshold such as 0.9. You can also delete a whole alert.
 # Keep "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
 #
-# With only an API token, the exporter is the one target of its cluster. Add this to prometheus.yml:
+# With only an API token, the exporter is the one target of its cluster. Add this to prometheus.yml, with your cluster's name:
 #
 #   rule_files: [core.yaml]
 #   scrape_configs:
 #     - job_name: quorate
 #       scrape_interval: 15s
 #       static_configs:
-#         - targets: ['localhost:9921']
+#         - {targets: ['localhost:9921'], labels: {cluster: pve}}
 #
 # With the package, all nodes are targets instead. Scrape from outside: an agent on a node cannot report the loss of that node.
 #
@@ -22,11 +22,11 @@
 #       params: {copies: ['3']}
 #       metric_relabel_configs: [{source_labels: [__name__], regex: 'ceph_disk_occupation.*', action: drop}]
 #       static_configs:
-#         - targets: ['pve1:9921', 'pve2:9921', 'pve3:9921']
+#         - {targets: ['pve1:9921', 'pve2:9921', 'pve3:9921'], labels: {cluster: pve}}
 #
 # After `quorate setup --secure`, that job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
 # A job of any name works, if it has no other targets. Do not mix both kinds of exporters in one cluster.
-# If you have several clusters, give their targets the label "cluster". A standalone node counts as a cluster.
+# Each cluster needs its own value of the label "cluster". A standalone node counts as a cluster.
 # If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, the job doubles their metric names, which can break your
 # own rules. Use `quorate bundle write --rules core` then.
 #
@@ -40,7 +40,7 @@
 # Three descriptions name guests with a query. Their template "five" lists five, and counts the rest.
 # Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
 # A wait of 15 minutes or more lets a node reboot without an alert.
-# Start Prometheus with --rules.alert.for-grace-period=0s. Otherwise its restart can resolve an alert until that has waited again.
+# Add --rules.alert.for-grace-period=0s to ARGS in /etc/default/prometheus. Otherwise a restart can resolve an alert for some minutes.
 # With a scrape every 15 s, a gap of a minute, as in a restart of an exporter, neither ends an alert nor restarts its wait:
 # - last_over_time(X[90s]) and last_over_time(X[80s:15s]) are the last value of X. keep_firing_for only delays the end.
 # - count_over_time(X[140s:15s]) > 4 waits until X was true for more than 4 steps of 15 s. Unlike "for", it does not count a gap.

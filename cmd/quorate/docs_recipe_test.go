@@ -2,6 +2,9 @@ package main
 
 import (
 	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -41,13 +44,18 @@ func parseRecipe(t *testing.T, text string) (config prometheusConfig) {
 // The test reads all pages, so it also fails for a further copy of a job.
 func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 	forNodes := parseRecipe(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md"))
+	first := targetGroup{Targets: []string{"localhost:9921"}, Labels: map[string]string{"cluster": "pve"}}
 	forToken := prometheusConfig{
 		RuleFiles: []string{"core.yaml"},
-		Jobs:      []recipeJob{{Name: "quorate", Interval: "15s", Static: []targetGroup{{Targets: []string{"localhost:9921"}}}}},
+		Jobs:      []recipeJob{{Name: "quorate", Interval: "15s", Static: []targetGroup{first}}},
 	}
+
+	// If the label vanished in the change from a token to the package, ClusterUnreachable would fire for a day.
+	forNodes.Jobs[0].Static[0].Labels = first.Labels
+
 	forTwoTokens := prometheusConfig{Jobs: slices.Clone(forToken.Jobs)}
 	forTwoTokens.Jobs[0].Static = []targetGroup{
-		{Targets: []string{"localhost:9921"}, Labels: map[string]string{"cluster": "pve"}},
+		first,
 		{Targets: []string{"localhost:9931"}, Labels: map[string]string{"cluster": "lab"}},
 	}
 	want := map[string][]prometheusConfig{
@@ -55,6 +63,8 @@ func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 		"docs/01-token.md":      {forToken, forTwoTokens},
 		"docs/04-prometheus.md": {forNodes},
 		"Compose":               {forToken},
+
+		"docs/guides/other-exporters.md": {forToken},
 	}
 
 	compose, err := os.ReadFile("../../examples/compose/prometheus.yml")
@@ -75,10 +85,16 @@ func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 	}
 }
 
+// recipeSection returns the text below a heading, up to the next one.
+func recipeSection(t *testing.T, page, heading string) string {
+	t.Helper()
+	return mentions(t, page, `(?s)## `+heading+`\n(.*?)\n##`)[0]
+}
+
 // recipeCommands returns the commands in the blocks of a section, and those that a step "Run" has between backticks.
 func recipeCommands(t *testing.T, page, heading string) (all []string) {
 	t.Helper()
-	section := mentions(t, page, `(?s)## `+heading+`\n(.*?)\n##`)[0]
+	section := recipeSection(t, page, heading)
 
 	var lines []string
 	for _, block := range fencedBlock.FindAllStringSubmatch(section, -1) {
@@ -101,15 +117,87 @@ func recipeCommands(t *testing.T, page, heading string) (all []string) {
 	return all
 }
 
+// The headings of the steps for a token.
+const (
+	stepsOfREADME   = "Monitor your cluster with a token"
+	stepsOfChapter1 = "Set up the exporter and its alerts"
+	stepsOfAMove    = "Move from prometheus-pve-exporter"
+)
+
 func TestTheREADMEHasTheCommandsOfChapter1(t *testing.T) {
 	pages := manualPages(t)
-	got := recipeCommands(t, pages["README.md"], "Monitor your cluster with a token")
-
-	// The README describes the step for Alertmanager in words.
-	want := slices.DeleteFunc(recipeCommands(t, pages["docs/01-token.md"], "Set up the exporter and its alerts"), func(command string) bool {
-		return strings.HasSuffix(command, "/alertmanager.yml")
-	})
-	if diff := cmp.Diff(want, got); diff != "" {
+	want := recipeCommands(t, pages["docs/01-token.md"], stepsOfChapter1)
+	if diff := cmp.Diff(want, recipeCommands(t, pages["README.md"], stepsOfREADME)); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestOnePageHasAllCommandsForAUserOfAnotherExporter(t *testing.T) {
+	pages := manualPages(t)
+	guide := pages["docs/guides/other-exporters.md"]
+
+	rest := recipeSection(t, guide, stepsOfAMove)
+	for _, command := range recipeCommands(t, pages["docs/01-token.md"], stepsOfChapter1) {
+		var found bool
+		if _, rest, found = strings.Cut(rest, command); !found {
+			t.Fatalf("the next command of the guide is not %q", command)
+		}
+	}
+
+	want := recipeCommands(t, pages["docs/04-prometheus.md"], "Install the full set of rules")
+	want[0] = "quorate bundle write /etc/prometheus/quorate --rules core --cluster pve --nodes localhost"
+	if diff := cmp.Diff(want, recipeCommands(t, guide, "Run Quorate beside another exporter")); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestEachRecipeHasTheFlagForRestartsWithItsFile(t *testing.T) {
+	const step = "`--rules.alert.for-grace-period=0s` to `ARGS` in `/etc/default/prometheus`"
+	pages := manualPages(t)
+	for name, heading := range map[string]string{
+		"README.md":                      stepsOfREADME,
+		"docs/01-token.md":               stepsOfChapter1,
+		"docs/04-prometheus.md":          "Check the setup",
+		"docs/guides/other-exporters.md": stepsOfAMove,
+	} {
+		if !strings.Contains(recipeSection(t, pages[name], heading), step) {
+			t.Errorf("%s: %q lacks %s", name, heading, step)
+		}
+	}
+}
+
+// Each command runs twice, because a user repeats steps, and the second backup must not replace the first. A question of cp gets no answer.
+func TestNoCopyInTheStepsForATokenLosesAFileOfTheUser(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the steps are for Linux")
+	}
+	const copyCommand = "(?m)(?:`|^ *)((?:cp|cat|mv) [^`\n]*/etc/prometheus(?:[^`\n]*&&\n)?[^`\n]*)"
+	pages := manualPages(t)
+
+	for _, name := range []string{"README.md", "docs/01-token.md", "docs/guides/other-exporters.md"} {
+		dir := t.TempDir()
+		own := []string{"alertmanager.yml", "core.yaml", "heartbeat.yaml"}
+		for _, file := range own {
+			if err := os.WriteFile(filepath.Join(dir, file), []byte("my "+file), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		for _, command := range mentions(t, pages[name], copyCommand) {
+			for range 2 {
+				shell := exec.CommandContext(t.Context(), "bash", "-c", strings.ReplaceAll(command, "/etc/prometheus", dir))
+				shell.Dir = "../.."
+				out, err := shell.CombinedOutput()
+				if !strings.Contains(string(out), dir) {
+					t.Errorf("%s: %q does not name the file that exists: %v\n%s", name, command, err, out)
+				}
+			}
+		}
+
+		for _, file := range own {
+			if err := exec.CommandContext(t.Context(), "grep", "-rqx", "my "+file, dir).Run(); err != nil {
+				t.Errorf("%s: the user's %s is lost: %v", name, file, err)
+			}
+		}
 	}
 }

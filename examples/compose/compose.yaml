@@ -1,8 +1,8 @@
 # The exporter with only an API token, Prometheus, Alertmanager and Grafana, for a Linux machine outside the cluster.
 # It needs a clone of Quorate's source, from which it builds the exporter, and mounts the alerts and the dashboards.
 # Run in this directory of the clone:
-#   install -m 600 env.example .env
-#   editor .env
+#   install -m 600 --backup=numbered -v env.example .env
+#   editor .env prometheus.yml
 #   docker compose up -d
 # After a change of .env or of the clone: docker compose up -d --build --force-recreate
 #

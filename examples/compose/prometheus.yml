@@ -9,4 +9,5 @@ scrape_configs:
   - job_name: quorate
     scrape_interval: 15s
     static_configs:
-      - targets: ['localhost:9921']
+      # Mails and dashboards show the label cluster. A change begins new series, and firing alerts are sent again.
+      - {targets: ['localhost:9921'], labels: {cluster: pve}}

@@ -89,7 +89,7 @@ func withShortWaits(core []byte) string {
 	return regexp.MustCompile(`for: \d+m`).ReplaceAllString(string(core), "for: 1m")
 }
 
-// monitorWithTheCore gives Prometheus the configuration of the manual.
+// monitorWithTheCore gives Prometheus the configuration of the manual, without the label cluster, which the jobs of earlier releases lack.
 func monitorWithTheCore(t *testing.T, w *workstation) {
 	core, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
 	if err != nil {
@@ -98,7 +98,8 @@ func monitorWithTheCore(t *testing.T, w *workstation) {
 	w.write(t, "/etc/prometheus/core.yaml", withShortWaits(core))
 
 	const alerting = "\nalerting: {alertmanagers: [{static_configs: [{targets: ['localhost:9093']}]}]}\n"
-	w.write(t, "/etc/prometheus/prometheus.yml", manualBlock(t, "04-prometheus.md", "The core alerts")+alerting)
+	job := strings.Replace(manualBlock(t, "04-prometheus.md", "The core alerts"), ", labels: {cluster: pve}", "", 1)
+	w.write(t, "/etc/prometheus/prometheus.yml", job+alerting)
 	w.reload(t, "prometheus")
 
 	w.awaitSeries(t, `count(pve_cluster_quorum == 1) == 3`)

@@ -77,7 +77,7 @@ func (b *mailbox) await(t *testing.T, pattern string) (mail string) {
 	return mail
 }
 
-// startExampleAlertmanager runs the file of step 4 at workstationPace, and returns its address. edits are pairs of a text of the file
+// startExampleAlertmanager runs the example of chapter 1 at workstationPace, and returns its address. edits are pairs of a text of the file
 // and its replacement.
 func startExampleAlertmanager(t *testing.T, box *mailbox, edits ...string) string {
 	t.Helper()
@@ -140,7 +140,7 @@ func TestTheMailsOfChapter1NameTheGuests(t *testing.T) {
 	site.KillGuest(101)
 	site.KillGuest(102)
 	const crashed = `Guest vm:10[12] \(\w+\) does not run`
-	both := box.await(t, "CRITICAL "+crashed+"; "+crashed)
+	both := box.await(t, "CRITICAL pve: "+crashed+"; "+crashed)
 	if !strings.Contains(both, "vm:101 (web1) should run") || !strings.Contains(both, "vm:102 (wiki) should run") {
 		t.Error("the text does not describe both guests")
 	}
@@ -150,13 +150,13 @@ func TestTheMailsOfChapter1NameTheGuests(t *testing.T) {
 	if err := site.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)
 	}
-	repaired := box.await(t, `CRITICAL Guest vm:102 \(wiki\) does not run \(1 other no longer reported\)`)
+	repaired := box.await(t, `CRITICAL pve: Guest vm:102 \(wiki\) does not run \(1 other no longer reported\)`)
 	if !strings.Contains(repaired, "No longer reported:\n- Guest vm:101 (web1) does not run") {
 		t.Error("the text does not name the guest that runs again")
 	}
 
 	want := manualBlock(t, "01-token.md", "What a mail says")
-	got := box.await(t, "CRITICAL Node pve3 .*")
+	got := box.await(t, "CRITICAL pve: Node pve3 .*")
 	if comparableMail(got) != comparableMail(want) {
 		t.Errorf("chapter 1 has another mail:\n%s", want)
 	}

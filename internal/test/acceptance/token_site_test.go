@@ -48,10 +48,8 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	c, _ := simulateProxmox(t, o, guests, underHA)
 	c.Advance(past)
 
-	section := manualFrom(t, "01-token.md", "Set up the exporter and its alerts")
-	blocks := regexp.MustCompile("(?s)```\\w*\n(.*?)\n```").FindAllStringSubmatch(section, 3)
-	s := &tokenSite{Cluster: c, job: blocks[2][1]}
-	s.token = s.pveum(t, blocks[0][1])
+	s := &tokenSite{Cluster: c, job: testkit.CoreConfig(t, "../../../docs/01-token.md")}
+	s.token = s.pveum(t, manualBlock(t, "01-token.md", "Set up the exporter and its alerts"))
 
 	places := map[string]string{
 		"token":           write(t, "token", s.token),

@@ -79,7 +79,7 @@ func TestTheCoreInARealPrometheus(t *testing.T) {
 
 	run("the job of the manual with the label node, beside an exporter whose rule it breaks", func(s *site) {
 		_, job, _ := strings.Cut(testkit.CoreConfig(s, "../../../../docs/04-prometheus.md"), "scrape_configs:")
-		job, _, _ = strings.Cut(strings.ReplaceAll(job, "\n  ", "\n"), "- targets:")
+		job, _, _ = strings.Cut(strings.ReplaceAll(job, "\n  ", "\n"), "- {targets:")
 		s.moreJobs = job + "- {labels: {node: x}, targets: ['" + strings.Join(s.jobs[0].Static[0].Targets, "', '") + "']}\n"
 
 		other := s.serve(false, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `pve_cluster_info{id="cluster/home"} 1`) })
