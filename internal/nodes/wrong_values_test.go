@@ -111,7 +111,8 @@ func TestWrongValueInTheInventory(t *testing.T) {
 		},
 		{
 			path: "/nodes/pve1/ceph/status", read: ofNode(pve.ReadCephStatus, "pve1"),
-			optional: "degraded_objects misplaced_objects bytes_total bytes_used epoch osd_up_since osd_in_since",
+			optional: "degraded_objects misplaced_objects bytes_total bytes_used epoch osd_up_since osd_in_since " +
+				"read_bytes_sec write_bytes_sec read_op_per_sec write_op_per_sec",
 		},
 		{path: "/nodes/pve1/ceph/osd", read: ofNode(pve.ReadOSDs, "pve1"), nullable: "device_class"},
 		{path: "/nodes/pve1/ceph/mon", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
