@@ -11,15 +11,31 @@ import (
 const (
 	noSpaceAfterColon = "the line has no space after the colon: write KEY: VALUE"
 	bareTemplate      = "the value begins with {{: put it in single quotes"
+	textAfterBracket  = "the line has text after the closing bracket, such as a comma: remove it"
 )
 
 var (
 	keyWithoutSpace = regexp.MustCompile(`^([ -]*[A-Za-z_]\w*):[^\s$/:]`)
 	keyWithTemplate = regexp.MustCompile(`^([ -]*[A-Za-z_]\w*): +\{\{`)
+	bracketWithText = regexp.MustCompile(`^([^#]*(?::|-) +[\[{][^#]*[\]}]) *[^\s#\]}][^#\]}]*(?:#.*)?$`)
 )
 
-// findTypo looks for two common typing errors: KEY:VALUE without a space, and a value that begins with {{. The YAML library often reports
-// them in another line.
+// repairTypo returns a line without its typing error, and the cause. It knows KEY:VALUE without a space, a value that begins with {{, and
+// text after [...] or {...}. For other lines, the cause is "".
+func repairTypo(line string) (repaired, cause string) {
+	if found := keyWithoutSpace.FindStringSubmatch(line); found != nil {
+		return found[1] + ": x", noSpaceAfterColon
+	}
+	if found := keyWithTemplate.FindStringSubmatch(line); found != nil {
+		return found[1] + ": x", bareTemplate
+	}
+	if found := bracketWithText.FindStringSubmatch(line); found != nil {
+		return found[1], textAfterBracket
+	}
+	return line, ""
+}
+
+// findTypo looks for the typing errors of repairTypo. The YAML library often reports them in another line.
 //
 // A line that looks like this can also be a valid part of a multi-line text. So findTypo repairs the line as a test, and reports it only if
 // the repair has an effect: the parser's error changes, or the file becomes valid up to that line.
@@ -30,19 +46,14 @@ func findTypo(text string, reportedLine int, reported error) *Error {
 	const above = 10 // comments and empty lines can be between the mistake and the named line
 
 	for i := max(reportedLine-above, 0); i < len(lines) && tries > 0; i++ {
-		cause := noSpaceAfterColon
-		found := keyWithoutSpace.FindStringSubmatch(lines[i])
-		if found == nil {
-			cause = bareTemplate
-			found = keyWithTemplate.FindStringSubmatch(lines[i])
-		}
-		if found == nil {
+		line, cause := repairTypo(lines[i])
+		if cause == "" {
 			continue
 		}
 
 		tries--
 		repaired := slices.Clone(lines)
-		repaired[i] = found[1] + ": x"
+		repaired[i] = line
 		if !parses(repaired[:i+1]) {
 			continue
 		}
