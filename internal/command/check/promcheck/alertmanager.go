@@ -122,10 +122,10 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 		receivers = []check.Item{unknown("receivers", "without the external labels: "+receivers[0].Found, "")}
 	}
 	items := slices.Concat([]check.Item{answers, config.checkRoutes(d.samples)}, config.checkDelays(d.loaded), []check.Item{inhibitions}, receivers)
-	if d.testAlert {
-		items = append(items, config.sendTestAlerts(ctx, p, d)...)
-	} else {
-		items = append(items, config.checkTemplates(d.samples)...)
+	if !d.testAlert {
+		return slices.Concat(items, config.checkTemplates(d.samples), config.checkNotifications(ctx, p, d.samples, nil))
 	}
-	return append(items, config.checkNotifications(ctx, p, d.samples)...)
+
+	tests, sentBy := config.sendTestAlerts(ctx, p, d)
+	return slices.Concat(items, tests, config.checkNotifications(ctx, p, d.samples, sentBy))
 }

@@ -15,8 +15,8 @@ import (
 
 // checkNotifications checks Alertmanager's counters of sent and failed notifications. The counters begin at its start, and include
 // alerts that are not Quorate's, so single failures prove nothing. An integration such as email fails the check only if all its
-// attempts have failed.
-func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples []amroute.Labels) (items []check.Item) {
+// attempts have failed. tested has the integrations that have just sent a test alert.
+func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples []amroute.Labels, tested []string) (items []check.Item) {
 	const name = "notifications"
 	metrics, err := p.AlertmanagerMetrics(ctx)
 	if err != nil {
@@ -36,9 +36,13 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 		case failures[kind] >= attempts[kind]:
 			items = append(items, failed(name, "each attempt to send by "+kind+" has failed since Alertmanager started",
 				"correct the address, password or template that the log of Alertmanager names; then reload it, and send a test alert"))
+		case failures[kind] > attempts[kind]/2 && slices.Contains(tested, kind):
+			// The failures are older than a repair, or they are those of another receiver.
+			found := fmt.Sprintf("the test alert was sent by %s; %.0f other attempts have failed since Alertmanager started", kind, failures[kind])
+			items = append(items, warning(name, found, "none, unless the log of Alertmanager has new errors; a restart resets these counters"))
 		case failures[kind] > attempts[kind]/2:
 			items = append(items, unknown(name, "most attempts to send by "+kind+" have failed since Alertmanager started",
-				"correct what the log of Alertmanager names; then restart it, which resets these counters, and send a test alert"))
+				"correct what the log of Alertmanager names; then reload it, and add --test-alert; a restart resets these counters"))
 		default:
 			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
 		}

@@ -352,8 +352,12 @@ alertmanager_notification_requests_failed_total{integration="email"} 500
 `)
 	})
 	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: me@localhost}]}]")))
-	items := c.checkNotifications(t.Context(), client.Direct("", address), []amroute.Labels{{"severity": "critical"}})
-	expect(t, items, "unknown notifications: most attempts to send by email")
+	after := func(tested ...string) []check.Item {
+		return c.checkNotifications(t.Context(), client.Direct("", address), []amroute.Labels{{"severity": "critical"}}, tested)
+	}
+	expect(t, after(), "unknown notifications: most attempts to send by email")
+	expect(t, after("webhook"), "unknown notifications: most attempts to send by email")
+	expect(t, after("email"), "warning notifications: the test alert was sent by email; 500 other attempts have failed")
 }
 
 func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {

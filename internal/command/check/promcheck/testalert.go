@@ -39,8 +39,8 @@ func (s snapshot) testDescription() string {
 }
 
 // sendTestAlerts sends a test alert for each cluster. It sends one at a time, because delivery shows only in Alertmanager's counters, and
-// those do not say which alert was sent.
-func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
+// those do not say which alert was sent. It also returns the integrations that have sent one.
+func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item, sentBy []string) {
 	for _, sample := range d.samples {
 		if sample["alertname"] != testModel {
 			continue
@@ -48,9 +48,15 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryC
 		labels := maps.Clone(sample)
 		labels["alertname"] = pager.TestAlert
 		labels["test"] = strconv.FormatInt(time.Now().Unix(), 10) // unique, so that Alertmanager does not take it for a repetition
-		items = append(items, c.sendTestAlert(ctx, p, labels, d))
+
+		item := c.sendTestAlert(ctx, p, labels, d)
+		items = append(items, item)
+		if item.State == check.OK {
+			kinds, _ := c.integrationsOf(labels)
+			sentBy = append(sentBy, kinds...)
+		}
 	}
-	return items
+	return items, sentBy
 }
 
 // sendTestAlert sends one test alert, and waits until Alertmanager's counters show that each of its integrations has sent a message, or
