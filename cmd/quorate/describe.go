@@ -55,14 +55,14 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 	}
 
 	for _, a := range model.Args {
-		list, isList := a.Value.(interface{ IsCumulative() bool })
 		c.Args = append(c.Args, cli.Arg{
 			Name:     a.Name,
 			Help:     a.Help,
 			Required: a.Required,
-			Repeated: isList && list.IsCumulative(),
+			Repeated: isList(a.Value),
 			IsPath:   slices.Contains([]string{"file", "dir", "archive"}, a.Name),
 			Choices:  argumentChoices(model.FullCommand + " " + a.Name),
+			Accepts:  func(value string) bool { return a.Value.Set(value) == nil },
 		})
 	}
 
@@ -85,13 +85,18 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 	return c
 }
 
+func isList(value kingpin.Value) bool {
+	list, ok := value.(interface{ IsCumulative() bool })
+	return ok && list.IsCumulative()
+}
+
 // flagRank is the sort key of a flag in the help. The flags that many commands have come last; all others have the rank -1.
 func flagRank(f cli.Flag) int {
 	return slices.Index([]string{"parallel", "yes", "wait", "output"}, f.Name)
 }
 
 func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
-	f := cli.Flag{Name: m.Name, Help: m.HelpWithEnvar(), Required: m.Required, Hidden: m.Hidden}
+	f := cli.Flag{Name: m.Name, Help: m.HelpWithEnvar(), Required: m.Required, Hidden: m.Hidden, Repeated: isList(m.Value)}
 	// Only an enum has real choices: for other flags, kingpin offers examples such as the default value. kingpin does not export its
 	// enum types, so they are recognized by their name.
 	if strings.HasPrefix(fmt.Sprintf("%T", m.Value), "*kingpin.enum") {
@@ -109,6 +114,8 @@ func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
 	f.Value = m.FormatPlaceHolder()
 	pathMarks := []string{"FILE", "DIR", ".json", `"/`} // in the placeholder, or in the quoted default value
 	f.IsPath = slices.ContainsFunc(pathMarks, func(mark string) bool { return strings.Contains(f.Value, mark) })
+	f.IsText = slices.Contains([]string{"comment", "label", "critical-receiver", "warning-receiver"}, f.Name)
+	f.Check = valueCheck(f, m.Value)
 	if value, ok := m.Value.(kingpin.Getter); ok {
 		switch value.Get().(type) {
 		case int, int64, uint16, float64:

@@ -46,6 +46,12 @@ func run(args []string, stdout, stderr io.Writer) int {
 		args = slices.Concat(args[1:], []string{"--help"})
 	}
 
+	args, err := expandFiles(args)
+	if err != nil {
+		printText(stderr, "quorate: %s\n", err)
+		return exitSyntax
+	}
+
 	app.UsageWriter(stdout).ErrorWriter(stderr)
 	exit := -1 // stays -1 unless kingpin handles --help or --version
 	app.Terminate(func(code int) {

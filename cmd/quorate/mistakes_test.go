@@ -64,7 +64,13 @@ func TestNoLineOfAnArgumentFileIsRepeated(t *testing.T) {
 	if err := os.WriteFile(file, []byte("s3cret\ns3cret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"", "status", "status --host", "status --output", "setup --parallel"} {
-		wantMistake(t, append(strings.Fields(line), "@"+file), "the arguments are not valid with the lines of @"+file)
+	for line, want := range map[string]string{
+		"":                 file + ":1: `quorate` needs a command",
+		"status":           file + ":1: the line is not a flag",
+		"status --host":    "To pass the name of the file instead of its lines, remove the @",
+		"status --output":  file + ":1: --output: the value is not valid: use text or json",
+		"setup --parallel": file + ":1: --parallel: the value is not valid",
+	} {
+		wantMistake(t, append(strings.Fields(line), "@"+file), want)
 	}
 }

@@ -28,7 +28,7 @@ import (
 // parses the same flags.
 func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand, *exporter.Program) {
 	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes. On any other machine, it needs only --pve.url and an API token.")
-	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}, ReadArguments: kingpin.ExpandArgsFromFile}
+	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}, ExpandFiles: expandFiles}
 	for _, spec := range collector.Specs() {
 		isInBuild := clib.Supported || !spec.Cgo
 		onByDefault := spec.On && isInBuild

@@ -47,7 +47,7 @@ type Program struct {
 	PagerUnit              string // unit file that exists if this node has a pager; "" if Prometheus is the user's own
 	Half                   string // value of HalfFlag
 
-	ReadArguments privsep.ArgumentReader
+	ExpandFiles privsep.Expander
 }
 
 // Run serves until SIGTERM or SIGINT.
@@ -81,7 +81,7 @@ func (p *Program) Run(log *slog.Logger) error {
 		if os.Getenv("MALLOC_ARENA_MAX") == "" {
 			_ = os.Setenv("MALLOC_ARENA_MAX", "1") // by default, glibc keeps a heap for each thread of the C libraries
 		}
-		return privsep.Divide(HalfFlag, p.ReadArguments)
+		return privsep.Divide(HalfFlag, p.ExpandFiles)
 	}
 
 	// Without root's rights, both parts run in this process.

@@ -98,6 +98,12 @@ func HasPort(endpoint string) bool {
 	return err == nil && u.Port() != ""
 }
 
+// IsEndpoint reports whether a text is valid as an endpoint with TLS.
+func IsEndpoint(text string) bool {
+	_, err := parseEndpoint(text, false)
+	return err == nil
+}
+
 // parseEndpoint returns the URL of an endpoint without apiPrefix.
 func parseEndpoint(s string, insecure bool) (*url.URL, error) {
 	s = withScheme(s)

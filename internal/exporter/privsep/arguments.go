@@ -9,8 +9,8 @@ import (
 // unable to read such a file. The lines can contain a password, and all users can read an argument list, but not an environment.
 const argumentsVariable = "QUORATE_EXPANDED_ARGUMENTS"
 
-// An ArgumentReader returns the arguments in the file of an @FILE, as the parser of the command line reads them.
-type ArgumentReader func(file string) ([]string, error)
+// An Expander replaces each @FILE of a command line by the arguments in that file.
+type Expander func(args []string) ([]string, error)
 
 // Arguments returns the arguments that this process must parse: those that Divide has passed to it, or else given.
 func Arguments(given []string) []string {

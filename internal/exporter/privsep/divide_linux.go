@@ -25,7 +25,7 @@ func Needed() bool { return os.Geteuid() == 0 }
 
 // Divide starts the root process, and replaces this process by the one without rights. Both run this program with the same arguments, plus
 // the command-line flag named by the argument flag. Each process passes the value of that flag to Open. Divide only returns if it fails.
-func Divide(flag string, read ArgumentReader) error {
+func Divide(flag string, expand Expander) error {
 	web, root, err := pair()
 	if err != nil {
 		return err
@@ -39,14 +39,14 @@ func Divide(flag string, read ArgumentReader) error {
 	}
 	_ = root.Close()
 
-	err = execUnprivileged(web, flag, read) // returns only if it fails
-	_ = web.Close()                         // ends the root process
+	err = execUnprivileged(web, flag, expand) // returns only if it fails
+	_ = web.Close()                           // ends the root process
 	_ = helper.Wait()
 	return err
 }
 
 // execUnprivileged drops root's rights and executes this program again as the web process. It only returns if it fails.
-func execUnprivileged(web *os.File, flag string, read ArgumentReader) error {
+func execUnprivileged(web *os.File, flag string, expand Expander) error {
 	runtime.LockOSThread() // no_new_privs is set per thread, so the same thread must call exec
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
@@ -59,7 +59,7 @@ func execUnprivileged(web *os.File, flag string, read ArgumentReader) error {
 	}
 
 	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(fd))
-	env, err := webEnvironment(args[1:], read)
+	env, err := webEnvironment(args[1:], expand)
 	if err != nil {
 		return err
 	}
@@ -77,8 +77,8 @@ func execUnprivileged(web *os.File, flag string, read ArgumentReader) error {
 }
 
 // webEnvironment returns the environment for a web process with these arguments.
-func webEnvironment(args []string, read ArgumentReader) ([]string, error) {
-	expanded, err := expandFiles(args, read)
+func webEnvironment(args []string, expand Expander) ([]string, error) {
+	expanded, err := expand(args)
 	if err != nil {
 		return nil, err
 	}
@@ -87,27 +87,6 @@ func webEnvironment(args []string, read ArgumentReader) ([]string, error) {
 		return os.Environ(), nil
 	}
 	return append(os.Environ(), argumentsVariable+"="+strings.Join(expanded, "\n")), nil
-}
-
-// expandFiles replaces each @FILE by its arguments, as the parser does.
-func expandFiles(args []string, read ArgumentReader) (all []string, err error) {
-	for _, arg := range args {
-		file, isFile := strings.CutPrefix(arg, "@")
-		if !isFile {
-			all = append(all, arg)
-			continue
-		}
-
-		lines, err := read(file)
-		if err != nil {
-			return nil, err
-		}
-		if lines, err = expandFiles(lines, read); err != nil {
-			return nil, err
-		}
-		all = append(all, lines...)
-	}
-	return all, nil
 }
 
 // setIDs changes the user and group to id, without other groups.

@@ -8,4 +8,4 @@ import "errors"
 func Needed() bool { return false }
 
 // Divide is only supported on Linux.
-func Divide(string, ArgumentReader) error { return errors.ErrUnsupported }
+func Divide(string, Expander) error { return errors.ErrUnsupported }

@@ -1,5 +1,5 @@
 // Package cli makes the help, the man pages, the reference, the completion and the messages about wrong arguments from one
-// description of the commands. It does no I/O, and runs no command.
+// description of the commands. With it, it also parses the files of @FILE. It does no I/O, and runs no command.
 package cli
 
 import (
@@ -45,6 +45,8 @@ type Arg struct {
 	Required, Repeated bool
 	IsPath             bool
 	Choices            []string // offered by the shell completion; other values can be valid too
+
+	Accepts func(value string) bool // checks a value from an @FILE
 }
 
 // A Flag is an option of a command.
@@ -56,6 +58,10 @@ type Flag struct {
 	Required, Hidden  bool
 	Common            bool // it is one of Program.CommonFlags
 	IsPath, IsNumber  bool
+	IsText            bool // spaces, quotes and # can be part of the value
+	Repeated          bool // it can be given more than once
+
+	Check func(value string) error // checks a value from an @FILE; the error must not quote it
 }
 
 // Name returns the last word of the path.

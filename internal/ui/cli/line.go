@@ -35,33 +35,12 @@ func (p Program) read(words []string) (*line, error) {
 // finds no mistake itself, it uses refusal, the error of that parser.
 func (p Program) Explain(words []string, refusal error) string {
 	l, err := p.read(words)
-	mistake := cmp.Or(err, l.missing(), refusal)
-	if files := argumentFiles(words); files != nil {
-		mistake = mistakeWithFiles(files, refusal)
-	}
+	return l.withHelp(cmp.Or(err, l.missing(), refusal))
+}
+
+// withHelp returns the message for a mistake, which ends with the command that shows the help.
+func (l *line) withHelp(mistake error) string {
 	return fmt.Sprintf("%v\nSee `%s --help`.", mistake, l.command.Path)
-}
-
-// argumentFiles returns the words of the form @FILE. The flag parser replaces each with the lines of that file, which are unknown here.
-func argumentFiles(words []string) (files []string) {
-	for _, word := range words {
-		if strings.HasPrefix(word, "@") {
-			files = append(files, word)
-		}
-	}
-	return files
-}
-
-// mistakeWithFiles returns the error for a command line with words of the form @FILE. It uses refusal only if that says that a file cannot
-// be read. Other errors of the parser can quote a line of the file, which can be a secret key.
-func mistakeWithFiles(files []string, refusal error) error {
-	for _, file := range files {
-		if strings.Contains(refusal.Error(), strconv.Quote(file[1:])+": ") {
-			return refusal
-		}
-	}
-	return fmt.Errorf("the arguments are not valid with the lines of %s, each of which is one argument: "+
-		"to pass the name of a file, remove the @; to see the mistake, write the arguments on the command line", strings.Join(files, " and "))
 }
 
 func (l *line) add(word string) error {

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/ui/cli"
+)
+
+// expandFiles replaces each @FILE of a command line by its arguments. kingpin can do that too, but it takes each line as it is, and its
+// errors quote values.
+func expandFiles(args []string) ([]string, error) {
+	if !cli.HasFiles(args) {
+		return args, nil
+	}
+
+	app, _ := newApplication() // not the parser that runs the command, because the check of a value sets its flag
+	return describe(app).Expand(args, fileSystem())
+}
+
+func fileSystem() cli.Files {
+	return cli.Files{
+		Read: func(name string) ([]byte, error) { return textfile.Read(name, textfile.MaxConfig) },
+		Exists: func(name string) bool {
+			_, err := os.Lstat(name)
+			return err == nil
+		},
+	}
+}
+
+// valueCheck returns the check of a flag's value in an @FILE.
+func valueCheck(f cli.Flag, parser kingpin.Value) func(string) error {
+	return func(value string) error {
+		switch {
+		case f.Name == "pve.url" && !pve.IsEndpoint(value):
+			return errors.New("the value is not the URL of a node: write only https://HOST:PORT, with one line for each node")
+		case parser.Set(value) == nil:
+			return nil
+		case len(f.Choices) > 0:
+			return fmt.Errorf("the value is not valid: use %s", human.Either(f.Choices))
+		}
+		return fmt.Errorf("the value is not valid: write it as in --%s=%s", f.Name, f.Value)
+	}
+}
