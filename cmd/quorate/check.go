@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -15,19 +17,21 @@ import (
 	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 )
 
 func newCheckCommand(app *kingpin.Application) subcommand {
-	c := app.Command("check", "Check what the exporter can read. Shows each source that it cannot read on this machine, with a command that repairs it. Changes nothing.")
+	c := app.Command("check", "Check what the exporter can read. Shows each source that it cannot read, with a command that repairs it. "+
+		"Without flags, it checks the service of this machine: quorate@NAME with a token, or quorate on a node. Changes nothing.")
+	var api exporter.PVEConfig
+	addAPIFlags(c, &api)
 	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too. A node without a fault gets one line; --verbose shows each check.").Bool()
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
 	testAlert := c.Flag("test-alert", "With --prometheus: send a critical test alert for each cluster through your routes, and wait until Alertmanager has sent it.").Bool()
-	var api exporter.PVEConfig
-	addAPIFlags(c, &api)
 	flags := c.Arg("serve-flags", "Check with these flags of `quorate serve` (default: the flags of the service). Write them after --.").Strings()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -53,27 +57,73 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 			})
 		}
 
-		ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
-		defer cancel()
-		if len(*flags) == 0 {
-			*flags = check.ServiceFlags(ctx)
-		}
-
-		// Parse the flags of the exporter with the parser of `quorate serve`, to check exactly what that exporter would read.
-		serve := kingpin.New("quorate", "")
-		log := &promslog.Config{}
-		promslogflag.AddFlags(serve, log)
-		_, program := newServeCommand(serve, log)
-		if _, err := serve.Parse(append([]string{"serve"}, *flags...)); err != nil {
-			return exitSyntax, fmt.Errorf("flags of quorate serve: %w", err)
-		}
-
-		r, err := check.Here(ctx, *program)
-		if err != nil {
-			return exitFailed, err
-		}
-		return f.writeChecks(stdout, r.Text(), r)
+		return f.checkThisMachine(stdout, *flags)
 	}}
+}
+
+// checkThisMachine checks an exporter with these flags of `quorate serve`. Without flags, it checks the services of this machine.
+func (f *connectionFlags) checkThisMachine(stdout io.Writer, flags []string) (int, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
+	defer cancel()
+	if len(flags) == 0 {
+		flags = check.ServiceFlags(ctx)
+	}
+
+	// On a node, `quorate check --all` asks for the exporter of the package, also if that is stopped.
+	if len(flags) == 0 && !exporter.Exists(pve.DefaultFilesRoot) {
+		if services := check.TokenServices(ctx, check.TokenServicesDir); services != nil {
+			return f.checkTokenServices(ctx, stdout, services)
+		}
+	}
+
+	program, err := parseServeFlags(flags)
+	if err != nil {
+		return exitSyntax, fmt.Errorf("flags of quorate serve: %w", err)
+	}
+	r, err := check.Here(ctx, *program)
+	if err != nil {
+		return exitFailed, err
+	}
+	return f.writeChecks(stdout, r.Text(), r)
+}
+
+// checkTokenServices writes a report for each service.
+func (f *connectionFlags) checkTokenServices(ctx context.Context, stdout io.Writer, services []check.TokenService) (int, error) {
+	var reports []check.Report
+	var texts []string
+	for _, s := range services {
+		r := s.Report(checkTokenService(ctx, s))
+		reports = append(reports, r)
+		texts = append(texts, r.Text())
+	}
+	return f.writeChecks(stdout, strings.Join(texts, "\n"), reports...)
+}
+
+// checkTokenService checks an exporter with the flags of a service. It changes the working directory, because they have relative paths.
+func checkTokenService(ctx context.Context, s check.TokenService) (check.Report, error) {
+	if err := os.Chdir(s.Dir); err != nil {
+		return check.Report{}, err
+	}
+	program, err := parseServeFlags(s.Flags())
+	if err != nil {
+		return check.Report{}, err
+	}
+	return check.Here(ctx, *program)
+}
+
+// parseServeFlags uses the parser of `quorate serve`, so that a check reads exactly what an exporter with these flags would read.
+func parseServeFlags(flags []string) (*exporter.Program, error) {
+	args, err := expandFiles(append([]string{"serve"}, flags...))
+	if err != nil {
+		return nil, err
+	}
+
+	serve := kingpin.New("quorate", "")
+	log := &promslog.Config{}
+	promslogflag.AddFlags(serve, log)
+	_, program := newServeCommand(serve, log)
+	_, err = serve.Parse(args)
+	return program, err
 }
 
 // givenAPIFlags returns the flags of addAPIFlags that the user has set, as arguments for `quorate serve`.

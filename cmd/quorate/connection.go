@@ -150,6 +150,8 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	return do(ctx, connection{spec: c, fleet: fleet, terminal: terminal, redact: redact, stateDir: dir, interrupt: stop, options: how})
 }
 
+var errNoCluster = errors.New("no cluster found: run the command on a node of the cluster, or use --host NODE or -f FILE")
+
 // cluster returns the description of the cluster. It reads it from the node of --host if that is given, else from the cluster file, and
 // else from the node on which the command runs.
 //
@@ -173,7 +175,7 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 	how.Tickets = true
 	c, err = provision.FileFromCluster(ctx, provision.OnThisNode(), how.StateDir)
 	if _, serr := os.Stat(pve.DefaultFilesRoot); err != nil && errors.Is(serr, fs.ErrNotExist) {
-		return nil, exitFailed, errors.New("no cluster found: run the command on a node of the cluster, or use --host NODE or -f FILE")
+		return nil, exitFailed, errNoCluster
 	}
 	return c, exitFailed, err
 }

@@ -118,3 +118,13 @@ func TestHelpOfServeHasTheDefaultOfEachCollector(t *testing.T) {
 		}
 	}
 }
+
+func TestHelpOfServeAndCheckBeginsWithTheFlagsOfTheAPI(t *testing.T) {
+	for _, name := range []string{"serve", "check"} {
+		_, help, _ := command(name, "--help")
+		flags := regexp.MustCompile(`(?m)^ {6}--[a-z.-]+`).FindAllString(help, 4)
+		if got := strings.Fields(strings.Join(flags, " ")); !slices.Equal(got, []string{"--pve.url", "--pve.token-file", "--pve.ca-file", "--pve.fingerprint"}) {
+			t.Errorf("%s --help begins with %q", name, got)
+		}
+	}
+}

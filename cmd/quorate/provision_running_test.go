@@ -120,7 +120,7 @@ func TestStatusBesideANewClusterFile(t *testing.T) {
 		if code, _, errs := quorateProvision("init"); code != 0 {
 			t.Fatal(errs)
 		}
-		if code, _, errs := quorate("status"); code != exitFailed || !strings.Contains(errs, "no cluster found") {
+		if code, _, errs := quorate("status"); code != exitFailed || !strings.Contains(errs, "no cluster found") || !strings.Contains(errs, "http://localhost:9921/") {
 			t.Errorf("exit %d, %s", code, errs)
 		}
 	})

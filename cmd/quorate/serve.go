@@ -27,26 +27,13 @@ import (
 // newServeCommand adds `quorate serve`. It also returns the exporter.Program that receives the values of the flags, because `quorate check`
 // parses the same flags.
 func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand, *exporter.Program) {
-	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes. On any other machine, it needs only --pve.url and an API token.")
+	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. "+
+		"On any machine, it needs only --pve.url and an API token. `quorate setup` installs it as a service on all nodes. "+
+		"@FILE reads flags from a file, one in each line.")
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}, ExpandFiles: expandFiles}
-	for _, spec := range collector.Specs() {
-		isInBuild := clib.Supported || !spec.Cgo
-		onByDefault := spec.On && isInBuild
-		state := "off"
-		if onByDefault {
-			state = "on"
-		}
-		help := fmt.Sprintf("Enable the collector %s (default: %s; scope: %s). %s", spec.Name, state, spec.Scope, withoutLinks(spec.Help))
-
-		setting := &exporter.Switch{}
-		p.Collectors[spec.Name] = setting
-		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(onByDefault)).IsSetByUser(&setting.Asked).BoolVar(&setting.On)
-	}
-
-	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape. On a machine that is not a node, --pve.url makes the default 7s.").
-		Default("3s").IsSetByUser(&p.TimeoutGiven), &p.Timeout)
-	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
-		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
+	addAPIFlags(c, &p.Sources.PVE) // the help has the flags in this order
+	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. The systemd unit sets it.").
+		Envar("STATE_DIRECTORY").PlaceHolder("DIR").StringVar(&p.Sources.StateDir)
 
 	p.Web = toolkit.AddFlags(c, ":9921")
 	c.GetFlag("web.listen-address").Help("Listen on this address, such as :9921 or [::1]:9921. Repeat the flag for more addresses.")
@@ -59,6 +46,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		Default(ofPager).StringVar(&p.Prometheus)
 
 	addSourceFlags(c, &p.Sources)
+	addCollectorFlags(c, p)
 	c.Flag(strings.TrimPrefix(exporter.HalfFlag, "--"), "Set by the program itself.").Hidden().StringVar(&p.Half)
 
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
@@ -79,6 +67,28 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		}
 		return 0, err
 	}}, p
+}
+
+// addCollectorFlags adds the flags that say which collectors run.
+func addCollectorFlags(c *kingpin.CmdClause, p *exporter.Program) {
+	for _, spec := range collector.Specs() {
+		isInBuild := clib.Supported || !spec.Cgo
+		onByDefault := spec.On && isInBuild
+		state := "off"
+		if onByDefault {
+			state = "on"
+		}
+		help := fmt.Sprintf("Enable the collector %s (default: %s; scope: %s). %s", spec.Name, state, spec.Scope, withoutLinks(spec.Help))
+
+		setting := &exporter.Switch{}
+		p.Collectors[spec.Name] = setting
+		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(onByDefault)).IsSetByUser(&setting.Asked).BoolVar(&setting.On)
+	}
+
+	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape. On a machine that is not a node, --pve.url makes the default 7s.").
+		Default("3s").IsSetByUser(&p.TimeoutGiven), &p.Timeout)
+	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
+		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
 }
 
 // The help of a collector is Markdown. markdownSee matches a clause ", see [text](url)", which is useless without its link.
@@ -109,11 +119,8 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 
 	c.Flag("qmp.dir", "Read the QEMU monitor sockets VMID.qmp in this directory.").
 		Default(qemu.DefaultDir).IsSetByUser(&f.QMP.DirGiven).StringVar(&f.QMP.Dir)
-	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. The systemd unit sets it.").
-		Envar("STATE_DIRECTORY").PlaceHolder("DIR").StringVar(&f.StateDir)
 
 	p := &f.PVE
-	addAPIFlags(c, p)
 	c.Flag("pve.etc", "Read the cluster file system of Proxmox VE in this directory. If it does not exist, this machine is not a Proxmox VE node.").
 		Default("/etc/pve").StringVar(&p.Etc)
 	c.Flag("pve.node", "Set the name of this node (default: the host name).").PlaceHolder("NAME").StringVar(&p.Node)

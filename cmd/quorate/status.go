@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -46,11 +47,15 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 			return 0, nil
 		}
 
-		return withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*status.Report, error) {
+		code, err := withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*status.Report, error) {
 			cluster.Prometheus = *f.prometheus
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
 			return status.Read(ctx, cluster, splitList(*f.acceptedChecks)...)
 		})
+		if errors.Is(err, errNoCluster) {
+			err = fmt.Errorf("%w\nWith only a token, open the status page of the exporter instead. Its default address is http://localhost:9921/", err)
+		}
+		return code, err
 	}}
 }
 

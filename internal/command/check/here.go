@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -36,20 +35,6 @@ const (
 	maxScrapeAge  = 5 * time.Minute    // the check fails if Prometheus has not scraped the exporter for this long
 	renewBefore   = 7 * 24 * time.Hour // the check fails this long before an expiry; Proxmox VE renews its certificates 2 weeks before
 )
-
-// ServiceFlags returns the flags with which quorate.service runs the exporter, or nil if the service does not run.
-func ServiceFlags(ctx context.Context) []string {
-	pid, err := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", "--value", "quorate.service").Output()
-	if err != nil {
-		return nil
-	}
-	line, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/cmdline")
-	words := strings.Split(strings.Trim(string(line), "\x00"), "\x00")
-	if err != nil || len(words) < 2 || words[1] != "serve" {
-		return nil
-	}
-	return slices.DeleteFunc(words[2:], func(w string) bool { return strings.HasPrefix(w, exporter.HalfFlag+"=") })
-}
 
 // Here checks the machine on which this program runs. p describes the exporter, configured with the flags of its service.
 func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
@@ -109,6 +94,10 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	}
 	if running != nil && running.isRemote() {
 		r.Items = withRemoteAdvice(r.Items)
+		if !node {
+			r.Items = append(r.Items, running.remoteItems()...)
+			return r, nil
+		}
 	}
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil

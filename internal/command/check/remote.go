@@ -12,11 +12,32 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // RemoteRepair says how to find out why a running exporter with only a token does not read its cluster.
-const RemoteRepair = "read its log, or run `quorate check` with its flags; for the unit quorate@pve: " +
-	"`journalctl -u quorate@pve`, or `cd /etc/quorate/pve && quorate check -- @flags`"
+const RemoteRepair = "run `quorate check` as root on its machine, or read `journalctl -e -u 'quorate@*'`; " +
+	"without that unit, read its log, or run `quorate check -- FLAGS` with its flags"
+
+// isOfCluster reports whether a collector reads the state of the cluster through the API.
+func isOfCluster(c collector.Spec) bool {
+	return slices.Contains([]string{"pve", "ha", "ceph"}, c.Name)
+}
+
+// remoteItems returns the items for the scrape of an exporter with only a token, if its flags are unknown.
+func (s Scrape) remoteItems() (items []Item) {
+	for _, c := range collector.Specs() {
+		switch {
+		case s.Errors[c.Name] != nil:
+			items = append(items, Item{title(c.Name), Failed, s.Errors[c.Name].Error(), RemoteRepair})
+		case c.Name == "pve" && s.Is(metricname.RemoteUp, 0):
+			items = append(items, Item{title(c.Name), Failed, "no node answers the running exporter", RemoteRepair})
+		case isOfCluster(c) && s.hasSeries(c):
+			items = append(items, Item{title(c.Name), OK, s.summary(c.Name), ""})
+		}
+	}
+	return items
+}
 
 // checkRemote checks what an exporter with the flags of p reads from a cluster of which this machine is not a node.
 func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, m Machine, log *slog.Logger) []Item {
@@ -147,7 +168,7 @@ func remoteCollectors(ctx context.Context, m Machine) []Item {
 	running := m.Running
 	m.Running = nil
 	m.Remote = true
-	m.Specs = slices.DeleteFunc(m.Specs, func(c collector.Spec) bool { return !slices.Contains([]string{"pve", "ha", "ceph"}, c.Name) })
+	m.Specs = slices.DeleteFunc(m.Specs, func(c collector.Spec) bool { return !isOfCluster(c) })
 
 	items := m.Collectors(ctx)
 	if running == nil {

@@ -122,6 +122,14 @@ func TestLabSystemdRunsAnExporterForEachCluster(t *testing.T) {
 		t.Error("both instances have the same user")
 	}
 
+	// The exit code is ignored, because no Prometheus scrapes the instances.
+	report := b.sh(t, "quorate check || true")
+	for _, name := range []string{"pve", "lab"} {
+		if !strings.Contains(report, "runs with the files in /etc/quorate/"+name) || !strings.Contains(report, "node pve1 of "+name+", quorum") {
+			t.Errorf("a plain check does not read the cluster of quorate@%s:\n%s", name, report)
+		}
+	}
+
 	// The sandbox lets the exporter save a lost node, and it reports the same after a restart.
 	const lostGuests = `quorate_node_lost_guests\{node="pve3"\} 2`
 	if err := first.site.SetNodeDown(3, true); err != nil {

@@ -160,7 +160,7 @@ func TestWithOnlyATokenTheAdviceOfCheckLeadsToSuccess(t *testing.T) {
 	// An alert advises `quorate check`, and names no flags.
 	apiFlags := flags
 	flags = []string{"--", "--pve.etc=", "--corosync.config=", "--web.listen-address=" + strings.TrimPrefix(s.exporter.url, "http://")}
-	check("", `has just started.*FAIL Proxmox VE's API +the running exporter cannot read it\s+repair: .*quorate check -- @flags`, 6)
+	check("", `has just started.*FAIL Proxmox VE's API +the running exporter cannot read it\s+repair: .*quorate check -- FLAGS`, 6)
 	flags = apiFlags
 
 	restore()

@@ -1,0 +1,78 @@
+package check
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/exporter"
+)
+
+// ServiceFlags returns the flags with which quorate.service runs the exporter, or nil if the service does not run.
+func ServiceFlags(ctx context.Context) []string {
+	pid, err := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", "--value", "quorate.service").Output()
+	if err != nil {
+		return nil
+	}
+	line, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/cmdline")
+	words := strings.Split(strings.Trim(string(line), "\x00"), "\x00")
+	if err != nil || len(words) < 2 || words[1] != "serve" {
+		return nil
+	}
+	return slices.DeleteFunc(words[2:], func(w string) bool { return strings.HasPrefix(w, exporter.HalfFlag+"=") })
+}
+
+// TokenServicesDir has a directory for each instance of the unit quorate@.
+const TokenServicesDir = "/etc/quorate"
+
+// A TokenService is an instance of the unit quorate@, which runs an exporter with only a token.
+type TokenService struct {
+	Unit  string // such as quorate@pve
+	State string // as systemd names it: "running", "failed", "auto-restart" and so on
+	Dir   string // has the file flags; the paths in that file are relative to it
+}
+
+// TokenServices returns the instances of quorate@ that run, or have failed. It leaves out those whose directory below root this process
+// cannot read.
+func TokenServices(ctx context.Context, root string) (all []TokenService) {
+	list, err := exec.CommandContext(ctx, "systemctl", "list-units", "--plain", "--no-legend", "--full", "quorate@*.service").Output()
+	if err != nil {
+		return nil
+	}
+
+	for line := range strings.Lines(string(list)) {
+		columns := strings.Fields(line) // UNIT LOAD ACTIVE SUB DESCRIPTION
+		if len(columns) < 4 {
+			continue
+		}
+
+		unit := strings.TrimSuffix(columns[0], ".service")
+		dir := filepath.Join(root, strings.TrimPrefix(unit, "quorate@"))
+		if _, err := os.ReadDir(dir); err == nil {
+			all = append(all, TokenService{Unit: unit, State: columns[3], Dir: dir})
+		}
+	}
+	return all
+}
+
+// Flags returns the flags with which the unit runs the exporter, as far as a check needs them.
+func (s TokenService) Flags() []string {
+	return []string{"@" + filepath.Join(s.Dir, "flags"), "--pve.etc=", "--corosync.config="}
+}
+
+// Report returns the report of the service, given the result of a check with its flags.
+func (s TokenService) Report(checked Report, err error) Report {
+	state := Item{"service", OK, "runs with the files in " + s.Dir, ""}
+	if s.State != "running" {
+		state = Item{"service", Failed, "does not run (" + s.State + ")", "systemctl restart " + s.Unit + "; journalctl -e -u " + s.Unit}
+	}
+
+	r := Report{Machine: s.Unit, Items: append([]Item{state}, checked.Items...)}
+	if err != nil {
+		r.Items = append(r.Items, Item{"flags", Failed, strings.ReplaceAll(err.Error(), "\n", " "), ""})
+	}
+	return r
+}
