@@ -20,10 +20,10 @@ func cluster() Dashboard {
 			{Title: "Alerts, guests and nodes", Panels: []Panel{
 				nodeOverviewTable().size(12, 6),
 				alertTable().size(12, 6),
-				busiestGuestsTable().size(14, 13),
+				busiestGuestsTable().size(14, 14),
 				highestLoadGraph().size(5, 7).detail(uidGuests),
-				recoveryGraph().size(5, 7).detail(uidCeph),
-				fullestStoragesTable().size(10, 6),
+				cephTrafficGraph().size(5, 7).detail(uidCeph),
+				fullestStoragesTable().size(10, 7),
 			}},
 			{Title: "Guests that are down, and backups", Panels: []Panel{
 				reportedOffTable().size(12, 6),
@@ -31,8 +31,8 @@ func cluster() Dashboard {
 			}},
 			{Title: "Selected time range", Panels: []Panel{
 				nodeTimeline("Nodes", ".+").size(8, 7).detail(uidQuorum),
-				pgGraph().size(8, 7).detail(uidCeph),
-				iopsGraph().size(8, 7).detail(uidCeph),
+				pgGraph().none("no Ceph data").size(8, 7).detail(uidCeph),
+				iopsGraph().none("no Ceph data").size(8, 7).detail(uidCeph),
 			}},
 			fullSetRow(),
 		},
@@ -133,6 +133,13 @@ func highestLoadGraph() Panel {
 	)
 }
 
+// cephTrafficGraph has a title that names Ceph, which its own page does not need.
+func cephTrafficGraph() Panel {
+	p := recoveryGraph().none("no Ceph data")
+	p.Title = "Ceph traffic"
+	return p
+}
+
 // unknownNodes has -1 for each node of a cluster.
 const unknownNodes = `-group by (cluster, node) (corosync_member_up{CLUSTER})`
 
@@ -146,7 +153,8 @@ func oldestBackupsTable() Panel {
 }
 
 func fullestStoragesTable() Panel {
-	const about = "The used share of each storage, on the node where it is the highest. Ceph, all OSDs: its raw space, with all copies."
+	const about = "The used share of each storage, on the node where it is the highest. " +
+		"Ceph, all OSDs: its raw space, with all copies. A pool is full before that space is."
 	const cephSpace = `label_replace(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes),
   "storage", "Ceph, all OSDs", "", "")`
 	return table("Fullest storages", about, []Key{{Label: "storage", Title: "Storage"}},

@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// A line of Grafana's grid takes 38 pixels, so a screen of 1080 has 24 below Grafana's bars.
+// A line of Grafana's grid takes 38 pixels, and its bars at the top about 130. So a screen of 1080 has 25 lines.
 func TestTheFirstScreenOfClusterHasTheFaultsAndTheLoad(t *testing.T) {
 	var missing []string
-	for _, p := range []Panel{alertTable(), nodeOverviewTable(), busiestGuestsTable(), highestLoadGraph(), recoveryGraph(), fullestStoragesTable()} {
+	for _, p := range []Panel{alertTable(), nodeOverviewTable(), busiestGuestsTable(), highestLoadGraph(), cephTrafficGraph(), fullestStoragesTable()} {
 		missing = append(missing, uidCluster+": "+p.Title)
 	}
 
 	eachDrawn(t, func(where string, d drawn) {
-		if d.GridPos.Y+d.GridPos.H <= 24 {
+		if d.GridPos.Y+d.GridPos.H <= 25 {
 			missing = slices.DeleteFunc(missing, func(name string) bool { return name == where })
 		}
 	})
@@ -45,7 +45,7 @@ func TestNoAlertsNeedsRulesAndData(t *testing.T) {
 		"the core":              {map[string]string{up: "1", quorum: "1", core: "8"}, "No alerts"},
 		"the full set":          {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="a"}`: "1"}, "No alerts"},
 		"only the user's rules": {map[string]string{up: "1", quorum: "1", `prometheus_rule_group_rules{rule_group="a.yml;web"}`: "1"}, ""},
-		"rules of another":      {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
+		"another cluster":       {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
 		"no quorum":             {map[string]string{up: "1", quorum: "0", core: "8"}, ""},
 		"the API is not read":   {map[string]string{up: "1", core: "8"}, ""},
 		"one exporter is down":  {map[string]string{up: "1", quorum: "1", core: "8", `up{cluster="a",instance="pve2"}`: "0"}, ""},
@@ -64,19 +64,25 @@ func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
 		more []input
 		want string
 	}{
-		"all run":          {nil, "All guests run"},
-		"a stopped guest":  {[]input{second, {`pve_onboot_status{cluster="a",id="qemu/101"}`, "0"}}, someRest},
-		"a paused guest":   {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
-		"an unread guest":  {[]input{second}, ""},
-		"an unread node":   {[]input{{`quorate_remote_node_up{cluster="a",node="pve2"}`, "0"}}, ""},
-		"a silent target":  {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
-		"a lost guest":     {[]input{{`quorate_guest_lost_info{cluster="a",id="qemu/101",node="pve3"}`, "1"}}, ""},
-		"a node no quorum": {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_running{cluster="a",instance="2"}`: "1"}), ""},
+		"all run":         {nil, "All guests run"},
+		"a stopped guest": {[]input{second, {`pve_onboot_status{cluster="a",id="qemu/101"}`, "0"}}, someRest},
+		"a paused guest":  {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
+		"an unread guest": {[]input{second}, ""},
+		"an unread node":  {[]input{{`quorate_remote_node_up{cluster="a",node="pve2"}`, "0"}}, ""},
+		"a silent target": {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
+		"a lost guest":    {[]input{{`quorate_guest_lost_info{cluster="a",id="qemu/101",node="pve3"}`, "1"}}, ""},
+		"no quorum":       {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_running{cluster="a",instance="2"}`: "1"}), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withoutRules(t, slices.Concat(running, c.more), wantAllClear(reportedOffTable(), c.want))
 		})
 	}
+}
+
+func TestAllGuestsAreInABackupJobOnlyIfProxmoxVESaysSo(t *testing.T) {
+	table := withoutBackupTable()
+	withoutRules(t, withToken("pve1"), wantAllClear(table, ""))
+	withoutRules(t, append(withToken("pve1"), input{`pve_not_backed_up_total{cluster="a"}`, "0"}), wantAllClear(table, "All guests are in a backup job"))
 }
 
 func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {

@@ -36,8 +36,7 @@ func guestsAndNodes() Dashboard {
 				storageTable(),
 				graph("Use of storages", "The used share of each storage, on the node where it is the highest.", "percentunit",
 					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).runbooks("StorageGrowth"),
-				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
-					Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`}).size(12, 6).runbooks("GuestNotBackedUp", "GuestBackupOld"),
+				withoutBackupTable().size(12, 6),
 			}},
 			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
 				replicationTable(),
@@ -111,7 +110,7 @@ func guestTable() Panel {
 	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
 
 	return table("Guests", about,
-		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 70}, Key{Label: "cause", Title: "Why off", Texts: causeTexts, Width: 110}),
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 70}, Key{Label: "cause", Title: "Why off", Texts: causeTexts, Width: 108}),
 		guestStateColumn(chosenGuests),
 		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 72},
 		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`), pixels: 52},
@@ -119,7 +118,7 @@ func guestTable() Panel {
 		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes", pixels: 72},
 		Column{
 			Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
-			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 80,
+			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 88,
 		},
 		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes", pixels: 76},
 		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s", whole: true, pixels: 76},
@@ -204,10 +203,17 @@ func storageTable() Panel {
 			Expr: `min by (cluster, id) (pve_up and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
 or -group by (cluster, id) (` + storages + `)`,
 		},
-		Column{Title: "Used", Expr: `max by (cluster, id) (pve_disk_usage_bytes` + chosen + ` / (pve_disk_size_bytes > 0))`, Unit: "percentunit", Bar: true},
+		Column{Title: "Used", Expr: `max by (cluster, id) (pve_disk_usage_bytes` + chosen + ` / (pve_disk_size_bytes > 0))`, Unit: "percentunit", Bar: true, Steps: storageSteps()},
 		Column{Title: "Size", Expr: `max by (cluster, id) (pve_disk_size_bytes` + chosen + `)`, Unit: "bytes"},
 		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
 	).size(12, 14).none("unknown").ascending("State").thenDescending("Used").runbooks("StorageUnavailable")
+}
+
+func withoutBackupTable() Panel {
+	return table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
+		Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`},
+	).orAllClear("All guests are in a backup job", `pve_not_backed_up_total{CLUSTER} == 0`+withQuorum).
+		none("unknown").runbooks("GuestNotBackedUp", "GuestBackupOld")
 }
 
 func replicationTable() Panel {

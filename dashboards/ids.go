@@ -90,7 +90,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			14: {rowKind, "Selected time range"},
 			15: {Timeline, "Nodes"},
 			16: {Graph, "PGs with problems"},
-			17: {Graph, "Recovery and guest traffic"},
+			17: {Graph, "Ceph traffic"},
 			18: {rowKind, "Causes, forecasts and past problems (need the full set of rules)"},
 			19: {Table, "What is wrong"},
 			20: {Table, "Restarts of guests"},

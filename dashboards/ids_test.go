@@ -17,6 +17,7 @@ func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
 	// These answer the same question under another title.
 	renamed := strings.NewReplacer(
 		"table Nodes, updates and reboots", "table State and load of nodes",
+		"cluster 17 timeseries Recovery and guest traffic", "cluster 17 timeseries Ceph traffic",
 		"stat Guests off/lost", "stat Guests down",
 		"table Guests that are off or lost", "table Guests that are down",
 		"row Offline nodes and guests", "row Nodes and offline guests",

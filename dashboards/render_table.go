@@ -207,7 +207,8 @@ func (c Column) properties() []property {
 	// A bar is green only below the threshold of an alert. Without one, its colour is no judgement.
 	switch {
 	case c.Bar && len(c.Steps) > 0:
-		all = append(all, cellThresholds(green, c.Steps))
+		notGreen := []dashboard.ValueMapping{noValueMapping("-")} // an empty cell would get the colour of the lowest values
+		all = append(all, cellThresholds(green, c.Steps), property{Id: "mappings", Value: append(wordMap(c.Words), notGreen...)})
 	case c.Bar:
 		all = append(all, fixedColour(cmp.Or(c.colour, cpu)))
 	case len(c.Steps) > 0:

@@ -25,6 +25,8 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Can lose a node":          "no known risk (transparent)",
 			"cluster: Guests down":              "0 (green)",
 			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
+			"cluster: Alerts":                   "No alerts = OK (green)",
+			"cluster: Guests that are down":     "State No guest is down; some are stopped or paused = OK (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
 			"quorum: Last boot":                 "Booted …pve1 …",
 			"quorum: Votes":                     "3; of 3",
