@@ -130,9 +130,10 @@ func quorumDeviceTile() Panel {
 		"no fault: with only a token, the device votes, or there is none."
 	return tile("Quorum device", about,
 		`min by (cluster) (corosync_qdevice_cast_vote{CLUSTER} and corosync_qdevice_configured == 1`+withQuorum+`)
-or 2 - 2 * max by (cluster) (quorate_qdevice_lost{CLUSTER} and quorate_remote_up`+withQuorum+`)`).
-		words(append(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost"), Word{2, "no fault", transparent, ""})...).
-		none("none reported").shows(WithQDevice).runbooks("CorosyncQdeviceFlapping")
+or 2 - 2 * max by (cluster) (quorate_qdevice_lost{CLUSTER} and quorate_remote_up`+withQuorum+`)
+or 3 + max by (cluster) (corosync_qdevice_configured{CLUSTER}`+unlessDown+`) == 3`).
+		words(append(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost"), Word{2, "no fault", transparent, ""}, Word{3, "none", transparent, ""})...).
+		runbooks("CorosyncQdeviceFlapping")
 }
 
 func votesTile() Panel {

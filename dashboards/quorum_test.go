@@ -117,3 +117,11 @@ func TestTheReasonOfABootDependsOnWhatWasRead(t *testing.T) {
 	}
 	withoutRules(t, inputs, columnTest(panelOf(t, uidQuorum, "Last boot"), 0, rows...))
 }
+
+func TestTheQuorumDeviceIsNoneOnlyIfCorosyncReportsThat(t *testing.T) {
+	configured := func(value string) []input {
+		return constant(map[string]string{`up{cluster="a"}`: "1", `corosync_qdevice_configured{cluster="a"}`: value})
+	}
+	withoutRules(t, configured("0"), wantTile(t, uidQuorum, "Quorum device", "a", 3))
+	withoutRules(t, configured("1"), wantNoValue(t, uidQuorum, "Quorum device"))
+}

@@ -97,7 +97,7 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 		rows = append(rows, object{"type": "quorum", "node": v.self.name, "quorate": h.Quorate})
 		rows = append(rows, object{"type": "fencing", "armed-state": h.Arming})
 		for _, s := range h.Services {
-			rows = append(rows, object{"type": "service", "sid": s.SID, "request_state": s.Requested})
+			rows = append(rows, object{"type": "service", "sid": s.SID, "request_state": s.Requested, "max_restart": 1, "max_relocate": 1})
 		}
 	case "/cluster/ha/status/manager_status":
 		return v.managerAnswer(), nil
