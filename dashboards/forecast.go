@@ -17,8 +17,9 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
 
 	// A reason that affects all guests of a node has no series of quorate_guest_failover_issue.
 	const quorumReason = `label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"},
-    "text", "the cluster can lose quorum", "", "") and on (cluster) (corosync_quorum_at_risk or quorate_quorum_at_risk) == 1`
-	const otherReason = `label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest"},
+    "text", "quorum can be lost", "", "") and on (cluster) (corosync_quorum_at_risk or quorate_quorum_at_risk) == 1`
+	const otherReasonOrTarget = `label_replace(label_replace(quorate_guest_failover_info{CLUSTER, id=~"$guest"},
+    "text", "probably on $1", "target", "(.+)"),
     "text", "quorum, Ceph or HA: see the status page", "outcome", "may-not-start|stays-off")`
 
 	const about = "Whether HA restarts each of its guests on another node if the guest's node fails now, and one reason if not. " +
@@ -26,18 +27,17 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
 	return table("If its node fails", about,
 		[]Key{
 			{Label: "id", Title: "Guest", Width: 70, guest: true},
-			{Label: "name", Title: "Name", Width: 110},
+			{Label: "name", Title: "Name", Width: 130},
 			{Label: "node", Title: "Node", Width: 70},
-			{Label: "target", Title: "Moves to", Width: 80, isLast: true},
-			{Label: "text", Title: "Reason", isLast: true},
+			{Label: "text", Title: "Where, or why not", isLast: true},
 		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
-		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` + orAllStarted + `))` + named},
+		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` + orAllStarted + `))` + named},
 		// Show one reason for each guest. Skip an "unknown" that only means that one exporter cannot see a device on another node.
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}
   unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{reason="FailoverUnknown"}
   or on (cluster, id) ` + quorumReason + `
-  or on (cluster, id) ` + otherReason + `
+  or on (cluster, id) ` + otherReasonOrTarget + `
 ))`},
 	).none("no HA guest runs, or no HA data").descending("Forecast").runbooks("HAFailoverImpossible")
 }
