@@ -15,7 +15,7 @@ func bootRow() Row {
 			},
 			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: `1000 * max by (cluster, node, why, before) (
   label_join(quorate_boot_timestamp_seconds{CLUSTER, node=~"$node"}, "why", "/", "journal", "reason"))`},
-		).none("unknown").descending("Booted").size(24, 6).runbooks("NodeRebootedUnexpectedly"),
+		).none("unknown").descending("Booted").thenAscending("Node").size(24, 6).runbooks("NodeRebootedUnexpectedly"),
 	}}
 }
 

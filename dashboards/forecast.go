@@ -39,7 +39,7 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
   or on (cluster, id) ` + quorumReason + `
   or on (cluster, id) ` + otherReasonOrTarget + `
 ))`},
-	).none("no HA guest runs, or no HA data").descending("Forecast").runbooks("HAFailoverImpossible")
+	).none("no HA guest runs, or no HA data").descending("Forecast").thenAscending("Guest").runbooks("HAFailoverImpossible")
 }
 
 func forecastWords() []Word {

@@ -89,7 +89,7 @@ or floor(2 * min by (cluster, node) (label_replace(avg by (cluster, peer, link) 
 		},
 		Column{Title: "Guests", Expr: fact(`quorate_node_lost_guests{CLUSTER}`) + "\nor " + runningGuests(`pve_guest_info{CLUSTER}`), pixels: 66},
 		Column{Expr: network},
-	).none("unknown").ascending("State").runbooks("NodeDown", "CorosyncLinkDown")
+	).none("unknown").ascending("State").thenAscending("Network").runbooks("NodeDown", "CorosyncLinkDown")
 }
 
 func networkWords() []Word {
