@@ -28,7 +28,7 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
 		[]Key{
 			{Label: "id", Title: "Guest", Width: 70, guest: true},
 			{Label: "name", Title: "Name", Width: 130},
-			{Label: "node", Title: "Node", Width: 70},
+			{Label: "node", Title: "Runs on", Width: 80},
 			{Label: "text", Title: "Where, or why not", isLast: true},
 		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},

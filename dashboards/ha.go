@@ -32,15 +32,7 @@ func ha() Dashboard {
 					coloured(orange, haEventsPerStep("pve_ha_failover_failed_total", "cluster"), "failed {{cluster}}")).
 					bars().size(24, 8).runbooks("HAFenceNotConfirmed", "HAFailoverFailed"),
 			}},
-			{Title: "Failovers", Collapsed: true, Panels: []Panel{
-				graph("Duration of failovers", "Mean time from the loss of a node until its guests run on another node.", "s",
-					coloured(blue, `max by (cluster) (
-  (pve_ha_failover_duration_seconds_sum{CLUSTER} - pve_ha_failover_duration_seconds_sum offset $__interval > 0)
-  / (pve_ha_failover_duration_seconds_count - pve_ha_failover_duration_seconds_count offset $__interval > 0)
- `+ofBestWitness("pve_ha_failover_duration_seconds_count")+`
-)`, "mean {{cluster}}")).
-					steps(from(240, orange, "HAFailoverSlow")).points().size(24, 8).shows(AfterFailover),
-			}},
+			failoverTimeRow(),
 		},
 	}
 }
@@ -122,17 +114,32 @@ or on (cluster) label_replace(group by (cluster) (up{CLUSTER}), "node", "no HA d
 
 // haRangeTiles count the events in the dashboard's time range. A past event is no current fault, so only a failed failover has a colour.
 func haRangeTiles() []Panel {
-	return sized(6, 3,
+	return sized(8, 3,
 		tile("Fenced nodes", "How often HA fenced a node in the selected time range. The events of each node come from the one exporter that has seen the most.", haEventsInRange("pve_ha_fence_total")),
 		tile("Failovers", "Guests that HA restarted on another node in the selected time range.", haEventsInRange("pve_ha_failover_total")),
 		tile("Failed failovers", "Guests that HA did not restart on another node in time, or at all, in the selected time range.",
 			haEventsInRange("pve_ha_failover_failed_total")+` > 0
 or 0 * group by (cluster) (pve_ha_quorate{CLUSTER}`+withQuorum+`)`).steps(fromOne(red, "HAFailoverFailed")),
+	)
+}
+
+// failoverTimeRow is collapsed, because it is empty unless the time range has a failover.
+func failoverTimeRow() Row {
+	row := tileRow("Failovers",
 		tile("Mean failover time", "Mean duration of the failovers in the selected time range, from the exporter that has seen the most.",
 			`max by (cluster) (increase(pve_ha_failover_duration_seconds_sum{CLUSTER}[$__range]) / (increase(pve_ha_failover_duration_seconds_count[$__range]) > 0)
  `+ofBestWitness("pve_ha_failover_duration_seconds_count")+`)`).
-			unit("s").runbooks("HAFailoverSlow").none("none measured").shows(AfterFailover),
+			unit("s").runbooks("HAFailoverSlow").none("none measured").size(6, 8).shows(AfterFailover),
+		graph("Duration of failovers", "Mean time from the loss of a node until its guests run on another node.", "s",
+			coloured(blue, `max by (cluster) (
+  (pve_ha_failover_duration_seconds_sum{CLUSTER} - pve_ha_failover_duration_seconds_sum offset $__interval > 0)
+  / (pve_ha_failover_duration_seconds_count - pve_ha_failover_duration_seconds_count offset $__interval > 0)
+ `+ofBestWitness("pve_ha_failover_duration_seconds_count")+`
+)`, "mean {{cluster}}")).
+			steps(from(240, orange, "HAFailoverSlow")).points().size(18, 8).shows(AfterFailover),
 	)
+	row.Collapsed = true
+	return row
 }
 
 func haTable() Panel {

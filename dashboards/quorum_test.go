@@ -125,3 +125,19 @@ func TestTheQuorumDeviceIsNoneOnlyIfCorosyncReportsThat(t *testing.T) {
 	withoutRules(t, configured("0"), wantTile(t, uidQuorum, "Quorum device", "a", 3))
 	withoutRules(t, configured("1"), wantNoValue(t, uidQuorum, "Quorum device"))
 }
+
+func TestTheOpenRowsOfQuorumAndHAHaveOnePanelThatIsUsuallyEmpty(t *testing.T) {
+	for _, d := range []Dashboard{quorum(), ha()} {
+		var empty []string
+		for _, r := range d.Rows {
+			for _, p := range r.Panels {
+				if !r.Collapsed && p.Shows != Always {
+					empty = append(empty, p.Title)
+				}
+			}
+		}
+		if len(empty) > 1 {
+			t.Errorf("%s: %q are empty in a healthy cluster", d.UID, empty)
+		}
+	}
+}
