@@ -5,34 +5,37 @@ func ceph() Dashboard {
 	return Dashboard{
 		UID: uidCeph, Title: "Ceph",
 		Question: "Is all data available and safe, and are the disks of the guests fast enough?",
-		First:    "PGs with problems",
+		First:    "Can write",
 		Variables: []Variable{
 			nodeMenu(),
 			{Name: "pool", Label: "Pool", Query: `label_values(ceph_pool_metadata{CLUSTER}, name)`},
 		},
 		Rows: []Row{
-			tileRow("Current state", append(cephFaultTiles(), cephOtherTiles()...)...),
-			{Title: "Data", Panels: []Panel{
-				pgGraph(),
-				timeline("Health checks", "Problems that Ceph reports, including muted ones.", healthChecks, "{{name}}", checkWords()...).size(12, 8).
+			tileRow("Current state", sized(4, 3, append(cephFaultTiles(), cephOtherTiles()...)...)...),
+			{Title: "Data", Panels: sized(8, 7,
+				recoveryGraph(),
+				iopsGraph(),
+				timeline("Health checks", "Problems that Ceph reports, including muted ones.", healthChecks, "{{name}}", checkWords()...).
 					runbooks("CephHealthMuted", "CephMonClockSkew", "CephMonDiskLow", "CephMonDiskCritical", "CephMgrModuleFailed"),
+			)},
+			{Title: "OSDs", Panels: sized(12, 8,
+				osdTable(),
+				graph("Write latency of the slowest OSDs", "Mean write time of the five slowest OSDs. One slow OSD slows down all guests. "+oldWithToken, "ms",
+					line(`topk(5, max by (cluster, ceph_daemon) (avg_over_time(ceph_osd_commit_latency_ms{CLUSTER}[$__rate_interval]))`+withHost+`)`, "{{ceph_daemon}} {{hostname}}")).
+					steps(from(20, orange, "CephOSDSlow")),
+				osdSizeTable(),
+				timeline("OSDs by host", "Shows whether all OSDs of the host are up.", osdsByHost, "{{hostname}}",
+					upWords("all up", "OSDs down", orange, "CephOSDDown")...).
+					runbooks("CephOSDHostDown", "CephOSDFlapping", "CephOSDDiskLost"),
+			)},
+			{Title: "Placement groups", Panels: sized(12, 7,
+				pgGraph(),
 				graph("Missing and misplaced copies", "Number of copies of objects. Misplaced: safe, but not in their final place. Missing: Ceph must create them again. Unfound: lost, unless an OSD that is down comes back.", "short",
 					coloured(red, `max by (cluster) (ceph_num_objects_unfound{CLUSTER})`, "unfound {{cluster}}"),
 					coloured(orange, `max by (cluster) (ceph_num_objects_degraded{CLUSTER})`, "missing {{cluster}}"),
 					coloured(blue, `max by (cluster) (ceph_num_objects_misplaced{CLUSTER})`, "misplaced {{cluster}}"),
 				).runbooks("CephPGsDegraded", "CephObjectsUnfound"),
-				recoveryGraph().size(6, 8),
-				iopsGraph().size(6, 8),
-			}},
-			{Title: "OSDs", Panels: []Panel{
-				timeline("OSDs by host", "Shows whether all OSDs of the host are up.", osdsByHost, "{{hostname}}",
-					upWords("all up", "OSDs down", orange, "CephOSDDown")...).
-					runbooks("CephOSDHostDown", "CephOSDFlapping", "CephOSDDiskLost"),
-				graph("Write latency of the slowest OSDs", "Mean write time of the five slowest OSDs. One slow OSD slows down all guests.", "ms",
-					line(`topk(5, max by (cluster, ceph_daemon) (avg_over_time(ceph_osd_commit_latency_ms{CLUSTER}[$__rate_interval]))`+withHost+`)`, "{{ceph_daemon}} {{hostname}}")).
-					size(12, 7).steps(from(20, orange, "CephOSDSlow")),
-				osdTable(),
-			}},
+			)},
 			{Title: "Pools", Panels: []Panel{
 				graph("Pool usage", "How full each pool is. An alert fires above the line.", "percentunit",
 					line(byPool(`ceph_pool_percent_used{CLUSTER}`), "{{name}}")).
@@ -51,7 +54,7 @@ func ceph() Dashboard {
 			}},
 			tileRow("Redundancy", canLoseHostsTile()).needsPackage(),
 			Row{Title: "Details of pools", Panels: []Panel{
-				poolTable(),
+				poolTable().size(24, 6),
 				// Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a reset, and show a peak.
 				graph("Requests by pool", "Reads and writes per second.", "ops",
 					line(byPool(`clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0)`), "{{name}}")).size(24, 8),
@@ -61,6 +64,8 @@ func ceph() Dashboard {
 }
 
 const (
+	oldWithToken = "With only a token, the values can be 5 minutes old."
+
 	// inactivePGs has the placement groups of each pool that guests cannot use. A stale PG still counts as active in Ceph.
 	inactivePGs = `(ceph_pg_total{CLUSTER} - ceph_pg_active - ceph_pg_creating > ceph_pg_stale or ceph_pg_stale{CLUSTER})`
 
@@ -114,7 +119,8 @@ func daemonsDown(title, about, metric string) Panel {
 func cephFaultTiles() []Panel {
 	allPGs := sumOfPools(`ceph_pg_total{CLUSTER}` + withCeph)
 	return []Panel{
-		cephTile("Health").size(8, 4),
+		cephTile("Health"),
+		canWriteTile(),
 		daemonsDown("OSDs down", "OSDs that are down, including those that are out.", "ceph_osd_up").steps(fromOne(orange, "CephOSDDown")),
 		tile("PGs inactive", "Placement groups whose data guests cannot read or write.", sumOfPools(inactivePGs+withCeph)).
 			of(allPGs).steps(fromOne(red, "CephPGsInactive")),
@@ -126,6 +132,24 @@ func cephFaultTiles() []Panel {
 	}
 }
 
+// canWriteTile has no green: Ceph notices a lost OSD only after about 20 s, and does not see the network of its clients.
+func canWriteTile() Panel {
+	const about = "Shows whether Ceph accepts the writes of guests. NO: all guests can hang, or those of one pool. " +
+		"some wait: requests are slow, or need an unfound object. Without the manager, only faults are known."
+	raised := func(checks string) string { return `(ceph_health_detail{CLUSTER, name=~"` + checks + `"} == 1)` }
+
+	// The highest value wins.
+	return tile("Can write", about, `max by (cluster) ((
+  4 * (quorate_ceph_paused{CLUSTER} == 1)
+  or 3 * `+raised("OSD_FULL|POOL_FULL")+`
+  or 2 * (`+inactivePGs+` > bool 0)
+  or `+raised("SLOW_OPS|OBJECT_UNFOUND")+`
+)`+withCeph+`)`).words(
+		Word{0, "yes", transparent, ""}, Word{1, "some wait", orange, "CephSlowOps"}, Word{2, "NO: PGs inactive", red, "CephPGsInactive"},
+		Word{3, "NO: full", red, "CephPoolFull"}, Word{4, "NO: paused", red, "CephIOPaused"},
+	)
+}
+
 func canLoseHostsTile() Panel {
 	return tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
 		`clamp(min by (cluster) (quorate_ceph_osd_down_survivable{CLUSTER}`+withCeph+`), 0, 2)`).
@@ -133,15 +157,23 @@ func canLoseHostsTile() Panel {
 }
 
 func cephOtherTiles() []Panel {
-	return sized(8, 3,
-		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.",
-			`max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}`+unlessDown+`)`).
-			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
+	ofClients := func(metric string) string {
+		return `sum by (cluster) (max by (cluster, operation) (` + metric + `{CLUSTER}` + unlessDown + `))`
+	}
+
+	return []Panel{
+		tile("Throughput", "Data that guests and other clients read and write now.", ofClients("quorate_ceph_client_bytes_per_second")).unit("Bps"),
+		tile("IOPS", "Reads and writes per second of guests and other clients.", ofClients("quorate_ceph_client_operations_per_second")).unit("short"),
+		tile("Slowest OSD", "Write time of the slowest OSD. "+oldWithToken, `max by (cluster) (ceph_osd_commit_latency_ms{CLUSTER}`+unlessDown+`)`).
+			unit("ms").runbooks("CephOSDSlow"),
 		tile("Space used", "Used share of the total disk space.",
 			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit").withDecimals(1),
 		tile("Fullest pool", "How full the fullest pool is.", `max by (cluster) (ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).
 			unit("percentunit").withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")),
-	)
+		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.",
+			`max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}`+unlessDown+`)`).
+			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
+	}
 }
 
 // pgGraph shows the number of Ceph's placement groups (PGs) in each unhealthy state. The worst state is drawn last, so that no other one
@@ -159,9 +191,10 @@ func pgGraph() Panel {
 }
 
 // clientLines returns the lines for the reads and writes in a metric. Ceph measures each value over a few seconds, so a point is their mean.
+// The mean of an exporter that has fallen silent is left out, because it would hide a drop.
 func clientLines(metric, legend string) []Query {
 	mean := func(operation string) string {
-		return `max by (cluster) (avg_over_time(` + metric + `{CLUSTER, operation="` + operation + `"}[$__rate_interval]))`
+		return `max by (cluster) (avg_over_time(` + metric + `{CLUSTER, operation="` + operation + `"}[$__rate_interval]) and ` + metric + `)`
 	}
 	return []Query{coloured(read, mean("read"), legend+"read {{cluster}}"), coloured(write, mean("write"), legend+"write {{cluster}}")}
 }
@@ -191,21 +224,35 @@ func flagTimeline() Panel {
 	return p.size(24, 7).none("no Ceph data").runbooks("CephIOPaused")
 }
 
+// ofOSD has one series for each chosen OSD.
+func ofOSD(expr string) string {
+	return `min by (cluster, ceph_daemon) (` + expr + ` and on (cluster, ceph_daemon) ` + chosenOSDs + `)`
+}
+
+// osdLabels returns a hidden column that adds labels of the chosen OSDs to a table.
+func osdLabels(labels string) Column {
+	return Column{Expr: `group by (cluster, ceph_daemon, ` + labels + `) (ceph_osd_metadata{CLUSTER, hostname=~"$node([.].+)?"})`}
+}
+
 func osdTable() Panel {
-	osd := func(expr string) string {
-		return `min by (cluster, ceph_daemon) (` + expr + ` and on (cluster, ceph_daemon) ` + chosenOSDs + `)`
-	}
-	return table("OSDs", "All OSDs that have ever started. For an OSD that is down, some values are missing.",
-		[]Key{{Label: "hostname", Title: "Host"}, {Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "device_class", Title: "Class", Width: 70}},
-		Column{Title: "Up", Expr: osd(`ceph_osd_up{CLUSTER}` + withCeph), Words: upWords("up", "down", orange, "CephOSDDown")},
-		Column{Title: "In", Expr: osd(`ceph_osd_in{CLUSTER}`), Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true},
-		Column{Title: "Used", Expr: osd(`ceph_osd_stat_bytes_used{CLUSTER} / (ceph_osd_stat_bytes > 0)`), Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: osd(`ceph_osd_stat_bytes{CLUSTER}`), Unit: "bytes"},
-		Column{Title: "PGs", Expr: osd(`ceph_osd_numpg{CLUSTER}`)},
-		Column{Title: "Write time", Expr: osd(`ceph_osd_commit_latency_ms{CLUSTER}`), Unit: "ms"},
-		Column{Title: "Weight", Expr: osd(`ceph_osd_weight{CLUSTER}`)},
-		Column{Expr: `group by (cluster, ceph_daemon, hostname, device_class) (ceph_osd_metadata{CLUSTER, hostname=~"$node([.].+)?"})`},
+	return table("OSDs", "All OSDs that have ever started. Those that are down come first, and some of their values are missing.",
+		[]Key{{Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "hostname", Title: "Host", minPixels: 80}},
+		Column{Title: "Up", Expr: ofOSD(`ceph_osd_up{CLUSTER}` + withCeph), Words: upWords("up", "down", orange, "CephOSDDown")},
+		Column{Title: "In", Expr: ofOSD(`ceph_osd_in{CLUSTER}`), Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true, pixels: 50},
+		Column{Title: "Write time", Expr: ofOSD(`ceph_osd_commit_latency_ms{CLUSTER} and ceph_osd_up == 1`), Unit: "ms"},
+		Column{Title: "Used", Expr: ofOSD(`ceph_osd_stat_bytes_used{CLUSTER} / (ceph_osd_stat_bytes > 0)`), Unit: "percentunit", Bar: true},
+		osdLabels("hostname"),
 	).none("no Ceph data").ascending("Up")
+}
+
+func osdSizeTable() Panel {
+	return table("Sizes of OSDs", "The size of each OSD, and its share of the data. A weight below 1 moves data to other OSDs.",
+		[]Key{{Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "hostname", Title: "Host", minPixels: 80}, {Label: "device_class", Title: "Class", Width: 70}},
+		Column{Title: "Size", Expr: ofOSD(`ceph_osd_stat_bytes{CLUSTER}`), Unit: "bytes"},
+		Column{Title: "PGs", Expr: ofOSD(`ceph_osd_numpg{CLUSTER}`)},
+		Column{Title: "Weight", Expr: ofOSD(`ceph_osd_weight{CLUSTER}`)},
+		osdLabels("hostname, device_class"),
+	).none("no Ceph data")
 }
 
 func poolTable() Panel {

@@ -170,6 +170,12 @@ func fixedIDs() map[string]map[uint32]panelName {
 			28: {rowKind, "Redundancy"},
 			29: {rowKind, "Details of pools"},
 			30: {Graph, "Guest IOPS"},
+			31: {Tile, "Can write"},
+			32: {Tile, "Throughput"},
+			33: {Tile, "IOPS"},
+			34: {Tile, "Slowest OSD"},
+			35: {Table, "Sizes of OSDs"},
+			36: {rowKind, "Placement groups"},
 		},
 		uidHA: {
 			1:  {rowKind, "Current state"},
@@ -215,6 +221,9 @@ func fixedIDs() map[string]map[uint32]panelName {
 			15: {Graph, "Transfer rate"},
 			16: {rowKind, "Progress in QEMU"},
 			17: {rowKind, "Target nodes"},
+			18: {Graph, "Data sent"},
+			19: {rowKind, "Changed memory"},
+			20: {Table, "Passes over the memory"},
 		},
 		uidGuests: {
 			1:  {rowKind, "Current state"},
@@ -267,6 +276,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			16: {Graph, "CPU"},
 			17: {Graph, "QEMU monitors"},
 			18: {rowKind, "QEMU"},
+			19: {rowKind, "Errors and versions"},
 		},
 	}
 }

@@ -24,11 +24,13 @@ func finished(metric, matchers string) string {
 }
 
 func finishedTable() Panel {
-	const about = "Migrations that ended in the selected time range. Pause: how long a VM did not run. The downtime is its first part. " +
-		"The pause is missing with only a token, for a container, if the target did not measure its part, or if the VM soon moved on: then zoom in."
+	const about = "Migrations that ended in the selected time range. Pause: how long a VM did not run; a container has none. " +
+		"It is the downtime in the task log, plus the wait for the resume on the target. " +
+		"That wait is missing with only a token, if the target did not measure it, or if the VM soon moved on: then zoom in."
 	const chosen = `vmid=~"$vmid", result!="running"`
 	ofTask := func(expr string) string { return `max by (cluster, id, task) (` + expr + `)` }
 	starts := finished("quorate_migration_start_timestamp_seconds", chosen)
+	pauses := ofTask(wholePauses) + "\nor " + ofTask(finished("quorate_migration_downtime_seconds", chosen))
 	long := []Step{from(2.5, orange, "MigrationLongPause")}
 
 	return table("Finished migrations", about,
@@ -36,10 +38,9 @@ func finishedTable() Panel {
 			Key{Label: "result", Title: "Result", Width: 100, Colours: map[string]string{"failed": orange}}),
 		Column{Title: "Started", Expr: `1000 * max by (cluster, id, task, node, target, result) (` + starts + `)`, Unit: "time:MM-DD HH:mm:ss"},
 		Column{Title: "Duration", Expr: ofTask(finished("quorate_migration_duration_seconds", chosen)), Unit: "s"},
-		Column{Title: "Pause", Expr: ofTask(wholePauses), Unit: "s", Steps: long},
-		Column{Title: "Of that, downtime", Expr: ofTask(finished("quorate_migration_downtime_seconds", chosen)), Unit: "s", Steps: long},
+		Column{Title: "Pause, at least", Expr: pauses, Unit: "s", Steps: long},
 		Column{Expr: `group by (cluster, id, task) (` + starts + `)` + named},
-	).descending("Started").atMostPoints(pausePoints).runbooks("HAMigrationFailed", "MigrationLongPause").shows(AfterMigration)
+	).none("no migration reported in this time range").descending("Started").atMostPoints(pausePoints).runbooks("HAMigrationFailed", "MigrationLongPause").shows(AfterMigration)
 }
 
 // migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current

@@ -69,7 +69,8 @@ func TestEachMigrationIsListedOnceWithItsWholePause(t *testing.T) {
 		columns := finishedTable().Columns
 		v.check(t, inputs,
 			v.want("count by (task, result) ("+columns[0].Expr+")", rows...),
-			v.want("sum by (task) ("+columns[2].Expr+")", sample{`{task="there"}`, 20}, sample{`{task="back"}`, 0.75}, sample{`{task="again"}`, 9.5}),
+			v.want("sum by (task) ("+columns[2].Expr+")", sample{`{task="there"}`, 20}, sample{`{task="back"}`, 0.75}, sample{`{task="again"}`, 9.5},
+				sample{`{task="unmeasured"}`, 0.5}),
 			v.want(panelQuery(t, uidMigration, "Longest pause"), sample{"{}", 20}),
 			v.want(panelQuery(t, uidMigration, "Completed"), sample{"{}", float64(len(rows) - 3)}),
 			v.want(panelQuery(t, uidMigration, "Failed"), sample{"{}", 2}),
@@ -130,6 +131,34 @@ func TestRunningMigrationsIncludeTheCopyOfDisks(t *testing.T) {
 	withoutRules(t, inputs,
 		wantTile(t, uidMigration, "Migrations", "a", 3),
 		wantTile(t, uidMigration, "Without progress", "a", 1),
-		columnTest(runningTable(), 0, sample{`{vmid="100"}`, 2}, sample{`{vmid="101"}`, 1}, sample{`{vmid="102"}`, 0}),
-		columnTest(runningTable(), 5, sample{`{vmid="102"}`, 25}))
+		columnTest(runningTable(), 0, sample{`{vmid="100"}`, 4}, sample{`{vmid="101"}`, 3}, sample{`{vmid="102"}`, 0}),
+		columnTest(qemuTable(), 3, sample{`{vmid="102"}`, 25}))
+}
+
+// Only QEMU has the rate of changes at all times. A task log without a warning proves less.
+func TestOnlyQEMUShowsThatAMigrationConverges(t *testing.T) {
+	inputs := constant(map[string]string{
+		`qemu_migration_active{cluster="a",vmid="100"}`:                   "1",
+		`qemu_migration_converging{cluster="a",vmid="100"}`:               "1",
+		`quorate_migration_phase{cluster="a",vmid="101",phase="changes"}`: "1",
+		`quorate_migration_converging{cluster="a",vmid="101"}`:            "1",
+	})
+	withoutRules(t, inputs, columnTest(runningTable(), 0, sample{`{vmid="100"}`, 1}, sample{`{vmid="101"}`, 2}))
+}
+
+func TestNoMigrationsIsOnlyAboutTheNodesThatAnswer(t *testing.T) {
+	inputs := constant(map[string]string{
+		`up{cluster="a",instance="pve1"}`:                    "1",
+		`up{cluster="a",instance="pve2"}`:                    "0",
+		`qemu_migrations_total{cluster="a",instance="pve1"}`: "0",
+	})
+	want := sample{`{cluster="a",note="nodes that answer have"}`, 0}
+	withoutRules(t, inputs, exprTest{of(panelQuery(t, uidMigration, "Migrations"), "a"), at(5), []sample{want}})
+}
+
+func TestATokenShowsAVMThatStaysPausedAfterItsMigration(t *testing.T) {
+	const title = "Paused after migration"
+	withoutRules(t, withToken("pve1"), wantTile(t, uidMigration, title, "a", 0))
+	withoutRules(t, append(withToken("pve1"), input{`quorate_migration_paused_seconds{cluster="a"}`, "40"}), wantTile(t, uidMigration, title, "a", 40))
+	withoutRules(t, append(withToken("pve1"), input{`quorate_node_status_unknown{cluster="a"}`, "1"}), wantNoValue(t, uidMigration, title))
 }

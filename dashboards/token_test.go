@@ -78,10 +78,12 @@ func TestATokenShowsMigrationsFromTheirLogs(t *testing.T) {
 		wantTile(t, uidMigration, "Migrations", "a", 4),
 		wantTile(t, uidMigration, "Without progress", "a", 1),
 		exprTest{of(panelQuery(t, uidMigration, "Longest pause"), "a"), at(5), []sample{{`{cluster="a",note="at least"}`, 0.25}}},
-		columnTest(runningTable(), 0, sample{`{vmid="100"}`, 0}, sample{`{vmid="101"}`, 1}, sample{`{vmid="102"}`, 2}, sample{`{vmid="103"}`, -1}),
-		columnTest(runningTable(), 2, sample{`{vmid="100"}`, 1.5}),
-		columnTest(runningTable(), 3, sample{`{vmid="100"}`, 12}),
-		columnTest(runningTable(), 4, sample{`{vmid="100"}`, 10}),
+		columnTest(runningTable(), 0, sample{`{vmid="100"}`, 0}, sample{`{vmid="101"}`, 3}, sample{`{vmid="102"}`, 4}, sample{`{vmid="103"}`, -1}),
+		columnTest(runningTable(), 2, sample{`{vmid="100"}`, 1}),
+		columnTest(runningTable(), 3, sample{`{vmid="100"}`, 4}),
+		columnTest(runningTable(), 4, sample{`{vmid="100"}`, 6}),
+		columnTest(runningTable(), 5, sample{`{vmid="100"}`, 10}),
+		line(sentGraph(), 6),
 		line(transferGraph(), 10),
 		line(convergenceGraph(), 2))
 }
@@ -105,7 +107,7 @@ func TestMigrationsAreCountedOnlyIfTheTasksOfAllOnlineNodesAreRead(t *testing.T)
 	beside := func(online string) []input {
 		return append(withToken("pve1"), input{`quorate_remote_node_up{cluster="a",node="pve2"}`, online})
 	}
-	withoutRules(t, beside("0"), wantTile(t, uidMigration, "Migrations", "a", 0))
+	withoutRules(t, beside("0"), wantTile(t, uidMigration, "Migrations", "a", 0), wantTile(t, uidMigration, "Without progress", "a", 0))
 	withoutRules(t, beside("1"), wantNoValue(t, uidMigration, "Migrations"))
 }
 

@@ -74,10 +74,15 @@ func healthyPanels() paneltext.Texts {
 		"ceph: Health checks":                     "health = OK (green)",
 		"ceph: Missing and misplaced copies":      "misplaced = 0; missing = 0; unfound = 0",
 		"ceph: Recovery and guest traffic":        "clients read = #; clients write = #; recovery = 0",
+		"ceph: Can write":                         "yes (transparent)",
+		"ceph: Throughput":                        "#",
+		"ceph: IOPS":                              "#",
+		"ceph: Slowest OSD":                       "#",
+		"ceph: Sizes of OSDs":                     "PGs …; Size …; Weight …pve3 = 1…",
 		"ceph: Guest IOPS":                        "read = #; write = #",
 		"ceph: OSDs by host":                      "pve1 = all up (green); pve2 = all up (green); pve3 = all up (green)",
 		"ceph: Write latency of the slowest OSDs": "osd.0 pve# = #; osd.1 pve# = #; osd.2 pve# = #",
-		"ceph: OSDs":                              "In …; PGs …; Size …; Up osd.2 = up (green); Used …; Weight …; Write time …pve3 = 1…",
+		"ceph: OSDs":                              "In …; Up osd.2 = up (green); Used …; Write time …pve3 = 1…",
 		"ceph: Pools":                             "…Inactive vm-pool = 0; …PGs vm-pool = +; …Undersized vm-pool = 0; …",
 		"ceph: Requests by pool":                  "…vm-pool = #",
 		"ceph: Pool usage":                        "…vm-pool = #",
@@ -111,6 +116,8 @@ func healthyPanels() paneltext.Texts {
 		"migration: Memory left to send":              "",
 		"migration: Transfer rate":                    "",
 		"migration: Memory changed minus memory sent": "",
+		"migration: Data sent":                        "",
+		"migration: Passes over the memory":           "",
 		"migration: Completed":                        "0",
 		"migration: Cancelled":                        "0",
 		"migration: Longest pause":                    "",
@@ -125,6 +132,8 @@ func stuckMigrationPanels() paneltext.Texts {
 		"migration: Running now":                      "…State 111 = no progress (orange); …busy 111 = 1; pve1 pve2 111 = 1",
 		"migration: Memory left to send":              "qemu/111 busy = +",
 		"migration: Transfer rate":                    "qemu/111 busy = #",
+		"migration: Data sent":                        "qemu/111 busy = +",
+		"migration: Passes over the memory":           "…Left 111 = +; …Pass 111 = +; Throttle 111 = #; busy 111 = 1",
 		"migration: Memory changed minus memory sent": "qemu/111 busy = …#",
 	}
 }
@@ -149,7 +158,7 @@ func degradedPanels() paneltext.Texts {
 
 		"migration: Completed":           "1",
 		"migration: Longest pause":       "+",
-		"migration: Finished migrations": "Duration …Pause qemu/111 … = +; …Started qemu/111 pve1 completed pve2 … = +; …qemu/111 busy … = 1",
+		"migration: Finished migrations": "Duration …Pause, at least qemu/111 … = +; …Started qemu/111 pve1 completed pve2 … = +; …qemu/111 busy … = 1",
 	}
 }
 
@@ -188,6 +197,7 @@ func failedFailoverPanels() paneltext.Texts {
 		"migration: Completed":              "2", // HA has relocated the guest after its failed start
 		"migration: Paused after migration": "",
 		"migration: Without progress":       "",
+		"migration: Migrations":             "nodes that answer have = 0",
 	}
 }
 

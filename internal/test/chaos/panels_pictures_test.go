@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -71,6 +72,11 @@ func playPackageDemo(t *testing.T) (e *engine) {
 			d.must(d.Advance(t.Context(), k.clock(k.now+usualInterval+rulesTime)))
 			for _, n := range where(k.nodes, func(n *node) bool { return n.on }) {
 				writeProcess(e.store, d.clock.now, "proxmox", n.name+":9921")
+			}
+			for _, one := range slices.Concat(e.store.byName["process_resident_memory_bytes"], e.store.byName["process_cpu_seconds_total"]) {
+				if at := d.clock.now.UnixMilli(); one.written != at {
+					e.store.markStale(one, at)
+				}
 			}
 		}
 	})

@@ -34,16 +34,19 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"migration: Without progress":       "0 (green)",
 			"migration: Completed":              "2",
 			"migration: Failed":                 "0",
-			"migration: Paused after migration": "- (transparent)",
+			"migration: Paused after migration": "0 (green)",
+			"ceph: Can write":                   "yes (transparent)",
+			"ceph: Throughput":                  "+",
+			"ceph: Guest IOPS":                  "read = +; write = +",
 		})
 	})
 	t.Run("migration", func(t *testing.T) {
 		at(tokenDemoMigrating).checkTexts(t, usualInterval, paneltext.Texts{
 			"migration: Migrations":          "1",
-			"migration: Running now":         "Duration 100 = +; Sent 100 = +; State 100 = sends memory (blue); Transfer 100 = +; mail 100 = 1; pve2 pve1 100 = 1",
+			"migration: Running now":         "Copied 100 = 1; Duration 100 = +; Sent 100 = +; Size 100 = +; State 100 = makes progress (blue); Transfer 100 = +; mail 100 = 1; pve2 pve1 100 = 1",
 			"migration: Transfer rate":       "qemu/100 mail = +",
 			"migration: Longest pause":       "at least = 0.048",
-			"migration: Finished migrations": "Duration …; Of that, downtime qemu/100 … = 0.048; Started qemu/100 pve1 completed pve2 …",
+			"migration: Finished migrations": "Duration …; Pause, at least qemu/100 … = 0.048; Started qemu/100 pve1 completed pve2 …",
 		})
 	})
 	t.Run("lost node", func(t *testing.T) {
@@ -54,9 +57,11 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: HA guests":       "recovering (orange)",
 			"cluster: Guests that are down": "State lxc/106 dns2 pve3 = restarted by HA (orange); State qemu/103 db1 pve3 = restarted by HA (orange); " +
 				"State qemu/104 ci-runner pve3 = stays off (red)",
-			"quorum: Votes":               "2; of 3",
-			"quorum: Nodes":               "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
-			"migration: Without progress": "",
+			"quorum: Votes":                     "2; of 3",
+			"quorum: Nodes":                     "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
+			"migration: Without progress":       "0 (green)",
+			"migration: Paused after migration": "",
+			"ceph: OSDs":                        "…Up osd.4 = down (orange); Up osd.5 = down (orange); …Write time osd.3 = +; osd.0 …",
 		})
 	})
 }

@@ -1,0 +1,75 @@
+package dashboards
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+)
+
+func TestCanWriteNamesWhatBlocksTheGuests(t *testing.T) {
+	const (
+		title     = "Can write"
+		noValue   = -1
+		slowOps   = `ceph_health_detail{name="SLOW_OPS",`
+		poolFull  = `ceph_health_detail{name="POOL_FULL",`
+		isPaused  = `quorate_ceph_paused{`
+		activePGs = `ceph_pg_active{pool_id="1",`
+		stalePGs  = `ceph_pg_stale{pool_id="1",`
+	)
+	monitors := map[string]string{`up{`: "1", `quorate_source_up{source="ceph",`: "1", isPaused: "0", slowOps: "0", poolFull: "0"}
+	manager := map[string]string{`ceph_pg_total{pool_id="1",`: "32", activePGs: "32", stalePGs: "0", `ceph_pg_creating{pool_id="1",`: "0"}
+
+	var inputs []input
+	var tests []exprTest
+	for cluster, tt := range map[string]struct {
+		hasManager bool
+		changes    map[string]string
+		want       float64
+	}{
+		"healthy":              {true, nil, 0},
+		"slow":                 {true, map[string]string{slowOps: "1"}, 1},
+		"inactive":             {true, map[string]string{activePGs: "31", slowOps: "1"}, 2},
+		"stale":                {true, map[string]string{stalePGs: "1"}, 2},
+		"full":                 {true, map[string]string{poolFull: "1", slowOps: "1"}, 3},
+		"paused":               {true, map[string]string{isPaused: "1"}, 4},
+		"exporter down":        {true, map[string]string{`up{`: "0"}, noValue},
+		"no manager":           {false, nil, noValue},
+		"paused and unmanaged": {false, map[string]string{isPaused: "1"}, 4},
+	} {
+		values := maps.Clone(monitors)
+		if tt.hasManager {
+			maps.Copy(values, manager)
+		}
+		maps.Copy(values, tt.changes)
+		for series, value := range values {
+			inputs = append(inputs, input{fmt.Sprintf("%scluster=%q}", series, cluster), value + "+0x10"})
+		}
+
+		test := wantTile(t, uidCeph, title, cluster, tt.want)
+		if tt.want == noValue {
+			test.Samples = nil
+		}
+		tests = append(tests, test)
+	}
+	withoutRules(t, inputs, tests...)
+}
+
+func TestTheFirstScreenHasTheAnswers(t *testing.T) {
+	const lines = 24 // on a screen of 1920 x 1080 pixels
+	want := map[string]bool{
+		uidCeph + ": Can write": true, uidCeph + ": OSDs": true, uidCeph + ": Health checks": true, uidCeph + ": Guest IOPS": true,
+		uidCeph + ": Recovery and guest traffic": true, uidCeph + ": Write latency of the slowest OSDs": true,
+		uidMigration + ": Running now": true, uidMigration + ": Finished migrations": true, uidSelf + ": Collectors": true,
+	}
+
+	for _, p := range pages(t) {
+		for _, d := range p.Panels {
+			if d.Type != "row" && d.GridPos.Y+d.GridPos.H <= lines {
+				delete(want, p.UID+": "+d.Title)
+			}
+		}
+	}
+	for name := range want {
+		t.Errorf("%s is not on the first screen", name)
+	}
+}
