@@ -21,7 +21,7 @@ var (
 	quorateSurvivable = NewGauge("quorate_ceph_osd_down_survivable",
 		"How many more OSDs, hosts or other failure domains can fail before a PG has fewer copies than its pool's min_size. Negative if a PG has fewer already.", "failure_domain")
 	quorateHostNeeded = NewGauge(metricname.CephHostNeeded,
-		"1 if a PG would have fewer copies than its pool's min_size without the OSDs of the host, else 0. Only for hosts with OSDs that are up.", "hostname")
+		"1 if a PG would have fewer copies than its pool's min_size without the OSDs of the host, else 0. Only for hosts with OSDs that are up. With only a token, it needs clean PGs.", "hostname")
 	quorateRecovery = NewGauge("quorate_ceph_recovery_bytes_per_second",
 		"Bytes per second that recovery and backfill move in the whole cluster.")
 	quorateClientBytes = NewGauge("quorate_ceph_client_bytes_per_second",

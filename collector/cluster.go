@@ -584,6 +584,9 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 	c.Needed = map[string]bool{}
 	// Unsure is always set, but is used only for a host that has no entry in Needed.
 	c.Unsure = "the Ceph manager does not report the placement groups"
+	if r.Remote {
+		c.Unsure = "the API does not show on which nodes Ceph has its copies now"
+	}
 	for h, needed := range r.Each(metricname.CephHostNeeded) {
 		c.Needed[h.Label("hostname")] = needed == 1
 	}

@@ -263,7 +263,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	e := s.exporter
 	hasCorosync := slices.Contains(e.Names(), "corosync")
 	hasFaults := slices.Contains(e.Names(), "faults")
-	if !hasCorosync && !hasFaults {
+	if !hasCorosync && !hasFaults && s.metrics.remote == nil {
 		return m
 	}
 
@@ -287,15 +287,12 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	if d.noCopies && !forecast.MayNeedLocalRead(state) {
 		return m
 	}
-	if hasCorosync && s.filter.selects("corosync") {
-		for _, l := range forecast.Losses(state) {
-			if l.Unknown == "" {
-				m.Add(nodeLossTolerated, boolean(len(l.Reasons) == 0), l.Node)
-			}
-			if state.Failover != nil {
-				m.addForecast(l, state.Failover.Self)
-			}
-		}
+	switch {
+	case state.Remote && s.hasCollector("ha"):
+		s.addRemoteErrors(&state, f)
+		m.addLosses(state)
+	case !state.Remote && s.hasCollector("corosync"):
+		m.addLosses(state)
 	}
 	return m
 }

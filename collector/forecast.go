@@ -36,7 +36,7 @@ func ForecastSpec() Spec {
 	return Spec{
 		Name: "forecast", Scope: Cluster, On: true,
 		Help: "Which HA guests start on other nodes if their node fails, see [Forecast and risks](../guides/forecast.md). The forecast is only in a " +
-			"scrape that also has the collectors `corosync`, `ha` and `pve`. The collector also has the results of the last [drills](../guides/operate.md#last-results).",
+			"scrape that also has the collectors `corosync`, `ha` and `pve`. With only a token, the collector `pve` exports it. The collector also has the results of the last [drills](../guides/operate.md#last-results).",
 		Families: []*Family{guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded,
 			guestStorage, riskAccepted, drillPassedAt, drillRunAt, drillPassed, drillWrites},
 		Has:   func(s Sources) bool { return s.Failover != nil },
@@ -77,6 +77,22 @@ func (m *Metrics) addGuestStorages(disksOn map[pve.GuestID][]string) {
 
 // Failover returns the input of the failover forecast, or nil if it was not read. The caller must not change it.
 func (s *Scrape) Failover() *pve.Failover { return s.metrics.failover }
+
+// addLosses adds what happens if each of the online nodes fails.
+func (m *Metrics) addLosses(state cluster.State) {
+	for _, l := range forecast.Losses(state) {
+		if l.Unknown == "" {
+			m.Add(nodeLossTolerated, boolean(len(l.Reasons) == 0), l.Node)
+		}
+
+		switch {
+		case state.Failover != nil:
+			m.addForecast(l, state.Failover.Self)
+		case state.Remote: // it has no failed collector that shows why the forecast is missing, so its guests are "unknown"
+			m.addForecast(l, "")
+		}
+	}
+}
 
 // addForecast adds, for each HA guest of the node l.Node, what happens to it if that node fails. self is the exporter's own node.
 func (m *Metrics) addForecast(l forecast.Loss, self string) {

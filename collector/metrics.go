@@ -62,7 +62,7 @@ type Metrics struct {
 	onDemand []func(*Metrics, demand)
 
 	// Data that a collector passes on to the derived metrics, because its own metrics do not contain it.
-	failover *pve.Failover        // of the collector forecast
+	failover *pve.Failover        // of the collector forecast; with a token, of pve
 	ring     *ring                // of the collector corosync
 	ha       *pve.HA              // of the collector ha
 	tasks    *watch.TaskCounts    // of the collector tasks

@@ -111,17 +111,14 @@ or max by (cluster) (pve_cluster_quorum{CLUSTER}`+unlessDown+unlessBlind+`)`).
 		words(append(quorumWords(), Word{2, "MIXED", orange, "QuorateClustersMixed"})...)
 }
 
-// canLoseNode gives a cluster without a forecast the value of corosync_quorate: "unknown" with quorum, and "NO" without. The last three lines
-// are for a token. Its metrics do not show whether two nodes have a quorum device.
+// canLoseNode gives a cluster without a forecast the value of its quorum: "unknown" with it, and "NO" without. With a token, each online
+// node without a forecast is "unknown".
 func canLoseNode() Panel {
 	const about = "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. " +
-		"`quorate status` shows the reasons. With only a token, it shows only whether missing votes put the quorum at risk."
+		"The status page and `quorate status` show the reasons."
 	return tile("Can lose a node", about,
-		`2 * min by (cluster) (quorate_node_loss_tolerated{CLUSTER}`+withQuorum+`)
-or max by (cluster) (corosync_quorate{CLUSTER}`+unlessDown+`)
-or min by (cluster) ((pve_cluster_quorum{CLUSTER} == 0 or 1 - quorate_quorum_at_risk{CLUSTER} == 0
-  or 4 + quorate_quorum_at_risk{CLUSTER} and on (cluster, instance) sum by (cluster, instance) (quorate_remote_node_up) > 2
-  or 3 * pve_cluster_quorum{CLUSTER} and quorate_remote_up)`+unlessDown+`)`).words(nodeLossWords()...)
+		`min by (cluster) ((2 * quorate_node_loss_tolerated{CLUSTER} or quorate_remote_node_up{CLUSTER} == 1)`+withQuorum+`)
+or max by (cluster) ((corosync_quorate{CLUSTER} or pve_cluster_quorum{CLUSTER} and quorate_remote_up)`+unlessDown+`)`).words(nodeLossWords()...)
 }
 
 // quorumDeviceTile cannot say "votes" with a token, because quorate_qdevice_lost is also 0 without a device.

@@ -47,10 +47,10 @@ func TestWithATokenACountIsZeroOnlyIfTheTasksOfAllNodesAreRead(t *testing.T) {
 
 func TestATokenShowsNoMoreOfTheVotesThanItHas(t *testing.T) {
 	twoNodes := append(withToken("pve1", "pve2"), input{`quorate_quorum_at_risk{cluster="a"}`, "0"}, input{`quorate_qdevice_lost{cluster="a"}`, "0"})
-	withoutRules(t, twoNodes, wantTile(t, uidQuorum, "Can lose a node", "a", 3), wantTile(t, uidQuorum, "Quorum device", "a", 2))
+	withoutRules(t, twoNodes, wantTile(t, uidQuorum, "Quorum device", "a", 2))
 
 	lostDevice := append(withToken("pve1", "pve2"), input{`quorate_quorum_at_risk{cluster="a"}`, "1"}, input{`quorate_qdevice_lost{cluster="a"}`, "1"})
-	withoutRules(t, lostDevice, wantTile(t, uidQuorum, "Can lose a node", "a", 0), wantTile(t, uidQuorum, "Quorum device", "a", 0))
+	withoutRules(t, lostDevice, wantTile(t, uidQuorum, "Quorum device", "a", 0))
 }
 
 func TestATokenShowsMigrationsFromTheirLogs(t *testing.T) {
@@ -126,10 +126,22 @@ func TestWithATokenNoGuestIsOffOnlyIfTheStatesAndTheSettingsAreRead(t *testing.T
 	withoutRules(t, withoutPvestatd, wantNoValue(t, uidCluster, "Guests down"))
 }
 
-func TestTheLossOfANodeIsNotCheckedIfTheVotesAreNotRead(t *testing.T) {
-	inputs := withToken("pve1", "pve2", "pve3")
-	withoutRules(t, inputs, wantTile(t, uidQuorum, "Can lose a node", "a", 3))
-	withoutRules(t, append(inputs, input{`quorate_quorum_at_risk{cluster="a"}`, "0"}), wantTile(t, uidQuorum, "Can lose a node", "a", 4))
+func TestWithATokenANodeCanBeLostOnlyIfEachHasAForecast(t *testing.T) {
+	for _, tt := range []struct {
+		tolerated map[string]string
+		want      float64
+	}{
+		{nil, 1},
+		{map[string]string{"pve1": "1", "pve2": "1"}, 1},
+		{map[string]string{"pve1": "1", "pve2": "0"}, 0},
+		{map[string]string{"pve1": "1", "pve2": "1", "pve3": "1"}, 2},
+	} {
+		inputs := withToken("pve1", "pve2", "pve3")
+		for node, value := range tt.tolerated {
+			inputs = append(inputs, input{`quorate_node_loss_tolerated{cluster="a",node="` + node + `"}`, value})
+		}
+		withoutRules(t, inputs, wantTile(t, uidQuorum, "Can lose a node", "a", tt.want))
+	}
 }
 
 // The exporter gets another address in the minute 90, and then lists the tasks of the last hour again. pve2 has no list of tasks.

@@ -33,10 +33,7 @@ func quorumWords() []Word {
 }
 
 func nodeLossWords() []Word {
-	return []Word{
-		{0, "NO", orange, "ClusterQuorumAtRisk"}, {1, "unknown", purple, ""}, {2, "yes", green, ""},
-		{3, "not checked", transparent, ""}, {4, "no known risk", transparent, ""},
-	}
+	return []Word{{0, "NO", orange, "ClusterQuorumAtRisk"}, {1, "unknown", purple, ""}, {2, "yes", green, ""}}
 }
 
 func nodeWords() []Word {

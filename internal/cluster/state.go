@@ -12,7 +12,7 @@ type State struct {
 	At     time.Time
 	Name   string // of the cluster; "" if it is unknown, or if the node is not in a cluster
 	Reader string // the node from which the state was read; "" if no node with quorum answers
-	Remote bool   // the state is from an exporter that is not on a node: it has no Reader and no forecast
+	Remote bool   // the state is from an exporter that is not on a node: it has no Reader
 
 	Quorate  *bool // whether Reader has quorum
 	Votes    *pve.Votes

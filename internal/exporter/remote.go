@@ -132,6 +132,9 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 	// The collector pve reads the tasks, because they must be newer than its status of the guests.
 	if on("pve") && on("tasks") {
 		nodes := watch.NewClusterWatch(cluster, time.Now, log)
+		if on("forecast") {
+			nodes.EnableForecast()
+		}
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Watch = nodes
 		readHA = nodes.OnOurClock(readHA)
@@ -154,6 +157,10 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 			return cluster.CephAPI(ctx)
 		})
 		s.Ceph = client.Ceph
+		if on("forecast") {
+			changes := source.NewChangeLog(log, "cannot read the CRUSH map for the forecast", "the CRUSH map is read again")
+			s.Loop(func(ctx context.Context) error { return client.Run(ctx, changes) })
+		}
 		for _, stats := range client.Stats() {
 			s.Statuses["ceph"] = append(s.Statuses["ceph"], stats.Status)
 		}

@@ -27,7 +27,7 @@ type FailoverConfig struct {
 	// Guests has the HA guests, and other guests that use a PCI device or ballooning, by VMID. A guest is missing if it was not read.
 	Guests map[int]GuestNeeds
 	// DisksOn has, for each guest that was read, the storages that hold its disks. In a result of ReadFailoverConfig, only the HA guests
-	// were read.
+	// were read. It is nil with a token.
 	DisksOn map[GuestID][]string
 	// Mappings has the devices of the resource mappings, by the name of the mapping as in Need.Name (pci/gpu), and then by node.
 	Mappings map[string]map[string][]MappedDevice
@@ -97,28 +97,13 @@ const parallelConfigs = 8
 // ReadFailoverConfig reads a FailoverConfig from the API, with one request for each HA guest. The result has no mappings and no accepted
 // risks. On a node, FailoverFiles reads the complete configuration, and is much faster.
 func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c FailoverConfig, err error) {
-	options, err := ClusterOptions().List(ctx, api)
+	resources, err := HAResources().ByName(ctx, api)
 	if err != nil {
 		return c, err
 	}
-
-	c.CPUTypes = parseCPUTypes("")
-	c.Scheduler = ParseProperties(options[0].Rest["crs"])["ha"]
-	if c.Storages, err = Storages().ByName(ctx, api); err != nil {
+	if c, err = ReadHAConfig(ctx, api, resources); err != nil {
 		return c, err
 	}
-	if c.Resources, err = HAResources().ByName(ctx, api); err != nil {
-		return c, err
-	}
-
-	if c.Rules, err = HARules().List(ctx, api); err != nil && !IsKind(err, NotImplemented) {
-		return c, err
-	}
-	groups, err := HAGroups().List(ctx, api)
-	if err != nil && !Says(err, "migrated to rules") {
-		return c, err
-	}
-	c.Rules = append(c.Rules, RulesOfGroups(groups, c.Resources)...)
 
 	var haGuests []Guest
 	for _, g := range guests {
@@ -134,6 +119,35 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 			c.DisksOn[g.ID()] = needs.diskStorages()
 		}
 	}
+	return c, nil
+}
+
+// ReadHAConfig reads from the API the part of a FailoverConfig that is not about single guests. resources are all HA resources, by SID.
+func ReadHAConfig(ctx context.Context, api API, resources map[string]HAResource) (c FailoverConfig, err error) {
+	options, err := ClusterOptions().List(ctx, api)
+	if err != nil {
+		return c, err
+	}
+
+	c.Resources = resources
+	c.CPUTypes = parseCPUTypes("")
+	c.Scheduler = ParseProperties(options[0].Rest["crs"])["ha"]
+	if c.Storages, err = Storages().ByName(ctx, api); err != nil {
+		return c, err
+	}
+	if c.Rules, err = HARules().List(ctx, api); err != nil && !IsKind(err, NotImplemented) {
+		return c, err
+	}
+
+	isInGroup := func(r HAResource) bool { return r.Group != "" }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(resources)), isInGroup) {
+		return c, nil
+	}
+	groups, err := HAGroups().List(ctx, api)
+	if err != nil && !Says(err, "migrated to rules") {
+		return c, err
+	}
+	c.Rules = append(c.Rules, RulesOfGroups(groups, resources)...)
 	return c, nil
 }
 
@@ -176,10 +190,20 @@ func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestN
 	return all
 }
 
+// ReadNeeds reads the needs of a guest at its next start, which applies the pending changes.
+func ReadNeeds(ctx context.Context, api API, g Guest) (GuestNeeds, error) {
+	config, err := readGuestConfig(ctx, api, g, "config")
+	if err != nil {
+		return GuestNeeds{}, err
+	}
+	return NeedsOf(g.Kind, g.Node, config), nil
+}
+
 // A GuestUse is what the configuration of a guest says about its start and its disks.
 type GuestUse struct {
 	OnBoot  bool     // it has the option "Start at boot"
 	DisksOn []string // the storages with its disks, ordered by name
+	Needs   GuestNeeds
 }
 
 // ReadGuestUse reads the configuration of a guest on its node, without pending changes.
@@ -188,7 +212,9 @@ func ReadGuestUse(ctx context.Context, api API, g Guest) (GuestUse, error) {
 	if err != nil {
 		return GuestUse{}, err
 	}
-	return GuestUse{OnBoot: On(config["onboot"]), DisksOn: NeedsOf(g.Kind, g.Node, config).diskStorages()}, nil
+
+	needs := NeedsOf(g.Kind, g.Node, config)
+	return GuestUse{OnBoot: On(config["onboot"]), DisksOn: needs.diskStorages(), Needs: needs}, nil
 }
 
 // readGuestConfig reads the configuration of a guest from the API, in the form that ParseGuestFile returns. The API returns the raw LXC

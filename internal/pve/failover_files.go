@@ -58,7 +58,7 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) 
 
 	for id, g := range needs {
 		c.DisksOn[id] = g.diskStorages()
-		if _, underHA := c.Resources[id.String()]; underHA || g.usesExclusiveDevice() || g.Balloon > 0 {
+		if _, underHA := c.Resources[id.String()]; underHA || g.LimitsOthers() {
 			c.Guests[id.VMID] = g
 		}
 	}

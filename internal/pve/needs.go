@@ -343,7 +343,8 @@ func (g GuestNeeds) diskStorages() (all []string) {
 	return slices.Compact(all)
 }
 
-// usesExclusiveDevice reports whether the guest has a PCI device that only one guest can use at a time.
-func (g GuestNeeds) usesExclusiveDevice() bool {
-	return slices.ContainsFunc(g.Needs, func(n Need) bool { return n.Exclusive })
+// LimitsOthers reports whether the needs of a guest decide what its node has left for others: it has a balloon, or a PCI device that only
+// one guest can use at a time.
+func (g GuestNeeds) LimitsOthers() bool {
+	return g.Balloon > 0 || slices.ContainsFunc(g.Needs, func(n Need) bool { return n.Exclusive })
 }

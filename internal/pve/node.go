@@ -45,6 +45,7 @@ type ReplicationJob struct {
 	NextSync  Int    `json:"next_sync"`
 	FailCount Int    `json:"fail_count"` // since the last successful sync
 	Disable   Bool   `json:"disable"`
+	Removal   Text   `json:"remove_job"` // not empty if the job is about to be deleted
 }
 
 func (*ReplicationJob) optionalFields() []string {

@@ -30,7 +30,9 @@ type NodeOffer struct {
 	Replicas map[int][]Replica // of the node's guests, by VMID; nil if they were not read
 	// NoWatchdog is true if watchdog-mux is known not to run. The HA agent of the node then starts no guest.
 	NoWatchdog bool
-	Unread     error // the errors of the failed requests to this node
+	// HasUnreadGuests is true if the configuration of a guest that runs on the node was not read. Its balloon and its devices are unknown.
+	HasUnreadGuests bool
+	Unread          error // the errors of the failed requests to this node
 }
 
 // A Replica is a copy of a guest's ZFS volumes on another node.

@@ -93,6 +93,10 @@ func unreadPCI(node string) Issue {
 	return issue
 }
 
+func unreadGuests(t *target) Issue {
+	return unknownIssue("the configurations of the guests on " + t.Name + " were not read")
+}
+
 // tryPCI checks a PCI device that is passed through by its address, without a mapping. On the target, that address can have the same model,
 // another device, or none.
 func (r *failover) tryPCI(a *attempt, v *service, n pve.Need) {
@@ -112,6 +116,8 @@ func (r *failover) tryPCI(a *attempt, v *service, n pve.Need) {
 	case n.Exclusive && there.IOMMUGroup == pve.NoIOMMUGroup:
 		issue.Text += ", and has no IOMMU group on " + a.on.Name
 		issue.Fix = "enable the IOMMU of " + a.on.Name
+	case n.Exclusive && a.on.offer.HasUnreadGuests: // one of them may use the device
+		issue = unreadGuests(a.on)
 	case own == nil:
 		issue = unreadPCI(v.Node)
 	case own.At(n.Name).ID != there.ID:

@@ -164,6 +164,9 @@ func (f *forecaster) withMemory(l Loss, failure Failure, guests []cluster.Proble
 	if f.Failover != nil && !slices.ContainsFunc(guests, lacksMemory) {
 		return guests
 	}
+	if f.Failover == nil && f.Remote { // the balloons are not read yet
+		return guests
+	}
 
 	var moving []pve.Guest
 	for _, g := range l.Guests {

@@ -23,9 +23,9 @@ type Loss struct {
 	onlyGuestsUnknown bool // Unknown is only about what guests need
 }
 
-// Losses returns the Loss of each online node. It returns nil without quorum, in a cluster of one node, and for a remote state.
+// Losses returns the Loss of each online node. It returns nil without quorum, and in a cluster of one node.
 func Losses(s cluster.State) (all []Loss) {
-	if !s.HasQuorum() || len(s.Nodes) == 1 || s.Remote {
+	if !s.HasQuorum() || len(s.Nodes) == 1 {
 		return nil
 	}
 	f := newForecaster(s)

@@ -257,6 +257,9 @@ func lackOfMemory(choice string, t *target, g pve.Guest) Issue {
 		issue.Fix = "if the container runs, read `journalctl -u pvestatd` on " + g.Node
 		return issue
 	}
+	if t.offer.HasUnreadGuests { // one of them may need less than its limit
+		return unreadGuests(t)
+	}
 	return Issue{Code: cluster.NotEnoughMemory, outcome: MayNotStart,
 		Text: fmt.Sprintf("HA %s %s, which does not have %s of free memory", choice, t.Name, human.Size(g.MemoryNeeded())),
 		Fix:  "move guests away from " + t.Name + ", add memory, or let HA look at memory with the option `crs: ha=static`"}

@@ -37,6 +37,8 @@ func LossRisks(s cluster.State, losses []Loss) []cluster.Problem {
 		p.Text = "the cluster does not survive the loss of " + human.Either(notTolerated)
 		p.OtherAlerts = []cluster.Code{cluster.ClusterQuorumAtRisk, cluster.CephMonQuorumAtRisk, cluster.CephNextHostLossInactive}
 		p.Accepted = !slices.ContainsFunc(losses, Loss.hasOpenRisk)
+	case s.Remote: // the API never shows some facts, and no user can change that
+		return nil
 	case unknown != nil && !isReportedElsewhere(s, why):
 		p.Code = cluster.NotRead
 		p.Severity = cluster.Unknown

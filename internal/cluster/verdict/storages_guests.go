@@ -13,7 +13,7 @@ import (
 // disksOn returns the storages with disks of a guest, and whether they are known.
 func disksOn(s cluster.State, g pve.Guest) (storages []string, known bool) {
 	disks := s.DisksOn
-	if s.Failover != nil {
+	if s.Failover != nil && !s.Remote {
 		disks = s.Failover.DisksOn
 	}
 	storages, known = disks[g.ID()]

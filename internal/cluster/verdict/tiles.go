@@ -209,12 +209,15 @@ func lossTile(s cluster.State) Tile {
 		}
 	}
 
-	switch notTolerated, unknown, _ := forecast.ClassifyLosses(losses); {
+	switch notTolerated, unknown, why := forecast.ClassifyLosses(losses); {
 	case notTolerated != nil:
 		t.Value = "at risk"
 		t.Note = "needs " + human.ShortList(notTolerated)
 	case unknown != nil:
 		t.Value = "unknown"
+		if s.Remote { // no problem or risk has the reason
+			t.Lines = append(t.Lines, Line{cluster.Info, "if " + human.Either(unknown) + " fails", why})
+		}
 		if forecast.OtherExportersCheck(losses) {
 			t.Lines = append(t.Lines, Line{cluster.Info, "other nodes", "`quorate what-if` also checks their files and devices"})
 		}

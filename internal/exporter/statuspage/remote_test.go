@@ -17,7 +17,7 @@ import (
 )
 
 // needsANode matches the series of a sample that an exporter with only a token lacks.
-var needsANode = regexp.MustCompile(`(?m)^(corosync_|quorate_ceph_host_needed|ceph_pg_).*\n`)
+var needsANode = regexp.MustCompile(`(?m)^(corosync_|ceph_pg_).*\n`)
 
 // remoteView returns the page of an exporter with only a token at the Unix time 100000. The cluster has a guest on each of three nodes.
 func remoteView(t *testing.T, changes ...string) view {

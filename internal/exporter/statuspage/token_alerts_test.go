@@ -64,6 +64,10 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 	add(coverage{whyNot: "the guest has neither HA nor Start at boot, and can have been shut down from inside"}, "GuestEnded")
 	add(coverage{whyNot: "the guest runs; BackupFailed or HAMigrationFailed fires when the lock does harm"}, "GuestLockLeftOver")
 	add(coverage{whyNot: "it usually lasts seconds; GuestDown fires if the guest stays off"}, "HAGuestNotAsRequested")
+	add(coverage{whyNot: "it is a forecast: a fault behind it has its own alert, and a token cannot accept a risk that is meant to stay"},
+		`BridgeMissing CephSilent CPUMissing DeviceMissing FileMissing HAAgentDown HAFailoverImpossible HAServiceFrozen HAWouldNotRestart
+		LocalDisk LocalPath MonitorQuorumWouldBeLost NoAllowedNode NodeLossNotTolerated NotEnoughMemory OtherArchitecture PGsWouldGoOffline
+		QEMUTooOld QuorumWouldBeLost ReplicaMissing ReplicaOld StorageMissing`)
 
 	add(coverage{whyNever: "it needs corosync or the services of a node"}, "CorosyncLinkDown NodeClusterServiceDown NodeCorosyncDown")
 	add(coverage{whyNever: "it needs the disks or local pools of a node"}, `DiskDamaged DiskErrors DiskFailing DiskHot DiskLost DiskSpareLow
@@ -71,15 +75,12 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		ZFSPoolDegraded ZFSPoolErrors ZFSPoolUnavailable`)
 	add(coverage{whyNever: "it needs the ports of a node"}, `CephNetworkDown CephNetworkMTUWrong CephNetworkOutage CephNetworkPartial
 		CephNodeCutOff NetworkPortDown NetworkPortMissing NetworkPortMTUWrong`)
-	add(coverage{whyNever: "it is only the name of an alert of the pager"}, `CephOSDHostDown CephPGsUndersized GuestKilledForMemory
-		GuestStillDown HAFenceNotConfirmed WatchdogNearlyExpired`)
+	add(coverage{whyNever: "it is only the name of an alert of the pager"}, `CephMonQuorumAtRisk CephNextHostLossInactive
+		CephOSDHostDown CephPGsUndersized GuestKilledForMemory GuestStillDown HAFenceNotConfirmed WatchdogNearlyExpired`)
 	add(coverage{whyNever: "only commands find it"}, `AlertsNotDelivered CephNotHealthy ClusterSplitView CopiesShareHost HarmfulOSDFlag
 		NodeDoesNotAnswer NodeInMaintenance NodeInOtherCluster NodeNotOnlineInHA NodeOffline PGsNotClean QuorateSourceStuck ShutdownNotOver
 		StorageGrowth`)
-	add(coverage{whyNever: "it needs the forecast"}, `BridgeMissing CephMonQuorumAtRisk CephNextHostLossInactive CephSilent CPUMissing
-		DeviceMissing FailoverUnknown FileMissing HAAgentDown HAFailoverImpossible HAServiceFrozen HAWouldNotRestart LocalDisk LocalPath
-		MonitorQuorumWouldBeLost NoAllowedNode NodeLossNotTolerated NotEnoughMemory OtherArchitecture PGsWouldGoOffline QEMUTooOld
-		QuorumWouldBeLost ReplicaMissing ReplicaOld StorageMissing`)
+	add(coverage{whyNever: "the tile Node loss says it; no user can make the API show more"}, "FailoverUnknown")
 	return all
 }
 
@@ -184,6 +185,13 @@ func tokenTileWarnings() map[string][]tileWarning {
 		`pve_ha_service_node_info{id="qemu/100",node="pve1"} 1`,
 	}
 
+	needsHost := func(name string) tileWarning {
+		return tileWarning{
+			changes: []string{`quorate_ceph_host_needed{hostname="` + name + `"} 1`},
+			whyNot:  "a pool has no spare copy, which follows from how the cluster was built",
+		}
+	}
+
 	return map[string][]tileWarning{
 		"Quorum": {{changes: []string{`pve_cluster_quorum 0`}, code: cluster.ClusterQuorumLost}},
 		"Nodes": {
@@ -200,6 +208,10 @@ func tokenTileWarnings() map[string][]tileWarning {
 			{changes: []string{`ceph_osd_up{ceph_daemon="osd.0"} 0`}, code: cluster.CephOSDDown},
 			{changes: []string{`ceph_mon_quorum_status{ceph_daemon="mon.pve1"} 0`}, code: cluster.CephMonDown},
 		},
+		"Node loss": {
+			{changes: []string{`ceph_mon_quorum_status{ceph_daemon="mon.pve1"} 0`}, code: cluster.CephMonDown},
+			needsHost("pve1"), needsHost("pve2"), needsHost("pve3"),
+		},
 		"Replication": {
 			{changes: replicationOf100(`quorate_replication_failed{id="100-0"} 1`), code: cluster.ReplicationFailed},
 			{
@@ -209,7 +221,6 @@ func tokenTileWarnings() map[string][]tileWarning {
 		},
 
 		"Exporter":  nil, // it is at most "unknown"; QuorateSourceDown reports its sources
-		"Node loss": nil, // it needs the forecast
 		"Alerts":    nil, // it needs a pager
 		"Nodes, HA": nil, // a section of `quorate status`, which is always "unknown"
 	}

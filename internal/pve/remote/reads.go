@@ -152,9 +152,9 @@ func (c *Cluster) withLastChosen(ctx context.Context, send func(*pve.Client) err
 	return c.noteFailure(send(choice.Client))
 }
 
-// noteFailure records the time of an error, and returns the error.
+// noteFailure records the time of an error, and returns the error. A path that an older release lacks says nothing about the node.
 func (c *Cluster) noteFailure(err error) error {
-	if err != nil {
+	if err != nil && !pve.IsKind(err, pve.NotImplemented) {
 		c.markFailure()
 	}
 	return err

@@ -44,7 +44,8 @@ type ClusterWatch struct {
 	lastBackups  lastBackups
 	replications slowFact[[]configuredReplication]
 	schedules    *apiSchedules
-	hasQuorum    atomic.Bool // the last scrape has called Read, not Skip
+	failover     *apiFailover // nil without EnableForecast
+	hasQuorum    atomic.Bool  // the last scrape has called Read, not Skip
 
 	mu        sync.Mutex
 	nodes     map[string]*nodeWatch
@@ -191,7 +192,12 @@ func (c *ClusterWatch) follow(members pve.Members, resources []pve.Resource, tas
 	for _, t := range tasks {
 		listed[t.Node] = append(listed[t.Node], t)
 	}
-	c.configs.follow(pve.Guests(resources))
+
+	guests := pve.Guests(resources)
+	c.configs.follow(guests)
+	if c.failover != nil {
+		c.failover.needs.follow(guests, tasks)
+	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

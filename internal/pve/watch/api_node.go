@@ -77,6 +77,10 @@ type nodeWatch struct {
 	subscriptionLog *source.ChangeLog
 	taskLogsLog     *source.ChangeLog
 
+	needsRefreshedAt time.Time
+	needsLog         *source.ChangeLog
+	offerLog         *source.ChangeLog
+
 	mu           sync.Mutex
 	online       bool
 	isSilent     bool // it is online, and its pvestatd reports nothing
@@ -87,6 +91,7 @@ type nodeWatch struct {
 	lostAt       time.Time
 	processes    map[pve.GuestID]bool
 	processesAt  time.Time
+	offer        nodeOffer
 	listTimeouts int // of requests for its guests, in a row
 	// backupsReadAfter is the time after which the logs of its backups are read. It is nil until the first round with its tasks.
 	backupsReadAfter *time.Time
@@ -107,6 +112,8 @@ func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 	n.replicationLog = source.NewChangeLog(log, "cannot read the replication jobs", "the replication jobs are read again")
 	n.subscriptionLog = source.NewChangeLog(log, "cannot read the subscription", "the subscription is read again")
 	n.taskLogsLog = source.NewChangeLog(log, "cannot read the log of a task", "the logs of tasks are read again")
+	n.needsLog = source.NewChangeLog(log, "cannot read an HA guest for the forecast", "the HA guests are read again")
+	n.offerLog = source.NewChangeLog(log, "cannot read the node for the forecast", "the node is read for the forecast again")
 	n.replication.interval = replicationInterval
 	n.subscription.interval = subscriptionInterval
 
@@ -125,6 +132,7 @@ func newNodeWatch(c *ClusterWatch, name string, listed []NodeTask) *nodeWatch {
 		{run: n.ifOnline(c.readSchedules)},
 		{run: n.checkBackups},
 	}
+	n.steps = append(n.steps, n.forecastSteps()...)
 	return n
 }
 

@@ -11,6 +11,7 @@
 //     that says where each guest could restart.
 //   - ClusterWatch is for an exporter with only a token. It has a TaskWatch and a BackupTracker for each node, which read the API in
 //     place of files. The result is a ClusterView. It converts the times of tasks to our clock, but judges backups by the node's.
+//     It also reads a pve.Failover, in place of a FailoverWatch.
 //   - WatchRights logs which permissions the API token lacks.
 //
 // # Goroutines

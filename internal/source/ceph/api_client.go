@@ -66,6 +66,8 @@ type APIClient struct {
 	calls    *source.Flight[apiStatus]
 	lists    apiListCache
 
+	placement placementCache
+
 	exists   atomic.Bool               // a node has shown that the cluster has Ceph
 	absentAt atomic.Pointer[time.Time] // when the nodes last showed that it has none
 	silence  atomic.Pointer[silence]   // nil unless the monitors count as silent
@@ -94,6 +96,7 @@ func NewAPIClient(choose func(context.Context) (API, pve.Members, error)) *APICl
 	}
 	c.calls = source.NewFlight[apiStatus](source.NewStats("the API", nil), apiStuckAfter)
 	c.lists.calls = source.NewFlight[*apiLists](source.NewStats("the list of OSDs", nil), 0)
+	c.placement.requests = make(chan placementRequest)
 	c.setConfigured(false)
 	return c
 }
@@ -182,6 +185,7 @@ func (c *APIClient) complete(ctx context.Context, api API, status apiStatus) (Sn
 		return s, fmt.Errorf("read OSDs: %w", err)
 	}
 	lists.addTo(&s)
+	s.Mgr.HostsNeeded = c.placement.get(api, status, lists.pools).hostsNeeded(status.PGMap, lists)
 	return s, lists.poolsErr
 }
 

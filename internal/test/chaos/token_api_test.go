@@ -154,6 +154,12 @@ func (a *tokenAPI) answer(v viewpoint, u *url.URL) (any, error) {
 		return nil, refusal(595, "Connection refused")
 	}
 
+	if a.week != nil {
+		if answer, isKnown, err := a.week.forecastAnswer(u.Path); isKnown {
+			return answer, err
+		}
+	}
+
 	switch u.Path {
 	case "/access/permissions":
 		return object{"/": object{"Sys.Audit": 1, "VM.Audit": 1, "Datastore.Audit": 1}}, nil
@@ -221,11 +227,14 @@ func (a *tokenAPI) resources(v viewpoint) (_ []object, err error) {
 		row := resourceRow(r)
 		row["template"] = r.Template.V
 		if a.addLoad != nil && r.CPU.Known {
-			row["cpu"], row["maxcpu"] = r.CPU.V, r.MaxCPU.V
+			row["cpu"] = r.CPU.V
 		}
 		if r.NetIn.Known {
 			row["netin"], row["netout"] = r.NetIn.V, r.NetOut.V
 			row["diskread"], row["diskwrite"] = r.DiskRead.V, r.DiskWrite.V
+		}
+		if r.MaxCPU.Known {
+			row["maxcpu"] = r.MaxCPU.V
 		}
 		rows = append(rows, row)
 	}
@@ -272,8 +281,11 @@ func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, 
 
 	for _, g := range v.ownGuests() {
 		if a.week != nil && what == g.id()+"/config" {
-			return pve.ParseGuestFile(a.week.described[g].Config), nil
+			return a.week.configAnswer(g, query), nil
 		}
+	}
+	if answer, err := a.offerAnswer(v.self, what); answer != nil || err != nil {
+		return answer, err
 	}
 	return v.nodeAnswer(what, query)
 }
@@ -324,12 +336,17 @@ func wholeCephAnswer(v viewpoint, what string) (any, error) {
 		status["quorum"] = maps.Status.Quorum
 		status["monmap"] = object{"mons": mons}
 		status["mgrmap"] = object{"available": c.mgr.up, "active_name": maps.MgrMap.Active, "standbys": append([]object{}, standbys...)}
+	case what == "ceph/crush":
+		return v.crushText(), nil
 	case !c.mgrRuns:
 		return nil, refusal(http.StatusInternalServerError, "got timeout")
 	case what == "ceph/osd":
 		answer.(object)["flags"] = strings.Join(append(maps.OSDMap.Flags, "sortbitwise"), ",")
 	case what == "ceph/pool":
-		return []object{{"pool": 1, "pool_name": "rbd", "type": "replicated", "size": poolSize, "min_size": poolMinSize, "pg_num": pgCount}}, nil
+		return []object{{
+			"pool": 1, "pool_name": "rbd", "type": "replicated", "size": poolSize, "min_size": poolMinSize, "pg_num": pgCount,
+			"crush_rule_name": "replicated_rule",
+		}}, nil
 	}
 	return answer, nil
 }

@@ -22,7 +22,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 	t.Run("only rows that name the package are empty", func(t *testing.T) { at(tokenDemoHealthy).checkRowsWithAToken(t) })
 	t.Run("healthy", func(t *testing.T) {
 		at(tokenDemoHealthy).checkTexts(t, usualInterval, paneltext.Texts{
-			"cluster: Can lose a node":          "no known risk (transparent)",
+			"cluster: Can lose a node":          "yes (green)",
 			"cluster: Guests down":              "0 (green)",
 			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
 			"cluster: Alerts":                   "No alerts = OK (green)",

@@ -149,6 +149,11 @@ func (a siteAPI) nodeAnswer(n *node, what string) (any, error) {
 		return object{"cpuinfo": cpu, "current-kernel": object{"machine": "x86_64"}}, nil
 	case "network":
 		rows = append(rows, object{"iface": a.site.Networks[0].Bridge, "active": 1})
+		for _, name := range machine.Paths {
+			if bridge, is := strings.CutPrefix(name, "/sys/class/net/"); is {
+				rows = append(rows, object{"iface": bridge, "active": 1})
+			}
+		}
 	case "capabilities/qemu/machines":
 		rows = append(rows, object{"id": "pc-q35-9.2+pve1"}, object{"id": "pc-q35-8.1"})
 	case "hardware/pci":

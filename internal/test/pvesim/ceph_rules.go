@@ -1,6 +1,7 @@
 package pvesim
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -39,6 +40,25 @@ func (r crushRule) steps() list {
 	op := choose(r.domain == "osd", "choose_", "chooseleaf_") + choose(r.erasure, "indep", "firstn")
 	item := strings.TrimSuffix(r.root+"~"+r.class, "~")
 	return append(steps, obj{"op": "take", "item": -1, "item_name": item}, obj{"op": op, "num": 0, "type": r.domain}, obj{"op": "emit"})
+}
+
+// cephCrush returns the hosts and the rules of the CRUSH map, as `crushtool -d` prints them.
+func cephCrush(q *call, s *cephState) any {
+	text := "# buckets\n"
+	for _, n := range q.c.nodes {
+		if slices.ContainsFunc(s.osds, func(o *cephOSD) bool { return o.n == n }) {
+			text += "host " + n.name + " {\n\talg straw2\n}\n"
+		}
+	}
+
+	text += "\n# rules\n"
+	for id, r := range s.rules {
+		take := r.root + choose(r.class == "", "", " class "+r.class)
+		step := choose(r.domain == "osd", "choose ", "chooseleaf ") + choose(r.erasure, "indep", "firstn")
+		text += fmt.Sprintf("rule %s {\n\tid %d\n\ttype %s\n\tstep take %s\n\tstep %s 0 type %s\n\tstep emit\n}\n",
+			r.name, id, choose(r.erasure, "erasure", "replicated"), take, step, r.domain)
+	}
+	return text
 }
 
 // FollowCrush takes over the device classes and the names of the rules from Options.AskCeph, after a test has changed them there.
