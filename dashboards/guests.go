@@ -212,7 +212,7 @@ or -group by (cluster, id) (` + storages + `)`,
 func withoutBackupTable() Panel {
 	return table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
 		Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`},
-	).orAllClear("All guests are in a backup job", `pve_not_backed_up_total{CLUSTER} == 0`+withQuorum).
+	).orAllClear("All guests are in a backup job", allAnswer(`pve_cluster_quorum == 1`)+` and on (cluster) pve_not_backed_up_total == 0`).
 		none("unknown").runbooks("GuestNotBackedUp", "GuestBackupOld")
 }
 
