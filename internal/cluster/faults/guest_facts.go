@@ -50,8 +50,8 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		if !s.HasQuorum() && !g.staysOn(s.Reader) { // without quorum, the data about HA guests and guests of other nodes can be outdated
 			continue
 		}
-		if cause := g.Own.cause(); r.Own != nil && g.Own.Wish != "" {
-			f.ShouldRun[id] = cause != "" && cause != Ended
+		if should, known := g.Own.shouldRun(); r.Own != nil && known {
+			f.ShouldRun[id] = should
 		}
 		if r.isUndecided(id, g) {
 			f.Undecided = append(f.Undecided, id.VMID)
