@@ -41,13 +41,17 @@ func (b *builder) addAlerts() error {
 			continue
 		}
 
-		guests, err := b.guestNames(group)
+		subjects, err := b.guestNames(group)
 		if err != nil {
 			return err
 		}
+		if subjects == nil {
+			subjects = nodesOfAlerts(group)
+		}
+
 		text := "alert " + name
-		if guests != nil {
-			text += " for " + human.ShortList(guests)
+		if subjects != nil {
+			text += " for " + human.ShortList(subjects)
 		}
 		if services != nil {
 			text += ", sent by " + strings.Join(services, ", ")
@@ -91,11 +95,30 @@ func servicesThatSent(alert span, messages []occurrence) (services []string) {
 		afterStart := m.at.After(alert.from.Add(-detectionDelay))
 		beforeEnd := alert.lasts || m.at.Before(alert.to)
 		if string(m.labels["alertname"]) == alert.label("alertname") && afterStart && beforeEnd {
-			services = append(services, string(m.labels["kind"]))
+			services = append(services, serviceName(string(m.labels["kind"])))
 		}
 	}
 	slices.Sort(services)
 	return slices.Compact(services)
+}
+
+// serviceName returns the usual name for a kind of service. The address of a webhook begins with generic:// or generic+https://.
+func serviceName(kind string) string {
+	if strings.HasPrefix(kind, "generic") {
+		return "webhook"
+	}
+	return kind
+}
+
+// nodesOfAlerts returns the sorted nodes that alerts are about.
+func nodesOfAlerts(alerts []span) (names []string) {
+	for _, s := range alerts {
+		if node := s.label("node"); node != "" {
+			names = append(names, node)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // severityOf returns the highest severity of some alerts.

@@ -77,7 +77,7 @@ func TestOnlyWhatRanAgainUnderHAWasRestarted(t *testing.T) {
 02:10  50m 0s …       guests still off: vm:200 (build) (not under HA)
 02:10  10m 0s         guests off: vm:103 (db) (HA moved them, but they did not start in time)
 02:10  2m 45s         HA restarted vm:100 (web) on pve1
-02:11  15m 0s       alert CephOSDDown
+02:11  15m 0s       alert CephOSDDown for pve1
 `)
 }
 

@@ -145,7 +145,7 @@ func TestEventsOfANight(t *testing.T) {
 02:13  12m 0s         guests off: vm:103 (mail), ct:107 (wiki) (not under HA)
 02:13  2m 45s         HA restarted vm:101 (web) on pve1
 02:13  11m 30s        Ceph: osd.4, osd.5 on pve3 down
-02:15  9m 0s          alert NodeDown, sent by ntfy
+02:15  9m 0s          alert NodeDown for pve3, sent by ntfy
 02:15               vm:106 (dns) moved from pve1 to pve2
 02:30  3m 0s        vm:104 (db) on pve1 did not run, and no task had stopped it
 02:40               a backup failed on pve1

@@ -61,7 +61,7 @@ func historyForms() []form {
 		says(`{N} was cut off from the network ceph-public, although no port was known to be down`, whileItLasted(nodesLack(onCephNetwork))),
 		says(`{N} did not reach each other on the network ceph-public, although no port was known to be down`, whileItLasted(cephPathsWereBroken)),
 		says(`probably a switch had failed`, thereIs(cephSwitchDown)),
-		says(`alert \w+( for {G})?(, sent by generic|, no message recorded in this time)?`, alertHasFired),
+		says(`alert \w+( for ({G}|{N}))?(, sent by webhook|, no message recorded in this time)?`, alertHasFired),
 	}
 }
 

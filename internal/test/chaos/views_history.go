@@ -83,6 +83,10 @@ func (s *sequence) lasted(e history.Event, t *trouble) bool {
 }
 
 func tells(e history.Event, t *trouble) bool {
+	if e.Kind == "alert" && t.guest == nil { // it can name the node for another fault
+		return false
+	}
+
 	switch t.kind {
 	case quorumLost:
 		return e.Kind == "quorum"
