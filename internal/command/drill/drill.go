@@ -195,9 +195,7 @@ func (d *drill) observe(ctx context.Context) error {
 	for i := range d.report.Phases {
 		p := &d.report.Phases[i]
 		if p.After == nil && p.seen(v) {
-			after := v.at.Sub(d.failedAt)
-			p.After = operation.SecondsOf(after)
-			p.Slow = p.limit > 0 && after > p.limit
+			p.setTime(v.at.Sub(d.failedAt))
 			d.log.Change(d.node, fmt.Sprintf("after %s: %s (%s)", p.After, p.Text, p.Name))
 		}
 	}

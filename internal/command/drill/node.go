@@ -356,8 +356,12 @@ func (d *nodeDrill) countTimesFromOffline() {
 	d.failedAt = d.failedAt.Add(shift)
 	d.report.At = d.failedAt
 	for i := range d.report.Phases {
-		if p := &d.report.Phases[i]; p.After != nil {
-			p.After = operation.SecondsOf(max(0, p.After.Duration()-shift))
+		p := &d.report.Phases[i]
+		if p.After != nil {
+			p.setTime(max(0, p.After.Duration()-shift))
+		}
+		if p.Name == phaseOffline { // its time is now 0 by definition
+			p.Expected = ""
 		}
 	}
 }

@@ -31,6 +31,25 @@ func TestTheLossOfTheHAMasterIsExpectedToTakeLonger(t *testing.T) {
 	wantTexts(t, r.Text(), "expected for only a moment", "expected 170 to 240s, because the node was the HA master")
 }
 
+func TestTheTimeThatAPersonNeedsToPullThePlugIsNotMarkedAsSlow(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	clock := &faultClock{Clock: w.Cluster.Clock, fault: func() {
+		if err := w.Fake.SetNodeDown(3, true); err != nil {
+			t.Error(err)
+		}
+	}}
+	w.Cluster.Clock = clock
+	w.OnEvent("pull the power plug", func() { clock.left = 60 })
+
+	r := w.runDrill(t, NodeDown{Way: WayManual})
+	if offline := r.after(phaseOffline); offline == nil || offline.Duration() != 0 || r.after(phaseStarted) == nil {
+		t.Fatalf("want a failover, counted from the loss of contact:\n%s", r.Text())
+	}
+	if text := r.Text(); strings.Contains(text, "slow") || strings.Contains(text, "expected about") {
+		t.Errorf("the report judges the time until the loss of contact:\n%s", text)
+	}
+}
+
 // hangingCeph is a set of nodes on which the read of Ceph's status fails after cephViewLimit, as long as hangs returns true.
 type hangingCeph struct {
 	nodes.Set

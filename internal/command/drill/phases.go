@@ -36,6 +36,12 @@ type Phase struct {
 	seen  func(view) bool // reports whether the cluster shows the phase
 }
 
+// setTime records how long after the failure the phase was seen, and whether that is slow.
+func (p *Phase) setTime(after time.Duration) {
+	p.After = operation.SecondsOf(after)
+	p.Slow = p.limit > 0 && after > p.limit
+}
+
 // failsDrill reports whether the phase is needed and did not happen, or is bad and happened.
 func (p Phase) failsDrill() bool {
 	if p.After == nil {

@@ -25,6 +25,7 @@ const (
 	drillMemory    = 512 << 20
 	drillData      = 1 << 20 // bytes of random data on the VM's disk; they must be unchanged at the end
 	serviceLimit   = 3 * time.Minute
+	haRoundsLimit  = 30 * time.Second // three rounds of the HA manager
 	vmCleanupLimit = 10 * time.Minute
 )
 
@@ -195,7 +196,11 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	}
 
 	log.Change(g.Node, "remove the test VM "+g.String())
-	if _, ha := s.HA.Service(sid); ha {
+	if service, ha := s.HA.Service(sid); ha {
+		if service.State == pve.HAServiceStarted && !s.IsOffline(g.Node) {
+			requestHardStop(ctx, c.ShownIn(log, g.Node), api, g)
+		}
+
 		// The request "disabled" stops the VM, and also ends its HA state "error".
 		if err := operation.RequestHAState(ctx, api, sid, pve.HARequestDisabled); err != nil {
 			return nil, err
@@ -240,6 +245,20 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 
 	path := fmt.Sprintf("/nodes/%s/qemu/%d?purge=1", now.Node, g.VMID)
 	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "DELETE", path, nil, log.Reporter)
+}
+
+// requestHardStop asks HA to stop a test VM at once. With any other request, HA waits a minute for a shutdown, which a VM without an
+// operating system never does. This only saves time, so errors are ignored.
+func requestHardStop(ctx context.Context, c *operation.Cluster, api pve.API, g pve.Guest) {
+	if err := api.Do(ctx, "POST", fmt.Sprintf("/nodes/%s/qemu/%d/status/stop", g.Node, g.VMID), nil, nil); err != nil {
+		return
+	}
+
+	// A change of the requested state would replace the command, if the HA manager has not accepted it yet.
+	accepted := func(_ context.Context, v pve.HAService) (bool, string, error) {
+		return v.State != pve.HAServiceStarted, "", nil
+	}
+	_ = c.WaitService(ctx, "stop", g, haRoundsLimit, accepted)
 }
 
 // discardVM removes the test VM after the preparation of a drill has failed with err. It returns err together with what became of the VM.

@@ -89,3 +89,18 @@ func TestDrillDoesNotWriteToAnImageWithData(t *testing.T) {
 		t.Errorf("the drill has sent\n%s", writes)
 	}
 }
+
+func TestTheDrillDoesNotWaitForAShutdownOfItsTestVM(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w.Fake.IgnoreShutdown(102)
+	var began time.Time
+	w.OnEvent("remove the test VM", func() { began = w.Fake.Now() })
+
+	r := w.runDrill(t, NodeDown{VM: true})
+	if node, _ := w.Fake.GuestNode(102); node != "" || !r.OK() {
+		t.Errorf("the test VM is on %q:\n%s", node, r.Text())
+	}
+	if took := w.Fake.Now().Sub(began); took >= time.Minute {
+		t.Errorf("the removal took %s", took)
+	}
+}

@@ -334,7 +334,7 @@ func guestStop(q *call) any {
 	return q.perform("qmstop", q.str("vmid"), 2*time.Second, func(*task) {
 		g := q.findGuest()
 		if r := q.managed(g); r != nil && q.n.quorate {
-			r.set["state"] = "stopped"
+			q.c.live.command("stop", r.id, "")
 			return
 		}
 		g.refuseLocked()

@@ -40,6 +40,7 @@ type service struct {
 	failedNodes         []string
 	uid                 string
 	maintenanceNode     string // that it returns to
+	stopsAtOnce         bool   // by the command stop with the timeout 0; it lasts for one state
 }
 
 // lrmStatus is /etc/pve/nodes/NODE/lrm_status.

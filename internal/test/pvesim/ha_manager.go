@@ -113,6 +113,12 @@ func (c *Cluster) runCommands() {
 			if s != nil && (s.state == "started" || s.state == "stopped") && h.nodes[cmd.node] == "online" { // else it is ignored
 				c.moveService(s, cmd.node)
 			}
+		case "stop": // the timeout is lost if the resource was already asked to stop
+			if r := c.live.find(haResources, cmd.sid); s != nil && s.state == "started" && r != nil && wantsRunning(r) {
+				r.set["state"] = "stopped"
+				c.change(s, "request_stop")
+				s.stopsAtOnce = true
+			}
 		case "enable", "disable":
 			h.maintenance[cmd.node] = cmd.verb == "enable"
 		case "disarm":
@@ -167,6 +173,7 @@ func startState(r *object) string { return choose(wantsRunning(r), "started", "r
 // change enters a state. A new uid tells the LRM that there is work.
 func (c *Cluster) change(s *service, state string) bool {
 	s.state, s.uid, s.running, s.target = state, c.newUUID(), false, ""
+	s.stopsAtOnce = false
 	return true
 }
 
@@ -463,7 +470,8 @@ func (c *Cluster) serveHA(n *node, l *lrmStatus) {
 			c.migrate(n, c.nodeByName(s.target), g, rootUser, report)
 		case state == "request_stop" && c.runsOn(g, n):
 			l.busy[uid] = true
-			n.startTask(g.taskPrefix()+"shutdown", g.vmid, rootUser, 2*time.Second, func(*task) {
+			verb, lasts := c.stopTaskOf(s, g)
+			n.startTask(g.taskPrefix()+verb, g.vmid, rootUser, lasts, func(*task) {
 				delete(c.running, g.vmid)
 				report("OK")
 			})
@@ -472,6 +480,17 @@ func (c *Cluster) serveHA(n *node, l *lrmStatus) {
 		}
 	}
 	maps.DeleteFunc(l.results, func(uid string, _ lrmResult) bool { return !present[uid] })
+}
+
+// stopTaskOf returns the task with which an LRM stops a service, and its duration. A guest that does not react is stopped after a minute.
+func (c *Cluster) stopTaskOf(s *service, g *guestConf) (verb string, lasts time.Duration) {
+	switch {
+	case s.stopsAtOnce:
+		return "stop", 2 * time.Second
+	case c.deaf[g.vmid]:
+		return "shutdown", time.Minute + 2*time.Second
+	}
+	return "shutdown", 2 * time.Second
 }
 
 // keepRunning starts a service that does not run. It tries max_restart times more, once in a round, and then gives up.
