@@ -49,6 +49,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 
 	p.demo(app)
 	p.messages(app)
+	p.waitForFailover(app)
 
 	p.add(app.Command("down", "Remove the lab: end its processes and delete its directory."), func(ctx context.Context) error {
 		return lab.Remove(ctx, p.dir, p.log())

@@ -13,6 +13,7 @@ import (
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/dashboards/provisioning"
+	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
@@ -126,6 +127,32 @@ func waitForMessage(ctx context.Context, l *lab.Lab, text string, limit time.Dur
 		return fmt.Errorf("no message with %q came within %s: `quorate-lab exec 1 quorate pager test` checks the pager", text, limit)
 	}
 	return err
+}
+
+func (p *program) waitForFailover(app *kingpin.Application) {
+	p.inLab(app.Command(incidents.FailoverCommand, incidents.FailoverHelp), func(ctx context.Context, l *lab.Lab) error {
+		if !l.IsDemo() {
+			return lab.ErrNoDemo
+		}
+		var faults []time.Time
+		for _, f := range l.Active() {
+			faults = append(faults, f.Since)
+		}
+
+		read := func(ctx context.Context, since time.Time) (string, error) {
+			if err := l.IsOn(1); err != nil {
+				return "", err
+			}
+			out, err := l.RootCommand(ctx, 1, "env", "quorate", "history", "--since", since.Format(time.RFC3339)).CombinedOutput()
+			if err != nil {
+				return string(out), fmt.Errorf("`quorate history` has failed on %s: %w", lab.NodeName(1), err)
+			}
+			return string(out), nil
+		}
+		history, err := incidents.WaitForFailover(ctx, faults, read, note)
+		fmt.Print(history)
+		return err
+	})
 }
 
 // note writes a remark of the demo, unless it is empty. It is not part of the output of a command.

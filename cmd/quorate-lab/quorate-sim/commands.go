@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/test/chaos"
+	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/simdemo"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui"
@@ -59,6 +60,28 @@ func (p *program) faultCommands(app *kingpin.Application) {
 	migrate.Arg("id", "VMID or name.").Required().StringVar(&r.Name)
 	migrate.Arg("node", "Node id.").Required().StringVar(&r.Node)
 	p.add(migrate, func(ctx context.Context) error { return p.do(ctx, simdemo.Migrate, r) })
+}
+
+func (p *program) waitForFailover(app *kingpin.Application) {
+	read := func(ctx context.Context, since time.Time) (string, error) {
+		out, err := p.demo.Do(ctx, simdemo.History, simdemo.Request{Node: "1", Since: since})
+		return out.Text, err
+	}
+
+	p.add(app.Command(incidents.FailoverCommand, incidents.FailoverHelp), func(ctx context.Context) error {
+		state, err := p.demo.State(ctx)
+		if err != nil {
+			return err
+		}
+		var faults []time.Time
+		for _, f := range state.Faults {
+			faults = append(faults, f.Since)
+		}
+
+		history, err := incidents.WaitForFailover(ctx, faults, read, note)
+		fmt.Print(history)
+		return err
+	})
 }
 
 func (p *program) exec(app *kingpin.Application) {

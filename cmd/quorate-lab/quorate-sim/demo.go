@@ -22,8 +22,8 @@ Tour:
   bin/quorate-lab exec 1 quorate status   # what is wrong, and which guests are affected?
   bin/quorate-lab messages                # what the pagers have sent
   bin/quorate-lab vm migrate 110 2        # migrate a VM; watch the status page for a minute
-  bin/quorate-lab fault osd-down 0        # break Ceph; "faults" lists more
-  bin/quorate-lab heal                    # repair everything
+  bin/quorate-lab wait-for-failover       # wait until HA has restarted guests of pve3; show the history
+  bin/quorate-lab heal                    # switch pve3 on again; "faults" lists more to try
 
 `
 

@@ -66,6 +66,7 @@ func execute(ctx context.Context, args []string) error {
 	p.demoCommands(app)
 	p.faultCommands(app)
 	p.messages(app)
+	p.waitForFailover(app)
 	p.exec(app)
 	if len(args) > 1 && args[0] == "exec" && args[1] != "--help" && args[1] != "-h" {
 		args = append([]string{"exec", "--"}, args[1:]...) // the flags belong to the command that it runs

@@ -45,9 +45,7 @@ func TestLabTour(t *testing.T) {
 	d.Shell(t, tour[2]).Want(t, 0, "CRITICAL ", subject, "What is wrong:", "pve3 is offline", "; HA ", "vm:103 (db1)", "ci-runner", "First step:")
 	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
 	WaitPage(t, pages.Messages, "CRITICAL ", subject, "are simulated")
-	poll.Eventually(t, func() error { // the message can be faster than the next step of the history
-		return Lacks(d.Shell(t, tour[3]).Want(t, 0).Text(), "pve3 lost contact with the cluster", "db1")
-	})
+	d.Shell(t, tour[3]).Want(t, 0, "pve3 lost contact with the cluster", "HA restarted ", "db1")
 	d.Shell(t, tour[4]).Want(t, 0)
 	WaitPage(t, pages.Status[2]+"/metrics", "corosync_quorate 1")
 	if !d.Lab.Running(3, "quorate") {

@@ -1,4 +1,5 @@
-// Package incidents describes the faults that both demos make without arguments, and the alert that each one causes.
+// Package incidents describes the faults that both demos make without arguments, and the alert that each one causes. It also has
+// the wait for a failover that is a step of both tours.
 package incidents
 
 import (

@@ -18,7 +18,7 @@ func Tour() []TourStep {
 		{"bin/quorate-lab exec 1 quorate status", "is the cluster healthy, and can it lose a node?"},
 		{"bin/quorate-lab fault node-down 3", "cut the power of pve3; watch the status page"},
 		{"bin/quorate-lab messages --until 'Node pve3'", "read the message; it takes about a minute"},
-		{"bin/quorate-lab exec 1 quorate history --since 10m", "what happened; events take up to a minute to appear"},
+		{"bin/quorate-lab wait-for-failover", "wait until HA has restarted guests of pve3; show the history"},
 		{"bin/quorate-lab heal", "switch pve3 on again"},
 	}
 }
