@@ -141,7 +141,8 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 // maxAffectedNames is the number of guests that a line of affected guests names.
 const maxAffectedNames = 12
 
-// affectedGuests returns a line for each state of the guests that do not work, the worst first.
+// affectedGuests returns a line for each state of the guests that do not work, the worst first. It returns none if they would
+// only repeat the problems below them.
 func affectedGuests(problems []cluster.Problem, guests []verdict.GuestCondition) (lines []verdict.Line) {
 	named := verdict.GuestsNamedBy(problems)
 	byState := map[verdict.Condition][]string{}
@@ -152,18 +153,44 @@ func affectedGuests(problems []cluster.Problem, guests []verdict.GuestCondition)
 		}
 	}
 
+	if len(byState) == 1 { // several states are worth a summary
+		for state, names := range byState {
+			if len(names) <= maxAffectedNames && areAllNamed(names, state.Severity, problems) {
+				return nil
+			}
+		}
+	}
+
 	for state, names := range byState {
-		text := human.Count(len(names), "guest") + ": " + strings.Join(names[:min(len(names), maxAffectedNames)], ", ")
+		text := strings.Join(names[:min(len(names), maxAffectedNames)], ", ")
 		if more := len(names) - maxAffectedNames; more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
-		lines = append(lines, verdict.Line{Severity: state.Severity, Name: state.Text, Text: text})
+		name := fmt.Sprintf("%s (%s)", human.Count(len(names), "guest"), state.Text)
+		lines = append(lines, verdict.Line{Severity: state.Severity, Name: name, Text: text})
 	}
 
 	slices.SortFunc(lines, func(a, b verdict.Line) int {
 		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), cmp.Compare(a.Name, b.Name))
 	})
 	return lines
+}
+
+// areAllNamed reports whether each of some guests is in the sentence of a problem with this severity.
+func areAllNamed(guests []string, severity cluster.Severity, problems []cluster.Problem) bool {
+	var words []string
+	for _, p := range problems {
+		if p.Severity == severity {
+			words = append(words, strings.FieldsFunc(p.Sentence(), func(r rune) bool { return strings.ContainsRune(" ,;", r) })...)
+		}
+	}
+
+	for _, g := range guests {
+		if id, _, _ := strings.Cut(g, " "); !slices.Contains(words, id) {
+			return false
+		}
+	}
+	return true
 }
 
 // Details returns the tiles that have detail lines, for the section that lists those lines. Tiles and lines are sorted worst first.

@@ -2,6 +2,7 @@ package statuspage
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,8 +56,8 @@ func TestGuestsThatHangAreNamedAndTheWorstDetailsAreFirst(t *testing.T) {
 	v := sample{nodes: 3, guests: 3, faults: true}.fullView(t, time.Now(), `ceph_pg_active{pool_id="1"} 100`,
 		`ceph_health_detail{name="PG_AVAILABILITY"} 1`, `quorate_source_up{source="qemu"} 0`)
 	want := []verdict.Line{
-		{Severity: cluster.Critical, Name: "node is offline", Text: "1 guest: vm:102 (db1)"},
-		{Severity: cluster.Critical, Name: "storage rbd: I/O is blocked", Text: "2 guests: vm:100 (gateway1), vm:101 (web1)"},
+		{Severity: cluster.Critical, Name: "1 guest (node is offline)", Text: "vm:102 (db1)"},
+		{Severity: cluster.Critical, Name: "2 guests (storage rbd: I/O is blocked)", Text: "vm:100 (gateway1), vm:101 (web1)"},
 	}
 	if d := cmp.Diff(want, v.Affected); d != "" {
 		t.Error(d)
@@ -156,7 +157,7 @@ func TestCommandsAreCodeAndStayText(t *testing.T) {
 
 func TestGuestsHangWithTheCephNetworkOfTheirNode(t *testing.T) {
 	v := sample{nodes: 3, guests: 3}.fullView(t, time.Now(), `quorate_network_fault_info{node="pve1",network="ceph-public",text="no carrier"} 1`)
-	want := []verdict.Line{{Severity: cluster.Critical, Name: "Ceph network is down", Text: "1 guest: vm:100 (gateway1)"}}
+	want := []verdict.Line{{Severity: cluster.Critical, Name: "1 guest (Ceph network is down)", Text: "vm:100 (gateway1)"}}
 	if d := cmp.Diff(want, v.Affected); d != "" {
 		t.Error(d)
 	}
@@ -199,6 +200,14 @@ func TestAnUnknownQuorumIsNotShownAsLost(t *testing.T) {
 	}
 }
 
+func TestAFewGuestsThatTheProblemsNameAreNotRepeatedAboveThem(t *testing.T) {
+	v := sample{nodes: 3, guests: 3, faults: true}.fullView(t, time.Now())
+	isNamed := slices.ContainsFunc(v.Problems, func(p cluster.Problem) bool { return strings.Contains(p.Sentence(), "vm:102 (db1)") })
+	if !isNamed || v.Affected != nil {
+		t.Errorf("the affected guests are %v, and the problems %v", v.Affected, v.Problems)
+	}
+}
+
 func TestTheAffectedGuestsAreAboveTheProblemsAndFewAreNamed(t *testing.T) {
 	h, err := newHome(Config{})
 	if err != nil {
@@ -210,7 +219,7 @@ func TestTheAffectedGuestsAreAboveTheProblemsAndFewAreNamed(t *testing.T) {
 	}
 
 	above, _, _ := strings.Cut(page.String(), "pve20 is offline")
-	for _, want := range []string{"<b>node is offline.</b> 23 guests: ct:119 (wiki3), ", " and 11 more</div>"} {
+	for _, want := range []string{"<b>23 guests (node is offline):</b> ct:119 (wiki3), ", " and 11 more</div>"} {
 		if !strings.Contains(above, want) {
 			t.Errorf("%q is not above the first problem", want)
 		}
