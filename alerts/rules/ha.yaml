@@ -198,7 +198,7 @@ groups:
         annotations:
           description: The node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
-          summary: Failover of HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} takes longer than 4 minutes{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Failover of HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} takes longer than 4 minutes{{ with $labels.cluster }} ({{ . }}){{ end }}
 
       # The fault that HAFailoverFailed reports.
       - record: quorate:ha_failover_failed:seen

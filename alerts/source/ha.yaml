@@ -206,7 +206,7 @@ groups:
         severity: warning
         about: [id]
         short: The failover takes too long
-        title: Failover of HA guest $id($labels.id) takes longer than 4 minutes
+        title: Failover of HA guest $id($labels.id)$name_of($labels.id) takes longer than 4 minutes
         end: HA guest $id($labels.id) no longer waits for its failover
         description: >-
           The node of $id($labels.id) was lost

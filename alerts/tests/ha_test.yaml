@@ -271,6 +271,7 @@ tests:
       - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103"}', values: '30+15x60'}
       - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="failover",id="qemu/104",node=""}', values: '20+15x13 0x7 stale'}
       - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/104"}', values: '30+15x13 stale'}
+      - {series: 'pve_guest_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",name="db",node="pve3"}', values: '1x20'}
     alert_rule_test:
       - {eval_time: 3m30s, alertname: HAFailoverSlow, exp_alerts: []}
       - eval_time: 3m45s
@@ -278,7 +279,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ha, cluster: east, id: 'qemu/103'}
             exp_annotations:
-              summary: 'Failover of HA guest vm:103 takes longer than 4 minutes (east)'
+              summary: 'Failover of HA guest vm:103 (db) takes longer than 4 minutes (east)'
               description: 'The node of vm:103 was lost at least 4m 15s ago, and the guest does not run on another node yet.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
