@@ -52,5 +52,5 @@ func watchdogTable() Panel {
 			Expr: `max by (cluster, node) (1000 * quorate_watchdog_near_miss_timestamp_seconds{CLUSTER, node=~"$node"}
   or 0 * quorate_boot_id{CLUSTER, node=~"$node"})`,
 		},
-	).none("no data").descending("Nearly expired").runbooks("WatchdogNearlyExpired")
+	).none("no data").descending("Nearly expired").thenAscending("Node").runbooks("WatchdogNearlyExpired")
 }

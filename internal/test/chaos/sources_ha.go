@@ -86,6 +86,8 @@ func (v viewpoint) haStatus() pve.HA {
 			continue
 		}
 		s := pve.HAService{SID: g.haID, Known: true, State: pve.HAState(g.haState), Node: g.node.name, Requested: pve.HARequest(g.haRequested), FailedNodes: g.failedNodes}
+		s.MaxRestart = known(1)
+		s.MaxRelocate = known(1)
 		s.Running = g.haState == "started" && g.reported
 		if !g.node.serves(unitPvestatd) { // the LRM looks at the process
 			s.Running = g.haState == "started" && g.running
