@@ -111,13 +111,14 @@ or max by (cluster) (pve_cluster_quorum{CLUSTER}`+unlessDown+unlessBlind+`)`).
 		words(append(quorumWords(), Word{2, "MIXED", orange, "QuorateClustersMixed"})...)
 }
 
-// canLoseNode gives a cluster without a forecast the value of its quorum: "unknown" with it, and "NO" without. With a token, each online
-// node without a forecast is "unknown".
+// canLoseNode gives a cluster without a forecast the value of its quorum: "unknown" with it, and "NO" without. Each online node
+// without a forecast is "unknown".
 func canLoseNode() Panel {
 	const about = "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. " +
 		"The status page and `quorate status` show the reasons."
 	return tile("Can lose a node", about,
-		`min by (cluster) ((2 * quorate_node_loss_tolerated{CLUSTER} or quorate_remote_node_up{CLUSTER} == 1)`+withQuorum+`)
+		`min by (cluster) (2 * quorate_node_loss_tolerated{CLUSTER}`+withQuorum+`
+  or on (cluster, node) (corosync_member_up{CLUSTER} or quorate_remote_node_up{CLUSTER}) == 1`+withQuorum+`)
 or max by (cluster) ((corosync_quorate{CLUSTER} or pve_cluster_quorum{CLUSTER} and quorate_remote_up)`+unlessDown+`)`).words(nodeLossWords()...)
 }
 

@@ -141,3 +141,19 @@ func TestTheOpenRowsOfQuorumAndHAHaveOnePanelThatIsUsuallyEmpty(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLossOfANodeIsUnknownWhileOneMemberHasNoForecast(t *testing.T) {
+	inputs := constant(map[string]string{
+		`up{cluster="a"}`:                                         "1",
+		`pve_cluster_quorum{cluster="a"}`:                         "1",
+		`corosync_member_up{cluster="a",node="pve1",node_id="1"}`: "1",
+		`corosync_member_up{cluster="a",node="pve2",node_id="2"}`: "1",
+		`corosync_member_up{cluster="a",node="pve3",node_id="3"}`: "0",
+		`quorate_node_loss_tolerated{cluster="a",node="pve1"}`:    "1",
+	})
+	withoutRules(t, inputs, wantTile(t, uidQuorum, "Can lose a node", "a", 1))
+
+	const ofSecondNode = `quorate_node_loss_tolerated{cluster="a",node="pve2"}`
+	withoutRules(t, append(inputs, input{ofSecondNode, "1"}), wantTile(t, uidQuorum, "Can lose a node", "a", 2))
+	withoutRules(t, append(inputs, input{ofSecondNode, "0"}), wantTile(t, uidQuorum, "Can lose a node", "a", 0))
+}
