@@ -45,17 +45,15 @@ const ourSubjects = `subject=~"backups|boot|ceph|exporter|guests|ha|hardware|lin
 // ourAlerts has the pending and the firing alerts.
 const ourAlerts = `ALERTS{CLUSTER, ` + ourSubjects + `}`
 
-// rulesAreLoaded has the clusters for which Prometheus has one of the sets of rules. The core records no series, so it shows only in a
-// Prometheus that scrapes itself.
-const rulesAreLoaded = `(quorate:instance_node
-  or pve_cluster_quorum == scalar(group(prometheus_rule_group_rules{rule_group=~".*;quorate-core-.+"})))`
+// rulesAreLoaded has the clusters for which Prometheus has the full set of rules. The core records no series, so it cannot be shown.
+const rulesAreLoaded = `quorate:instance_node`
 
 // lowestSeverity stands for info. Grafana sorts by the value of a label, and info would come before warning.
 const lowestSeverity = "z-info"
 
 func alertTable() Panel {
 	const about = "The alerts of the core or of the full set, also silenced ones. pending: the fault has not yet lasted long enough for a message. " +
-		"No alerts: the rules are loaded, and all exporters answer and have quorum. For the core, Prometheus must scrape itself to show that."
+		"No alerts: the full set is loaded, and all exporters answer and have quorum. Only `quorate check` shows whether the core is loaded."
 	alerts := `max by (cluster, severity, alertname, id, where) (` + withWhere(`
   label_replace(label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", `+ourSubjects+`}
     or 0 * `+ourAlerts+`,
@@ -77,7 +75,7 @@ func alertTable() Panel {
 		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
 	).
 		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1`)+` and on (cluster) `+rulesAreLoaded).
-		none("none listed; rules or data may be missing").ascending("Severity").thenDescending("State").shows(WhileAlerting)
+		none("no alert fires, if the rules are loaded").ascending("Severity").thenDescending("State").shows(WhileAlerting)
 }
 
 // busiestGuestsTable is full on a healthy day, and begins with the affected guests in an outage.

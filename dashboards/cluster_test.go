@@ -34,7 +34,7 @@ func wantAllClear(p Panel, text string) exprTest {
 
 func TestNoAlertsNeedsRulesAndData(t *testing.T) {
 	const (
-		core   = `prometheus_rule_group_rules{job="prometheus",rule_group="/etc/prometheus/core.yaml;quorate-core-cluster"}`
+		rules  = `quorate:instance_node{cluster="a"}`
 		up     = `up{cluster="a"}`
 		quorum = `pve_cluster_quorum{cluster="a"}`
 	)
@@ -42,14 +42,13 @@ func TestNoAlertsNeedsRulesAndData(t *testing.T) {
 		series map[string]string
 		want   string
 	}{
-		"the core":              {map[string]string{up: "1", quorum: "1", core: "8"}, "No alerts"},
-		"the full set":          {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="a"}`: "1"}, "No alerts"},
-		"only the user's rules": {map[string]string{up: "1", quorum: "1", `prometheus_rule_group_rules{rule_group="a.yml;web"}`: "1"}, ""},
-		"another cluster":       {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
-		"no quorum":             {map[string]string{up: "1", quorum: "0", core: "8"}, ""},
-		"the API is not read":   {map[string]string{up: "1", core: "8"}, ""},
-		"one exporter is down":  {map[string]string{up: "1", quorum: "1", core: "8", `up{cluster="a",instance="pve2"}`: "0"}, ""},
-		"a pending alert":       {map[string]string{up: "1", quorum: "1", core: "8", `ALERTS{cluster="a",alertstate="pending",subject="ha"}`: "1"}, ""},
+		"all is there":         {map[string]string{up: "1", quorum: "1", rules: "1"}, "No alerts"},
+		"no rules":             {map[string]string{up: "1", quorum: "1"}, ""},
+		"another cluster":      {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
+		"no quorum":            {map[string]string{up: "1", quorum: "0", rules: "1"}, ""},
+		"the API is not read":  {map[string]string{up: "1", rules: "1"}, ""},
+		"one exporter is down": {map[string]string{up: "1", quorum: "1", rules: "1", `up{cluster="a",instance="pve2"}`: "0"}, ""},
+		"a pending alert":      {map[string]string{up: "1", quorum: "1", rules: "1", `ALERTS{cluster="a",alertstate="pending",subject="ha"}`: "1"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) { withoutRules(t, constant(c.series), wantAllClear(alertTable(), c.want)) })
 	}

@@ -47,7 +47,6 @@ func metrics() map[string]*collector.Family {
 		self("quorate_build_info", collector.Gauge, "version", "revision", "branch", "goversion", "goos", "goarch", "tags"),
 		self("process_resident_memory_bytes", collector.Gauge), self("process_cpu_seconds_total", collector.Counter),
 		self("process_open_fds", collector.Gauge), self("go_goroutines", collector.Gauge),
-		self("prometheus_rule_group_rules", collector.Gauge, "rule_group"),
 		self("ALERTS", collector.Gauge, "alertname", "alertstate", "severity", "subject", "node", "id", "vmid"),
 	}
 	all = append(all, collector.SelfFamilies()...)

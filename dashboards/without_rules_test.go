@@ -64,7 +64,7 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 	for _, q := range plainQueries(t) {
 		for _, s := range reading(t, q.expr).Selectors {
 			hasChosenJob := slices.ContainsFunc(s.Matchers, func(m testkit.Matcher) bool { return m.Value == "$job" || m.Value == "$main_job" })
-			isAboutRules := s.Name == "ALERTS" || q.where == uidCluster+": Alerts" && strings.Contains(rulesAreLoaded, s.Name)
+			isAboutRules := s.Name == "ALERTS" || q.where == uidCluster+": Alerts" && s.Name == rulesAreLoaded
 			if !hasChosenJob && !isAboutRules {
 				t.Errorf("%s reads %s with %v", q.where, s.Name, s.Matchers)
 			}

@@ -46,7 +46,6 @@ func playTokenDemo(t *testing.T) (e *engine) {
 		}
 		r.play(tokenDemoForgotten, step, func() {
 			r.writeAlerts()
-			r.writeRuleGroup()
 			writeProcess(r.engine.store, r.origin.Add(r.now), r.job.Name, r.target.instanceOf("up"))
 		})
 		e = r.engine
@@ -126,13 +125,6 @@ func (r *tokenRun) writeAlerts() {
 			store.markStale(one, at)
 		}
 	}
-}
-
-// writeRuleGroup writes the series by which a Prometheus that scrapes itself, as Debian's does, shows that it has loaded the core.
-func (r *tokenRun) writeRuleGroup() {
-	store := r.engine.store
-	l := labels.FromStrings("__name__", "prometheus_rule_group_rules", "job", "prometheus", "rule_group", "/etc/prometheus/core.yaml;quorate-core-cluster")
-	store.write(store.get(l, usualInterval.Milliseconds()), r.origin.Add(r.now).UnixMilli(), 1)
 }
 
 // writeProcess writes invented values for the series that come from the exporter's process and from Prometheus, and from no collector.

@@ -25,7 +25,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Can lose a node":          "yes (green)",
 			"cluster: Guests down":              "0 (green)",
 			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
-			"cluster: Alerts":                   "No alerts = OK (green)",
+			"cluster: Alerts":                   "",
 			"cluster: Guests that are down":     "State No guest is down; some are stopped or paused = OK (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
 			"quorum: Last boot":                 "Booted …pve1 …",
