@@ -28,6 +28,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Alerts":                   "",
 			"cluster: Guests that are down":     "State No guest is down; some are stopped or paused = OK (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
+			"ha: If its node fails":             "Forecast lxc/105 = restarted by HA (green); …Forecast qemu/100 = restarted by HA (green); …",
 			"quorum: Last boot":                 "Booted …pve1 …",
 			"ha: If its node fails":             "Forecast lxc/105 = restarted by HA (green); …qemu/100 probably on pve2 = 1…",
 			"quorum: Votes":                     "3; of 3",
