@@ -20,14 +20,18 @@ import (
 // TestDashboardPictures draws the dashboards of the demo into the directory QUORATE_PICTURES: see make pictures.
 func TestDashboardPictures(t *testing.T) {
 	dir := picturesDir(t, "QUORATE_PICTURES")
-	p := newPainter(t, buildScript(t), playPackageDemo(t))
+	script := buildScript(t)
+	p := newPainter(t, script, playPackageDemo(t))
 	draw := func(name string, at time.Duration, lines int) {
 		p.draw(t, name, at, filepath.Join(dir, "dashboard-"+name+".png"), fmt.Sprint("--lines=", lines))
 	}
 
-	draw("cluster", tokenDemoLost+usualInterval, 28)
-	draw("quorum", tokenDemoLost+usualInterval, 18)
-	draw("ha", tokenDemoForgotten, 29)
+	draw("cluster", tokenDemoLost+usualInterval, 25)
+	draw("quorum", tokenDemoLost+usualInterval, 17)
+	draw("ha", tokenDemoLost+usualInterval, 24)
+
+	withToken := newPainter(t, script, playTokenDemo(t))
+	withToken.draw(t, "cluster", tokenDemoHealthy, filepath.Join(dir, "dashboard-cluster-healthy.png"), "--lines=25")
 }
 
 // TestAllDashboardPictures draws each dashboard in both ways into the directory QUORATE_ALL_PICTURES. The subtests are named
