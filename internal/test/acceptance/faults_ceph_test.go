@@ -40,6 +40,7 @@ var cephFaults = []labFault{
 			`pve1,pve2,pve3: ceph_* absent`,
 			// All of quorate_ceph_* but the probes of its networks, which need no monitor.
 			`pve1,pve2,pve3: quorate_ceph_backfillfull_ratio absent`,
+			`pve1,pve2,pve3: quorate_ceph_client_* absent`,
 			`pve1,pve2,pve3: quorate_ceph_health_muted absent`,
 			`pve1,pve2,pve3: quorate_ceph_host_needed absent`,
 			`pve1,pve2,pve3: quorate_ceph_oldest_inactive_pg_seconds absent`,
