@@ -38,8 +38,6 @@ func fileSystem() cli.Files {
 func valueCheck(f cli.Flag, parser kingpin.Value) func(string) error {
 	return func(value string) error {
 		switch {
-		case f.Name == "pve.url" && !pve.IsEndpoint(value):
-			return errors.New("the value is not the URL of a node: write only https://HOST:PORT, with one line for each node")
 		case parser.Set(value) == nil:
 			return nil
 		case len(f.Choices) > 0:
@@ -47,4 +45,15 @@ func valueCheck(f cli.Flag, parser kingpin.Value) func(string) error {
 		}
 		return fmt.Errorf("the value is not valid: write it as in --%s=%s", f.Name, f.Value)
 	}
+}
+
+// errWrongURL does not end with exitSyntax, because a wrong --pve.url on the command line does not either.
+var errWrongURL = errors.New("the value is not the URL of a node: write only https://HOST:PORT, with one line for each node")
+
+// checkURL checks the value of `quorate serve --pve.url` in an @FILE. The exporter checks it too, but cannot name the line.
+func checkURL(value string) error {
+	if !pve.IsEndpoint(value) {
+		return errWrongURL
+	}
+	return nil
 }

@@ -77,9 +77,13 @@ func (f *connectionFlags) checkThisMachine(stdout io.Writer, flags []string) (in
 	}
 
 	program, err := parseServeFlags(flags)
+	if errors.Is(err, errWrongURL) {
+		return f.writeItems(stdout, check.WrongFlags(err))
+	}
 	if err != nil {
 		return exitSyntax, fmt.Errorf("flags of quorate serve: %w", err)
 	}
+
 	r, err := check.Here(ctx, *program)
 	if err != nil {
 		return exitFailed, err
@@ -87,16 +91,33 @@ func (f *connectionFlags) checkThisMachine(stdout io.Writer, flags []string) (in
 	return f.writeChecks(stdout, r.Text(), r)
 }
 
-// checkTokenServices writes a report for each service.
+// checkTokenServices writes a report for each service. In JSON it writes one report with the items of all, because scripts read one document.
 func (f *connectionFlags) checkTokenServices(ctx context.Context, stdout io.Writer, services []check.TokenService) (int, error) {
 	var reports []check.Report
 	var texts []string
+	var items []check.Item
 	for _, s := range services {
 		r := s.Report(checkTokenService(ctx, s))
 		reports = append(reports, r)
 		texts = append(texts, r.Text())
+		items = append(items, r.Items...)
+	}
+
+	if *f.format == provision.FormatJSON {
+		return f.writeItems(stdout, items...)
 	}
 	return f.writeChecks(stdout, strings.Join(texts, "\n"), reports...)
+}
+
+// writeItems writes items as the report of this machine.
+func (f *connectionFlags) writeItems(stdout io.Writer, items ...check.Item) (int, error) {
+	machine, err := new(exporter.PVEConfig).NodeName()
+	if err != nil {
+		return exitFailed, err
+	}
+
+	r := check.Report{Machine: machine, Items: items}
+	return f.writeChecks(stdout, r.Text(), r)
 }
 
 // checkTokenService checks an exporter with the flags of a service. It changes the working directory, because they have relative paths.

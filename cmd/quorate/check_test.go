@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,5 +70,60 @@ func TestEachTokenServiceIsCheckedWithItsOwnFiles(t *testing.T) {
 		`ok +service .*ok +Proxmox VE's API +1 nodes.*\nquorate@pve: \d+ ok, 0 failed`)
 	if err != nil || code != exitVerify || !want.MatchString(out.String()) || strings.Contains(out.String(), "s3cret") {
 		t.Errorf("exit code %d, %v:\n%s", code, err, &out)
+	}
+}
+
+// failedItems returns the names of the failed items in the JSON of a check. That must be one report, with the name of this machine.
+func failedItems(t *testing.T, output string) (names []string) {
+	t.Helper()
+	var r check.Report
+	if err := json.Unmarshal([]byte(output), &r); err != nil {
+		t.Fatalf("%v:\n%s", err, output)
+	}
+	if host, err := os.Hostname(); err != nil || r.Machine != strings.Split(host, ".")[0] {
+		t.Errorf("the machine is %q, but the host name is %q, %v", r.Machine, host, err)
+	}
+
+	for _, item := range r.Items {
+		if item.State == check.Failed {
+			names = append(names, item.Name)
+		}
+	}
+	return names
+}
+
+func TestTheJSONOfSeveralTokenServicesIsOneReport(t *testing.T) {
+	dir := t.TempDir()
+	inDirWith(t, map[string]string{dir + "/flags": "--pve.ulr=pve1"})
+
+	var out strings.Builder
+	f := connectionFlags{format: new("json")}
+	code, err := f.checkTokenServices(t.Context(), &out, []check.TokenService{
+		{Unit: "quorate@lab", State: "running", Dir: dir},
+		{Unit: "quorate@pve", State: "failed", Dir: dir},
+	})
+
+	if got := failedItems(t, out.String()); err != nil || code != exitVerify || !slices.Equal(got, []string{"flags", "service", "flags"}) {
+		t.Errorf("exit code %d, %v:\n%s", code, err, &out)
+	}
+}
+
+func TestAWrongURLInAFileHasTheExitCodeOfTheCommandLine(t *testing.T) {
+	inDirWith(t, map[string]string{"token": "monitor@pve!quorate=s3cret", "flags": "--pve.token-file=token\n--pve.url=http://127.0.0.1:1"})
+	listen := " --web.listen-address=" + testkit.Address(t)
+
+	for _, url := range []string{"http://s3cret", "https://s3cret:8006,https://b:8006"} {
+		saveFile(t, "wrong", "\n--pve.url="+url)
+		code, _, errs := command("serve", "@wrong", "--help")
+		if code != exitFailed || !strings.Contains(errs, "wrong:2: --pve.url: the value is not the URL of a node") || strings.Contains(errs, "s3cret") {
+			t.Errorf("%s: exit code %d: %s", url, code, errs)
+		}
+	}
+
+	for line, want := range map[string]string{"check -o json -- @flags": "flags:2: --pve.url", "check -o json @flags --": "the scheme must be https"} {
+		code, out, _ := command(strings.Fields(line + listen)...)
+		if code != exitVerify || !slices.Equal(failedItems(t, out), []string{"flags"}) || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d: %s", line, code, out)
+		}
 	}
 }

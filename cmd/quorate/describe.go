@@ -69,6 +69,10 @@ func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command 
 	for _, m := range model.Flags {
 		choices, _, _ := clause.FlagCompletion(m.Name, "")
 		f := describeFlag(m, choices)
+		if model.FullCommand == "serve" && f.Name == "pve.url" {
+			f.Check = checkURL
+		}
+
 		isSame := func(other cli.Flag) bool {
 			return other.Name == f.Name && other.Help == f.Help && other.Value == f.Value
 		}

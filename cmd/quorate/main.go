@@ -49,6 +49,9 @@ func run(args []string, stdout, stderr io.Writer) int {
 	args, err := expandFiles(args)
 	if err != nil {
 		printText(stderr, "quorate: %s\n", err)
+		if errors.Is(err, errWrongURL) {
+			return exitFailed
+		}
 		return exitSyntax
 	}
 

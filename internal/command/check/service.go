@@ -35,10 +35,10 @@ type TokenService struct {
 	Dir   string // has the file flags; the paths in that file are relative to it
 }
 
-// TokenServices returns the instances of quorate@ that run, or have failed. It leaves out those whose directory below root this process
-// cannot read.
+// TokenServices returns the instances of quorate@ that run, have failed, or are enabled but stopped. It leaves out those whose directory
+// below root this process cannot read.
 func TokenServices(ctx context.Context, root string) (all []TokenService) {
-	list, err := exec.CommandContext(ctx, "systemctl", "list-units", "--plain", "--no-legend", "--full", "quorate@*.service").Output()
+	list, err := exec.CommandContext(ctx, "systemctl", "list-units", "--all", "--plain", "--no-legend", "--full", "quorate@*.service").Output()
 	if err != nil {
 		return nil
 	}
@@ -72,7 +72,12 @@ func (s TokenService) Report(checked Report, err error) Report {
 
 	r := Report{Machine: s.Unit, Items: append([]Item{state}, checked.Items...)}
 	if err != nil {
-		r.Items = append(r.Items, Item{"flags", Failed, strings.ReplaceAll(err.Error(), "\n", " "), ""})
+		r.Items = append(r.Items, WrongFlags(err))
 	}
 	return r
+}
+
+// WrongFlags returns the item for flags with which the exporter does not start.
+func WrongFlags(err error) Item {
+	return Item{"flags", Failed, strings.ReplaceAll(err.Error(), "\n", " "), ""}
 }

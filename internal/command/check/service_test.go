@@ -19,18 +19,23 @@ func TestTokenServicesAreTheUnitsWithADirectory(t *testing.T) {
 echo 'quorate@lab.service  loaded activating auto-restart Quorate exporter for the Proxmox VE cluster lab'
 echo 'quorate@gone.service loaded failed     failed       Quorate exporter for the Proxmox VE cluster gone'
 echo 'quorate@pve.service  loaded active     running      Quorate exporter for the Proxmox VE cluster pve'
+case "$*" in *--all*) echo 'quorate@test.service loaded inactive dead Quorate exporter for the Proxmox VE cluster test' ;; esac
 `
 	if err := os.WriteFile(filepath.Join(root, "systemctl"), []byte(systemctl), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", root)
-	for _, name := range []string{"lab", "pve", "unused"} {
+	for _, name := range []string{"lab", "pve", "test", "unused"} {
 		if err := os.Mkdir(filepath.Join(root, name), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	want := []TokenService{{"quorate@lab", "auto-restart", root + "/lab"}, {"quorate@pve", "running", root + "/pve"}}
+	want := []TokenService{
+		{"quorate@lab", "auto-restart", root + "/lab"},
+		{"quorate@pve", "running", root + "/pve"},
+		{"quorate@test", "dead", root + "/test"},
+	}
 	if got := TokenServices(t.Context(), root); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -26,12 +26,12 @@ func (p Program) Expand(words []string, files Files) ([]string, error) {
 	e := expansion{line: &line{root: p.Root, command: p.Root}, files: files, places: map[string]string{}}
 	for _, word := range words {
 		if err := e.addWord(word); err != nil {
-			return nil, errors.New(e.line.withHelp(err))
+			return nil, e.line.withHelp(err)
 		}
 	}
 
 	if err := e.valueMissingInFile(); err != nil {
-		return nil, errors.New(e.line.withHelp(err))
+		return nil, e.line.withHelp(err)
 	}
 	return e.words, nil
 }

@@ -35,12 +35,13 @@ func (p Program) read(words []string) (*line, error) {
 // finds no mistake itself, it uses refusal, the error of that parser.
 func (p Program) Explain(words []string, refusal error) string {
 	l, err := p.read(words)
-	return l.withHelp(cmp.Or(err, l.missing(), refusal))
+	return l.withHelp(cmp.Or(err, l.missing(), refusal)).Error()
 }
 
-// withHelp returns the message for a mistake, which ends with the command that shows the help.
-func (l *line) withHelp(mistake error) string {
-	return fmt.Sprintf("%v\nSee `%s --help`.", mistake, l.command.Path)
+// withHelp adds to a mistake the command that shows the help.
+func (l *line) withHelp(mistake error) error {
+	hint := fmt.Sprintf("See `%s --help`.", l.command.Path)
+	return fmt.Errorf("%w\n%s", mistake, hint)
 }
 
 func (l *line) add(word string) error {
