@@ -135,15 +135,16 @@ func cephFaultTiles() []Panel {
 // canWriteTile has no green: Ceph notices a lost OSD only after about 20 s, and does not see the network of its clients.
 func canWriteTile() Panel {
 	const about = "Shows whether Ceph accepts the writes of guests. NO: all guests can hang, or those of one pool. " +
-		"some wait: requests are slow, or need an unfound object. Without the manager, only faults are known."
+		"some wait: requests are slow, or need an unfound object. Without the manager, or if a node with guests does not reach the monitors, only faults are known."
 	raised := func(checks string) string { return `(ceph_health_detail{CLUSTER, name=~"` + checks + `"} == 1)` }
 
-	// The highest value wins.
+	// The highest value wins. Ceph looks healthy to the other nodes while one node with guests does not reach it.
 	return tile("Can write", about, `max by (cluster) ((
   4 * (quorate_ceph_paused{CLUSTER} == 1)
   or 3 * `+raised("OSD_FULL|POOL_FULL")+`
-  or 2 * (`+inactivePGs+` > bool 0)
+  or 2 * (`+inactivePGs+` > bool 0) > 0
   or `+raised("SLOW_OPS|OBJECT_UNFOUND")+`
+  or 0 * ceph_pg_total{CLUSTER} unless on (cluster) quorate_guest_affected_info{effect="monitors"}
 )`+withCeph+`)`).words(
 		Word{0, "yes", transparent, ""}, Word{1, "some wait", orange, "CephSlowOps"}, Word{2, "NO: PGs inactive", red, "CephPGsInactive"},
 		Word{3, "NO: full", red, "CephPoolFull"}, Word{4, "NO: paused", red, "CephIOPaused"},

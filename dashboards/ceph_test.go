@@ -14,6 +14,7 @@ func TestCanWriteNamesWhatBlocksTheGuests(t *testing.T) {
 		poolFull  = `ceph_health_detail{name="POOL_FULL",`
 		isPaused  = `quorate_ceph_paused{`
 		activePGs = `ceph_pg_active{pool_id="1",`
+		cutOff    = `quorate_guest_affected_info{effect="monitors",instance="pve3",`
 		stalePGs  = `ceph_pg_stale{pool_id="1",`
 	)
 	monitors := map[string]string{`up{`: "1", `quorate_source_up{source="ceph",`: "1", isPaused: "0", slowOps: "0", poolFull: "0"}
@@ -32,6 +33,8 @@ func TestCanWriteNamesWhatBlocksTheGuests(t *testing.T) {
 		"stale":                {true, map[string]string{stalePGs: "1"}, 2},
 		"full":                 {true, map[string]string{poolFull: "1", slowOps: "1"}, 3},
 		"paused":               {true, map[string]string{isPaused: "1"}, 4},
+		"one node is cut off":  {true, map[string]string{cutOff: "1"}, noValue},
+		"cut off and inactive": {true, map[string]string{cutOff: "1", activePGs: "31"}, 2},
 		"exporter down":        {true, map[string]string{`up{`: "0"}, noValue},
 		"no manager":           {false, nil, noValue},
 		"paused and unmanaged": {false, map[string]string{isPaused: "1"}, 4},

@@ -45,7 +45,7 @@ const ourSubjects = `subject=~"backups|boot|ceph|exporter|guests|ha|hardware|lin
 // ourAlerts has the pending and the firing alerts.
 const ourAlerts = `ALERTS{CLUSTER, ` + ourSubjects + `}`
 
-// rulesAreLoaded has the clusters for which Prometheus has the full set of rules. The core records no series, so it cannot be shown.
+// rulesAreLoaded has the exporters that the full set of rules reads. The core records no series, so it cannot be shown.
 const rulesAreLoaded = `quorate:instance_node`
 
 // lowestSeverity stands for info. Grafana sorts by the value of a label, and info would come before warning.
@@ -74,7 +74,7 @@ func alertTable() Panel {
 		Column{Expr: `group by (cluster) (` + ourAlerts + `)`},
 		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
 	).
-		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1`)+` and on (cluster) `+rulesAreLoaded).
+		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1 and on (cluster, instance) `+rulesAreLoaded)).
 		none("no alert fires, if the rules are loaded").ascending("Severity").thenDescending("State").shows(WhileAlerting)
 }
 

@@ -42,13 +42,14 @@ func TestNoAlertsNeedsRulesAndData(t *testing.T) {
 		series map[string]string
 		want   string
 	}{
-		"all is there":         {map[string]string{up: "1", quorum: "1", rules: "1"}, "No alerts"},
-		"no rules":             {map[string]string{up: "1", quorum: "1"}, ""},
-		"another cluster":      {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
-		"no quorum":            {map[string]string{up: "1", quorum: "0", rules: "1"}, ""},
-		"the API is not read":  {map[string]string{up: "1", rules: "1"}, ""},
-		"one exporter is down": {map[string]string{up: "1", quorum: "1", rules: "1", `up{cluster="a",instance="pve2"}`: "0"}, ""},
-		"a pending alert":      {map[string]string{up: "1", quorum: "1", rules: "1", `ALERTS{cluster="a",alertstate="pending",subject="ha"}`: "1"}, ""},
+		"all is there":          {map[string]string{up: "1", quorum: "1", rules: "1"}, "No alerts"},
+		"no rules":              {map[string]string{up: "1", quorum: "1"}, ""},
+		"another cluster":       {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="b"}`: "1"}, ""},
+		"rules for another job": {map[string]string{up: "1", quorum: "1", `quorate:instance_node{cluster="a",instance="other"}`: "1"}, ""},
+		"no quorum":             {map[string]string{up: "1", quorum: "0", rules: "1"}, ""},
+		"the API is not read":   {map[string]string{up: "1", rules: "1"}, ""},
+		"one exporter is down":  {map[string]string{up: "1", quorum: "1", rules: "1", `up{cluster="a",instance="pve2"}`: "0"}, ""},
+		"a pending alert":       {map[string]string{up: "1", quorum: "1", rules: "1", `ALERTS{cluster="a",alertstate="pending",subject="ha"}`: "1"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) { withoutRules(t, constant(c.series), wantAllClear(alertTable(), c.want)) })
 	}
@@ -58,19 +59,23 @@ func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
 	const someRest = "No guest is down; some are stopped or paused"
 	running := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"})
 	second := guestInfo(`cluster="a",id="qemu/101"`, "1")
+	notOnBoot := input{`pve_onboot_status{cluster="a",id="qemu/101"}`, "0"}
 
 	for name, c := range map[string]struct {
 		more []input
 		want string
 	}{
-		"all run":         {nil, "All guests run"},
-		"a stopped guest": {[]input{second, {`pve_onboot_status{cluster="a",id="qemu/101"}`, "0"}}, someRest},
-		"a paused guest":  {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
-		"an unread guest": {[]input{second}, ""},
-		"an unread node":  {[]input{{`quorate_remote_node_up{cluster="a",node="pve2"}`, "0"}}, ""},
-		"a silent target": {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
-		"a lost guest":    {[]input{{`quorate_guest_lost_info{cluster="a",id="qemu/101",node="pve3"}`, "1"}}, ""},
-		"no quorum":       {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_running{cluster="a",instance="2"}`: "1"}), ""},
+		"all run":             {nil, "All guests run"},
+		"a stopped guest":     {[]input{second, notOnBoot, {`pve_up{cluster="a",id="qemu/101"}`, "0"}}, someRest},
+		"no pvestatd":         {[]input{second, notOnBoot}, ""},
+		"a hanging guest":     {[]input{{`quorate_guest_affected_info{cluster="a",id="qemu/100",effect="storage"}`, "1"}}, ""},
+		"one hangs elsewhere": {[]input{{`quorate_guest_affected_info{cluster="b",id="qemu/100",effect="storage"}`, "1"}}, "All guests run"},
+		"a paused guest":      {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
+		"an unread guest":     {[]input{second}, ""},
+		"an unread node":      {[]input{{`quorate_remote_node_up{cluster="a",node="pve2"}`, "0"}}, ""},
+		"a silent target":     {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
+		"a lost guest":        {[]input{{`quorate_guest_lost_info{cluster="a",id="qemu/101",node="pve3"}`, "1"}}, ""},
+		"no quorum":           {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_running{cluster="a",instance="2"}`: "1"}), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withoutRules(t, slices.Concat(running, c.more), wantAllClear(reportedOffTable(), c.want))

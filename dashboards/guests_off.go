@@ -80,6 +80,10 @@ const allGuestsAreRead = allTasksAreRead + `
 // knowsItsGuests has the exporters that would report a guest that is down.
 const knowsItsGuests = `(quorate_guests_running or ` + allGuestsAreRead + `) and pve_cluster_quorum == 1`
 
+// unlessAGuestMayHang drops the clusters with a guest whose storage does not work, or that has no status, as when pvestatd waits for a NAS.
+const unlessAGuestMayHang = `
+  unless on (cluster) (quorate_guest_affected_info or pve_guest_info{template!="1"} unless on (cluster, id) pve_up)`
+
 // unlessAGuestRests drops the clusters with a guest that is stopped or paused, or with an offline node, whose guests keep their old status.
 const unlessAGuestRests = `
   unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) pve_up == 1
@@ -97,7 +101,7 @@ func reportedOffTable() Panel {
 		guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
 		Column{Title: "State", Expr: reportedOffStates, Words: downWords(), pixels: statePixels},
 	).
-		orAllClear("All guests run", allAnswer(knowsItsGuests)+unlessAGuestRests).
-		orAllClear("No guest is down; some are stopped or paused", allAnswer(knowsItsGuests)).
-		none("unknown: not all nodes are read").descending("State").thenAscending("Guest").shows(WhileAlerting)
+		orAllClear("All guests run", allAnswer(knowsItsGuests)+unlessAGuestMayHang+unlessAGuestRests).
+		orAllClear("No guest is down; some are stopped or paused", allAnswer(knowsItsGuests)+unlessAGuestMayHang).
+		none("unknown: guests may hang, or a node is not read").descending("State").thenAscending("Guest").shows(WhileAlerting)
 }
