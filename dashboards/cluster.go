@@ -20,10 +20,10 @@ func cluster() Dashboard {
 			{Title: "Alerts, guests and nodes", Panels: []Panel{
 				nodeOverviewTable().size(12, 6),
 				alertTable().size(12, 6),
-				busiestGuestsTable().size(14, 14),
-				highestLoadGraph().size(5, 7).detail(uidGuests),
+				busiestGuestsTable().size(15, 14),
+				highestLoadGraph().size(4, 7).detail(uidGuests),
 				cephTrafficGraph().size(5, 7).detail(uidCeph),
-				fullestStoragesTable().size(10, 7),
+				fullestStoragesTable().size(9, 7),
 			}},
 			{Title: "Guests that are down, and backups", Panels: []Panel{
 				reportedOffTable().size(12, 6),
@@ -75,7 +75,8 @@ func alertTable() Panel {
 		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
 	).
 		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1 and on (cluster, instance) `+rulesAreLoaded)).
-		none("no alert fires, if the rules are loaded").ascending("Severity").thenDescending("State").shows(WhileAlerting)
+		orNote("No alerts, if core.yaml is loaded", allAnswer(`pve_cluster_quorum == 1`)).
+		none("none listed; rules or data may be missing").ascending("Severity").thenDescending("State").shows(WhileAlerting)
 }
 
 // busiestGuestsTable is full on a healthy day, and begins with the affected guests in an outage.

@@ -32,6 +32,14 @@ func wantAllClear(p Panel, text string) exprTest {
 	return test
 }
 
+func TestWithoutProofOfTheRulesNoAlertsIsOnlyANote(t *testing.T) {
+	note := exprTest{Expr: fmt.Sprintf("group by (all_clear) ((%s) == %d)", of(alertTable().Queries[0].Expr, "a"), noteValue), At: at(5)}
+	withoutRules(t, constant(map[string]string{`up{cluster="a"}`: "0"}), note)
+
+	note.Samples = []sample{{`{all_clear="No alerts, if core.yaml is loaded"}`, 1}}
+	withoutRules(t, constant(map[string]string{`up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1"}), note)
+}
+
 func TestNoAlertsNeedsRulesAndData(t *testing.T) {
 	const (
 		rules  = `quorate:instance_node{cluster="a"}`
@@ -91,7 +99,7 @@ func TestAllGuestsAreInABackupJobOnlyIfProxmoxVESaysSo(t *testing.T) {
 
 func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {
 	words := map[string]string{
-		"starts": "restarted by HA", "may-not-start": "may not restart", "stays-off": "stays off", "disarmed": "stays off",
+		"starts": "to be restarted by HA", "may-not-start": "may not restart", "stays-off": "stays off", "disarmed": "stays off",
 		"no-ha": "stays off", "unknown": "restart unknown", "of-a-later-release": "restart unknown",
 	}
 	inputs := lostNode()

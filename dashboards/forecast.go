@@ -23,10 +23,11 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
     "text", "quorum, Ceph or HA: see the status page", "outcome", "may-not-start|stays-off")`
 
 	const about = "Whether HA restarts each of its guests on another node if the guest's node fails now, and one reason if not. " +
+		"A guest without HA is not listed, and stays off. " +
 		"unknown: a fact that the start depends on was not read. The status page lists the risks."
 	return table("If its node fails", about,
 		[]Key{
-			{Label: "id", Title: "Guest", Width: 70, guest: true},
+			{Label: "id", Title: "HA guest", Width: 85, guest: true},
 			{Label: "name", Title: "Name", Width: 130},
 			{Label: "node", Title: "Runs on", Width: 80},
 			{Label: "text", Title: "Where, or why not", isLast: true},
@@ -39,7 +40,7 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
   or on (cluster, id) ` + quorumReason + `
   or on (cluster, id) ` + otherReasonOrTarget + `
 ))`},
-	).none("no HA guest runs, or no HA data").descending("Forecast").thenAscending("Guest").runbooks("HAFailoverImpossible")
+	).none("no HA guest runs, or no HA data").descending("Forecast").thenAscending("HA guest").runbooks("HAFailoverImpossible")
 }
 
 func forecastWords() []Word {

@@ -93,7 +93,7 @@ func guestTiles() []Panel {
 		nodesDownTile().size(5, 3),
 		tile("Guests running", "Guests that run on an online node. That includes VMs that are paused, or stopped by an error. Templates are not counted.",
 			`sum by (cluster) (`+states+`)`).of(`count by (cluster) (group by (cluster, id) (`+allGuests+withQuorum+`))`).runbooks("VMStoppedByError").size(6, 3),
-		tile("Not backed up", "Guests that are in no enabled backup job.",
+		tile("No backup job", "Guests that are in no enabled backup job.",
 			`count by (cluster) (group by (cluster, id) (`+notBackedUp+`))
 or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNotBackedUp").size(4, 3),
 		tile("Failed backups", "Backup tasks that failed in the selected time range.",
@@ -110,15 +110,15 @@ func guestTable() Panel {
 	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
 
 	return table("Guests", about,
-		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 70}, Key{Label: "cause", Title: "Why off", Texts: causeTexts, Width: 108}),
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 60}, Key{Label: "cause", Title: "Why off", Texts: causeTexts, Width: 108}),
 		guestStateColumn(chosenGuests),
-		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 72},
+		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 68},
 		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`), pixels: 52},
-		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 72},
-		Column{Title: "Size", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes", pixels: 72},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 68},
+		Column{Title: "RAM", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes", pixels: 68},
 		Column{
 			Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
-			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 88,
+			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 80,
 		},
 		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes", pixels: 76},
 		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s", whole: true, pixels: 76},
@@ -134,7 +134,7 @@ const guestsWithNames = `topk by (cluster, id) (1, max by (cluster, id, node, na
   or 2 * quorate_guest_lost_info{CLUSTER, node=~"$node", id=~"$guest", name!=""})` + unlessOutvoted + `))`
 
 // statePixels is the width of the longest of downWords.
-const statePixels = 126
+const statePixels = 156
 
 // guestStateColumn has the state of each guest in a selector of pve_guest_info. The guests that need attention have the highest numbers.
 func guestStateColumn(guests string) Column {

@@ -53,7 +53,7 @@ or 4 * ` + offOnOwnNode + `))`
 func downWords() []Word {
 	return []Word{
 		{4, "off", red, "GuestDown"},
-		{5, "restarted by HA", orange, ""},
+		{5, "to be restarted by HA", orange, ""},
 		{6, "restart unknown", red, "NodeDown"},
 		{7, "may not restart", red, "NodeDown"},
 		{8, "stays off", red, "NodeDown"},
@@ -62,7 +62,7 @@ func downWords() []Word {
 }
 
 // aboutDownWords explains downWords.
-const aboutDownWords = "For a guest of a lost node, the state is what happens next. restarted by HA: HA will start it on another node. " +
+const aboutDownWords = "For a guest of a lost node, the state is what happens next. to be restarted by HA: on another node. " +
 	"stays off: nothing starts it before its node is back. A node that is only cut off can still run it. " +
 	"off: no task has stopped it. halted: QEMU has stopped it after an error, or a migration has left it paused."
 

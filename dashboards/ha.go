@@ -18,7 +18,7 @@ func ha() Dashboard {
 					haNodes, "{{node}}", haNodeWords()...).size(12, 5).runbooks("HAMaintenanceLeftOn"),
 				reportedOffTable().size(12, 5),
 			}},
-			{Title: "Forecast and history of each guest", Panels: []Panel{
+			{Title: "Forecast and history of each HA guest", Panels: []Panel{
 				forecastTable().size(14, 9),
 				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.", haHistory(), guestLegend, haWords()...).
 					size(10, 9).atMostPoints(fewPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),

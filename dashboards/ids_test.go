@@ -23,7 +23,8 @@ func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
 		"row Offline nodes and guests", "row Nodes and offline guests",
 		"table Offline nodes", "table Nodes",
 		"row Offline guests", "row Nodes and offline guests",
-		"20 row Forecast", "20 row Forecast and history of each guest",
+		"stat Not backed up", "stat No backup job",
+		"20 row Forecast", "20 row Forecast and history of each HA guest",
 	)
 
 	var have []string

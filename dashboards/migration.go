@@ -156,7 +156,7 @@ func runningTable() Panel {
 			{3, "sends memory", blue, ""}, {4, "disks, start or end", blue, ""}, {5, "target waits", purple, ""}, unknownWord(),
 		}},
 		Column{Title: "Duration", Expr: ofVM(`time() - ` + runningTasks + ` > 0 or qemu_migration_elapsed_seconds` + chosenVMs), Unit: "s"},
-		Column{Title: "Copied", Expr: ofVM(copied), Unit: "percentunit", Bar: true},
+		Column{Title: "Copied", Expr: ofVM(copied), Unit: "percentunit", Bar: true, Words: []Word{{1, "first pass done", blue, ""}}, Plain: true},
 		Column{Title: "Size", Expr: either("qemu_migration_ram_total_bytes", "quorate_migration_size_bytes"), Unit: "bytes"},
 		Column{Title: "Sent", Expr: either("qemu_migration_ram_transferred_bytes", "quorate_migration_sent_bytes"), Unit: "bytes"},
 		Column{Title: "Transfer", Expr: either("qemu_migration_throughput_bytes_per_second", "quorate_migration_rate_bytes_per_second"), Unit: "Bps"},

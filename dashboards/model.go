@@ -76,14 +76,14 @@ type Panel struct {
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
 
-	secondSort string   // of a table: title of the column that orders rows with equal values of Sort
-	secondDesc bool     // of a table: the highest value of that column comes first
-	allClears  []string // of a table: the texts of orAllClear
-	maxPoints  int      // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
-	hasTotal   bool     // of a tile: the second query is shown beside the first, as in "2 of 6"
-	decimals   int      // the digits after the point; with 0, Grafana shows three significant digits
-	hidesZeros bool     // of a graph: the queries after the first are areas without a line
-	signed     bool     // of a graph: values can be below zero
+	secondSort string    // of a table: title of the column that orders rows with equal values of Sort
+	secondDesc bool      // of a table: the highest value of that column comes first
+	allClears  []summary // of a table: the rows of orAllClear and orNote
+	maxPoints  int       // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
+	hasTotal   bool      // of a tile: the second query is shown beside the first, as in "2 of 6"
+	decimals   int       // the digits after the point; with 0, Grafana shows three significant digits
+	hidesZeros bool      // of a graph: the queries after the first are areas without a line
+	signed     bool      // of a graph: values can be below zero
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.

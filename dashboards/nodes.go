@@ -76,7 +76,7 @@ func nodeTable() Panel {
 		Column{Title: "CPU", Expr: nodeLoad("$node", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true},
 		Column{Title: "CPUs", Expr: nodeLoad("$node", "pve_cpu_usage_limit", "")},
 		Column{Title: "Memory", Expr: nodeLoad("$node", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true, colour: memory},
-		Column{Title: "Size", Expr: nodeLoad("$node", "pve_memory_size_bytes", ""), Unit: "bytes"},
+		Column{Title: "RAM", Expr: nodeLoad("$node", "pve_memory_size_bytes", ""), Unit: "bytes"},
 		Column{Title: "Root disk", Expr: nodeLoad("$node", "pve_disk_usage_bytes", "pve_disk_size_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Uptime", Expr: nodeLoad("$node", "pve_uptime_seconds", ""), Unit: "s"},
 	).size(24, 6).ascending("State") // nodes that are down first

@@ -125,12 +125,12 @@ or max by (cluster) ((corosync_quorate{CLUSTER} or pve_cluster_quorum{CLUSTER} a
 // quorumDeviceTile cannot say "votes" with a token, because quorate_qdevice_lost is also 0 without a device.
 func quorumDeviceTile() Panel {
 	const about = "NO VOTE means that at least one node does not get the vote of the quorum device (QDevice). " +
-		"no fault: with only a token, the device votes, or there is none."
+		"OK or none: with only a token, the device votes, or there is none."
 	return tile("Quorum device", about,
 		`min by (cluster) (corosync_qdevice_cast_vote{CLUSTER} and corosync_qdevice_configured == 1`+withQuorum+`)
 or 2 - 2 * max by (cluster) (quorate_qdevice_lost{CLUSTER} and quorate_remote_up`+withQuorum+`)
 or 3 + max by (cluster) (corosync_qdevice_configured{CLUSTER}`+unlessDown+`) == 3`).
-		words(append(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost"), Word{2, "no fault", transparent, ""}, Word{3, "none", transparent, ""})...).
+		words(append(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost"), Word{2, "OK or none", transparent, ""}, Word{3, "none", transparent, ""})...).
 		runbooks("CorosyncQdeviceFlapping")
 }
 

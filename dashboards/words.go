@@ -13,9 +13,11 @@ const (
 
 	yellow = "yellow"     // the cluster is repairing a fault by itself
 	read   = "light-blue" // data that is read from a storage
-	write  = "dark-blue"  // data that is written to a storage
+	write  = teal         // data that is written to a storage
 	cpu    = "semi-dark-blue"
-	memory = "#2bb3ad" // teal, for which Grafana has no name
+	memory = teal
+
+	teal = "#2bb3ad" // Grafana has no name for it
 )
 
 const (

@@ -25,7 +25,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Can lose a node":          "yes (green)",
 			"cluster: Guests down":              "0 (green)",
 			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
-			"cluster: Alerts":                   "",
+			"cluster: Alerts":                   "No alerts, if core.yaml is loaded = - (transparent)",
 			"cluster: Guests that are down":     "State No guest is down; some are stopped or paused = OK (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
 			"ha: If its node fails":             "Forecast lxc/105 = restarted by HA (green); …Forecast qemu/100 = restarted by HA (green); …qemu/100 probably on pve2 = 1…",
@@ -44,7 +44,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 	t.Run("migration", func(t *testing.T) {
 		at(tokenDemoMigrating).checkTexts(t, usualInterval, paneltext.Texts{
 			"migration: Migrations":          "1",
-			"migration: Running now":         "Copied 100 = 1; Duration 100 = +; Sent 100 = +; Size 100 = +; State 100 = makes progress (blue); Transfer 100 = +; mail 100 = 1; pve2 pve1 100 = 1",
+			"migration: Running now":         "Copied 100 = first pass done (blue); Duration 100 = +; Sent 100 = +; Size 100 = +; State 100 = makes progress (blue); Transfer 100 = +; mail 100 = 1; pve2 pve1 100 = 1",
 			"migration: Transfer rate":       "qemu/100 mail = +",
 			"migration: Longest pause":       "at least = 0.048",
 			"migration: Finished migrations": "Duration …; Pause, at least qemu/100 … = 0.048; Started qemu/100 pve1 completed pve2 …",
@@ -56,7 +56,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Nodes down":      "1 (red); of 3",
 			"cluster: Guests down":     "+ (red)",
 			"cluster: HA guests":       "recovering (orange)",
-			"cluster: Guests that are down": "State lxc/106 dns2 pve3 = restarted by HA (orange); State qemu/103 db1 pve3 = restarted by HA (orange); " +
+			"cluster: Guests that are down": "State lxc/106 dns2 pve3 = to be restarted by HA (orange); State qemu/103 db1 pve3 = to be restarted by HA (orange); " +
 				"State qemu/104 ci-runner pve3 = stays off (red)",
 			"quorum: Votes":                     "2; of 3",
 			"quorum: Nodes":                     "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",

@@ -98,7 +98,7 @@ func (s viewer) lostGuests(ctx context.Context) (lost []*guest, err error) {
 
 	words, err := table.wordsOf("State")
 	for _, row := range rows {
-		if slices.Contains([]string{"restarted by HA", "restart unknown", "may not restart", "stays off"}, words.word(row.F)) {
+		if slices.Contains([]string{"to be restarted by HA", "restart unknown", "may not restart", "stays off"}, words.word(row.F)) {
 			lost = append(lost, s.about(row, "").guests...)
 		}
 	}
