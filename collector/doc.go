@@ -1,8 +1,17 @@
 // Package collector converts the state of the daemons to Prometheus metrics.
 //
 // Each collector has a file with its metrics, its Spec and the function that adds the samples. To write a new one, copy
-// backup.go and add it to Specs and Sources. Collectors do no I/O: they get the state from a function in Sources, which
+// config_backup.go and add it to Specs and Sources. Collectors do no I/O: they get the state from a function in Sources, which
 // returns in time even if the daemon hangs.
+//
+// # Files
+//
+//	ceph.go, ha.go, ...       a collector; further parts begin with its name, as in ceph_osd.go
+//	remote*.go                what the collectors add with only a token
+//	state_*.go                read gathered metrics back, as Facts and as a cluster.State
+//	faults*.go, judge*.go     derive metrics from these: the faults, and the series that alerts/core.yaml reads
+//	scrape_*.go               run a scrape, and hold and reduce its metrics
+//	collector.go              lists the collectors and their sources
 //
 // # The four main subjects
 //
