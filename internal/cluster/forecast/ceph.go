@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
@@ -108,6 +109,10 @@ func cephUnknown(s cluster.State, f Failure) string {
 		return cmp.Or(f.Unsure, "Ceph was not asked whether its OSDs can stop")
 	case !s.TrustsOfflineOSDs && s.HasUnreachedOSD(): // Ceph needs about 20 s to notice a lost node
 		return OfflineOSDsAreUp
+	case s.Remote && c.Runs() && len(c.OSDs) == 0: // the API needs the manager for that list
+		return "the OSDs of Ceph were not read"
+	case s.Remote && unplacedDaemon(s) != "":
+		return "the API does not show on which node " + unplacedDaemon(s) + " runs"
 	case c.GroupFlagsUnread && len(mayBeLost) > 0:
 		return "Ceph reports " + cephhealth.GroupFlags + ", and it is unknown which flags are set for which OSDs"
 	}
@@ -118,6 +123,26 @@ func cephUnknown(s cluster.State, f Failure) string {
 		}
 	}
 	return checkUnknown(c)
+}
+
+// unplacedDaemon returns an OSD or monitor that Ceph may need and that can be on any node, or "". With only a token, the node
+// of an OSD is the name of its CRUSH bucket, and that of a monitor is its own name. These can be any names, such as pve1-ssd or 0.
+func unplacedDaemon(s cluster.State) string {
+	c := s.Ceph
+	nodes := s.NodeNames()
+	for _, o := range c.OSDs {
+		if o.Up && !slices.Contains(nodes, o.Node) {
+			return pve.OSDID(o.ID).String()
+		}
+	}
+
+	hasSpareMonitor := len(c.Quorum)-1 > c.Monitors/2
+	for _, name := range c.MonNodes {
+		if !hasSpareMonitor && !slices.Contains(nodes, name) {
+			return "mon." + name
+		}
+	}
+	return ""
 }
 
 // checkUnknown returns a sentence about the first health check that makes the forecast unknown, or "".

@@ -1,0 +1,40 @@
+package forecast
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/clustertest"
+)
+
+func TestWhatTheAPIDoesNotShowMakesALossUnknown(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change    func(*cluster.State)
+		isUnknown bool
+	}{
+		"nothing": {change: func(*cluster.State) {}},
+		"a second CRUSH bucket for the SSDs of a node": {isUnknown: true, change: func(s *cluster.State) {
+			s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: 3, Node: "pve1-ssd", Up: true, In: true})
+		}},
+		"an OSD of a removed node": {change: func(s *cluster.State) {
+			s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: 3, Node: "pve4"})
+		}},
+		"monitors with numbers": {change: func(s *cluster.State) {
+			s.Ceph.Quorum = []string{"0", "1", "2"}
+			s.Ceph.MonNodes = s.Ceph.Quorum
+		}},
+		"monitors with numbers, and one is down": {isUnknown: true, change: func(s *cluster.State) {
+			s.Ceph.Quorum = []string{"0", "1"}
+			s.Ceph.MonNodes = s.Ceph.Quorum
+		}},
+	} {
+		s := clustertest.WithGuest("", nil)
+		s.Remote = true
+		tt.change(&s)
+
+		if l := NodeLoss(s, "pve1"); len(l.Reasons) > 0 || (l.Unknown != "") != tt.isUnknown {
+			t.Errorf("%s: got the reasons %v, and unknown is %q", name, l.Reasons, l.Unknown)
+		}
+	}
+}
