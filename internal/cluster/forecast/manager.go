@@ -90,7 +90,8 @@ func (r *failover) recover(v *service) Guest {
 		return g
 	}
 	needs, known := r.Failover.Guests[v.guest.VMID]
-	if !known {
+	_, hasRules := r.Failover.Resources[v.SID] // with a token, the state of HA shows a new resource minutes before its configuration
+	if !known || r.Remote && !hasRules {
 		g.add(unknownIssue("the configuration of " + r.NamedGuest(v.SID) + " was not read"))
 		return g
 	}

@@ -28,6 +28,9 @@ func TestWhatTheAPIDoesNotShowMakesALossUnknown(t *testing.T) {
 			s.Ceph.Quorum = []string{"0", "1"}
 			s.Ceph.MonNodes = s.Ceph.Quorum
 		}},
+		"a guest is newer than the configuration of HA": {isUnknown: true, change: func(s *cluster.State) {
+			delete(s.Failover.Resources, "vm:100")
+		}},
 	} {
 		s := clustertest.WithGuest("", nil)
 		s.Remote = true
