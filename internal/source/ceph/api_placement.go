@@ -20,14 +20,15 @@ const (
 
 // A placement is what the CRUSH map says about the hosts of the copies. The API does not list the OSDs of a PG.
 type placement struct {
-	hosts   []string        // the buckets of the type host
-	spreads map[string]bool // whether a rule puts each copy on another host, by its name
+	hosts   []string            // the buckets of the type host
+	spreads map[string]bool     // whether a rule puts each copy on another host, by its name
+	classes map[string][]string // of each rule, the device classes that it takes from the root default; "" stands for all
 }
 
 // parsePlacement reads the output of `crushtool -d`. A rule counts as spreading only in its usual form, with one step emit.
 func parsePlacement(text string) placement {
 	hostOrLarger := []string{hostDomain, "chassis", "rack", "row", "pdu", "pod", "room", "datacenter", "zone", "region"}
-	p := placement{spreads: map[string]bool{}}
+	p := placement{spreads: map[string]bool{}, classes: map[string][]string{}}
 	rule := ""
 	choosesHosts := false // the last step that chooses takes one OSD in each host or larger bucket
 
@@ -40,6 +41,10 @@ func parsePlacement(text string) placement {
 			rule = words[1]
 			choosesHosts = false
 		case words[0] != "step":
+		case slices.Equal(words[1:], []string{"take", "default"}):
+			p.classes[rule] = append(p.classes[rule], "")
+		case slices.Equal(words[1:len(words)-1], []string{"take", "default", "class"}):
+			p.classes[rule] = append(p.classes[rule], words[len(words)-1])
 		case strings.HasPrefix(words[1], "choose"):
 			choosesHosts = words[1] == "chooseleaf" && slices.Contains(hostOrLarger, words[len(words)-1])
 		case words[1] == "emit":
@@ -50,7 +55,8 @@ func parsePlacement(text string) placement {
 	return p
 }
 
-// hostsNeeded returns MgrPart.HostsNeeded. It is nil unless each PG has all its copies where its rule puts them, on different hosts.
+// hostsNeeded returns MgrPart.HostsNeeded. It is nil unless each PG has all its copies where its rule puts them, on different hosts. If a
+// pool needs all its copies, the result has only the hosts that the rule of that pool is known to take.
 func (p placement) hostsNeeded(pgs pve.CephPGMap, lists *apiLists) map[string]bool {
 	if len(pgs.States) == 0 || len(lists.pools) == 0 {
 		return nil
@@ -62,7 +68,15 @@ func (p placement) hostsNeeded(pgs pve.CephPGMap, lists *apiLists) map[string]bo
 		}
 	}
 
-	needsAllCopies := slices.ContainsFunc(lists.pools, func(pool pve.Pool) bool { return pool.Size <= pool.MinSize })
+	needsAllCopies := false
+	var neededClasses []string
+	for _, pool := range lists.pools {
+		if pool.Size <= pool.MinSize {
+			needsAllCopies = true
+			neededClasses = append(neededClasses, p.classes[pool.Rule]...)
+		}
+	}
+
 	mayShareHost := slices.ContainsFunc(lists.pools, func(pool pve.Pool) bool { return !p.spreads[pool.Rule] })
 	if mayShareHost && !needsAllCopies {
 		return nil
@@ -73,8 +87,13 @@ func (p placement) hostsNeeded(pgs pve.CephPGMap, lists *apiLists) map[string]bo
 		if o.In && !o.Up { // the states of the PGs follow some seconds later
 			return nil
 		}
-		if o.Up && slices.Contains(p.hosts, o.Node) {
-			needed[o.Node] = needsAllCopies
+
+		switch {
+		case !o.Up || !slices.Contains(p.hosts, o.Node):
+		case !needsAllCopies:
+			needed[o.Node] = false
+		case o.In && (slices.Contains(neededClasses, "") || slices.Contains(neededClasses, o.Class)):
+			needed[o.Node] = true
 		}
 	}
 	return needed

@@ -46,6 +46,34 @@ func TestNoPartOfARuleForOSDsSpreadsTheCopies(t *testing.T) {
 	}
 }
 
+func TestAPoolWithoutASpareCopyNeedsOnlyTheHostsOfItsClass(t *testing.T) {
+	var pgs pve.CephPGMap
+	if err := json.Unmarshal([]byte(`{"pgs_by_state":[{"state_name":"active+clean","count":1}]}`), &pgs); err != nil {
+		t.Fatal(err)
+	}
+
+	lists := &apiLists{pools: []pve.Pool{{Rule: "first", Size: 3, MinSize: 2}, {Rule: "tested", Size: 1, MinSize: 1}}}
+	for _, o := range []pve.OSD{
+		{Node: "pve1", Class: "ssd", In: true, Up: true},
+		{Node: "pve1", Class: "hdd", In: true, Up: true},
+		{Node: "pve2", Class: "hdd", In: true, Up: true},
+		{Node: "pve2", Class: "ssd", Up: true},
+	} {
+		lists.tree.OSDs = append(lists.tree.OSDs, pve.OSDReport{OSD: o})
+	}
+
+	for take, want := range map[string]string{
+		"take default":           "map[pve1:true pve2:true]",
+		"take default class ssd": "map[pve1:true]",
+		"take room1":             "map[]",
+	} {
+		p := parsePlacement(crushWith(take, "chooseleaf firstn 0 type host", "emit"))
+		if got := fmt.Sprint(p.hostsNeeded(pgs, lists)); got != want {
+			t.Errorf("%s: got %s, want %s", take, got, want)
+		}
+	}
+}
+
 func TestTheAPIShowsTheNeededHostsOnlyIfAllCopiesAreInPlace(t *testing.T) {
 	p := parsePlacement(crushWith("take default", "choose firstn 0 type osd", "emit"))
 	const unknown, none = "map[]", "map[pve1:false pve2:false]"
