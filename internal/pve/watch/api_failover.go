@@ -23,7 +23,11 @@ type apiFailover struct {
 
 	mu        sync.Mutex
 	questions *pve.Questions // from the last scrape; nil while there is nothing to ask the nodes
+	replicas  nodeReplicas   // from the last scrape
 }
+
+// nodeReplicas has the NodeOffer.Replicas by node.
+type nodeReplicas map[string]map[int][]pve.Replica
 
 // An haConfig is a pve.FailoverConfig without the guests.
 type haConfig struct {
@@ -134,7 +138,9 @@ func (c *ClusterWatch) Failover(v ClusterView, resources []pve.Resource) *pve.Fa
 	c.failover.setQuestions(&q)
 
 	offers := c.recentOffers()
-	for name, replicas := range c.replicas(v, resources, guests) {
+	byNode := c.replicas(v, resources, guests, offers)
+	c.failover.setReplicas(byNode)
+	for name, replicas := range byNode {
 		offer := offers[name]
 		offer.Replicas = replicas
 		offers[name] = offer
@@ -165,6 +171,26 @@ func (f *apiFailover) setQuestions(q *pve.Questions) {
 	f.questions = q
 }
 
+// lostReplicas returns the last replicas of each offline node that has a recent offer. They decide whether its guests start now.
+func (f *apiFailover) lostReplicas(v ClusterView, offers map[string]pve.NodeOffer) nodeReplicas {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	lost := nodeReplicas{}
+	for name, last := range f.replicas {
+		if _, isRecent := offers[name]; isRecent && !v.Nodes[name].isOnline {
+			lost[name] = last
+		}
+	}
+	return lost
+}
+
+func (f *apiFailover) setReplicas(replicas nodeReplicas) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.replicas = replicas
+}
+
 // recentOffers returns the offers that are not old, and not from before the last boot of their node.
 func (c *ClusterWatch) recentOffers() map[string]pve.NodeOffer {
 	all := map[string]pve.NodeOffer{}
@@ -180,8 +206,8 @@ func (c *ClusterWatch) recentOffers() map[string]pve.NodeOffer {
 
 // replicas returns the NodeOffer.Replicas of each node whose replication jobs are known. They are unknown if the node has not listed the
 // job of one of its guests yet, as after a migration.
-func (c *ClusterWatch) replicas(v ClusterView, resources []pve.Resource, guests []pve.Guest) map[string]map[int][]pve.Replica {
-	byNode := map[string]map[int][]pve.Replica{}
+func (c *ClusterWatch) replicas(v ClusterView, resources []pve.Resource, guests []pve.Guest, offers map[string]pve.NodeOffer) nodeReplicas {
+	byNode := c.failover.lostReplicas(v, offers)
 	for name, jobs := range c.ReplicationJobs(v, resources) {
 		byNode[name] = map[int][]pve.Replica{}
 		for _, j := range jobs {

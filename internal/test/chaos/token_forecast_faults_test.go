@@ -1,11 +1,33 @@
 package chaos
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/test/sites"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
+
+// The API answers nothing about a lost node, so what was read before its loss must still count.
+func TestATokenPromisesNoRestartThatItsForecastHasDenied(t *testing.T) {
+	testkit.Slow(t)
+	for _, o := range where(obstacles(), func(o obstacle) bool { return !o.isUnknown && strings.HasPrefix(o.onNode, "stays-off") }) {
+		t.Run(o.name, func(t *testing.T) {
+			const end = forecastIsRead + 90*time.Second
+			fails := func(r *forecastRun) { r.after(forecastIsRead+tick, func() { r.cutPower(r.nodes[0], never) }) }
+
+			playForecast(t, o.site(), end, fails, func(r *forecastRun) {
+				if r.now < end {
+					return
+				}
+				if _, head := r.page(); !strings.Contains(head, "HA cannot start it on another node") {
+					r.t.Errorf("the page says: %s", head)
+				}
+			})
+		})
+	}
+}
 
 // A list that was not read must not count as empty: without that of the OSDs, no node seems to have one.
 func TestATokenPromisesNothingWithoutTheStateOfTheCluster(t *testing.T) {
