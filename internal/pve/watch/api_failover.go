@@ -78,6 +78,9 @@ func (c *ClusterWatch) readHAConfig(ctx context.Context) {
 }
 
 // readOffer asks the node what it provides for the HA guests, if that is due. After an error, the time until the next attempt doubles.
+//
+// A node whose pvestatd reports nothing is not asked. A NAS that is mounted below the storage local hangs pvestatd, and the listing of the
+// ISO images would then block one of the three workers of pvedaemon.
 func (n *nodeWatch) readOffer(ctx context.Context) {
 	c := n.cluster
 	c.failover.mu.Lock()
@@ -87,6 +90,7 @@ func (n *nodeWatch) readOffer(ctx context.Context) {
 	now := c.now()
 	n.mu.Lock()
 	last := n.offer
+	isSilent := n.isSilent
 	hasBooted := n.clock.boot.After(last.readAt)
 	n.mu.Unlock()
 
@@ -94,7 +98,7 @@ func (n *nodeWatch) readOffer(ctx context.Context) {
 	if last.retry > 0 {
 		interval = last.retry
 	}
-	if q == nil || q.Equal(last.questions) && !hasBooted && now.Sub(last.readAt) < interval {
+	if q == nil || isSilent || q.Equal(last.questions) && !hasBooted && now.Sub(last.readAt) < interval {
 		return
 	}
 

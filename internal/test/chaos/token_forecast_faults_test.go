@@ -29,6 +29,28 @@ func TestATokenPromisesNoRestartThatItsForecastHasDenied(t *testing.T) {
 	}
 }
 
+// A NAS can be mounted below /var/lib/vz. If it hangs, pvestatd hangs, and each listing blocks one of the three workers of pvedaemon.
+func TestATokenListsNoImagesOfANodeWhosePvestatdHangs(t *testing.T) {
+	testkit.Slow(t)
+	const hangsAt, isSeenAt = 2 * time.Minute, 8 * time.Minute
+	hangs := func(r *forecastRun) { r.after(hangsAt, func() { r.breakUnit(r.nodes[2], unitPvestatd, unitDead) }) }
+
+	site := obstacle{setting: "ide2: local:iso/a.iso,media=cdrom"}.site()
+	playForecast(t, site, 12*time.Minute, hangs, func(r *forecastRun) {
+		if r.now != isSeenAt {
+			return
+		}
+		r.api.step(func() {
+			r.api.fault = func(_ *node, path string) error {
+				if strings.Contains(path, "/nodes/pve3/storage") {
+					r.t.Errorf("the exporter asks for %s", path)
+				}
+				return nil
+			}
+		})
+	})
+}
+
 // A list that was not read must not count as empty: without that of the OSDs, no node seems to have one.
 func TestATokenPromisesNothingWithoutTheStateOfTheCluster(t *testing.T) {
 	testkit.Slow(t)
