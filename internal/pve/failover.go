@@ -147,6 +147,11 @@ func ReadHAConfig(ctx context.Context, api API, resources map[string]HAResource)
 	if err != nil && !Says(err, "migrated to rules") {
 		return c, err
 	}
+
+	// Until Proxmox VE 9 has migrated a group, it also lists it as a rule. Two node rules for one resource would count as a conflict.
+	for _, g := range groups {
+		c.Rules = slices.DeleteFunc(c.Rules, func(r HARule) bool { return r.Name == "ha-group-"+g.Name })
+	}
 	c.Rules = append(c.Rules, RulesOfGroups(groups, resources)...)
 	return c, nil
 }

@@ -24,17 +24,42 @@ func (k *week) forecastAnswer(path string) (answer any, isKnown bool, err error)
 		}
 		return rows, true, nil
 	case "/cluster/ha/groups":
-		if hasRules {
+		groups := k.sectionRows("ha/groups.cfg", "group")
+		if hasRules && len(groups) == 0 {
 			return nil, true, refusal(http.StatusInternalServerError, "cannot index groups: ha groups have been migrated to rules")
 		}
-		return k.sectionRows("ha/groups.cfg", "group"), true, nil
+		return groups, true, nil
 	case "/cluster/ha/rules":
 		if !hasRules {
 			return nil, true, refusal(http.StatusNotImplemented, "Method 'GET /cluster/ha/rules' not implemented")
 		}
-		return k.sectionRows("ha/rules.cfg", "rule"), true, nil
+		return append(k.sectionRows("ha/rules.cfg", "rule"), k.groupRuleRows()...), true, nil
 	}
 	return nil, false, nil
+}
+
+// groupRuleRows returns the rules that Proxmox VE 9 lists for the HA groups that it has not migrated yet (PVE::API2::HA::Rules).
+func (k *week) groupRuleRows() (rows []object) {
+	for _, group := range k.sectionRows("ha/groups.cfg", "group") {
+		name := group["group"].(string)
+		var members []string
+		for _, r := range k.sectionRows("ha/resources.cfg", "sid") {
+			if r["group"] == name {
+				members = append(members, r["type"].(string)+":"+r["sid"].(string))
+			}
+		}
+
+		if members != nil {
+			rows = append(rows, object{
+				"rule":      "ha-group-" + name,
+				"type":      "node-affinity",
+				"resources": strings.Join(members, ","),
+				"nodes":     group["nodes"],
+				"strict":    group["restricted"],
+			})
+		}
+	}
+	return rows
 }
 
 // sectionRows returns the sections of a file in /etc/pve as the API lists them. idKey is the field with the name of a section.

@@ -156,6 +156,10 @@ func obstacles() []obstacle {
 		s.Files["ha/groups.cfg"] = "group: first\n\tnodes pve1\n\trestricted 1\n"
 		s.Files["ha/resources.cfg"] = "vm: 100\n\tgroup first\n\nvm: 101\n\nvm: 102\n\nvm: 103\n\nct: 105\n\nct: 106\n\nvm: 108\n"
 	}
+	isInUnmigratedGroup := func(s *sites.Site) {
+		isInGroup(s)
+		s.Version = "9.0"
+	}
 	hasOwnNAS := func(s *sites.Site) {
 		withStorage("nas", "nfs")(s)
 		s.Files["storage.cfg"] = "rbd: rbd\n\tcontent images,rootdir\n\nnfs: nas\n\tcontent images\n\tnodes pve1\n"
@@ -184,6 +188,7 @@ func obstacles() []obstacle {
 		{name: "machine version", setting: "machine: pc-q35-10.0", reads: "/machines", onNode: "stays-off QEMUTooOld"},
 		{name: "memory", change: isLarge, reads: config, onNode: "may-not-start NotEnoughMemory"},
 		{name: "HA group", change: isInGroup, reads: "/cluster/ha/groups", onNode: "stays-off NoAllowedNode"},
+		{name: "HA group after an upgrade", change: isInUnmigratedGroup, reads: "/cluster/ha/groups", onNode: "stays-off NoAllowedNode"},
 		{
 			name: "node affinity", reads: "/cluster/ha/rules", onNode: "stays-off NoAllowedNode",
 			change: withFile("ha/rules.cfg", "node-affinity: first\n\tresources vm:100\n\tnodes pve1\n\tstrict 1\n"),
