@@ -107,7 +107,7 @@ or on (cluster) 0 * group by (cluster) (quorate_guest_tasks_running{CLUSTER}) un
 	return []Panel{
 		running.size(16, 3),
 		tile("Without progress", "Migrations that send no memory, or whose guest changes its memory faster than the network can copy it.",
-			`count by (cluster) (`+withoutProgress+`)`+orZeroIfAllAnswer(`(`+qemuIsRead+` or `+allLogsAreRead+`)`)).
+			`count by (cluster) (`+ofVM(withoutProgress)+`)`+orZeroIfAllAnswer(`(`+qemuIsRead+` or `+allLogsAreRead+`)`)).
 			steps(fromOne(orange, "MigrationNotConverging")).size(8, 3),
 	}
 }

@@ -40,6 +40,23 @@ func withToken(nodes ...string) []input {
 	return constant(values)
 }
 
+// twoTokens returns the series of the cluster "a" once for each of the exporters "1" and "2".
+func twoTokens(inputs []input) (both []input) {
+	for _, in := range inputs {
+		for _, instance := range []string{"1", "2"} {
+			both = append(both, input{strings.Replace(in.Series, `cluster="a"`, `cluster="a",instance="`+instance+`"`, 1), in.Values})
+		}
+	}
+	return both
+}
+
+func TestTwoExportersWithATokenCountAMigrationOnce(t *testing.T) {
+	inputs := twoTokens(append(withToken("pve1"),
+		input{`quorate_migration_start_timestamp_seconds{cluster="a",vmid="100",result="running"}`, "1"},
+		input{`quorate_migration_converging{cluster="a",vmid="100"}`, "0"}))
+	withoutRules(t, inputs, wantTile(t, uidMigration, "Migrations", "a", 1), wantTile(t, uidMigration, "Without progress", "a", 1))
+}
+
 func TestWithATokenACountIsZeroOnlyIfTheTasksOfAllNodesAreRead(t *testing.T) {
 	inputs := append(withToken("pve1"), input{`quorate_remote_node_up{cluster="a",node="pve2"}`, "1"})
 	withoutRules(t, inputs, wantNoValue(t, uidCluster, "Guests down"), wantNoValue(t, uidMigration, "Without progress"))
