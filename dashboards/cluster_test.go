@@ -24,8 +24,13 @@ func TestTheFirstScreenOfClusterHasTheFaultsAndTheLoad(t *testing.T) {
 }
 
 // wantAllClear expects the text of a table's all-clear for the cluster "a", or that it has none.
-func wantAllClear(p Panel, text string) exprTest {
-	test := exprTest{Expr: fmt.Sprintf("group by (all_clear) ((%s) == %d)", of(p.Queries[0].Expr, "a"), allClearValue), At: at(5)}
+func wantAllClear(p Panel, text string) exprTest { return wantSummary(p, allClearValue, text) }
+
+// wantNote is wantAllClear for a note.
+func wantNote(p Panel, text string) exprTest { return wantSummary(p, noteValue, text) }
+
+func wantSummary(p Panel, value int, text string) exprTest {
+	test := exprTest{Expr: fmt.Sprintf("group by (all_clear) ((%s) == %d)", of(p.Queries[0].Expr, "a"), value), At: at(5)}
 	if text != "" {
 		test.Samples = []sample{{fmt.Sprintf("{all_clear=%q}", text), 1}}
 	}
@@ -33,11 +38,11 @@ func wantAllClear(p Panel, text string) exprTest {
 }
 
 func TestWithoutProofOfTheRulesNoAlertsIsOnlyANote(t *testing.T) {
-	note := exprTest{Expr: fmt.Sprintf("group by (all_clear) ((%s) == %d)", of(alertTable().Queries[0].Expr, "a"), noteValue), At: at(5)}
-	withoutRules(t, constant(map[string]string{`up{cluster="a"}`: "0"}), note)
+	table := alertTable()
+	withoutRules(t, constant(map[string]string{`up{cluster="a"}`: "0"}), wantNote(table, ""))
 
-	note.Samples = []sample{{`{all_clear="No alerts, if core.yaml is loaded"}`, 1}}
-	withoutRules(t, constant(map[string]string{`up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1"}), note)
+	answers := constant(map[string]string{`up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1"})
+	withoutRules(t, answers, wantNote(table, "No alerts, if core.yaml is loaded"))
 }
 
 func TestNoAlertsNeedsRulesAndData(t *testing.T) {
@@ -91,10 +96,25 @@ func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
 	}
 }
 
+// An exporter that has just started does not yet know that the values of a node stand still, and exports the old status.
+func TestAllGuestsRunOnlyIfTheExportersAgree(t *testing.T) {
+	const ofSecond = `cluster="a",instance="2",id="qemu/100"`
+	inputs := slices.Concat(twoTokens(withToken("pve1")), []input{
+		guestInfo(`cluster="a",instance="1",id="qemu/100"`, "1"), {`pve_up{cluster="a",instance="1",id="qemu/100"}`, "1"},
+		guestInfo(ofSecond, "1"),
+	})
+	table := reportedOffTable()
+
+	withoutRules(t, inputs, wantAllClear(table, ""))
+	withoutRules(t, append(inputs, input{`pve_up{` + ofSecond + `}`, "0"}), wantAllClear(table, "No guest is down; some are stopped or paused"))
+	withoutRules(t, append(inputs, input{`pve_up{` + ofSecond + `}`, "1"}), wantAllClear(table, "All guests run"))
+}
+
 func TestAllGuestsAreInABackupJobOnlyIfProxmoxVESaysSo(t *testing.T) {
 	table := withoutBackupTable()
-	withoutRules(t, withToken("pve1"), wantAllClear(table, ""))
-	withoutRules(t, append(withToken("pve1"), input{`pve_not_backed_up_total{cluster="a"}`, "0"}), wantAllClear(table, "All guests are in a backup job"))
+	inputs := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"))
+	withoutRules(t, inputs, wantAllClear(table, ""))
+	withoutRules(t, append(inputs, input{`pve_not_backed_up_total{cluster="a"}`, "0"}), wantAllClear(table, "All guests are in a backup job"))
 }
 
 func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {

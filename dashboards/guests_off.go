@@ -81,12 +81,13 @@ const allGuestsAreRead = allTasksAreRead + `
 const knowsItsGuests = `(quorate_guests_running or ` + allGuestsAreRead + `) and pve_cluster_quorum == 1`
 
 // unlessAGuestMayHang drops the clusters with a guest whose storage does not work, or that has no status, as when pvestatd waits for a NAS.
+// One exporter without a status is enough: another one can have just started, and then still exports the old status.
 const unlessAGuestMayHang = `
-  unless on (cluster) (quorate_guest_affected_info or pve_guest_info{template!="1"} unless on (cluster, id) pve_up)`
+  unless on (cluster) (quorate_guest_affected_info or pve_guest_info{template!="1"} unless on (cluster, instance, id) pve_up)`
 
 // unlessAGuestRests drops the clusters with a guest that is stopped or paused, or with an offline node, whose guests keep their old status.
 const unlessAGuestRests = `
-  unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) pve_up == 1
+  unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, instance, id) pve_up == 1
     or quorate_guest_status or quorate_guest_process_up == 0 or pve_up{id=~"node/.+"} == 0)`
 
 func reportedOffTile() Panel {
