@@ -110,6 +110,19 @@ func TestAllGuestsRunOnlyIfTheExportersAgree(t *testing.T) {
 	withoutRules(t, append(inputs, input{`pve_up{` + ofSecond + `}`, "1"}), wantAllClear(table, "All guests run"))
 }
 
+// Without the privilege VM.Audit, the API reports no error. It lists no guest, and none without a backup job.
+func TestAnEmptyListOfGuestsIsNoAllClear(t *testing.T) {
+	inputs := constant(map[string]string{
+		`up{cluster="a"}`:                      "1",
+		`pve_cluster_quorum{cluster="a"}`:      "1",
+		`quorate_guests_running{cluster="a"}`:  "0",
+		`pve_not_backed_up_total{cluster="a"}`: "0",
+	})
+	inputs = append(inputs, guestInfo(`cluster="b",id="qemu/100"`, "1"))
+
+	withoutRules(t, inputs, wantNote(reportedOffTable(), "No guests are listed"), wantAllClear(withoutBackupTable(), ""))
+}
+
 func TestAllGuestsAreInABackupJobOnlyIfProxmoxVESaysSo(t *testing.T) {
 	table := withoutBackupTable()
 	inputs := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"))

@@ -210,9 +210,11 @@ or -group by (cluster, id) (` + storages + `)`,
 }
 
 func withoutBackupTable() Panel {
+	// The API also reports 0 to a token that may not see the guests.
+	const noneIsMissing = ` and on (cluster) pve_not_backed_up_total == 0 and on (cluster) pve_guest_info`
 	return table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
 		Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`},
-	).orAllClear("All guests are in a backup job", allAnswer(`pve_cluster_quorum == 1`)+` and on (cluster) pve_not_backed_up_total == 0`).
+	).orAllClear("All guests are in a backup job", allAnswer(`pve_cluster_quorum == 1`)+noneIsMissing).
 		none("unknown").runbooks("GuestNotBackedUp", "GuestBackupOld")
 }
 

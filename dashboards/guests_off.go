@@ -102,6 +102,7 @@ func reportedOffTable() Panel {
 		guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
 		Column{Title: "State", Expr: reportedOffStates, Words: downWords(), pixels: statePixels},
 	).
+		orNote("No guests are listed", allAnswer(knowsItsGuests)+` unless on (cluster) `+allGuests). // also if the token lacks VM.Audit
 		orAllClear("All guests run", allAnswer(knowsItsGuests)+unlessAGuestMayHang+unlessAGuestRests).
 		orAllClear("No guest is down; some are stopped or paused", allAnswer(knowsItsGuests)+unlessAGuestMayHang).
 		none("unknown: guests may hang, or a node is not read").descending("State").thenAscending("Guest").shows(WhileAlerting)
