@@ -41,7 +41,7 @@ func TestNoTileIsGreenForAClusterThatDoesNotAnswer(t *testing.T) {
 	tests := []exprTest{{of(quorumTile().Queries[0].Expr, oneCopy), healthy, []sample{{`{cluster="one"}`, 1}}}}
 	for _, d := range All() {
 		for _, p := range d.Panels() {
-			for _, expr := range falseTiles(p) {
+			for _, expr := range append(falseTiles(p), summaries(p)...) {
 				tests = append(tests, exprTest{Expr: of(expr, threeCopies), At: healthy}, exprTest{Expr: of(expr, "gone"), At: healthy})
 			}
 		}
@@ -66,6 +66,14 @@ func falseTiles(p Panel) (all []string) {
 	}
 	if p.hasTotal {
 		all = append(all, fmt.Sprintf("(%s) unless (%s)", p.Queries[1].Expr, value))
+	}
+	return all
+}
+
+// summaries returns expressions that have a series if a table shows an all-clear or a note.
+func summaries(p Panel) (all []string) {
+	for _, s := range p.allClears {
+		all = append(all, fmt.Sprintf("(%s) == %d", p.Queries[0].Expr, s.state.Value))
 	}
 	return all
 }
