@@ -82,7 +82,7 @@ func TestOnlyTheStatesOfGuestsAndThePauseHaveLongQueries(t *testing.T) {
 }
 
 func TestHalfOfTheQueriesAreShort(t *testing.T) {
-	const limit = 247
+	const limit = 243
 	var lengths []int
 	eachDrawn(t, func(_ string, d drawn) {
 		for _, q := range d.Targets {
