@@ -45,9 +45,9 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
 
 func forecastWords() []Word {
 	return []Word{
-		{0, "restarted by HA", green, ""},
+		{0, "HA would restart it", green, ""},
 		{1, "unknown", purple, ""},
-		{2, "may not start", orange, "HAFailoverImpossible"},
-		{3, "stays off", orange, "HAFailoverImpossible"},
+		{2, "might not start", orange, "HAFailoverImpossible"},
+		{3, "would stay off", orange, "HAFailoverImpossible"},
 	}
 }

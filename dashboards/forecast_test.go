@@ -41,7 +41,7 @@ func TestWithATokenTheForecastNamesTheReasonOrTheTarget(t *testing.T) {
 
 func TestTheForecastListsTheWorstGuestsFirstAndNamesNoCommandOfThePackage(t *testing.T) {
 	p := forecastTable()
-	if last := forecastWords()[len(forecastWords())-1]; p.Sort != p.Columns[outcomeColumn].Title || !p.Newest || last.Text != "stays off" {
+	if last := forecastWords()[len(forecastWords())-1]; p.Sort != p.Columns[outcomeColumn].Title || !p.Newest || last.Text != "would stay off" {
 		t.Errorf("the table is sorted by %q, descending: %t, and the highest value is %q", p.Sort, p.Newest, last.Text)
 	}
 	if texts := p.About + p.Columns[reasonColumn].Expr; strings.Contains(texts, "quorate what-if") {

@@ -117,7 +117,7 @@ func guestTable() Panel {
 		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 68},
 		Column{Title: "RAM", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes", pixels: 68},
 		Column{
-			Title: "Disk used", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
+			Title: "Disk use", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
 			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 80,
 		},
 		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes", pixels: 76},

@@ -133,7 +133,7 @@ and on (cluster, vmid) (` + expr + `)`}
 // runningTable has only columns that QEMU and the task log can both fill.
 func runningTable() Panel {
 	const about = "converging: the guest changes less memory than is sent, so the migration will end. " +
-		"makes progress: it sends changed memory, and the task log shows no problem. " +
+		"likely to finish: it sends changed memory, and the task log shows no problem. " +
 		"target waits: a node waits for the VM, but no node reports that it sends it. " +
 		"Copied can go back if the guest changes its memory. With only a token, it is of the current disk, or of the first pass over the memory."
 	const inPhase = `quorate_migration_phase{CLUSTER, vmid=~"$vmid", phase=~`
@@ -152,11 +152,11 @@ func runningTable() Panel {
 	return table("Running now", about,
 		runningKeys(Key{Label: "node", Title: "From", Link: uidGuests, Width: 80}, Key{Label: "target", Title: "To", Width: 80}),
 		Column{Title: "State", Expr: states, pixels: 135, Words: []Word{
-			{0, "no progress", orange, "MigrationNotConverging"}, {1, "converging", green, ""}, {2, "makes progress", blue, ""},
+			{0, "no progress", orange, "MigrationNotConverging"}, {1, "converging", green, ""}, {2, "likely to finish", blue, ""},
 			{3, "sends memory", blue, ""}, {4, "disks, start or end", blue, ""}, {5, "target waits", purple, ""}, unknownWord(),
 		}},
 		Column{Title: "Duration", Expr: ofVM(`time() - ` + runningTasks + ` > 0 or qemu_migration_elapsed_seconds` + chosenVMs), Unit: "s"},
-		Column{Title: "Copied", Expr: ofVM(copied), Unit: "percentunit", Bar: true, Words: []Word{{1, "first pass done", blue, ""}}, Plain: true},
+		Column{Title: "Copied", Expr: ofVM(copied), Unit: "percentunit", Bar: true, Words: []Word{{1, "sends changes", blue, ""}}, Plain: true},
 		Column{Title: "Size", Expr: either("qemu_migration_ram_total_bytes", "quorate_migration_size_bytes"), Unit: "bytes"},
 		Column{Title: "Sent", Expr: either("qemu_migration_ram_transferred_bytes", "quorate_migration_sent_bytes"), Unit: "bytes"},
 		Column{Title: "Transfer", Expr: either("qemu_migration_throughput_bytes_per_second", "quorate_migration_rate_bytes_per_second"), Unit: "Bps"},

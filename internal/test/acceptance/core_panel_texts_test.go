@@ -75,9 +75,9 @@ func healthyPanels() paneltext.Texts {
 		"ceph: Missing and misplaced copies":      "misplaced = 0; missing = 0; unfound = 0",
 		"ceph: Recovery and guest traffic":        "clients read = #; clients write = #; recovery = 0",
 		"ceph: Can write":                         "yes (transparent)",
-		"ceph: Throughput":                        "#",
-		"ceph: IOPS":                              "#",
-		"ceph: Slowest OSD":                       "#",
+		"ceph: Throughput now":                    "#",
+		"ceph: IOPS now":                          "#",
+		"ceph: Slowest OSD now":                   "#",
 		"ceph: Sizes of OSDs":                     "PGs …; Size …; Weight …pve3 = 1…",
 		"ceph: Guest IOPS":                        "read = #; write = #",
 		"ceph: OSDs by host":                      "pve1 = all up (green); pve2 = all up (green); pve3 = all up (green)",
@@ -104,7 +104,7 @@ func healthyPanels() paneltext.Texts {
 		"ha: Guests":                     "qemu/103 db1 = OK (green)",
 		"ha: Nodes":                      "pve1 = online (green); pve2 = online (green); pve3 = online (green)",
 		"ha: HA guests":                  "…qemu/103 db1 = 1; qemu/103 pve3 = 1; qemu/103 started = 1; qemu/103 started = 1",
-		"ha: If its node fails":          "Forecast qemu/103 = restarted by HA (green); …",
+		"ha: If its node fails":          "Forecast qemu/103 = HA would restart it (green); …",
 		"ha: Duration of failovers":      "",
 		"ha: Fenced nodes and failovers": "failed = 0; failovers = 0; fenced nodes = 0",
 
@@ -154,7 +154,7 @@ func degradedPanels() paneltext.Texts {
 		"ceph: OSDs":                         "…Up osd.# = down (orange); …",
 		"ceph: Pools":                        "…Inactive vm-pool = 0; …Undersized vm-pool = +; …",
 
-		"ha: If its node fails": "Forecast qemu/103 = restarted by HA (green); …",
+		"ha: If its node fails": "Forecast qemu/103 = HA would restart it (green); …",
 
 		"migration: Completed":           "1",
 		"migration: Longest pause":       "+",

@@ -28,7 +28,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Alerts":                   "No alerts, if core.yaml is loaded = - (transparent)",
 			"cluster: Guests that are down":     "State No guest is down; some are stopped or paused = OK (green)",
 			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
-			"ha: If its node fails":             "Forecast lxc/105 = restarted by HA (green); …Forecast qemu/100 = restarted by HA (green); …qemu/100 probably on pve2 = 1…",
+			"ha: If its node fails":             "Forecast lxc/105 = HA would restart it (green); …Forecast qemu/100 = HA would restart it (green); …qemu/100 probably on pve2 = 1…",
 			"quorum: Last boot":                 "Booted …pve1 …",
 			"quorum: Votes":                     "3; of 3",
 			"quorum: Links down":                "- (transparent)",
@@ -37,14 +37,14 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"migration: Failed":                 "0",
 			"migration: Paused after migration": "0 (green)",
 			"ceph: Can write":                   "yes (transparent)",
-			"ceph: Throughput":                  "+",
+			"ceph: Throughput now":              "+",
 			"ceph: Guest IOPS":                  "read = +; write = +",
 		})
 	})
 	t.Run("migration", func(t *testing.T) {
 		at(tokenDemoMigrating).checkTexts(t, usualInterval, paneltext.Texts{
 			"migration: Migrations":          "1",
-			"migration: Running now":         "Copied 100 = first pass done (blue); Duration 100 = +; Sent 100 = +; Size 100 = +; State 100 = makes progress (blue); Transfer 100 = +; mail 100 = 1; pve2 pve1 100 = 1",
+			"migration: Running now":         "Copied 100 = sends changes (blue); Duration 100 = +; Sent 100 = +; Size 100 = +; State 100 = likely to finish (blue); Transfer 100 = +; mail 100 = 1; pve2 pve1 100 = 1",
 			"migration: Transfer rate":       "qemu/100 mail = +",
 			"migration: Longest pause":       "at least = 0.048",
 			"migration: Finished migrations": "Duration …; Pause, at least qemu/100 … = 0.048; Started qemu/100 pve1 completed pve2 …",
