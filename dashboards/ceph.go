@@ -165,7 +165,7 @@ func cephOtherTiles() []Panel {
 	return []Panel{
 		tile("Throughput now", "Data that guests and other clients read and write now.", ofClients("quorate_ceph_client_bytes_per_second")).unit("Bps"),
 		tile("IOPS now", "Reads and writes per second of guests and other clients.", ofClients("quorate_ceph_client_operations_per_second")).unit("short"),
-		tile("Slowest OSD now", "Write time of the slowest OSD. "+oldWithToken, `max by (cluster) (ceph_osd_commit_latency_ms{CLUSTER}`+unlessDown+`)`).
+		tile("Slowest OSD", "Write time of the slowest OSD. "+oldWithToken, `max by (cluster) (ceph_osd_commit_latency_ms{CLUSTER}`+unlessDown+`)`).
 			unit("ms").runbooks("CephOSDSlow"),
 		tile("Space used", "Used share of the total disk space.",
 			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit").withDecimals(1),

@@ -173,7 +173,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			31: {Tile, "Can write"},
 			32: {Tile, "Throughput now"},
 			33: {Tile, "IOPS now"},
-			34: {Tile, "Slowest OSD now"},
+			34: {Tile, "Slowest OSD"},
 			35: {Table, "Sizes of OSDs"},
 			36: {rowKind, "Placement groups"},
 		},

@@ -77,7 +77,7 @@ func healthyPanels() paneltext.Texts {
 		"ceph: Can write":                         "yes (transparent)",
 		"ceph: Throughput now":                    "#",
 		"ceph: IOPS now":                          "#",
-		"ceph: Slowest OSD now":                   "#",
+		"ceph: Slowest OSD":                       "#",
 		"ceph: Sizes of OSDs":                     "PGs …; Size …; Weight …pve3 = 1…",
 		"ceph: Guest IOPS":                        "read = #; write = #",
 		"ceph: OSDs by host":                      "pve1 = all up (green); pve2 = all up (green); pve3 = all up (green)",
