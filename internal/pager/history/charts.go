@@ -48,12 +48,14 @@ func byteRate(v float64) string { return human.Size(v) + "/s" }
 
 // charts reads the charts of the status page. A chart without data is left out. After an error, it still reads the others.
 func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
+	const poolTraffic = `deriv(` + metricname.CephPoolReadBytes + `[15m]) + deriv(` + metricname.CephPoolWrittenBytes + `[15m])`
+
 	r.step = chartStep
 	for _, q := range []chartQuery{
 		{"CPU of the busiest node", `max(` + metricname.PVECPUUsageRatio + `{id=~"node/.+"})`, percent, 1},
 		{"Memory of the fullest node", `max(pve_memory_usage_bytes{id=~"node/.+"} / pve_memory_size_bytes)`, percent, 1},
 		{"Fullest OSD", `max(cluster:ceph_osd_use:max)`, percent, 1},
-		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes[15m]) + deriv(ceph_pool_wr_bytes[15m])), 0))`, byteRate, 1024},
+		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (` + poolTraffic + `), 0))`, byteRate, 1024},
 	} {
 		var values []model.SamplePair // of the only series
 		err := r.eachSeries(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })

@@ -31,6 +31,8 @@ func readByCommands() []string {
 		metricname.PagerFileLostTimestamp,
 		metricname.GuestStopTimestamp,
 		metricname.QEMUMigrationRAMTransferredBytes,
+		metricname.CephPoolReadBytes,
+		metricname.CephPoolWrittenBytes,
 	}
 }
 

@@ -30,6 +30,8 @@ const (
 	CephPoolMaxAvail                = "ceph_pool_max_avail"
 	CephPoolPercentUsed             = "ceph_pool_percent_used" // a ratio from 0 to 1
 	CephPoolQuotaBytes              = "ceph_pool_quota_bytes"
+	CephPoolReadBytes               = "ceph_pool_rd_bytes"
+	CephPoolWrittenBytes            = "ceph_pool_wr_bytes"
 	CephPoolRecoveringObjectsPerSec = "ceph_pool_recovering_objects_per_sec"
 )
 
