@@ -29,7 +29,9 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 	boots := map[string]time.Time{}
 	for outage, since := range f.Each(guestOffAt.Name) {
 		ongoing[outage.Label("id")] = since > 0
-		boots[outage.Label("id")] = time.Unix(int64(nodeBoots[outage.Label("node")]), 0) // 1970 if it is unknown
+		if faults.Cause(outage.Label("cause")) != faults.Interrupted { // no boot starts such a guest
+			boots[outage.Label("id")] = time.Unix(int64(nodeBoots[outage.Label("node")]), 0) // 1970 if it is unknown
+		}
 	}
 	j.outages.Observe(now, ongoing, boots)
 

@@ -39,7 +39,7 @@ func NewOutageWatch(started time.Time) *OutageWatch {
 }
 
 // Observe takes the outages of a reading: whether each is ongoing, by the ID of its guest. boots has the boot of each guest's node, if
-// that is known.
+// that is known and may start the guest.
 func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool, boots map[string]time.Time) {
 	for id, o := range w.guests {
 		switch {
