@@ -121,9 +121,9 @@ imports:
 
 # The tests with which `make docs` writes files.
 CURRENT_RULES := ^Test(Rules|ObjectLabels|ReferenceAndManPages)AreCurrent$$|^TestDashboardsAreGenerated$$
-CURRENT_PAGES := ^Test(AlertsDoc|RunbookIndex|MetricsDoc|SingleFaultsDoc|Schema|SpecDoc|ChecksDoc)IsCurrent$$|^TestDocumentationLists
+CURRENT_PAGES := ^Test(AlertsDoc|RunbookIndex|MetricsDoc|SingleFaultsDoc|Schema|SpecDoc|ChecksDoc|TheExampleTemplate)IsCurrent$$|^TestDocumentationLists
 GENERATORS    := ./internal/rulegen ./internal/test/ruletests ./dashboards ./collector ./internal/test/chaos ./provision/spec \
-                 ./provision/preflight ./cmd/quorate
+                 ./provision/preflight ./cmd/quorate ./internal/bundle/amtemplate
 
 generated:
 	QUORATE_SLOW=1 GOGC=400 $(RUNSOME) -run '$(CURRENT_RULES)|$(CURRENT_PAGES)' $(GENERATORS)
