@@ -112,13 +112,14 @@ or max by (cluster) (pve_cluster_quorum{CLUSTER}`+unlessDown+unlessBlind+`)`).
 }
 
 // canLoseNode gives a cluster without a forecast the value of its quorum: "unknown" with it, and "NO" without. Each online node
-// without a forecast is "unknown".
+// without a forecast is "unknown". A member that is offline in Proxmox VE gets no forecast, on the status page too.
 func canLoseNode() Panel {
 	const about = "Shows whether the cluster continues to work if any one node fails now: quorum, data in Ceph, and HA guests. " +
 		"The status page and `quorate status` show the reasons."
 	return tile("Can lose a node", about,
 		`min by (cluster) (2 * quorate_node_loss_tolerated{CLUSTER}`+withQuorum+`
-  or on (cluster, node) (corosync_member_up{CLUSTER} or quorate_remote_node_up{CLUSTER}) == 1`+withQuorum+`)
+  or on (cluster, node) (corosync_member_up{CLUSTER} or quorate_remote_node_up{CLUSTER}) == 1`+withQuorum+`
+    unless on (cluster, node) label_replace(pve_up == 0`+withQuorum+`, "node", "$1", "id", "node/(.+)"))
 or max by (cluster) ((corosync_quorate{CLUSTER} or pve_cluster_quorum{CLUSTER} and quorate_remote_up)`+unlessDown+`)`).words(nodeLossWords()...)
 }
 
