@@ -126,7 +126,7 @@ or max by (cluster) ((corosync_quorate{CLUSTER} or pve_cluster_quorum{CLUSTER} a
 // quorumDeviceTile cannot say "votes" with a token, because quorate_qdevice_lost is also 0 without a device.
 func quorumDeviceTile() Panel {
 	const about = "NO VOTE means that at least one node does not get the vote of the quorum device (QDevice). " +
-		"OK or none: with only a token, the device votes, or there is none."
+		"With only a token, Quorate cannot tell a device that votes from a cluster without one, and shows 'OK or none'."
 	return tile("Quorum device", about,
 		`min by (cluster) (corosync_qdevice_cast_vote{CLUSTER} and corosync_qdevice_configured == 1`+withQuorum+`)
 or 2 - 2 * max by (cluster) (quorate_qdevice_lost{CLUSTER} and quorate_remote_up`+withQuorum+`)

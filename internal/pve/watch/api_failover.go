@@ -22,7 +22,7 @@ type apiFailover struct {
 	log    *source.ChangeLog
 
 	mu        sync.Mutex
-	questions *pve.Questions // from the last scrape; nil while there is nothing to ask the nodes
+	questions *pve.Questions // from the last scrape; nil if it has no question for the nodes
 	replicas  nodeReplicas   // from the last scrape
 }
 
