@@ -84,11 +84,22 @@ func (m *Machine) prepare(t testing.TB, diskDir string, moreArgs []string) *exec
 // cpuArgs choose KVM if it works. Otherwise the machine's clock counts instructions while its CPU is busy, so that a slow host causes no
 // timeouts inside. A small lpj shortens the kernel's busy waits, which such a clock makes expensive.
 func cpuArgs() []string {
-	if kvm, err := os.OpenFile("/dev/kvm", os.O_RDWR, 0); err == nil {
-		defer kvm.Close()
+	if hasKVM() {
 		return []string{"-accel", "kvm", "-append", kernelArgs}
 	}
 	return []string{"-accel", "tcg", "-icount", "shift=1", "-append", kernelArgs + " tsc_early_khz=1000000 lpj=40000"}
+}
+
+// hasKVM also asks for the support of the CPU. Some virtual hosts offer /dev/kvm without it, and then run only special kernels.
+func hasKVM() bool {
+	kvm, err := os.OpenFile("/dev/kvm", os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer kvm.Close()
+
+	cpu, err := os.ReadFile("/proc/cpuinfo")
+	return err == nil && regexp.MustCompile(`\b(vmx|svm)\b`).Match(cpu)
 }
 
 // attach waits for QEMU, and reads which ports of the host lead to the machine.
