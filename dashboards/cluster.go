@@ -69,9 +69,10 @@ func alertTable() Panel {
 		{Label: "where", Title: "Where", Width: 125},
 	}
 
-	// The first query only carries the all-clear, for which the second is too long.
+	// The first query only carries the all-clear, for which the second is too long. Without "> 0", VictoriaMetrics keeps an
+	// empty series for an alert that has just ended, and that series takes the place of the all-clear.
 	return table("Alerts", about, keys,
-		Column{Expr: `group by (cluster) (` + ourAlerts + `)`},
+		Column{Expr: `group by (cluster) (` + ourAlerts + ` > 0)`},
 		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
 	).
 		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1 and on (cluster, instance) `+rulesAreLoaded)).

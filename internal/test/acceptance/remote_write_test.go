@@ -67,6 +67,7 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	// Until a new pager has 9 scrapes and has evaluated them, QuorateScrapeIntervalTooLong can be pending. The store would show that
 	// at another time. One wait for all these samples would be too close to the limit of awaitResult.
 	awaitResult(t, storeURL, fmt.Sprintf(hasSamples, 14))
+	addEndedAlert(t, storeURL, "west")
 	for name, p := range own {
 		compareDashboards(t, name, p.prometheus(), storeURL)
 	}
@@ -81,6 +82,23 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	}
 	t.Logf("without the store, the loss of quorum was reported after %s", time.Since(lost).Round(time.Second))
 	awaitResult(t, own["west"].prometheus(), "time() - prometheus_remote_storage_queue_highest_sent_timestamp_seconds > 15") // for RemoteWriteFails
+}
+
+// addEndedAlert gives the store an alert that is too old for a panel, but for which VictoriaMetrics still reads an empty series.
+func addEndedAlert(t *testing.T, storeURL, cluster string) {
+	t.Helper()
+	const ago = 6 * time.Minute
+	series := fmt.Sprintf(`ALERTS{cluster=%q,subject="quorum",alertname="NodeDown",alertstate="firing"}`, cluster)
+	sample := fmt.Sprintln(series, 1, time.Now().Add(-ago).UnixMilli())
+
+	client := http.Client{Timeout: patience}
+	response, err := client.Post(storeURL+"/api/v1/import/prometheus", "text/plain", strings.NewReader(sample))
+	if err != nil {
+		t.Fatal(err)
+	}
+	response.Body.Close()
+
+	awaitResult(t, storeURL, "last_over_time("+series+"[1h])")
 }
 
 func (p installedPager) startRelay(t *testing.T, notify []relay.Address) {
