@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -203,10 +205,35 @@ func healFaults(t *testing.T, l *lab.Lab) {
 // HA moves its guests, noout is set, its daemons are stopped, the power is cut; and back.
 func maintain(t *testing.T, p *paging) {
 	injectFault(t, p.l, "ha-maintenance", "3")
+	awaitNoHAGuestOn(t, p.l, 3)
 	injectFault(t, p.l, "flags", "noout")
 	for _, fault := range []string{"host-down", "mon-down", "corosync-stop", "node-down"} {
 		injectFault(t, p.l, fault, "3")
 	}
 	time.Sleep(10 * time.Minute / quietPace)
 	healFaults(t, p.l) // in reverse order
+}
+
+// awaitNoHAGuestOn returns when HA has moved its guests away. A migration fails if its source goes off earlier.
+func awaitNoHAGuestOn(t *testing.T, l *lab.Lab, node int) {
+	t.Helper()
+	testkit.Poll{Every: 500 * time.Millisecond, Limit: patience}.Eventually(t, func() error {
+		text, err := os.ReadFile(filepath.Join(l.PVEDir(node), "ha/manager_status"))
+		if err != nil {
+			return err
+		}
+		var status struct {
+			Services map[string]struct{ Node, State string } `json:"service_status"`
+		}
+		if err := json.Unmarshal(text, &status); err != nil {
+			return err
+		}
+
+		for sid, service := range status.Services {
+			if service.Node == lab.NodeName(node) {
+				return fmt.Errorf("%s is still on %s, in the state %s", sid, service.Node, service.State)
+			}
+		}
+		return nil
+	})
 }
