@@ -91,7 +91,11 @@ groups:
             unless timestamp(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
             unless on (cluster, vmid) quorate:vm_arrived
           or 0 * (last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_paused_after_migration_seconds:last_1d[2h]))
-            unless on (cluster, instance, vmid) (quorate:vm_state_unknown or qemu_vm_halted{status="paused", job=~"proxmox|ceph|quorate-ceph"})
+            unless on (cluster, instance, vmid) (
+              quorate:vm_state_unknown
+              or qemu_vm_halted{status="paused", job=~"proxmox|ceph|quorate-ceph"}
+                unless timestamp(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
+            )
 
       # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
       - record: quorate:vm_left

@@ -106,7 +106,11 @@ groups:
             unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
             unless on (cluster, vmid) quorate:vm_arrived
           or 0 * $last_known(qemu_paused_after_migration_seconds, 1d)
-            unless on (cluster, instance, vmid) (quorate:vm_state_unknown or qemu_vm_halted{status="paused"})
+            unless on (cluster, instance, vmid) (
+              quorate:vm_state_unknown
+              or qemu_vm_halted{status="paused"}
+                unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
+            )
 
       # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
       - record: quorate:vm_left

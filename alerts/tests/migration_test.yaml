@@ -267,3 +267,14 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 7m, exp_samples: []}
+
+  # A Prometheus that restarts does not mark the series of its last scrape as stale.
+  - name: the pause ends if the VM is resumed while Prometheus restarts
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x11 _x2 1x20'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="100",status="paused"}', values: '1x11'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m15s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: []}
