@@ -67,12 +67,12 @@ groups:
             "vmid", "$1", "id", "qemu/(.+)"
           ))
 
-      # VMs whose QEMU does not answer, and VMs that had a fault on a node whose exporter does not answer.
+      # VMs whose QEMU does not answer, and VMs that had a fault on a node whose exporter does not answer, or cannot read the VMs.
       - record: quorate:vm_state_unknown
         expr: |-
           qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
           or ((last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_paused_after_migration_seconds:last_1d[2h])) or (last_over_time(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_vm_halted:last_1d[2h])) or (last_over_time(quorate:vm_hangs:seen[2h]) or last_over_time(quorate:vm_hangs:seen:last_1d[2h])))
-            and on (cluster, instance) up{job="proxmox"} == 0
+            and on (cluster, instance) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration", job=~"proxmox|ceph|quorate-ceph"} == 0)
             unless on (cluster, vmid) quorate:vm_accounted_for
 
       # VMs that have begun to run on a node in the last 10 minutes, after a migration, and have not left it.

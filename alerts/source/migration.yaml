@@ -82,12 +82,12 @@ groups:
             "vmid", "$1", "id", "qemu/(.+)"
           ))
 
-      # VMs whose QEMU does not answer, and VMs that had a fault on a node whose exporter does not answer.
+      # VMs whose QEMU does not answer, and VMs that had a fault on a node whose exporter does not answer, or cannot read the VMs.
       - record: quorate:vm_state_unknown
         expr: |
           qemu_vm_silent_seconds
           or ($last_known(qemu_paused_after_migration_seconds, 1d) or $last_known(qemu_vm_halted, 1d) or $last_known(quorate:vm_hangs:seen, 1d))
-            and on (cluster, instance) up{job="proxmox"} == 0
+            and on (cluster, instance) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration"} == 0)
             unless on (cluster, vmid) quorate:vm_accounted_for
 
       # VMs that have begun to run on a node in the last 10 minutes, after a migration, and have not left it.

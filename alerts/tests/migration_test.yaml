@@ -278,3 +278,16 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m15s, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: []}
+
+  - name: a scrape in which the collector of migrations fails ends no fault of a VM
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
+      - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0x7 1x20'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="100",status="paused"}', values: '1x11 stale _x7 1x7 stale'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="101",status="io-error"}', values: '1x11 stale _x7 1x7 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname=~"VMPausedAfterMigration|VMStoppedByError", alertstate="firing"})', eval_time: 4m45s, exp_samples: [{value: 2}]}
+      - {expr: 'count(ALERTS{alertname=~"VMPausedAfterMigration|VMStoppedByError", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 2}]}
+      - {expr: 'count(ALERTS{alertname=~"VMPausedAfterMigration|VMStoppedByError", alertstate="firing"})', eval_time: 9m, exp_samples: []}
