@@ -3,6 +3,7 @@ package acceptance
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -227,6 +228,9 @@ func awaitNoHAGuestOn(t *testing.T, l *lab.Lab, node int) {
 		}
 		if err := json.Unmarshal(text, &status); err != nil {
 			return err
+		}
+		if len(status.Services) == 0 {
+			return errors.New("the status of HA has no guest")
 		}
 
 		for sid, service := range status.Services {
