@@ -133,7 +133,7 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 func addAPIFlags(c *kingpin.CmdClause, p *exporter.PVEConfig) {
 	p.Token = pve.NewSecret(os.Getenv(exporter.TokenVariable))
 	c.Flag("pve.url", "Use the Proxmox VE API at this URL. Repeat the flag to add other nodes of the same cluster (default: this node).").PlaceHolder("URL").StringsVar(&p.URLs)
-	c.Flag("pve.token-file", "Read the API token USER@REALM!NAME=SECRET from this file. It needs the role PVEAuditor on /. The default is the token in the variable "+exporter.TokenVariable+". Without a token, the exporter does not use the API.").
+	c.Flag("pve.token-file", "Read the API token USER@REALM!NAME=SECRET from this file. It needs the role PVEAuditor on /. The variable "+exporter.TokenVariable+" can have the token instead, unless you give this flag. Without a token, the exporter does not use the API.").
 		Default("/etc/quorate/pve-token").IsSetByUser(&p.TokenGiven).StringVar(&p.TokenFile)
 	c.Flag("pve.ca-file", "Verify the certificate of the API with the CAs in this file. If it does not exist, the CAs of the system are used.").
 		Default("/etc/pve/pve-root-ca.pem").IsSetByUser(&p.CAGiven).StringVar(&p.CAFile)
