@@ -53,7 +53,7 @@ groups:
 
       # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
       # answer, and its alert then continues for up to a day: a node that is cut off still has its VMs. That does not apply to these VMs,
-      # which are on a node whose exporter answers, for example after a failover. The tracker has the new node of an HA guest first.
+      # which are on a node whose exporter reads them, for example after a failover. The tracker has the new node of an HA guest first.
       - record: quorate:vm_accounted_for
         expr: |-
           group by (cluster, vmid) (label_replace(
@@ -62,8 +62,11 @@ groups:
               or quorate_guest_off_timestamp_seconds{id=~"qemu/.+", cause="ha", job=~"proxmox|ceph|quorate-ceph"}
               unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 0)
             )
-              and on (cluster) up{job="proxmox"} == 0
-              and on (cluster, node) ((quorate_node_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
+              and on (cluster) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration", job=~"proxmox|ceph|quorate-ceph"} == 0)
+              and on (cluster, node) (
+                (quorate_node_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1
+                unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration", job=~"proxmox|ceph|quorate-ceph"} == 0)
+              ),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
 

@@ -6,6 +6,10 @@ macros:
   - name: migrated_vm
     text: 'vm:{{ $labels.vmid }}$name_of((print "qemu/" $labels.vmid))'
 
+  # The exporters that do not answer, or cannot read the VMs of their node.
+  - name: vms_unread
+    text: '(up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration"} == 0)'
+
   # The nodes whose exporters have a result for a query. In that query, %q stands for the vmid.
   - name: nodes_reporting
     parameters: [QUERY]
@@ -68,7 +72,7 @@ groups:
 
       # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
       # answer, and its alert then continues for up to a day: a node that is cut off still has its VMs. That does not apply to these VMs,
-      # which are on a node whose exporter answers, for example after a failover. The tracker has the new node of an HA guest first.
+      # which are on a node whose exporter reads them, for example after a failover. The tracker has the new node of an HA guest first.
       - record: quorate:vm_accounted_for
         expr: |
           group by (cluster, vmid) (label_replace(
@@ -77,8 +81,11 @@ groups:
               or quorate_guest_off_timestamp_seconds{id=~"qemu/.+", cause="ha"}
               unless on (cluster, job, instance) (up == 0 or pve_cluster_quorum == 0)
             )
-              and on (cluster) up{job="proxmox"} == 0
-              and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
+              and on (cluster) $vms_unread()
+              and on (cluster, node) (
+                (quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1
+                unless on (cluster, instance) $vms_unread()
+              ),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
 
@@ -87,7 +94,7 @@ groups:
         expr: |
           qemu_vm_silent_seconds
           or ($last_known(qemu_paused_after_migration_seconds, 1d) or $last_known(qemu_vm_halted, 1d) or $last_known(quorate:vm_hangs:seen, 1d))
-            and on (cluster, instance) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration"} == 0)
+            and on (cluster, instance) $vms_unread()
             unless on (cluster, vmid) quorate:vm_accounted_for
 
       # VMs that have begun to run on a node in the last 10 minutes, after a migration, and have not left it.

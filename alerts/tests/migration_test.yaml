@@ -291,3 +291,31 @@ tests:
       - {expr: 'count(ALERTS{alertname=~"VMPausedAfterMigration|VMStoppedByError", alertstate="firing"})', eval_time: 4m45s, exp_samples: [{value: 2}]}
       - {expr: 'count(ALERTS{alertname=~"VMPausedAfterMigration|VMStoppedByError", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 2}]}
       - {expr: 'count(ALERTS{alertname=~"VMPausedAfterMigration|VMStoppedByError", alertstate="firing"})', eval_time: 9m, exp_samples: []}
+
+  - name: the collector of migrations fails on the node of a halted VM, and the exporter of another node is down
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
+      - {series: 'up{job="proxmox",instance="pve3:9221"}', values: '0x40'}
+      - {series: 'quorate_node_info{job="proxmox",instance="pve2:9221",node="pve2"}', values: '1x40'}
+      - {series: 'quorate:guest_in_question{id="qemu/101",node="pve2",name="mail"}', values: '1x40'}
+      - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0x19 1x8'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="101",status="io-error"}', values: '1x11 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', eval_time: 7m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMStoppedByError"})', eval_time: 10m, exp_samples: []}
+
+  - name: a halted VM is started on another node while the collector of migrations fails on its old one
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x40'}
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
+      - {series: 'quorate_node_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x40'}
+      - {series: 'quorate_node_info{job="proxmox",instance="pve2:9221",node="pve2"}', values: '1x40'}
+      - {series: 'quorate:guest_in_question{id="qemu/101",node="pve2",name="mail"}', values: '1x23 stale'}
+      - {series: 'quorate:guest_in_question{id="qemu/101",node="pve1",name="mail"}', values: '_x24 1x16'}
+      - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0x28'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="101",status="io-error"}', values: '1x11 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', eval_time: 5m30s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMStoppedByError"})', eval_time: 10m, exp_samples: []}
