@@ -40,7 +40,7 @@ var (
 	vmHalted = NewGauge(metricname.QEMUVMHalted,
 		"1 for each VM that QEMU does not run, with the status: io-error after an error of a disk, internal-error, guest-panicked, watchdog, paused by a command, or suspended by the guest.", "vmid", "status")
 	vmSilent = NewGauge(metricname.QEMUVMSilentSeconds,
-		"For each VM whose status is unknown: the time for which its QEMU monitor has not answered. 0 if the monitor is only busy for a few seconds.", "vmid")
+		"For each VM whose status is unknown: the time for which its QEMU monitor has not answered. 0 before its first answer, or if it is only busy for a few seconds.", "vmid")
 	migrationSourceStopped = NewGauge("qemu_migration_source_stopped_timestamp_seconds",
 		"Time when the guest stopped running on this node because of its migration to another. Present for 10 minutes.", "vmid")
 	migrationDestinationRunning = NewGauge("qemu_migration_destination_running_timestamp_seconds",

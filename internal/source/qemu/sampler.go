@@ -84,6 +84,7 @@ type vm struct {
 	stop        context.CancelFunc
 	woken       chan struct{} // a value in it makes the next sample due at once
 	endedTasks  []Task        // tasks that have ended, and are counted after the next sample
+	isNew       bool          // no request has shown yet in which state the VM is, or that it has ended
 	answered    bool          // the last request was successful
 	timeouts    int           // the number of timeouts in a row
 	notBefore   time.Time     // the end of the back-off after timeouts
@@ -141,10 +142,15 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	now := time.Now()
 	s.tracker.Advance(now)
 	v := s.tracker.View(now)
+
 	// Add how long each VM has been silent. This also adds the VMs that have never answered, which the Tracker does not have.
+	// After a restart of the exporter, a VM without any value would look as if its fault had ended.
 	for vmid, vm := range s.vms {
-		if !vm.silentSince.IsZero() {
+		switch {
+		case !vm.silentSince.IsZero():
 			v.Silent[vmid] = now.Sub(vm.silentSince)
+		case vm.isNew:
+			v.Silent[vmid] = 0
 		}
 	}
 	return v, s.listErr
@@ -239,7 +245,7 @@ func (s *Sampler) add(ctx context.Context, all *sync.WaitGroup, vmid int, delay 
 		return
 	}
 	ctx, stop := context.WithCancel(ctx)
-	vm := &vm{stop: stop, woken: make(chan struct{}, 1)}
+	vm := &vm{stop: stop, woken: make(chan struct{}, 1), isNew: true}
 	s.vms[vmid] = vm
 
 	path := filepath.Join(s.Dir, fmt.Sprintf("%d.qmp", vmid))
@@ -363,7 +369,7 @@ func (s *Sampler) recordRequest(vm *vm, path string, err error, took time.Durati
 	switch {
 	case err == nil:
 		s.Took(took)
-		vm.answered, vm.failing = true, false
+		vm.isNew, vm.answered, vm.failing = false, true, false
 		if vm.timeouts > 1 {
 			s.Log.Info("QEMU monitor answers again", "socket", path)
 		}
@@ -372,7 +378,7 @@ func (s *Sampler) recordRequest(vm *vm, path string, err error, took time.Durati
 	case errors.Is(err, ErrBusy):
 		vm.noteBusy()
 	case errors.Is(err, ErrGone):
-		vm.answered, vm.failing = false, false
+		vm.isNew, vm.answered, vm.failing = false, false, false
 		vm.timeouts = 0
 		vm.silentSince = time.Time{}
 	case errors.Is(err, ErrNoGreeting), errors.Is(err, ErrTimeout):

@@ -479,3 +479,26 @@ func TestAVMThatDoesNotAnswerIsShownAsSilent(t *testing.T) {
 		}
 	})
 }
+
+// After a restart of the exporter, a VM without any series would look as if its fault had ended.
+func TestAVMIsUnknownUntilItsFirstResult(t *testing.T) {
+	for _, result := range []error{nil, ErrGone} {
+		synctest.Test(t, func(t *testing.T) {
+			s := NewSampler(SamplerConfig{Took: ignore, Log: slog.New(slog.DiscardHandler), Querier: querier(func(string) error { return result })})
+			var all sync.WaitGroup
+			t.Cleanup(all.Wait)
+
+			s.mu.Lock()
+			s.add(t.Context(), &all, 100, time.Second)
+			s.mu.Unlock()
+			if silent, isUnknown := viewOf(s).Silent[100]; !isUnknown || silent != 0 {
+				t.Errorf("before the first sample: unknown %t, silent for %s; want unknown, and 0", isUnknown, silent)
+			}
+
+			time.Sleep(2 * time.Second)
+			if got := viewOf(s).Silent; len(got) != 0 {
+				t.Errorf("after the result %v: silent %v, want none", result, got)
+			}
+		})
+	}
+}
