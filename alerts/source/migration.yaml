@@ -81,7 +81,7 @@ groups:
               or quorate_guest_off_timestamp_seconds{id=~"qemu/.+", cause="ha"}
               unless on (cluster, job, instance) (up == 0 or pve_cluster_quorum == 0)
             )
-              and on (cluster) $vms_unread()
+              and on (cluster) up{job="proxmox"} == 0
               and on (cluster, node) (
                 (quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1
                 unless on (cluster, instance) $vms_unread()
@@ -138,11 +138,15 @@ groups:
 
       - alert: VMPausedAfterMigration
         # A Prometheus that was off for long does not use its old value for 2 minutes.
+        # Once the alert fires, any pause continues it: an exporter that has restarted counts from 0 for a VM on its old node.
         expr: |
-          max by (cluster, vmid) (
-            quorate:vm_paused:seconds
-            or $last_known(quorate:vm_paused:seconds, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
-          ) > 30
+          (
+            max by (cluster, vmid) (
+              quorate:vm_paused:seconds
+              or $last_known(quorate:vm_paused:seconds, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+            ) > 30
+            or max by (cluster, vmid) (quorate:vm_paused:seconds) > 0 and on (cluster, vmid) ALERTS{alertname="VMPausedAfterMigration"}
+          )
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         severity: critical

@@ -305,17 +305,26 @@ tests:
       - {expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', eval_time: 7m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="VMStoppedByError"})', eval_time: 10m, exp_samples: []}
 
-  - name: a halted VM is started on another node while the collector of migrations fails on its old one
+  - name: the collector of migrations fails once on the node of a paused VM, which is still listed on its old node
     interval: 15s
     input_series:
-      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x40'}
-      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
-      - {series: 'quorate_node_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x40'}
-      - {series: 'quorate_node_info{job="proxmox",instance="pve2:9221",node="pve2"}', values: '1x40'}
-      - {series: 'quorate:guest_in_question{id="qemu/101",node="pve2",name="mail"}', values: '1x23 stale'}
-      - {series: 'quorate:guest_in_question{id="qemu/101",node="pve1",name="mail"}', values: '_x24 1x16'}
-      - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0x28'}
-      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="101",status="io-error"}', values: '1x11 stale'}
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x20'}
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x20'}
+      - {series: 'quorate_node_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x20'}
+      - {series: 'quorate:guest_in_question{id="qemu/100",node="pve1",name="mail"}', values: '0x20'}
+      - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0 1x7'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale 195+15x7'}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', eval_time: 5m30s, exp_samples: [{value: 1}]}
-      - {expr: 'count(ALERTS{alertname="VMStoppedByError"})', eval_time: 10m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m, exp_samples: [{value: 1}]}
+
+  - name: the exporter restarts, and counts the pause of a VM that was left on its old node from 0
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x11 0 0 1x20'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0+15x11 stale _ _ 14+15x5 stale'}
+      - {series: 'qemu_vm_silent_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x14 0 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 30s, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m45s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m15s, exp_samples: []}
