@@ -118,17 +118,13 @@ groups:
             and on (cluster, vmid) (last_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_migration_source_paused_timestamp_seconds:last_30d[2h]))
 
       # A Prometheus that was off for long does not use its old value for 2 minutes.
-      # Once the alert fires, any pause continues it: an exporter that has restarted counts from 0 for a VM on its old node.
       # If the VM has already run on the node where it is paused, the node that it has left belongs to an earlier migration.
       - alert: VMPausedAfterMigration
         expr: |-
-          (
-            max by (cluster, vmid) (
-              quorate:vm_paused:seconds
-              or (last_over_time(quorate:vm_paused:seconds[2h]) or last_over_time(quorate:vm_paused:seconds:last_1d[2h])) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
-            ) > 30
-            or max by (cluster, vmid) (quorate:vm_paused:seconds) > 0 and on (cluster, vmid) ALERTS{alertname="VMPausedAfterMigration"}
-          )
+          max by (cluster, vmid) (
+            quorate:vm_paused:seconds
+            or (last_over_time(quorate:vm_paused:seconds[2h]) or last_over_time(quorate:vm_paused:seconds:last_1d[2h])) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+          ) > 30
           unless (last_over_time(quorate:vm_paused_on_purpose[2h]) or last_over_time(quorate:vm_paused_on_purpose:last_30d[2h])) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         labels:

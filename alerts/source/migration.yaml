@@ -138,15 +138,11 @@ groups:
 
       - alert: VMPausedAfterMigration
         # A Prometheus that was off for long does not use its old value for 2 minutes.
-        # Once the alert fires, any pause continues it: an exporter that has restarted counts from 0 for a VM on its old node.
         expr: |
-          (
-            max by (cluster, vmid) (
-              quorate:vm_paused:seconds
-              or $last_known(quorate:vm_paused:seconds, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
-            ) > 30
-            or max by (cluster, vmid) (quorate:vm_paused:seconds) > 0 and on (cluster, vmid) ALERTS{alertname="VMPausedAfterMigration"}
-          )
+          max by (cluster, vmid) (
+            quorate:vm_paused:seconds
+            or $last_known(quorate:vm_paused:seconds, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+          ) > 30
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         severity: critical

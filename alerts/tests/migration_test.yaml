@@ -298,7 +298,7 @@ tests:
       - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
       - {series: 'up{job="proxmox",instance="pve3:9221"}', values: '0x40'}
       - {series: 'quorate_node_info{job="proxmox",instance="pve2:9221",node="pve2"}', values: '1x40'}
-      - {series: 'quorate:guest_in_question{id="qemu/101",node="pve2",name="mail"}', values: '1x40'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",instance="pve2:9221",id="qemu/101",node="pve2",name="mail",cause="ha"}', values: '1x40'}
       - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0x19 1x8'}
       - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="101",status="io-error"}', values: '1x11 stale'}
     promql_expr_test:
@@ -311,20 +311,8 @@ tests:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x20'}
       - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x20'}
       - {series: 'quorate_node_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x20'}
-      - {series: 'quorate:guest_in_question{id="qemu/100",node="pve1",name="mail"}', values: '0x20'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1",name="mail",cause="ha"}', values: '1x20'}
       - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0 1x7'}
       - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale 195+15x7'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m, exp_samples: [{value: 1}]}
-
-  - name: the exporter restarts, and counts the pause of a VM that was left on its old node from 0
-    interval: 15s
-    input_series:
-      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x11 0 0 1x20'}
-      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0+15x11 stale _ _ 14+15x5 stale'}
-      - {series: 'qemu_vm_silent_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x14 0 stale'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 30s, exp_samples: []}
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m45s, exp_samples: [{value: 1}]}
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: [{value: 1}]}
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m15s, exp_samples: []}
