@@ -316,3 +316,24 @@ tests:
       - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale 195+15x7'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m, exp_samples: [{value: 1}]}
+
+  - name: the exporter restarts, and counts the pause of a VM that was left on its old node from 0
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x11 0 0 1x20'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0+15x11 stale _ _ 14+15x5 stale'}
+      - {series: 'qemu_vm_silent_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x14 0 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 30s, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m45s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m15s, exp_samples: []}
+
+  - name: a short pause soon after the end of a long one is no fault
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x20'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0+15x11 stale 2 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 2m45s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m15s, exp_samples: []}
