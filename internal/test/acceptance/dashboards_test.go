@@ -3,16 +3,20 @@ package acceptance
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"text/tabwriter"
 	"time"
 
 	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -308,7 +312,8 @@ func TestLabDashboards(t *testing.T) {
 	if err := l.StartVM(t.Context(), 1, boardsVM); err != nil {
 		t.Fatal(err)
 	}
-	b := &boards{paging: startPaging(t, l, rulePace), queries: allShown(t), got: map[string][]int{}, broken: map[string]string{}}
+	p := startPagingOf(t, l, rulePace, rulesForGuestsWithoutBackup(t))
+	b := &boards{paging: p, queries: allShown(t), got: map[string][]int{}, broken: map[string]string{}}
 	defer func() { t.Log(b) }()
 	walk := time.Now()
 	for _, st := range boardStates {
@@ -323,6 +328,26 @@ func TestLabDashboards(t *testing.T) {
 		b.record(t, *recordWalk, walk)
 	}
 	t.Logf("%d queries in %d states, all in %s", len(b.queries), len(b.states), time.Since(begun).Round(time.Second))
+}
+
+// rulesForGuestsWithoutBackup returns the rules of a user who has switched GuestNotBackedUp off. Two guests of the lab are in no backup
+// job, so with that alert the table of alerts is empty only until the first evaluation.
+func rulesForGuestsWithoutBackup(t *testing.T) fs.FS {
+	t.Helper()
+	config, err := alertconfig.Parse([]byte("alerts: {GuestNotBackedUp: {enabled: false}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := config.Apply(rulegen.DefaultNames(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	rules := fstest.MapFS{}
+	for name, text := range files {
+		rules[name] = &fstest.MapFile{Data: text}
+	}
+	return rules
 }
 
 var labelValues = regexp.MustCompile(`^label_values\((.+), (\w+)\)$`)
