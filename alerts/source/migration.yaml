@@ -138,11 +138,13 @@ groups:
 
       - alert: VMPausedAfterMigration
         # A Prometheus that was off for long does not use its old value for 2 minutes.
-        # An exporter that has restarted counts from 0 for a VM on its old node. So a pause that has not ended keeps its earlier value.
+        # An exporter that has restarted counts from 0 for a VM on its old node. So a pause that has not ended keeps its earlier value,
+        # unless the exporter has seen the migration: then its count is right.
         expr: |
           max by (cluster, vmid) (
             quorate:vm_paused:seconds > 30
             or last_over_time(quorate:vm_paused:seconds[2h] offset 1m) > 30 and min_over_time(quorate:vm_paused:seconds[1m]) > 0
+              unless qemu_migration_source_stopped_timestamp_seconds
             or $last_known(quorate:vm_paused:seconds, 1d) > 30 and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
           )
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1

@@ -337,3 +337,15 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 2m45s, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m15s, exp_samples: []}
+
+  - name: a VM that was paused on purpose is resumed and migrated between two scrapes
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x20'}
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x20'}
+      - {series: 'qemu_migration_source_paused_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0x20'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '1+15x11 1 stale'}
+      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x12 179x8'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 2m45s, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m, exp_samples: []}
