@@ -324,7 +324,7 @@ func (m madeUpNode) ceph() (ceph.Snapshot, error) {
 		s.Mon.OSDMap.Metadata[id] = ceph.OSDMetadata{ID: id, Hostname: nodeName(id / osdsPerNode), Store: "bluestore", Data: fmt.Sprint("/dev/dm-", id%osdsPerNode)}
 		s.Mgr.OSDUsage = append(s.Mgr.OSDUsage, ceph.OSDUsage{ID: id, KB: 1 << 30, KBUsed: measured.Number(1<<28 + m.seconds()), PGs: 100, Status: "up"})
 		latency := ceph.OSDLatency{ID: id}
-		latency.Stats.CommitMS = measured.Number(1 + m.seconds()%3)
+		latency.Stats.CommitMS = measured.Number(1 + id%3) // constant, so that a store that lags shows the same as a pager
 		s.Mgr.Latencies = append(s.Mgr.Latencies, latency)
 	}
 	var pools []string
