@@ -40,6 +40,8 @@ func countRequests(t *testing.T, cluster rowCluster) map[string]int {
 	}
 
 	runQuietCluster(t, cluster, warmUp+10*time.Minute, func(r *tokenRun) {
+		synctest.Wait() // otherwise, chance decides whether a background read at the first or last instant counts
+
 		switch r.now {
 		case warmUp:
 			r.api.step(func() { r.api.fault = count })
