@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
@@ -19,11 +20,11 @@ import (
 func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err error) {
 	dir, err := engine.OpenRunDir(cmp.Or(s.RecordDir, s.StateDir), s.Spec.Metadata.Name, s.Clock.Now(), s.Redact)
 	if err != nil {
-		return engine.ExitError, err
+		return operation.ExitError, err
 	}
 	defer func() {
 		if cerr := dir.Close(); cerr != nil && err == nil {
-			code, err = engine.ExitError, cerr
+			code, err = operation.ExitError, cerr
 		}
 	}()
 
@@ -46,7 +47,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	res, err := s.runAndShow(ctx, p, dir)
 	if err != nil {
 		code, err = s.fail(err, res.Touched)
-		interrupted := code == engine.ExitInterrupted
+		interrupted := code == operation.ExitInterrupted
 		return code, s.unfinishedError(res, err, interrupted, dir.Path)
 	}
 	return s.finish(ctx, res)
@@ -68,11 +69,11 @@ func (s *Session) finish(ctx context.Context, res *engine.Result) (int, error) {
 		report = new(Verify(ctx, s.env(s.nodes()), nil))
 	}
 	if err := s.writeResult(res, report); err != nil {
-		return engine.ExitError, err
+		return operation.ExitError, err
 	}
 
 	if report != nil && !report.OK() {
-		return engine.ExitVerify, errors.New("all changes were made, but some checks failed (see above); " +
+		return operation.ExitVerify, errors.New("all changes were made, but some checks failed (see above); " +
 			"check again with `quorate provision verify`")
 	}
 	if s.job != nil {
@@ -83,7 +84,7 @@ func (s *Session) finish(ctx context.Context, res *engine.Result) (int, error) {
 			return s.fail(err, true)
 		}
 	}
-	return engine.ExitOK, nil
+	return operation.ExitOK, nil
 }
 
 // appliesWholeFile returns whether the session runs all steps of the cluster file on all nodes.
@@ -152,10 +153,10 @@ func (s *Session) confirm(ctx context.Context, p, saved *engine.Plan) error {
 
 // runAndShow applies the plan, and shows the progress in the format of the session.
 func (s *Session) runAndShow(ctx context.Context, p *engine.Plan, dir *engine.RunDir) (*engine.Result, error) {
-	show := func(engine.Event) {}
+	show := func(ui.Event) {}
 	switch s.Format {
 	case FormatText:
-		printer := &engine.Printer{Out: s.Redact.Writer(s.Err), Terminal: s.Terminal, Verbose: s.Verbose, Percent: true}
+		printer := &ui.Printer{Out: s.Redact.Writer(s.Err), Terminal: s.Terminal, Verbose: s.Verbose, Percent: true}
 		defer printer.Close()
 		pctx, stop := context.WithCancel(ctx)
 		var refresh sync.WaitGroup
@@ -164,23 +165,23 @@ func (s *Session) runAndShow(ctx context.Context, p *engine.Plan, dir *engine.Ru
 		defer stop()
 		show = printer.Print
 	case FormatJSONL:
-		show = engine.JSONLines(s.Redact.Writer(s.Out))
+		show = ui.JSONLines(s.Redact.Writer(s.Out))
 	}
 	return s.run(ctx, p, dir, show)
 }
 
 // run takes the lock of the cluster, applies the plan, and releases the lock. If p is not nil, nothing is changed unless a new plan still
 // matches p.
-func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, show func(engine.Event)) (*engine.Result, error) {
+func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, show func(ui.Event)) (*engine.Result, error) {
 	opt := s.options()
 	opt.Keep = dir.Keep
-	opt.OnEvent = func(e engine.Event) {
+	opt.OnEvent = func(e ui.Event) {
 		dir.Record(e)
 		show(e)
 	}
 
 	request := nodes.LockRequest{
-		For: "provision apply", Who: s.running.Who, Wait: s.Wait, Report: engine.WaitEvents(opt.OnEvent),
+		For: "provision apply", Who: s.running.Who, Wait: s.Wait, Report: ui.WaitEvents(opt.OnEvent),
 		WithoutQuorum: true, // after an interrupted join, the cluster can be without quorum
 	}
 	if s.job != nil {
@@ -194,7 +195,7 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 	defer func() {
 		if rerr := lock.Release(ctx); rerr != nil {
 			text := "the lock of the cluster was not released; it expires after 2 minutes: " + rerr.Error()
-			opt.OnEvent(engine.Event{Time: s.Clock.Now(), Event: engine.EventWarning, Text: text})
+			opt.OnEvent(ui.Event{Time: s.Clock.Now(), Event: ui.EventWarning, Text: text})
 		}
 	}()
 
@@ -242,7 +243,7 @@ func (s *Session) writeResult(res *engine.Result, r *Report) error {
 
 	switch s.Format {
 	case FormatJSON:
-		return engine.WriteJSON(s.Out, map[string]any{
+		return ui.WriteJSON(s.Out, map[string]any{
 			"changed": res.Changed, "done": res.Done, "warnings": res.Warnings, "seconds": res.Took.Seconds(), "verify": r,
 		})
 	case FormatJSONL:

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/textfile"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -35,7 +35,7 @@ type Connection struct {
 
 // Connect prepares the connections to all nodes of the cluster file c, and reads the passwords, tokens and keys for the logins. It does not
 // connect yet.
-func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engine.Redactor, o Connection) (*nodes.Fleet, error) {
+func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *ui.Redactor, o Connection) (*nodes.Fleet, error) {
 	access := c.Spec.Access
 	secrets := accessSecrets{resolver: r, redact: redact}
 	password, err := secrets.read(ctx, "api.password", access.API.Password)
@@ -96,7 +96,7 @@ func Connect(ctx context.Context, c *spec.Cluster, r spec.Resolver, redact *engi
 // accessSecrets reads the secrets in spec.access of the cluster file, and adds them to the redactor.
 type accessSecrets struct {
 	resolver spec.Resolver
-	redact   *engine.Redactor
+	redact   *ui.Redactor
 }
 
 // read returns the value of a secret, or "" if the cluster file does not set it. path is its key below spec.access, for errors.
@@ -154,7 +154,7 @@ func (a accessSecrets) ssh(ctx context.Context, access spec.SSHAccess) (ssh node
 		}
 	}
 
-	if in, ok := a.resolver.(*Terminal); ok && IsTerminal(in.In) {
+	if in, ok := a.resolver.(*Terminal); ok && ui.IsTerminal(in.In) {
 		ssh.Ask = func(question string) (string, error) {
 			answer, err := in.Prompt(ctx, question)
 			a.redact.Add(answer)

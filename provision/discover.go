@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/corosync"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -42,7 +42,7 @@ func OnThisNode() ClusterFile {
 
 // FileFromNode is FileFromCluster for a remote node, to which it logs in over SSH as root. host is a host name, an address, or an alias in
 // ~/.ssh/config.
-func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *engine.Redactor, connection Connection) (*spec.Cluster, error) {
+func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *ui.Redactor, connection Connection) (*spec.Cluster, error) {
 	host = strings.TrimPrefix(host, "root@")
 	c := &spec.Cluster{Metadata: spec.Metadata{Name: host}}
 	c.Spec.Access.SSH = rootSSH()

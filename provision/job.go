@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -29,9 +29,9 @@ func (j *job) next(ctx context.Context) string {
 // outcome returns the exit code after all changes were made.
 func (j *job) outcome() (int, error) {
 	if faults := j.Faults(); len(faults) > 0 {
-		return engine.ExitVerify, errors.New("all changes were made, but " + strings.Join(faults, "; and "))
+		return operation.ExitVerify, errors.New("all changes were made, but " + strings.Join(faults, "; and "))
 	}
-	return engine.ExitOK, nil
+	return operation.ExitOK, nil
 }
 
 // ReplaceOSD replaces the disk of an OSD, and returns the exit code. The cluster must have quorum, and the node of the OSD must answer.

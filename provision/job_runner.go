@@ -31,7 +31,7 @@ type PlannedJob struct {
 }
 
 // Record adds an event to the record of this run. It is for the events of a job that runs in another process.
-func (j PlannedJob) Record(e engine.Event) { j.dir.Record(e) }
+func (j PlannedJob) Record(e ui.Event) { j.dir.Record(e) }
 
 // Work returns the operation that makes the changes in this process. It changes nothing if its plan differs from confirmed, which can be
 // nil. host is the name of this machine.
@@ -72,7 +72,7 @@ func (j PlannedJob) Work(ctx context.Context, confirmed *engine.Plan, host strin
 			r.Exit, err = s.job.outcome()
 		} else {
 			r.Exit, err = s.fail(err, res.Touched)
-			err = s.unfinishedError(res, err, r.Exit == engine.ExitInterrupted, j.dir.Path+" on "+host)
+			err = s.unfinishedError(res, err, r.Exit == operation.ExitInterrupted, j.dir.Path+" on "+host)
 		}
 		if err != nil {
 			r.Error = ui.PlainError(s.Redact.Clean(err.Error()))

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -93,7 +93,7 @@ func TestConnectErrorsNameTheSecret(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			c.Spec.Access = spec.Access{}
 			tt.set(&c.Spec.Access)
-			_, err := Connect(t.Context(), c, &Terminal{Out: io.Discard}, &engine.Redactor{}, Connection{Via: tt.via, StateDir: t.TempDir()})
+			_, err := Connect(t.Context(), c, &Terminal{Out: io.Discard}, &ui.Redactor{}, Connection{Via: tt.via, StateDir: t.TempDir()})
 			if err == nil || !strings.Contains(err.Error(), tt.says) || strings.Contains(err.Error(), "hunter2") {
 				t.Errorf("error %v, want %q", err, tt.says)
 			}

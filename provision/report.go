@@ -10,38 +10,24 @@ import (
 
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/provision/engine"
 )
-
-// A Result is the outcome of a Check.
-type Result = ui.Result
-
-// The results of a Check.
-const (
-	OK      = ui.OK
-	Failed  = ui.Failed
-	Unknown = ui.Unknown // the state could not be read
-)
-
-// A Check is one line of a Report.
-type Check = ui.Check
 
 // A Report is the result of Verify.
 type Report struct {
-	Title   string    `json:"-"` // used only in JUnit; the default is "quorate provision verify CLUSTER"
-	Cluster string    `json:"cluster"`
-	At      time.Time `json:"at"`
-	Checks  []Check   `json:"checks"`
+	Title   string     `json:"-"` // used only in JUnit; the default is "quorate provision verify CLUSTER"
+	Cluster string     `json:"cluster"`
+	At      time.Time  `json:"at"`
+	Checks  []ui.Check `json:"checks"`
 }
 
 // OK returns whether all checks passed.
 func (r Report) OK() bool {
-	return !slices.ContainsFunc(r.Checks, func(c Check) bool { return c.Result != OK })
+	return !slices.ContainsFunc(r.Checks, func(c ui.Check) bool { return c.Result != ui.OK })
 }
 
 // WriteText writes the report for people, one check in each line.
 func (r Report) WriteText(w io.Writer) error {
-	marks := map[Result]string{OK: "ok  ", Failed: "FAIL", Unknown: "?   "}
+	marks := map[ui.Result]string{ui.OK: "ok  ", ui.Failed: "FAIL", ui.Unknown: "?   "}
 	var b strings.Builder
 	passed, width := 0, 0
 	for _, c := range r.Checks {
@@ -50,7 +36,7 @@ func (r Report) WriteText(w io.Writer) error {
 
 	for _, c := range r.Checks {
 		fmt.Fprintf(&b, "%s %-*s  %s", marks[c.Result], width, plaintext.Line(c.Name), plaintext.Line(c.Found))
-		if c.Result == OK {
+		if c.Result == ui.OK {
 			passed++
 		} else {
 			fmt.Fprintf(&b, "  (expected: %s)", plaintext.Line(c.Want))
@@ -70,7 +56,7 @@ func (r Report) WriteJUnit(w io.Writer) error {
 }
 
 // redacted returns a copy of the report without secrets, for JSON and XML.
-func (r Report) redacted(redact *engine.Redactor) Report {
+func (r Report) redacted(redact *ui.Redactor) Report {
 	r.Title = redact.Clean(r.Title)
 	r.Cluster = redact.Clean(r.Cluster)
 	r.Checks = slices.Clone(r.Checks)

@@ -12,14 +12,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 func sample() Report {
-	return Report{Cluster: "home", At: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Checks: []Check{
-		{Name: "quorate", Result: OK, Found: "pve1 says: yes", Want: "quorum", Took: 0.25},
-		{Name: "ceph-health", Result: Failed, Found: "HEALTH_WARN <OSD_DOWN>", Want: "HEALTH_OK", Took: 0.5},
-		{Name: "storages", Result: Unknown, Found: "no answer", Want: "active", Took: 1},
+	return Report{Cluster: "home", At: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Checks: []ui.Check{
+		{Name: "quorate", Result: ui.OK, Found: "pve1 says: yes", Want: "quorum", Took: 0.25},
+		{Name: "ceph-health", Result: ui.Failed, Found: "HEALTH_WARN <OSD_DOWN>", Want: "HEALTH_OK", Took: 0.5},
+		{Name: "storages", Result: ui.Unknown, Found: "no answer", Want: "active", Took: 1},
 	}}
 }
 
@@ -45,7 +45,7 @@ home: 1 of 3 checks passed
   </testcase>
 </testsuite>
 `},
-		{"json", func(r Report, b *bytes.Buffer) error { r.Checks = r.Checks[:1]; return engine.WriteJSON(b, r) }, `{
+		{"json", func(r Report, b *bytes.Buffer) error { r.Checks = r.Checks[:1]; return ui.WriteJSON(b, r) }, `{
   "cluster": "home",
   "at": "2026-01-02T03:04:05Z",
   "checks": [
@@ -74,7 +74,7 @@ func TestUnknownCheckIsNotOK(t *testing.T) {
 	if r.OK() {
 		t.Error("a failed check is ok")
 	}
-	r.Checks = []Check{r.Checks[0], r.Checks[2]}
+	r.Checks = []ui.Check{r.Checks[0], r.Checks[2]}
 	if r.OK() {
 		t.Error("an unknown check is ok")
 	}
@@ -97,7 +97,7 @@ func TestFold(t *testing.T) {
 		{"a question", "Apply this plan to the lab? Type yes to continue: ", "Apply this plan to the lab?\nType yes to continue: "},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := Fold(tt.text, 30); got != tt.want {
+			if got := ui.Fold(tt.text, 30); got != tt.want {
 				t.Errorf("%q\n%q, want\n%q", tt.text, got, tt.want)
 			}
 		})

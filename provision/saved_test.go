@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -27,7 +28,7 @@ func TestASecretIsReadInEachEncodingAndIsNotCleaned(t *testing.T) {
 func TestAPlanIsReadInEachEncoding(t *testing.T) {
 	plan := (&engine.Plan{Cluster: "büro"}).Redacted(nil)
 	var text strings.Builder
-	if err := engine.WriteJSON(&text, plan); err != nil {
+	if err := ui.WriteJSON(&text, plan); err != nil {
 		t.Fatal(err)
 	}
 	for name, data := range testkit.Encodings(text.String()) {

@@ -17,15 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
-// Screen returns a writer that wraps long lines between words if w is a terminal, and otherwise w. Each Write must have whole lines.
-func Screen(w io.Writer) io.Writer { return ui.Screen(w) }
-
-// Fold wraps lines that are longer than width.
-func Fold(text string, width int) string { return ui.Fold(text, width) }
-
-// IsTerminal returns whether a file is a terminal.
-func IsTerminal(f interface{ Fd() uintptr }) bool { return ui.IsTerminal(f) }
-
 // A Terminal asks the user. It also reads secrets from the environment and from files. It asks only once for the same secret.
 type Terminal struct {
 	In  *os.File
@@ -39,7 +30,7 @@ type Terminal struct {
 
 // Confirm asks a question. Only "yes" counts as yes.
 func (t *Terminal) Confirm(question string) (bool, error) {
-	if !IsTerminal(t.In) {
+	if !ui.IsTerminal(t.In) {
 		return false, errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s Type yes to continue: ", question)
@@ -52,7 +43,7 @@ func (t *Terminal) Confirm(question string) (bool, error) {
 
 // Ask asks a question, and returns the line that the user types.
 func (t *Terminal) Ask(question string) (string, error) {
-	if !IsTerminal(t.In) {
+	if !ui.IsTerminal(t.In) {
 		return "", errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s: ", question)
@@ -89,7 +80,7 @@ func (t *Terminal) HostKeys(accept bool) func([]nodes.HostKey) error {
 			fmt.Fprintf(t.Out, "First connection to these machines. Their SSH host keys are accepted and saved:\n%s\n", nodes.KeyTable(keys))
 			return nil
 		}
-		if !IsTerminal(t.In) {
+		if !ui.IsTerminal(t.In) {
 			return &nodes.UnknownHostsError{Keys: keys}
 		}
 		fmt.Fprintf(t.Out, "First connection to these machines. Their SSH host keys are not known yet:\n%s\n"+
@@ -143,7 +134,7 @@ func (t *Terminal) Prompt(_ context.Context, text string) (string, error) {
 	if v, ok := t.asked[text]; ok {
 		return v, nil
 	}
-	if !IsTerminal(t.In) {
+	if !ui.IsTerminal(t.In) {
 		return "", errors.New("no terminal to ask for this secret: use env: or file: in the cluster file")
 	}
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/internal/command/backup"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func newBackupCommands(app *kingpin.Application) []subcommand {
@@ -104,7 +104,7 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 		}
 
 		if *format == provision.FormatJSON {
-			return 0, engine.WriteJSON(stdout, r)
+			return 0, ui.WriteJSON(stdout, r)
 		}
 		printText(stdout, "%s", r.Text())
 		return 0, nil

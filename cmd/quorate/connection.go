@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -82,7 +82,7 @@ type connection struct {
 	spec      *spec.Cluster
 	fleet     *nodes.Fleet
 	terminal  *provision.Terminal
-	redact    *engine.Redactor
+	redact    *ui.Redactor
 	stateDir  string          // the state directory, for the records of runs
 	interrupt context.Context // ends at the first SIGINT or SIGTERM; the second signal ends the context of the command
 	options   provision.Connection
@@ -111,7 +111,7 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		return exitFailed, err
 	}
 
-	redact := &engine.Redactor{}
+	redact := &ui.Redactor{}
 	terminal := &provision.Terminal{In: os.Stdin, Out: stderr, Stop: stop.Done()}
 	level := slog.LevelWarn
 	if *f.verbose {
@@ -157,7 +157,7 @@ var errNoCluster = errors.New("no cluster found: run the command on a node of th
 //
 // Without a cluster file there is no password, so it sets how.Tickets: root then logs in to the API over SSH. The returned exit code
 // applies only if there is an error.
-func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Terminal, redact *engine.Redactor, how *provision.Connection) (*spec.Cluster, int, error) {
+func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Terminal, redact *ui.Redactor, how *provision.Connection) (*spec.Cluster, int, error) {
 	if f.host != nil && *f.host != "" {
 		how.Tickets = true
 		c, err := provision.FileFromNode(ctx, *f.host, terminal, redact, *how)
@@ -204,5 +204,5 @@ func defaultStateDir() (string, error) {
 
 func isTerminal(w io.Writer) bool {
 	f, ok := w.(interface{ Fd() uintptr })
-	return ok && provision.IsTerminal(f)
+	return ok && ui.IsTerminal(f)
 }

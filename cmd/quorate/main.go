@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -72,7 +71,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	}
 
 	i := slices.IndexFunc(all, func(s subcommand) bool { return s.clause.FullCommand() == command })
-	stderr = provision.Screen(stderr)
+	stderr = ui.Screen(stderr)
 	code, err := all[i].runWithNotice(stdout, stderr)
 	if err != nil {
 		name := "quorate: "
@@ -146,7 +145,7 @@ type subcommand struct {
 // printText writes lines for people, wrapped for their terminal.
 func printText(w io.Writer, format string, args ...any) {
 	// Ignore errors, because the program that reads the output may have closed the pipe.
-	_, _ = io.WriteString(provision.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...)))
+	_, _ = io.WriteString(ui.Screen(w), plaintext.Lines(fmt.Sprintf(format, args...)))
 }
 
 // errorText returns the text of an error for the user, with plain words in place of Go's texts such as "context deadline exceeded".

@@ -19,7 +19,6 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func newOperateCommands(app *kingpin.Application) []subcommand {
@@ -67,7 +66,7 @@ type display struct {
 	connection
 	cluster       *operation.Cluster
 	interruptible context.Context // ends at the first interrupt
-	printer       *engine.Printer
+	printer       *ui.Printer
 	stdout        io.Writer
 	stderr        io.Writer
 	format        string
@@ -88,11 +87,11 @@ func newDisplay(ctx context.Context, f *connectionFlags, conn connection, stdout
 	interruptible, cancel := context.WithCancel(ctx)
 	context.AfterFunc(conn.interrupt, cancel)
 
-	printer := &engine.Printer{Out: conn.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose, Percent: percent}
+	printer := &ui.Printer{Out: conn.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose, Percent: percent}
 	endRefresh := startRefresh(ctx, printer) // ctx outlasts the first interrupt, so the waits of the cleanup are shown too
 	onEvent := printer.Print
 	if *f.format == provision.FormatJSONL {
-		onEvent = engine.JSONLines(conn.redact.Writer(stdout))
+		onEvent = ui.JSONLines(conn.redact.Writer(stdout))
 	}
 
 	name, names := conn.spec.Metadata.Name, conn.spec.NodeNames()
@@ -139,7 +138,7 @@ func (f *connectionFlags) writeText(w io.Writer, text string, verdicts []ui.High
 	if f.colour(w) {
 		text = ui.Colored(text, verdicts)
 	}
-	_, err := io.WriteString(provision.Screen(w), text)
+	_, err := io.WriteString(ui.Screen(w), text)
 	return err
 }
 
@@ -171,13 +170,13 @@ func (f *connectionFlags) writeResult(w io.Writer, r runner.Report) error {
 			return h.WriteHTML(w)
 		}
 	}
-	return engine.WriteJSON(w, r)
+	return ui.WriteJSON(w, r)
 }
 
 // confirm shows a plan and asks. The error is operation.ErrNotConfirmed if the answer is not yes, or if ctx ends first.
 func confirm(ctx context.Context, stderr io.Writer, plan runner.Report, question string) error {
 	fmt.Fprint(stderr, plaintext.Lines(plan.Text()))
-	if !provision.IsTerminal(os.Stdin) {
+	if !ui.IsTerminal(os.Stdin) {
 		return errors.New("cannot ask for confirmation without a terminal; add --yes")
 	}
 	terminal := &provision.Terminal{In: os.Stdin, Out: stderr, Stop: ctx.Done()}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -44,7 +45,7 @@ func (d *display) write(r runner.Result) (int, error) {
 	var err error
 	switch d.format {
 	case provision.FormatText:
-		_, err = io.WriteString(provision.Screen(d.stdout), plaintext.Lines(r.Text))
+		_, err = io.WriteString(ui.Screen(d.stdout), plaintext.Lines(r.Text))
 	case provision.FormatJSONL:
 		_, err = io.WriteString(d.stdout, r.JSONLine)
 	default:

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/provision"
 )
@@ -67,7 +68,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 // confirmRollingUpdate shows the plan and asks. It sets o.NoReboot, so that the update reboots a node only if the shown plan says so.
 func confirmRollingUpdate(ctx context.Context, cluster *operation.Cluster, o *rollingOptions, stderr io.Writer) error {
 	makePlan := rolling.RefreshAndPlan
-	if !provision.IsTerminal(os.Stdin) { // the confirmation will fail, so do not even refresh the package lists
+	if !ui.IsTerminal(os.Stdin) { // the confirmation will fail, so do not even refresh the package lists
 		makePlan = rolling.Plan
 	}
 	plan, err := makePlan(ctx, cluster, o.update())

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -37,7 +38,7 @@ func written(w *provisionproof.World) []string {
 func TestApplyOfAPlanMadeBefore(t *testing.T) {
 	file, w := labFile(t)
 	plan := filepath.Join(t.TempDir(), "plan.json")
-	if code, out, errs := quorateProvision(hosts("plan", file, "--out", plan, "--detailed-exitcode")...); code != engine.ExitChanges {
+	if code, out, errs := quorateProvision(hosts("plan", file, "--out", plan, "--detailed-exitcode")...); code != operation.ExitChanges {
 		t.Fatalf("exit %d\n%s\n%s", code, out, errs)
 	}
 	// Who gives a plan has agreed to it: nobody is asked.
@@ -156,7 +157,7 @@ func TestAnInterruptEndsApplyBeforeItsNextChange(t *testing.T) {
 	}()
 	code, out, errs := quorateProvision(hosts("apply", file, "-y", "--parallel=1")...)
 	<-done
-	if code != engine.ExitInterrupted || !strings.Contains(errs, "next: run the same command again") {
+	if code != operation.ExitInterrupted || !strings.Contains(errs, "next: run the same command again") {
 		t.Errorf("exit %d\n%s\n%s", code, out, errs)
 	}
 	if got := written(w); !slices.Equal(got, []string{"pve1"}) {
@@ -172,7 +173,7 @@ func TestVerboseRunsShowNoSecret(t *testing.T) {
 	file, w := labFile(t)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve2/hosts", Status: 500, Reason: "not with " + provisionproof.RootPassword, Times: 1})
 	code, out, errs := quorateProvision(hosts("apply", file, "-y", "-v")...)
-	if code != engine.ExitPartial || !strings.Contains(errs, "not with ***") || !strings.Contains(errs, "record of the run: ") {
+	if code != operation.ExitPartial || !strings.Contains(errs, "not with ***") || !strings.Contains(errs, "record of the run: ") {
 		t.Errorf("exit %d\n%s\n%s", code, out, errs)
 	}
 	for _, command := range []string{"plan", "apply", "verify", "preflight", "import"} {

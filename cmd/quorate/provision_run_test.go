@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // labFile is the home lab's file with the addresses of a fake, which is closed with the test.
@@ -55,7 +55,7 @@ func TestPlanOfEmptyMachinesFromTheCommandLine(t *testing.T) {
 	file, _ := labFile(t)
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	code, out, errs := quorateProvision("plan", "-f", file, "--ignore-preflight=all", "--detailed-exitcode", "--out", plan)
-	if code != engine.ExitChanges || !strings.Contains(out, "+ pve1: create the cluster homelab-cluster") || strings.Contains(out, "\x1b[") {
+	if code != operation.ExitChanges || !strings.Contains(out, "+ pve1: create the cluster homelab-cluster") || strings.Contains(out, "\x1b[") {
 		t.Errorf("exit %d\n%s\n%s", code, out, errs)
 	}
 	var p struct{ Hash string }

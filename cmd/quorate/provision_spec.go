@@ -10,7 +10,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/text/textfile"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -64,7 +64,7 @@ func writeReport(w io.Writer, format, file string, r preflight.Report) (code int
 		code = exitPreflight
 	}
 	if format == "json" {
-		return code, engine.WriteJSON(w, r)
+		return code, ui.WriteJSON(w, r)
 	}
 	return code, r.WriteText(w, file, preflight.Info)
 }

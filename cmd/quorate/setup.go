@@ -11,9 +11,9 @@ import (
 
 	"github.com/quorate/quorate/internal/command/firewall"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -62,7 +62,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			}
 
 			if err := s.PrepareSetup(ctx, *deb); err != nil {
-				if _, doesNotFit := errors.AsType[*engine.UsageError](err); doesNotFit {
+				if _, doesNotFit := errors.AsType[*operation.UsageError](err); doesNotFit {
 					return exitSyntax, err
 				}
 				return exitUnreachable, err

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/operation"
 )
 
 // An Action says what a Change does.
@@ -55,7 +57,7 @@ type Change struct {
 	ErasesDisk bool `json:"-"`
 
 	// Do makes the change. It returns when the change is complete.
-	Do func(ctx context.Context, report Reporter) error `json:"-"`
+	Do func(ctx context.Context, report operation.Reporter) error `json:"-"`
 }
 
 // Writes returns whether apply makes the change.

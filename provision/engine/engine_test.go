@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 // fakeClock jumps instead of waiting.
@@ -59,7 +61,7 @@ type thing struct {
 
 func (s *thing) step() Step {
 	return Step{Name: s.id, Title: "things", Needs: s.needs, Spread: s.spread, CarryOn: s.carryOn, Plan: s.plan,
-		Wait: func(context.Context, Reporter) error { s.waited++; return nil }}
+		Wait: func(context.Context, operation.Reporter) error { s.waited++; return nil }}
 }
 
 func (s *thing) plan(context.Context) ([]Change, error) {
@@ -70,7 +72,7 @@ func (s *thing) plan(context.Context) ([]Change, error) {
 		if !s.have[w] {
 			node, name, _ := strings.Cut(w, "/")
 			c := Change{Node: node, Path: name, To: "there", Action: Create}
-			c.Do = func(context.Context, Reporter) error { return s.make(c) }
+			c.Do = func(context.Context, operation.Reporter) error { return s.make(c) }
 			out = append(out, c)
 		}
 	}
@@ -119,7 +121,7 @@ func steps(all ...*thing) []Step {
 }
 
 func options() Options {
-	return Options{Cluster: "test", Parallel: 4, Clock: &fakeClock{now: time.Unix(1700000000, 0)}, OnEvent: func(Event) {}}
+	return Options{Cluster: "test", Parallel: 4, Clock: &fakeClock{now: time.Unix(1700000000, 0)}, OnEvent: func(ui.Event) {}}
 }
 
 func TestApplyRunsStepsInTheirOrder(t *testing.T) {
@@ -163,15 +165,15 @@ func TestBlockedPlanIsNotApplied(t *testing.T) {
 			if !errors.As(err, &blocked) || len(a.have) > 0 {
 				t.Errorf("error %v, made %v; want a refusal before anything is made", err, a.have)
 			}
-			if code := ExitCode(err, false, nil); code != ExitError {
-				t.Errorf("exit code %d, want %d", code, ExitError)
+			if code := ExitCode(err, false, nil); code != operation.ExitError {
+				t.Errorf("exit code %d, want %d", code, operation.ExitError)
 			}
 		})
 	}
 }
 
 func TestStepsAreSkippedAfterAFailure(t *testing.T) {
-	a := &thing{id: "a", want: []string{"n1/x"}, fails: map[string]error{"x": &TaskError{Node: "n1", UPID: "UPID:n1:1", Status: "exit code 1", Log: []string{"no space"}}}}
+	a := &thing{id: "a", want: []string{"n1/x"}, fails: map[string]error{"x": &operation.TaskError{Node: "n1", UPID: "UPID:n1:1", Status: "exit code 1", Log: []string{"no space"}}}}
 	b := &thing{id: "b", want: []string{"n1/y"}, needs: []string{"a"}}
 	c := &thing{id: "c", want: []string{"n1/z"}, needs: []string{"b"}}
 	d := &thing{id: "d", want: []string{"n2/w"}}
@@ -187,8 +189,8 @@ func TestStepsAreSkippedAfterAFailure(t *testing.T) {
 	if len(res.Failed) != 1 || !slices.Equal(res.Failed[0].Log, []string{"no space"}) {
 		t.Errorf("failed %+v, want the task's log", res.Failed)
 	}
-	if code := ExitCode(err, res.Changed > 0, nil); code != ExitPartial {
-		t.Errorf("exit code %d, want %d", code, ExitPartial)
+	if code := ExitCode(err, res.Changed > 0, nil); code != operation.ExitPartial {
+		t.Errorf("exit code %d, want %d", code, operation.ExitPartial)
 	}
 }
 
@@ -255,13 +257,13 @@ func TestAnInterruptStopsBeforeTheNextChange(t *testing.T) {
 	s := &thing{id: "a", want: []string{"n1/x"}}
 	opt := options()
 	opt.Stop = stop
-	opt.OnEvent = func(e Event) {
-		if e.Event == EventStart {
+	opt.OnEvent = func(e ui.Event) {
+		if e.Event == ui.EventStart {
 			close(stop)
 		}
 	}
 	res, err := Apply(t.Context(), steps(s), nil, opt)
-	if !errors.Is(err, ErrInterrupted) || len(s.have) > 0 || ExitCode(err, res.Changed > 0, nil) != ExitInterrupted {
+	if !errors.Is(err, operation.ErrInterrupted) || len(s.have) > 0 || ExitCode(err, res.Changed > 0, nil) != operation.ExitInterrupted {
 		t.Errorf("error %v, made %v", err, s.have)
 	}
 }
@@ -276,7 +278,7 @@ func TestTargetsAndNodesLimitARun(t *testing.T) {
 		t.Errorf("%d changes, a %v, b %v, %v", res.Changed, a.have, b.have, err)
 	}
 	opt.Target = []string{"c"}
-	var usage *UsageError
+	var usage *operation.UsageError
 	if _, err := MakePlan(t.Context(), steps(a, b), opt); !errors.As(err, &usage) || !strings.Contains(err.Error(), "a, b") {
 		t.Errorf("error %v, want one that names the steps", err)
 	}
@@ -289,7 +291,7 @@ func TestOutdatedPlanIsNotApplied(t *testing.T) {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	if err := WriteJSON(&b, p); err != nil {
+	if err := ui.WriteJSON(&b, p); err != nil {
 		t.Fatal(err)
 	}
 	text := b.String()
@@ -351,7 +353,7 @@ func TestProgressOfTheStepsThatRunGoesFrom0To100(t *testing.T) {
 	opt := options()
 	opt.Target = []string{"idle", "a", "b"}
 	var got []string
-	opt.OnEvent = func(e Event) { got = append(got, fmt.Sprintf("%s %s %d", e.Step, e.Event, e.Pct)) }
+	opt.OnEvent = func(e ui.Event) { got = append(got, fmt.Sprintf("%s %s %d", e.Step, e.Event, e.Pct)) }
 	if _, err := Apply(t.Context(), steps(idle, left, a, b), nil, opt); err != nil {
 		t.Fatal(err)
 	}

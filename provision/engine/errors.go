@@ -8,9 +8,6 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// A UsageError is a wrong flag or argument.
-type UsageError = operation.UsageError
-
 // A StepError is the failure of a step, with the node and the change at which it failed.
 type StepError struct {
 	Step string
@@ -36,18 +33,12 @@ func (e *StepError) Error() string {
 
 func (e *StepError) Unwrap() error { return e.Err }
 
-// A TaskError is the error of a failed task of Proxmox VE.
-type TaskError = operation.TaskError
-
-// An Advice is an error with what to do next.
-type Advice = operation.Advice
-
 // stepError returns err as a StepError. c is the change that failed, or nil.
 func stepError(s Step, c *Change, err error) *StepError {
 	var (
 		e      *StepError
-		advice *Advice
-		task   *TaskError
+		advice *operation.Advice
+		task   *operation.TaskError
 	)
 	if errors.As(err, &e) {
 		return e
@@ -99,8 +90,6 @@ func (e *BlockedError) Error() string {
 var (
 	// ErrChanged means that the cluster or the cluster file has changed since the plan was made.
 	ErrChanged = errors.New("the cluster or the file has changed since the plan was made, or another version of quorate made it; run the plan command again")
-	// ErrInterrupted means that the user stopped the run.
-	ErrInterrupted = operation.ErrInterrupted
 	// ErrLocked means that another run of this user on this machine has the lock file for the cluster.
 	ErrLocked = errors.New("another quorate command of this user is changing the cluster: wait until it ends")
 )

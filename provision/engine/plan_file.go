@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 // ReadPlan reads a plan that this or an earlier version of quorate has saved. It refuses a file that was edited.
@@ -33,7 +34,7 @@ func ReadPlan(r io.Reader) (*Plan, error) {
 }
 
 // Redacted returns a copy of the plan without secrets, for JSON output and files. It has its own hash, so ReadPlan accepts it.
-func (p *Plan) Redacted(r *Redactor) *Plan {
+func (p *Plan) Redacted(r *ui.Redactor) *Plan {
 	out := *p
 	out.Cluster = r.Clean(p.Cluster)
 	out.Steps = slices.Clone(p.Steps)

@@ -19,7 +19,7 @@ import (
 type RunDir struct {
 	Path string
 
-	redact *Redactor
+	redact *ui.Redactor
 	lock   *os.File
 	events *os.File
 
@@ -28,7 +28,7 @@ type RunDir struct {
 }
 
 // OpenRunDir creates base/cluster/TIME, and locks base/cluster. It fails with ErrLocked if another run has the lock.
-func OpenRunDir(base, cluster string, now time.Time, r *Redactor) (*RunDir, error) {
+func OpenRunDir(base, cluster string, now time.Time, r *ui.Redactor) (*RunDir, error) {
 	home := filepath.Join(base, cluster)
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func createUnique(path, separator string, create func(path string) error) (strin
 }
 
 // Record writes an event to events.jsonl.
-func (d *RunDir) Record(e Event) {
+func (d *RunDir) Record(e ui.Event) {
 	d.noteError("record event", ui.WriteEvent(d.redact.Writer(d.events), e))
 }
 
@@ -90,7 +90,7 @@ func (d *RunDir) Keep(name string, data []byte) { d.write(name, d.redact.Clean(s
 // KeepPlan writes a plan without secrets to plan.json.
 func (d *RunDir) KeepPlan(p *Plan) {
 	var text strings.Builder
-	d.noteError("keep the plan", WriteJSON(&text, p.Redacted(d.redact)))
+	d.noteError("keep the plan", ui.WriteJSON(&text, p.Redacted(d.redact)))
 	d.write("plan.json", text.String())
 }
 

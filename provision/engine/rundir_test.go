@@ -8,10 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 func TestSecretsDoNotReachEventsAndKeptFiles(t *testing.T) {
-	r := &Redactor{}
+	r := &ui.Redactor{}
 	r.Add("hunter2-long")
 	r.Add("hunter2")
 	dir, err := OpenRunDir(t.TempDir(), "c1", time.Unix(1700000000, 0), r)
@@ -19,12 +22,12 @@ func TestSecretsDoNotReachEventsAndKeptFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	var screen, lines bytes.Buffer
-	p := &Printer{Out: r.Writer(&screen), Percent: true, Verbose: true}
-	write := JSONLines(r.Writer(&lines))
-	for _, e := range []Event{
-		{Event: EventChange, Step: "join", Node: "pve2", Text: "with hunter2-long"},
-		{Event: EventError, Step: "join", Text: "hunter2 refused", Log: []string{"password was hunter2"}},
-		{Event: EventProgress, Step: "join", Path: "x/hunter2", UPID: "UPID:hunter2"},
+	p := &ui.Printer{Out: r.Writer(&screen), Percent: true, Verbose: true}
+	write := ui.JSONLines(r.Writer(&lines))
+	for _, e := range []ui.Event{
+		{Event: ui.EventChange, Step: "join", Node: "pve2", Text: "with hunter2-long"},
+		{Event: ui.EventError, Step: "join", Text: "hunter2 refused", Log: []string{"password was hunter2"}},
+		{Event: ui.EventProgress, Step: "join", Path: "x/hunter2", UPID: "UPID:hunter2"},
 	} {
 		dir.Record(e)
 		p.Print(e)
@@ -104,9 +107,9 @@ func TestKeptFilesStayInTheRunDirectoryAndAreNotOverwritten(t *testing.T) {
 
 func TestErrorHasNodeStepAndTaskOnce(t *testing.T) {
 	err := stepError(Step{Name: "ceph-osds"}, &Change{Node: "pve1", Path: "osd/dev/sdb", Text: "create an OSD on /dev/sdb"},
-		&TaskError{Node: "pve1", UPID: "UPID:pve1:1:", Status: "disk is in use", Log: []string{"create OSD on /dev/sdb"}})
+		&operation.TaskError{Node: "pve1", UPID: "UPID:pve1:1:", Status: "disk is in use", Log: []string{"create OSD on /dev/sdb"}})
 	var b strings.Builder
-	(&Printer{Out: &b}).Print(Event{Event: EventError, Step: err.Step, Node: err.Node, Text: err.Error(), Log: err.Log})
+	(&ui.Printer{Out: &b}).Print(ui.Event{Event: ui.EventError, Step: err.Step, Node: err.Node, Text: err.Error(), Log: err.Log})
 	want := "ceph-osds pve1: FAILED: create an OSD on /dev/sdb: the task ended with \"disk is in use\"; see `pvesh get /nodes/pve1/tasks/UPID:pve1:1:/log`\n    create OSD on /dev/sdb\n"
 	if b.String() != want {
 		t.Errorf("got  %q\nwant %q", b.String(), want)

@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/steps"
 )
 
 // newBackup returns a Backup to dir, and its key.
@@ -237,7 +236,7 @@ func TestBackupTimer(t *testing.T) {
 	if err := InstallTimer(t.Context(), l.Cluster, "pve3", b); err == nil || !nodes.Unreachable(err) {
 		t.Errorf("a node that is off: %v", err)
 	}
-	program := steps.ProgramPaths()[1]
+	program := nodes.ProgramPaths()[1]
 	// The message of env has the language and the quotes of the login.
 	for _, message := range []string{"env: ‘%s’: No such file or directory", "env: „%s“: Datei oder Verzeichnis nicht gefunden"} {
 		l.Fake.Inject(pvesim.Rule{Command: program + " --version", Times: 1, Status: 127, Reason: fmt.Sprintf(message, program)})
@@ -265,11 +264,5 @@ func TestBackupTimer(t *testing.T) {
 		if !strings.Contains(unit, want) {
 			t.Errorf("no %q in\n%s", want, unit)
 		}
-	}
-}
-
-func TestTimerFindsTheProgramWhereSetupInstallsIt(t *testing.T) {
-	if !slices.Equal(nodes.ProgramPaths(), steps.ProgramPaths()) {
-		t.Errorf("the timer tries %v, but setup uses %v", nodes.ProgramPaths(), steps.ProgramPaths())
 	}
 }

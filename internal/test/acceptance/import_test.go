@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -62,7 +62,7 @@ func TestLabImportReadsClassesAndRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, said, err := start(t, r.w, asItIs, func(s *provision.Session) (int, error) { return s.Plan(t.Context(), "", true) })
-	if code != engine.ExitOK {
+	if code != operation.ExitOK {
 		t.Errorf("plan: exit code %d, %v\n%s", code, err, said)
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -30,40 +30,40 @@ func TestLabReplaceOSDs(t *testing.T) {
 		r := newRepairLab(t, 1, "pve1", 16)
 		r.stage("living, in place", func() {
 			old := r.on("S00101")
-			r.replace(old, "", engine.ExitOK, "has no other place for a copy")
-			r.replace(old, "S00102", engine.ExitOK)
+			r.replace(old, "", operation.ExitOK, "has no other place for a copy")
+			r.replace(old, "S00102", operation.ExitOK)
 		})
 		r.stage("dead", func() {
 			dead := r.on("S00201")
 			r.kill(dead, true)
-			r.replace(dead, "S00202", engine.ExitOK, "has no other place for a copy")
+			r.replace(dead, "S00202", operation.ExitOK, "has no other place for a copy")
 		})
-		r.stage("living, new disk first", func() { r.replace(r.on("S00301"), "S00302", engine.ExitOK, "it gets another ID") })
+		r.stage("living, new disk first", func() { r.replace(r.on("S00301"), "S00302", operation.ExitOK, "it gets another ID") })
 		r.stage("a second OSD dies", func() {
 			old, second := r.on("S00102"), r.on("S00202")
 			r.before("systemctl stop", func() { r.kill(second, false) })
-			r.replace(old, "", engine.ExitPartial, fmt.Sprintf("osd.%d failed while this command ran", second.ID))
-			r.replace(old, "", engine.ExitError, "has 1 of the 2 complete copies")
+			r.replace(old, "", operation.ExitPartial, fmt.Sprintf("osd.%d failed while this command ran", second.ID))
+			r.replace(old, "", operation.ExitError, "has 1 of the 2 complete copies")
 			r.revive(second)
 		})
 	})
 	t.Run("two OSDs on each node", func(t *testing.T) {
 		r := newRepairLab(t, 2, "pve1", 16)
-		r.stage("living", func() { r.replace(r.on("S00101"), "S00103", engine.ExitOK, "wait until Ceph has moved its data") })
+		r.stage("living", func() { r.replace(r.on("S00101"), "S00103", operation.ExitOK, "wait until Ceph has moved its data") })
 		r.stage("dead", func() {
 			dead := r.on("S00201")
 			r.kill(dead, true)
-			r.replace(dead, "S00203", engine.ExitOK, "wait until Ceph has moved its data")
+			r.replace(dead, "S00203", operation.ExitOK, "wait until Ceph has moved its data")
 		})
 		r.stage("a second OSD dies", func() {
 			old, second := r.on("S00301"), r.on("S00102")
 			r.before("safe-to-destroy", func() { r.kill(second, true) })
-			r.replace(old, "S00303", engine.ExitPartial, fmt.Sprintf("osd.%d failed while this command ran", second.ID))
+			r.replace(old, "S00303", operation.ExitPartial, fmt.Sprintf("osd.%d failed while this command ran", second.ID))
 			if now := r.on("S00301"); !now.Up {
 				t.Fatalf("the old OSD is %+v", now)
 			}
-			r.replace(second, "S00101", engine.ExitOK)
-			r.replace(old, "S00303", engine.ExitOK)
+			r.replace(second, "S00101", operation.ExitOK)
+			r.replace(old, "S00303", operation.ExitOK)
 		})
 	})
 }
@@ -91,11 +91,11 @@ func TestLabReplaceTheLargerOSD(t *testing.T) {
 		return nil
 	})
 	const stuck = "Ceph found no OSD for a copy of"
-	r.stage("living", func() { r.replace(r.on("S00101"), "S00103", engine.ExitOK, stuck) })
+	r.stage("living", func() { r.replace(r.on("S00101"), "S00103", operation.ExitOK, stuck) })
 	r.stage("dead", func() {
 		dead := r.on("S00201")
 		r.kill(dead, true)
-		r.replace(dead, "S00203", engine.ExitOK, stuck)
+		r.replace(dead, "S00203", operation.ExitOK, stuck)
 	})
 	var weights []float64
 	for _, osd := range askCeph[struct {
@@ -128,7 +128,7 @@ func TestLabRemoveADeadNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.w.Fake.Advance(time.Minute)
-		if code, said := remove(); code != engine.ExitError || !strings.Contains(said, "is up, its Ceph monitor is in quorum") {
+		if code, said := remove(); code != operation.ExitError || !strings.Contains(said, "is up, its Ceph monitor is in quorum") {
 			t.Fatalf("while its daemons run: exit code %d\n%s", code, said)
 		}
 		for _, name := range []string{fmt.Sprint("osd.", osd.ID), "mgr.pve3", "mon.pve3"} {
@@ -137,7 +137,7 @@ func TestLabRemoveADeadNode(t *testing.T) {
 			}
 		}
 		polling.Eventually(t, func() error {
-			if code, said := remove(); code != engine.ExitOK { // it refuses until Ceph has noticed
+			if code, said := remove(); code != operation.ExitOK { // it refuses until Ceph has noticed
 				return fmt.Errorf("exit code %d\n%s", code, said)
 			}
 			return nil
@@ -187,7 +187,7 @@ spec:
 	r := &repairLab{t: t, l: newLab(t, lab.Options{Nodes: 3, Ceph: true, Bare: true}), osds: 3 * osds}
 	r.w, r.c = coupled(t, r.l, cluster)
 	r.w.Parallel = 1
-	if code, said, err := apply(t, r.w); code != engine.ExitOK {
+	if code, said, err := apply(t, r.w); code != operation.ExitOK {
 		t.Fatalf("apply: exit code %d, %v\n%s", code, err, said)
 	}
 	r.w.Idle = func(ctx context.Context) error { // the real Ceph needs time between two looks

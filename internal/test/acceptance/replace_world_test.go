@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -46,7 +47,7 @@ func start(t *testing.T, w *provisionproof.World, wrap func(nodes.Set) nodes.Set
 	var out bytes.Buffer
 	begun := time.Now()
 	code, err = do(&provision.Session{
-		Spec: w.Spec, Nodes: wrap(fleet), Clock: w, Resolver: provisionproof.Secrets{}, Files: w.Files, Program: w.Program, Redact: &engine.Redactor{}, StateDir: t.TempDir(),
+		Spec: w.Spec, Nodes: wrap(fleet), Clock: w, Resolver: provisionproof.Secrets{}, Files: w.Files, Program: w.Program, Redact: &ui.Redactor{}, StateDir: t.TempDir(),
 		Out: &out, Err: &out, Format: provision.FormatText, Verbose: true, Options: engine.Options{Parallel: w.Parallel},
 	})
 	t.Logf("exit code %d after %s", code, time.Since(begun).Round(time.Millisecond))

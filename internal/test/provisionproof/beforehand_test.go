@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -30,8 +30,8 @@ func refusedApply(t *testing.T, w *World, wrap func(nodes.Set) nodes.Set) (found
 	s.Nodes = allReads{calls, &commands}
 	s.Preflight = true
 	code, err := s.Apply(t.Context(), nil)
-	if code != engine.ExitPreflight || err == nil || !strings.Contains(err.Error(), "nothing was changed") {
-		t.Errorf("exit %d, %v; want %d and that nothing was changed", code, err, engine.ExitPreflight)
+	if code != operation.ExitPreflight || err == nil || !strings.Contains(err.Error(), "nothing was changed") {
+		t.Errorf("exit %d, %v; want %d and that nothing was changed", code, err, operation.ExitPreflight)
 	}
 	for _, r := range calls.all {
 		if r.method != "GET" {

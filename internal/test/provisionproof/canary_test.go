@@ -14,10 +14,10 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // places are all that a run leaves behind for people to read, by name.
@@ -69,7 +69,7 @@ func TestNoSecretLeavesTheProgram(t *testing.T) {
 					w.Fake.Inject(r)
 				}
 				code, plan, err := savedPlan(t, s)
-				if code != engine.ExitChanges {
+				if code != operation.ExitChanges {
 					t.Fatal(code, err)
 				}
 				var told []string
@@ -77,14 +77,14 @@ func TestNoSecretLeavesTheProgram(t *testing.T) {
 					code, err := s.Apply(t.Context(), nil)
 					if err != nil {
 						told = append(told, err.Error())
-					} else if code == engine.ExitOK {
+					} else if code == operation.ExitOK {
 						break
 					}
 				}
 				if len(told) < 4 || strings.Count(strings.Join(told, "")+stderr.String(), "***") < 4 {
 					t.Fatalf("errors %q; want four that have something to hide\n%s", told, stderr)
 				}
-				if code, err := s.Verify(t.Context(), nil); code != engine.ExitOK {
+				if code, err := s.Verify(t.Context(), nil); code != operation.ExitOK {
 					t.Fatal(code, err)
 				}
 				seen := places{"stdout": out.String(), "stderr": stderr.String(), "errors": strings.Join(told, "\n"), "plan": plan, "log": log.String()}
@@ -164,7 +164,7 @@ func TestNoSecretIsOnACommandLineOfPvesh(t *testing.T) {
 	w.BySSH = true
 	s, out, stderr := newSession(t, w, provision.FormatText)
 	s.BySSH = true
-	if code, err := s.Apply(t.Context(), nil); code != engine.ExitOK {
+	if code, err := s.Apply(t.Context(), nil); code != operation.ExitOK {
 		t.Fatal(code, err)
 	}
 	seen := places{"stdout": out.String(), "stderr": stderr.String(), "log": log.String()}

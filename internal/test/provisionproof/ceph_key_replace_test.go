@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -65,7 +66,7 @@ func TestAnOldCephKeyIsReplaced(t *testing.T) {
 	w := updatedWorld(t, 1, 2, 3)
 	before := len(w.Writes())
 	var events strings.Builder
-	if _, err := w.Apply(t.Context(), func(e engine.Event) { fmt.Fprintln(&events, e) }); err != nil {
+	if _, err := w.Apply(t.Context(), func(e ui.Event) { fmt.Fprintln(&events, e) }); err != nil {
 		t.Fatal(err)
 	}
 	key := wantKey(t, w, newKey)

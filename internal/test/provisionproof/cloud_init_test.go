@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 const (
@@ -33,14 +33,14 @@ func TestAVMFromACloudImageGetsItsLoginAndAddress(t *testing.T) {
 	for _, v := range versions {
 		t.Run(string(v), func(t *testing.T) {
 			w := twoMachines(t, v, cloudGuest("cloudInit: {user: admin, sshKeys: ["+laptopKey+"], address: 10.0.10.50/24, gateway: 10.0.10.1}"))
-			expect(t, w, applyChecked, engine.ExitOK, "(cloud-init: user admin, SSH key SHA256:", " me+1@laptop, address 10.0.10.50/24, gateway 10.0.10.1)")
+			expect(t, w, applyChecked, operation.ExitOK, "(cloud-init: user admin, SSH key SHA256:", " me+1@laptop, address 10.0.10.50/24, gateway 10.0.10.1)")
 			settings := []string{
 				"ciuser: admin", "ipconfig0: gw=10.0.10.1,ip=10.0.10.50/24", "serial0: socket", "boot: order=scsi0;ide2",
 				"sshkeys: ssh-ed25519%20AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB%20me%2B1%40laptop%0A",
 				"scsi29: local:100/vm-100-cloudinit.qcow2,media=cdrom", "ide2: local:iso/tools.iso,media=cdrom",
 			}
 			wantSettings(t, w, settings...)
-			expect(t, w, applyChecked, engine.ExitOK, "Nothing to change")
+			expect(t, w, applyChecked, operation.ExitOK, "Nothing to change")
 
 			if text := imported(t, w); strings.Contains(text, "of vm:100") {
 				t.Errorf("the import has a note about what apply has built:\n%s", text)
@@ -56,15 +56,15 @@ func TestAVMFromACloudImageGetsItsLoginAndAddress(t *testing.T) {
 func TestCloudInitOfAnExistingVMFollowsTheFile(t *testing.T) {
 	w := twoMachines(t, pvesim.V92, cloudGuest("agent: true"))
 	write := func(settings string) { w.Spec = twoNodeFile(t, pvesim.V92, cloudGuest("cloudInit: {"+settings+"}")) }
-	expect(t, w, applyChecked, engine.ExitOK, "vm:100 (web) has no cloudInit")
+	expect(t, w, applyChecked, operation.ExitOK, "vm:100 (web) has no cloudInit")
 
 	write("sshKeys: [" + laptopKey + "]")
-	expect(t, w, applyChecked, engine.ExitOK, "change cloud-init of vm:100 (web) (set ipconfig0 to ip=dhcp, add the cloud-init drive as scsi29, add SSH key SHA256:")
+	expect(t, w, applyChecked, operation.ExitOK, "change cloud-init of vm:100 (web) (set ipconfig0 to ip=dhcp, add the cloud-init drive as scsi29, add SSH key SHA256:")
 
 	// The default dhcp does not replace an address that was set by hand.
 	w.Fake.SetConfig(100, "ipconfig0", "ip=10.0.10.50/24,gw=10.0.10.1,ip6=auto")
 	write("sshKeys: [" + desktopKey + "]")
-	expect(t, w, applyChecked, engine.ExitOK, "(web) (add SSH key SHA256:", " me@desktop, remove SSH key SHA256:", "new SSH host keys")
+	expect(t, w, applyChecked, operation.ExitOK, "(web) (add SSH key SHA256:", " me@desktop, remove SSH key SHA256:", "new SSH host keys")
 	wantSettings(t, w, "ipconfig0: ip=10.0.10.50/24,gw=10.0.10.1,ip6=auto")
 
 	write("sshKeys: [" + desktopKey + "], address: dhcp")
@@ -73,9 +73,9 @@ func TestCloudInitOfAnExistingVMFollowsTheFile(t *testing.T) {
 
 	for key, fault := range map[string]string{"scsi29": "vm:100 (web) has no cloud-init drive", "sshkeys": "vm:100 (web) differs (apply would add SSH key"} {
 		w.Fake.SetConfig(100, key, "")
-		expect(t, w, verifyFile, engine.ExitVerify, fault)
+		expect(t, w, verifyFile, operation.ExitVerify, fault)
 		apply(t, w)
-		expect(t, w, verifyFile, engine.ExitOK)
+		expect(t, w, verifyFile, operation.ExitOK)
 	}
 
 	w.Spec.Spec.Guests[0].Disks[1].Bus = "scsi29"

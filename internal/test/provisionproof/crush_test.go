@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -44,12 +44,12 @@ func TestThePlanComparesWhatARuleDoes(t *testing.T) {
 	} {
 		output(t, w, 1, "ceph osd pool set vms crush_rule "+tt.rule)
 		withPool(t, w, "name: vms, "+tt.fields)
-		said := expect(t, w, showPlan, engine.ExitOK, tt.want).said
+		said := expect(t, w, showPlan, operation.ExitOK, tt.want).said
 		if tt.want == nothing && strings.Contains(said, "ceph-pools") {
 			t.Errorf("rule %s, %s:\n%s", tt.rule, tt.fields, said)
 		}
 	}
-	expect(t, w, applyChecked, engine.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK)
 	wantImport(t, w, "failureDomain: host deviceClass: hdd")
 
 	withPool(t, w, "name: vms, deviceClass: sdd")
@@ -73,7 +73,7 @@ func TestAPoolWithoutOSDsOfItsClassIsRefused(t *testing.T) {
 	for i := range w.Spec.Spec.Nodes {
 		w.Spec.Spec.Nodes[i].OSDs = []spec.OSD{{Dev: "/dev/nvme0n1"}}
 	}
-	expect(t, w, showPlan, engine.ExitOK, "Ceph can detect an NVMe disk as ssd", "failure domain host, device class nvme")
+	expect(t, w, showPlan, operation.ExitOK, "Ceph can detect an NVMe disk as ssd", "failure domain host, device class nvme")
 }
 
 func TestTheAdviceForThePoolsOfCephFSGivesThemTheirClass(t *testing.T) {
@@ -89,9 +89,9 @@ func TestTheAdviceForThePoolsOfCephFSGivesThemTheirClass(t *testing.T) {
 	withCephFS(own)
 	refused(t, w, applyChecked, "Proxmox VE creates its pool files_data itself; remove that pool from the file")
 	withCephFS("")
-	expect(t, w, applyChecked, engine.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK)
 	withCephFS(own)
-	expect(t, w, applyChecked, engine.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK)
 
 	output(t, w, 1, "pvesh set /storage/local --content iso,snippets --prune-backups keep-last=3")
 	wantImport(t, w, "of pool files_data: failure domain host device class hdd", "content types of storage local: isosnippets", "local: keep-last=3")

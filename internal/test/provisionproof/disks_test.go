@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
@@ -73,7 +74,7 @@ func applyWithWipe(ctx context.Context, s *provision.Session) (int, error) {
 func failsPreflight(t *testing.T, w *World, run command, says ...string) {
 	t.Helper()
 	before := len(w.Writes())
-	expect(t, w, run, engine.ExitPreflight, says...)
+	expect(t, w, run, operation.ExitPreflight, says...)
 	if wrote := w.Writes()[before:]; len(wrote) > 0 {
 		t.Errorf("the command was refused, but sent %v", wrote)
 	}
@@ -103,7 +104,7 @@ func wantImport(t *testing.T, w *World, texts ...string) {
 
 	file := w.Spec
 	w.Spec = parseFile(t, text)
-	expect(t, w, showPlan, engine.ExitOK, "Nothing to change")
+	expect(t, w, showPlan, operation.ExitOK, "Nothing to change")
 	w.Spec = file
 }
 
@@ -170,11 +171,11 @@ func TestOSDsAreShownBuiltAndImported(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			w := mixedWorld(t, tt.osds)
-			expect(t, w, applyChecked, engine.ExitOK, tt.plan...)
+			expect(t, w, applyChecked, operation.ExitOK, tt.plan...)
 			if got := osdsOfFirstNode(w); !slices.Equal(got, tt.built) {
 				t.Errorf("pve1 has the OSDs %q, want %q", got, tt.built)
 			}
-			if left := expect(t, w, showPlan, engine.ExitOK, "Nothing to change"); strings.Contains(left.said, "ceph-osds") {
+			if left := expect(t, w, showPlan, operation.ExitOK, "Nothing to change"); strings.Contains(left.said, "ceph-osds") {
 				t.Error(left.said)
 			}
 			wantImport(t, w, tt.imported...)
@@ -233,7 +234,7 @@ func TestOnlyTheNamedPartitionIsErased(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := mixedWorld(t, "{dev: /dev/sde3, wipe: true}")
 	refused(t, w, applyChecked, "--allow-wipe")
-	expect(t, w, applyWithWipe, engine.ExitOK, "all data on the partition is destroyed: ext4 on PARTS, partition 3")
+	expect(t, w, applyWithWipe, operation.ExitOK, "all data on the partition is destroyed: ext4 on PARTS, partition 3")
 
 	if got := osdsOfFirstNode(w); !slices.Equal(got, []string{"PARTS-part3 ssd"}) {
 		t.Errorf("pve1 has the OSDs %q", got)
@@ -246,7 +247,7 @@ func TestOnlyTheNamedPartitionIsErased(t *testing.T) {
 // followAdvice does what the refusal of a logical volume says, on each node.
 func followAdvice(t *testing.T, w *World) {
 	t.Helper()
-	said := expect(t, w, applyChecked, engine.ExitError, "Create this OSD by hand").said
+	said := expect(t, w, applyChecked, operation.ExitError, "Create this OSD by hand").said
 	if len(w.Writes()) > 0 {
 		t.Fatalf("the refused run has sent %v", w.Writes())
 	}
@@ -254,7 +255,7 @@ func followAdvice(t *testing.T, w *World) {
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		s.Options.Target = strings.Split(regexp.MustCompile("`--target (.+?)`").FindStringSubmatch(said)[1], ",")
 		return applyChecked(ctx, s)
-	}, engine.ExitOK)
+	}, operation.ExitOK)
 
 	for i, node := range w.Spec.NodeNames() {
 		for _, advice := range regexp.MustCompile(" ! .*run `([^`]+)` on "+node).FindAllStringSubmatch(said, -1) {
@@ -278,7 +279,7 @@ func TestTheAdviceForALogicalVolumeLeadsToACluster(t *testing.T) {
 			t.Parallel()
 			w := mixedWorld(t, osds)
 			followAdvice(t, w)
-			expect(t, w, applyChecked, engine.ExitOK, "create pool vms")
+			expect(t, w, applyChecked, operation.ExitOK, "create pool vms")
 			wantImport(t, w, imported)
 		})
 	}
@@ -289,7 +290,7 @@ func TestAVolumeWithDataGetsNoCommandThatErasesIt(t *testing.T) {
 	output(t, w, 1, "lvcreate --name root --size 96G pve")
 	must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/pve/root", Used: "ext4"}))
 
-	said := expect(t, w, showPlan, engine.ExitError, "pve1: cannot create an OSD on /dev/pve/root: /dev/pve/root is not empty (ext4)").said
+	said := expect(t, w, showPlan, operation.ExitError, "pve1: cannot create an OSD on /dev/pve/root: /dev/pve/root is not empty (ext4)").said
 	if strings.Contains(said, "` on pve1") {
 		t.Error(said)
 	}
@@ -298,8 +299,8 @@ func TestAVolumeWithDataGetsNoCommandThatErasesIt(t *testing.T) {
 func TestThePlanNotesWhatAnExistingOSDLacks(t *testing.T) {
 	w := smallCluster(t, 3, "{dev: /dev/sdb}")
 	w.Spec.Spec.Nodes[0].OSDs = []spec.OSD{{Dev: "/dev/sdb", OSDsPerDevice: 2, Encrypted: true, DeviceClass: "fast"}}
-	expect(t, w, showPlan, engine.ExitOK, "pve1: /dev/sdb has 1 OSD and not 2, and is not encrypted", "has the device class ssd and not fast", "Nothing to change")
-	expect(t, w, verifyFile, engine.ExitVerify, "expected: 4 OSDs")
+	expect(t, w, showPlan, operation.ExitOK, "pve1: /dev/sdb has 1 OSD and not 2, and is not encrypted", "has the device class ssd and not fast", "Nothing to change")
+	expect(t, w, verifyFile, operation.ExitVerify, "expected: 4 OSDs")
 }
 
 func TestASavedPlanIsForOneDB(t *testing.T) {

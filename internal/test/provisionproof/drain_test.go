@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -19,8 +20,8 @@ func TestADrainEndsAlthoughCRUSHGivesUp(t *testing.T) {
 			if dead {
 				must(t, w.Fake.CrashOSD(0, true))
 			}
-			expect(t, w, replace(0, ""), engine.ExitOK, planned, found, "a copy of 2 placement groups is missing")
-			expect(t, w, replace(0, "S00103"), engine.ExitOK)
+			expect(t, w, replace(0, ""), operation.ExitOK, planned, found, "a copy of 2 placement groups is missing")
+			expect(t, w, replace(0, "S00103"), operation.ExitOK)
 		})
 		t.Run("node remove, "+name, func(t *testing.T) {
 			w := smallCluster(t, 4, oneOSD)
@@ -30,7 +31,7 @@ func TestADrainEndsAlthoughCRUSHGivesUp(t *testing.T) {
 				powerOff(t, w, 3)
 				staysOff = "pve3"
 			}
-			expect(t, w, removeNode("pve3", staysOff), engine.ExitOK, planned, found+" before the removal")
+			expect(t, w, removeNode("pve3", staysOff), operation.ExitOK, planned, found+" before the removal")
 		})
 	}
 }
@@ -40,7 +41,7 @@ func TestAWorkingCopyStaysWhileItsNewPlaceMayBeDown(t *testing.T) {
 	w.Fake.MakeHostsUnequal()
 	must(t, w.Fake.CrashOSD(5, false))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, replace(0, ""), engine.ExitPartial, "some data of osd.0 has no other place while osd.5 is down", "run `ceph osd in 0`")
+	expect(t, w, replace(0, ""), operation.ExitPartial, "some data of osd.0 has no other place while osd.5 is down", "run `ceph osd in 0`")
 	if old := osdOn(t, w, "S00101"); !old.Up {
 		t.Errorf("the old OSD is %+v", old)
 	}
@@ -50,10 +51,10 @@ func TestAnInterruptedDrainSaysHowToGiveUp(t *testing.T) {
 	w := smallCluster(t, 3, twoOSDs)
 	start(t.Context(), t, w, replace(0, ""), func(what string, _ bool) error {
 		if strings.Contains(what, "safe-to-destroy") {
-			return engine.ErrInterrupted
+			return operation.ErrInterrupted
 		}
 		return nil
-	}).must(t, engine.ExitInterrupted, "to give up, run `ceph osd in 0`; no CRUSH weight was changed")
+	}).must(t, operation.ExitInterrupted, "to give up, run `ceph osd in 0`; no CRUSH weight was changed")
 }
 
 func TestRoomIsCheckedForOSDsThatAreOutAlready(t *testing.T) {
@@ -61,7 +62,7 @@ func TestRoomIsCheckedForOSDsThatAreOutAlready(t *testing.T) {
 	w.Fake.FillCeph(0.6)
 	must(t, w.Fake.CrashOSD(0, true))
 	output(t, w, 1, "ceph osd out 0")
-	expect(t, w, replace(0, ""), engine.ExitOK, "the data cannot move first: other OSDs would be")
+	expect(t, w, replace(0, ""), operation.ExitOK, "the data cannot move first: other OSDs would be")
 
 	w = smallCluster(t, 4, oneOSD)
 	w.Fake.FillCeph(0.8)
@@ -74,7 +75,7 @@ func TestRoomIsCheckedForADeadOSD(t *testing.T) {
 	w.Fake.FillCeph(0.6)
 	must(t, w.Fake.CrashOSD(0, true))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, replace(0, ""), engine.ExitOK, "the data cannot move first: other OSDs would be 122 % full") // osd.0 also has the pool .mgr
+	expect(t, w, replace(0, ""), operation.ExitOK, "the data cannot move first: other OSDs would be 122 % full") // osd.0 also has the pool .mgr
 }
 
 func TestADrainKeepsAllCopiesIfTheNewDiskIsThere(t *testing.T) {
@@ -88,7 +89,7 @@ func TestADrainKeepsAllCopiesIfTheNewDiskIsThere(t *testing.T) {
 		}
 		return nil
 	})
-	o.must(t, engine.ExitOK, "Ceph found no OSD for a copy of 2 placement groups", "another ID")
+	o.must(t, operation.ExitOK, "Ceph found no OSD for a copy of 2 placement groups", "another ID")
 	if strings.Contains(o.said, "one copy less") || len(w.Fake.OSDs()) != 6 {
 		t.Errorf("OSDs: %+v\n%s", w.Fake.OSDs(), o.said)
 	}
@@ -98,8 +99,8 @@ func TestADrainOfAPoolWithoutASpareCopyNeedsTheNewDisk(t *testing.T) {
 	w := smallCluster(t, 3, twoOSDs)
 	byHand(t, w, "PUT /nodes/pve1/ceph/pool/vms size=2 min_size=1")
 	w.Fake.MakeHostsUnequal()
-	expect(t, w, replace(0, ""), engine.ExitPartial, "has 1 of the 2 complete copies", "`quorate runbook CephPGsUndersized`", "run `ceph osd in 0`")
-	expect(t, w, replace(0, "S00103"), engine.ExitOK, "another ID")
+	expect(t, w, replace(0, ""), operation.ExitPartial, "has 1 of the 2 complete copies", "`quorate runbook CephPGsUndersized`", "run `ceph osd in 0`")
+	expect(t, w, replace(0, "S00103"), operation.ExitOK, "another ID")
 }
 
 func TestADrainNamesAFlagThatIsSetLater(t *testing.T) {
@@ -109,7 +110,7 @@ func TestADrainNamesAFlagThatIsSetLater(t *testing.T) {
 			byHand(t, w, "PUT /cluster/ceph/flags/norebalance value=1")
 		}
 		return nil
-	}).must(t, engine.ExitPartial, "are not active and clean; Ceph has the flag norebalance")
+	}).must(t, operation.ExitPartial, "are not active and clean; Ceph has the flag norebalance")
 }
 
 // A planKeeper is a provision.JobRunner that only keeps the plan.
@@ -131,7 +132,7 @@ func TestADrainIsPartOfTheConfirmedPlan(t *testing.T) {
 				expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 					s.Runner = &k
 					return run(ctx, s)
-				}, engine.ExitOK, says)
+				}, operation.ExitOK, says)
 				return k.plan
 			}
 			confirmed := plan("when Ceph has moved")

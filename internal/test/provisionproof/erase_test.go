@@ -9,8 +9,10 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -50,7 +52,7 @@ func TestAPlanShowsAnErasureButDoesNotAllowIt(t *testing.T) {
 	refused(t, w, plan, "the disk is not empty (ext4)", "wipe: true")
 
 	w.Spec.Spec.Nodes[0].OSDs[0].Wipe = true
-	expect(t, w, plan, engine.ExitChanges, "erase /dev/sdc", "ext4 on S00102", " --target ceph-osds --nodes pve1,pve2 --allow-wipe` makes these changes")
+	expect(t, w, plan, operation.ExitChanges, "erase /dev/sdc", "ext4 on S00102", " --target ceph-osds --nodes pve1,pve2 --allow-wipe` makes these changes")
 	text, err := os.ReadFile(file)
 	must(t, err)
 	saved, err := engine.ReadPlan(bytes.NewReader(text))
@@ -72,7 +74,7 @@ func TestAPlanShowsAnErasureButDoesNotAllowIt(t *testing.T) {
 		t.Fatalf("the disk was erased without AllowWipe: %v", err)
 	}
 
-	expect(t, w, applyOSDs(saved), engine.ExitOK)
+	expect(t, w, applyOSDs(saved), operation.ExitOK)
 	osdOn(t, w, "S00102")
 }
 
@@ -103,7 +105,7 @@ func TestOnlyTheDiskOfThePlanIsErased(t *testing.T) {
 			}
 			return nil
 		})
-		if o.code == engine.ExitOK || sent(w.Writes(), "wipedisk") >= 0 {
+		if o.code == operation.ExitOK || sent(w.Writes(), "wipedisk") >= 0 {
 			t.Fatalf("the names have changed after plan %d:\n%s", after, o.said)
 		}
 		swap()
@@ -113,7 +115,7 @@ func TestOnlyTheDiskOfThePlanIsErased(t *testing.T) {
 	withoutIdentity.Steps[0].Changes[0].From = "used: ext4"
 	refused(t, w, applyOSDs(withoutIdentity), engine.ErrChanged.Error())
 
-	expect(t, w, applyOSDs(saved), engine.ExitOK, "ext4 on S00102")
+	expect(t, w, applyOSDs(saved), operation.ExitOK, "ext4 on S00102")
 	osdOn(t, w, "S00102")
 }
 
@@ -127,8 +129,8 @@ func TestALaterPlanOfARunErasesNoOtherDisk(t *testing.T) {
 	e := w.env(fleet)
 	e.AllowWipe = true
 
-	_, err = engine.Apply(t.Context(), steps.All(e), nil, engine.Options{Target: []string{"ceph-osds"}, OnEvent: func(e engine.Event) {
-		if e.Event == engine.EventStart {
+	_, err = engine.Apply(t.Context(), steps.All(e), nil, engine.Options{Target: []string{"ceph-osds"}, OnEvent: func(e ui.Event) {
+		if e.Event == ui.EventStart {
 			w.Fake.SwapDiskNames(1, "/dev/sdc", "/dev/sdd")
 		}
 	}})
@@ -164,7 +166,7 @@ func TestTheDiskOfAGuestIsNotEmpty(t *testing.T) {
 	refused(t, w, applyOSDs(nil), "/dev/hda cannot get a DB or WAL: it has data of guest 100")
 
 	pve1.OSDs = []spec.OSD{{Match: &spec.Match{Count: 2}}}
-	expect(t, w, applyOSDs(nil), engine.ExitOK, "create an OSD on /dev/sdc").mustNotSay(t, "hda")
+	expect(t, w, applyOSDs(nil), operation.ExitOK, "create an OSD on /dev/sdc").mustNotSay(t, "hda")
 
 	pve1.OSDs = []spec.OSD{{Dev: "/dev/sdd"}}
 	start(t.Context(), t, w, applyOSDs(nil), func(what string, _ bool) error {
@@ -172,5 +174,5 @@ func TestTheDiskOfAGuestIsNotEmpty(t *testing.T) {
 			return w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdd", Guest: "101"})
 		}
 		return nil
-	}).must(t, engine.ExitError, "not empty any more (data of guest 101)")
+	}).must(t, operation.ExitError, "not empty any more (data of guest 101)")
 }

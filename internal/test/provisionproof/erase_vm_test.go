@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/provision/engine"
@@ -151,7 +152,7 @@ func (r *realDisks) checkFormerOSDIsErased(t *testing.T) {
 	before, err := r.list(t.Context(), true)
 	must(t, err)
 
-	expect(t, r.w, r.with(applyOSDs(r.planWipe(t, "OSD"))), engine.ExitOK, "osd.0 of another Ceph cluster on OSD")
+	expect(t, r.w, r.with(applyOSDs(r.planWipe(t, "OSD"))), operation.ExitOK, "osd.0 of another Ceph cluster on OSD")
 
 	after, err := r.list(t.Context(), true)
 	must(t, err)
@@ -187,7 +188,7 @@ func (r *realDisks) checkUses(t *testing.T) {
 		t.Run(use.serial, func(t *testing.T) { r.checkUse(t, use) })
 	}
 
-	o := expect(t, r.w, r.with(replace(0, "GUEST")), engine.ExitError, "it has data of guest 900")
+	o := expect(t, r.w, r.with(replace(0, "GUEST")), operation.ExitError, "it has data of guest 900")
 	_, offered, _ := strings.Cut(o.said, "its empty disks: ")
 	offered, _, _ = strings.Cut(offered, "\n")
 	for _, use := range diskUses() {

@@ -15,12 +15,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -111,7 +111,7 @@ func runInterrupted(t *testing.T, w *World, run command) {
 		kill()
 		must(t, monitoringGaps(w, 3))
 		if made <= allowed {
-			o.must(t, engine.ExitOK)
+			o.must(t, operation.ExitOK)
 			return
 		}
 	}
@@ -125,14 +125,14 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 	setup := monitoringWith(steps.Flags{})
 	refused(t, w, monitoringWith(steps.Flags{RotateCA: true}), "the cluster has none")
 	storeUnlimitedCA(t, w)
-	expect(t, w, setup, engine.ExitOK)
+	expect(t, w, setup, operation.ExitOK)
 	old := output(t, w, 1, "cat "+secure.CAFile)
 
 	w.Program = built("an upgrade")
-	if o := expect(t, w, setup, engine.ExitOK, "--rotate-ca"); strings.Count(o.said, anyNameNote) != 1 {
+	if o := expect(t, w, setup, operation.ExitOK, "--rotate-ca"); strings.Count(o.said, anyNameNote) != 1 {
 		t.Errorf("an upgrade does not warn once:\n%s", o.said)
 	}
-	if o := expect(t, w, setup, engine.ExitOK, "Nothing to change"); strings.Contains(o.said, anyNameNote) {
+	if o := expect(t, w, setup, operation.ExitOK, "Nothing to change"); strings.Contains(o.said, anyNameNote) {
 		t.Errorf("the next run warns again:\n%s", o.said)
 	}
 
@@ -141,9 +141,9 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 	if strings.Count(both, "BEGIN CERTIFICATE") != 2 || !strings.HasSuffix(both, old) {
 		t.Fatalf("the nodes trust\n%s", both)
 	}
-	expect(t, w, setup, engine.ExitOK, "Nothing to change", "--drop-old-ca", "your own Prometheus")
+	expect(t, w, setup, operation.ExitOK, "Nothing to change", "--drop-old-ca", "your own Prometheus")
 	w.Fake.RunCommand(1, "tee "+secure.PasswordFile, "another long password\n")
-	expect(t, w, setup, engine.ExitOK, "write the certificate and the login")
+	expect(t, w, setup, operation.ExitOK, "write the certificate and the login")
 	for node := 1; node <= 3; node++ {
 		if err := refusal(w, old, node, secure.ServerName); err != nil {
 			t.Errorf("a Prometheus that has only the old CA cannot read pve%d: %v", node, err)
@@ -159,9 +159,9 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 			}
 		}
 	}
-	expect(t, w, setup, engine.ExitOK, "Nothing to change")
+	expect(t, w, setup, operation.ExitOK, "Nothing to change")
 	w.Program = built("another upgrade")
-	if o := expect(t, w, setup, engine.ExitOK); strings.Contains(o.said, anyNameNote) || strings.Contains(o.said, "--drop-old-ca") {
+	if o := expect(t, w, setup, operation.ExitOK); strings.Contains(o.said, anyNameNote) || strings.Contains(o.said, "--drop-old-ca") {
 		t.Errorf("after the replacement, an upgrade prints\n%s", o.said)
 	}
 }
@@ -172,14 +172,14 @@ func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
 	w := machinesFor(t, all, pvesim.V92)
 	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)
 	apply(t, w)
-	expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), engine.ExitOK)
+	expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), operation.ExitOK)
 
 	w.Spec = all
 	refused(t, w, addNode(4, 3, ""), "cannot create a certificate for pve4 at 10.0.10.14", "--rotate-ca")
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		s.RotateCA = true
 		return addNode(4, 3, "")(ctx, s)
-	}, engine.ExitOK, "--drop-old-ca")
+	}, operation.ExitOK, "--drop-old-ca")
 	must(t, monitoringGaps(w, 4))
 	for _, host := range []string{"pve4", "10.0.10.14"} {
 		must(t, refusal(w, output(t, w, 1, "cat "+secure.CAFile), 4, host))
@@ -189,7 +189,7 @@ func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
 	w.Spec.Spec.Nodes[1].Management = netip.MustParseAddr("10.0.10.22")
 	refused(t, w, monitoringWith(steps.Flags{}), "pve2 at 10.0.10.22", "--rotate-ca")
 	refused(t, w, monitoringWith(steps.Flags{DropOldCA: true}), "pve2 at 10.0.10.22", "--rotate-ca")
-	expect(t, w, monitoringWith(steps.Flags{RotateCA: true}), engine.ExitOK)
+	expect(t, w, monitoringWith(steps.Flags{RotateCA: true}), operation.ExitOK)
 	must(t, monitoringGaps(w, 4))
 	must(t, refusal(w, output(t, w, 1, "cat "+secure.CAFile), 2, "10.0.10.22"))
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -51,7 +51,7 @@ func setupWith(flags steps.Flags) command {
 		s.Spec = new(*s.Spec)
 		s.Flags = flags
 		if err := s.PrepareSetup(ctx, ""); err != nil {
-			return engine.ExitError, err
+			return operation.ExitError, err
 		}
 		return s.Apply(ctx, nil)
 	}
@@ -83,13 +83,13 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, tt.monitoring), pvesim.V92)
 			for _, run := range tt.runs {
-				expect(t, w, run, engine.ExitOK)
-				expect(t, w, run, engine.ExitOK, "Nothing to change")
+				expect(t, w, run, operation.ExitOK)
+				expect(t, w, run, operation.ExitOK, "Nothing to change")
 			}
 
 			allNodesHave(t, w, usualKeyring, "[client.quorate]")
 			allNodesHave(t, w, installedToken, "quorate@pve!exporter=")
-			expect(t, w, setupWith(steps.Flags{}), engine.ExitOK, "Nothing to change")
+			expect(t, w, setupWith(steps.Flags{}), operation.ExitOK, "Nothing to change")
 		})
 	}
 }

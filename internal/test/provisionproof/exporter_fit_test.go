@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -17,7 +17,7 @@ import (
 // Each command that installs exporters refuses before its first change, with the same advice.
 func TestWhatDoesNotFitTheNodesChangesNothing(t *testing.T) {
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter), pvesim.V92)
-	expect(t, w, applyEdited(func(s *provision.Session) { s.Spec.Spec.Monitoring = spec.Monitoring{} }), engine.ExitOK)
+	expect(t, w, applyEdited(func(s *provision.Session) { s.Spec.Spec.Monitoring = spec.Monitoring{} }), operation.ExitOK)
 	writes := len(w.Writes())
 
 	for _, tt := range []struct {
@@ -49,12 +49,12 @@ func TestWhatDoesNotFitTheNodesChangesNothing(t *testing.T) {
 		}
 		setup := func(ctx context.Context, s *provision.Session) (int, error) {
 			session(s)
-			return engine.ExitError, s.PrepareSetup(ctx, file)
+			return operation.ExitError, s.PrepareSetup(ctx, file)
 		}
 
 		const advice = "build the package with `make deb`"
-		expect(t, w, setup, engine.ExitError, tt.why, advice)
-		expect(t, w, applyEdited(session), engine.ExitPreflight, tt.why, advice)
+		expect(t, w, setup, operation.ExitError, tt.why, advice)
+		expect(t, w, applyEdited(session), operation.ExitPreflight, tt.why, advice)
 	}
 
 	if len(w.Writes()) != writes {

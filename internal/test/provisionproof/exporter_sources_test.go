@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -19,7 +19,7 @@ func runAsRoot(t *testing.T, w *World, node int, command, stdin string) {
 }
 
 // sourcesAre verifies the cluster, and compares the check of the exporters' sources.
-func sourcesAre(t *testing.T, w *World, result provision.Result, found string) {
+func sourcesAre(t *testing.T, w *World, result ui.Result, found string) {
 	t.Helper()
 	checks := report(t, w).Checks
 	if c := checks[len(checks)-1]; c.Name != "exporter-sources" || c.Result != result || !strings.HasPrefix(c.Found, found) {
@@ -33,20 +33,20 @@ func TestVerifyReadsEachSourceOfEachExporter(t *testing.T) {
 	apply(t, w)
 
 	for _, secured := range []bool{false, true} {
-		expect(t, w, monitoringWith(steps.Flags{Secure: &secured}), engine.ExitOK)
-		sourcesAre(t, w, provision.OK, "all")
+		expect(t, w, monitoringWith(steps.Flags{Secure: &secured}), operation.ExitOK)
+		sourcesAre(t, w, ui.OK, "all")
 
 		runAsRoot(t, w, 1, "tee "+installedToken, "quorate@pve!exporter=outdated\n")
 		runAsRoot(t, w, 2, "rm -f "+usualKeyring, "")
 		runAsRoot(t, w, 3, "rm -f "+installedToken, "")
 		runAsRoot(t, w, 3, "systemctl restart quorate", "")
-		sourcesAre(t, w, provision.Failed, "not read: pve on pve1, ceph on pve2, pve on pve3;")
+		sourcesAre(t, w, ui.Failed, "not read: pve on pve1, ceph on pve2, pve on pve3;")
 	}
 	apply(t, w)
 
 	t.Run("an exporter that does not answer is unknown", func(t *testing.T) {
 		w.Fake.ServeLocal(2, func(string) (string, error) { return "", errors.New("connection refused") })
-		sourcesAre(t, w, provision.Unknown, "scrape the exporter of pve2")
+		sourcesAre(t, w, ui.Unknown, "scrape the exporter of pve2")
 	})
 
 	t.Run("an exporter gets time to connect", func(t *testing.T) {
@@ -58,6 +58,6 @@ func TestVerifyReadsEachSourceOfEachExporter(t *testing.T) {
 			}
 			return start + "1\n", nil
 		})
-		sourcesAre(t, w, provision.OK, "all")
+		sourcesAre(t, w, ui.OK, "all")
 	})
 }

@@ -8,13 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -183,7 +184,7 @@ func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
 	installByHand(2, deb, []byte("another build of this version"))
 	installByHand(3, pvesim.Deb("quorate", "0.1"), data)
 
-	expect(t, w, plainApply, engine.ExitOK, "pve1: keep a copy of the installed", "pve2: install quorate_", "pve3: install quorate_")
+	expect(t, w, plainApply, operation.ExitOK, "pve1: keep a copy of the installed", "pve2: install quorate_", "pve3: install quorate_")
 	if count := strings.Count(strings.Join(w.Writes(), "\n"), "--reinstall"); count != 2 {
 		t.Errorf("%d installations, want 2", count)
 	}
@@ -210,26 +211,26 @@ func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := newWorld(t, pvesim.V92)
 	applied(t, w, "first apply", -1)
-	look := func() provision.Check {
+	look := func() ui.Check {
 		e, closer, err := w.Env()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer closer.Close()
 		r := provision.Verify(t.Context(), e, nil)
-		i := slices.IndexFunc(r.Checks, func(c provision.Check) bool { return c.Name == "exporters" })
+		i := slices.IndexFunc(r.Checks, func(c ui.Check) bool { return c.Name == "exporters" })
 		if i < 0 {
 			t.Fatalf("no such check in %+v", r.Checks)
 		}
 		return r.Checks[i]
 	}
-	if c := look(); c.Result != provision.OK {
+	if c := look(); c.Result != ui.OK {
 		t.Errorf("%+v", c)
 	}
 	if exit, _, errs := w.Fake.RunCommand(2, "systemctl stop quorate", ""); exit != 0 {
 		t.Fatal(errs)
 	}
-	if c := look(); c.Result != provision.Failed || !strings.Contains(c.Found, "pve2") {
+	if c := look(); c.Result != ui.Failed || !strings.Contains(c.Found, "pve2") {
 		t.Errorf("%+v", c)
 	}
 }

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
@@ -152,7 +154,7 @@ func (p *readProof) step(i int, d *deck) engine.Step {
 
 func (p *readProof) allSteps() {
 	ctx := p.t.Context()
-	report := engine.Reporter{Send: func(engine.Event) {}, Keep: func(string, []byte) {}}
+	report := operation.Reporter{Send: func(ui.Event) {}, Keep: func(string, []byte) {}}
 	for i, s := range p.steps(p.w.env(p.fleet)) {
 		if s.Unused {
 			continue
@@ -317,7 +319,7 @@ func TestUndoReportsWhatALostConnectionLeftBehind(t *testing.T) {
 		s.Undo = steps.UndoPager
 		code, err := s.Apply(t.Context(), nil)
 		remove()
-		if _, _, left := w.Fake.FileOf(1, pager.NotifyFile); left && (code == engine.ExitOK || err == nil) {
+		if _, _, left := w.Fake.FileOf(1, pager.NotifyFile); left && (code == operation.ExitOK || err == nil) {
 			t.Errorf("read %d is lost: the pager is still installed, but the exit code is %d", nth, code)
 		}
 	}

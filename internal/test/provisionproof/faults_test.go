@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -19,17 +21,17 @@ type fault struct {
 	name string
 	rule *pvesim.Rule // there from the beginning
 	do   func(w *World) error
-	at   func(e engine.Event) bool // when do happens; nil: at the beginning
+	at   func(e ui.Event) bool // when do happens; nil: at the beginning
 	mend func(w *World) error
-	note func(e engine.Event) // sees all events
+	note func(e ui.Event) // sees all events
 
 	says []string // the error; none: the run gets over it
 	code int
 	log  string // in the log of the task that the error carries
 }
 
-func event(kind string, step string, node string) func(engine.Event) bool {
-	return func(e engine.Event) bool { return e.Event == kind && e.Step == step && (node == "" || e.Node == node) }
+func event(kind string, step string, node string) func(ui.Event) bool {
+	return func(e ui.Event) bool { return e.Event == kind && e.Step == step && (node == "" || e.Node == node) }
 }
 
 func faults() []fault {
@@ -38,30 +40,30 @@ func faults() []fault {
 		{name: "595 while a node joins", do: func(w *World) error {
 			w.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/status", Status: 595, Times: 4})
 			return nil
-		}, at: event(engine.EventTask, "join", "pve2")},
-		{name: "tickets expire while Ceph is set up", do: func(w *World) error { w.Fake.ExpireTickets(); return nil }, at: event(engine.EventStart, "ceph-mons", "")},
+		}, at: event(ui.EventTask, "join", "pve2")},
+		{name: "tickets expire while Ceph is set up", do: func(w *World) error { w.Fake.ExpireTickets(); return nil }, at: event(ui.EventStart, "ceph-mons", "")},
 		{name: "a mirror answers at the third trial", do: func(w *World) error {
 			w.Fake.Inject(pvesim.Rule{Command: "pveceph install", Node: 1, Status: 1, Reason: "apt failed during ceph installation (25600)", Times: 2})
 			return nil
-		}, at: event(engine.EventStart, "ceph-install", "")},
+		}, at: event(ui.EventStart, "ceph-install", "")},
 		{name: "Ceph cannot be installed", rule: &pvesim.Rule{Command: "pveceph install", Node: 2, Status: 1, Reason: "apt failed during ceph installation (25600)"},
-			says: []string{"pve2: step ceph-install", "apt failed", "by hand"}, code: engine.ExitPartial},
+			says: []string{"pve2: step ceph-install", "apt failed", "by hand"}, code: operation.ExitPartial},
 		{name: "a joiner stays silent", do: func(w *World) error { return w.Fake.SilenceJoiner(2, true) },
 			mend: func(w *World) error { return w.Fake.SilenceJoiner(2, false) },
-			says: []string{"pve2: step join: join the cluster", "waited 5m0s", "pve1 has no quorum", "--repair-join"}, code: engine.ExitPartial},
+			says: []string{"pve2: step join: join the cluster", "waited 5m0s", "pve1 has no quorum", "--repair-join"}, code: operation.ExitPartial},
 		{name: "quorum is lost while pools are made", do: func(w *World) error {
 			w.Fake.Partition([]int{1}, []int{2}, []int{3})
 			w.Fake.Advance(20 * time.Second)
 			return nil
 		},
-			at:   event(engine.EventStart, "storages", ""),
+			at:   event(ui.EventStart, "storages", ""),
 			mend: func(w *World) error { w.Fake.Partition(); w.Fake.Advance(60 * time.Second); return nil },
-			says: []string{"step storages", "no quorum"}, code: engine.ExitPartial},
+			says: []string{"step storages", "no quorum"}, code: operation.ExitPartial},
 		{name: "one of three disks is bad", do: func(w *World) error { return w.Fake.SetDisk(2, pvesim.Disk{Dev: "/dev/sdc", Fails: true}) },
 			mend: func(w *World) error { return w.Fake.SetDisk(2, pvesim.Disk{Dev: "/dev/sdc"}) },
-			says: []string{"pve2: step ceph-osds: create an OSD on /dev/sdc", "UPID:pve2:", "cephcreateosd"}, code: engine.ExitPartial, log: "TASK ERROR"},
+			says: []string{"pve2: step ceph-osds: create an OSD on /dev/sdc", "UPID:pve2:", "cephcreateosd"}, code: operation.ExitPartial, log: "TASK ERROR"},
 		{name: "a task never ends", do: func(w *World) error { w.Fake.HoldTasks("qmcreate", true); return nil },
-			note: func(e engine.Event) {
+			note: func(e ui.Event) {
 				if strings.Contains(e.UPID, "qmcreate") {
 					held = e.UPID
 				}
@@ -70,16 +72,16 @@ func faults() []fault {
 				w.Fake.HoldTasks("qmcreate", false)
 				return w.Fake.FinishTask(held, "")
 			},
-			says: []string{"pve1: step guests: create vm:100", "UPID:pve1:", "qmcreate", "may still be running"}, code: engine.ExitPartial},
-		{name: "a node is gone after its network was changed", do: func(w *World) error { return w.Fake.SetServicesDown(2, true) }, at: event(engine.EventTask, "network", "pve2"),
+			says: []string{"pve1: step guests: create vm:100", "UPID:pve1:", "qmcreate", "may still be running"}, code: operation.ExitPartial},
+		{name: "a node is gone after its network was changed", do: func(w *World) error { return w.Fake.SetServicesDown(2, true) }, at: event(ui.EventTask, "network", "pve2"),
 			mend: func(w *World) error { w.Fake.Advance(nodes.DeadManTime); return w.Fake.SetServicesDown(2, false) },
-			says: []string{"pve2: step network", "the node restores its old network after 2m0s"}, code: engine.ExitPartial},
+			says: []string{"pve2: step network", "the node restores its old network after 2m0s"}, code: operation.ExitPartial},
 		{name: "a task is interrupted", rule: &pvesim.Rule{TaskType: "cephcreateosd", TaskStatus: "interrupted by signal", Times: 1},
-			says: []string{"step ceph-osds", "UPID:", "cephcreateosd", "interrupted by signal"}, code: engine.ExitPartial, log: "TASK ERROR"},
+			says: []string{"step ceph-osds", "UPID:", "cephcreateosd", "interrupted by signal"}, code: operation.ExitPartial, log: "TASK ERROR"},
 		{name: "not allowed", rule: &pvesim.Rule{Method: "POST", Path: "/storage", Status: 403, Reason: "Permission check failed (/storage, Datastore.Allocate)"},
-			says: []string{"step storages: create storage vm-storage", "403", "Datastore.Allocate"}, code: engine.ExitPartial},
+			says: []string{"step storages: create storage vm-storage", "403", "Datastore.Allocate"}, code: operation.ExitPartial},
 		{name: "not understood", rule: &pvesim.Rule{Method: "POST", Path: "/cluster/backup", Status: 400, Body: `{"data":null,"errors":{"schedule":"invalid format"}}`},
-			says: []string{"step backup-jobs: create backup job nightly", "400"}, code: engine.ExitPartial},
+			says: []string{"step backup-jobs: create backup job nightly", "400"}, code: operation.ExitPartial},
 	}
 	for _, task := range []struct{ typ, says string }{
 		{"clustercreate", "pve1: step cluster-create"}, {"clusterjoin", "pve2: step join"}, {"cephcreatemon", "pve1: step ceph-mons"},
@@ -87,7 +89,7 @@ func faults() []fault {
 		{"qmcreate", "pve1: step guests"}, {"srvreload", "pve1: step network"}, {"aptupdate", "step repositories"},
 	} {
 		all = append(all, fault{name: "task " + task.typ + " fails", rule: &pvesim.Rule{TaskType: task.typ, TaskStatus: "command 'x' failed: exit code 1", Times: 1},
-			says: []string{task.says, "UPID:", task.typ, "exit code 1"}, code: engine.ExitPartial, log: "TASK ERROR"})
+			says: []string{task.says, "UPID:", task.typ, "exit code 1"}, code: operation.ExitPartial, log: "TASK ERROR"})
 	}
 	for _, p := range []struct{ method, path string }{
 		{"POST", "/nodes/*/hosts"}, {"PUT", "/nodes/*/network/*"}, {"PUT", "/nodes/*/network"}, {"POST", "/cluster/config"}, {"POST", "/cluster/config/join"},
@@ -193,7 +195,7 @@ func (f fault) strike(t *testing.T, w *World) (Run, error) {
 		}
 	}
 	done := false
-	return w.Apply(t.Context(), func(e engine.Event) {
+	return w.Apply(t.Context(), func(e ui.Event) {
 		if f.note != nil {
 			f.note(e)
 		}

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -40,11 +40,11 @@ func TestAnHAGuestOnZFSIsBuiltAndItsReplicationIsNamedFirst(t *testing.T) {
 	defineStorage(t, w, 2, installedOnZFS)
 
 	const command = "run `pvesr create-local-job 100-0 pve2 --schedule '*/15'` by hand"
-	expect(t, w, applyChecked, engine.ExitOK, "after apply has created the VM, "+command)
-	expect(t, w, applyChecked, engine.ExitOK, "("+command, "Nothing to change")
+	expect(t, w, applyChecked, operation.ExitOK, "after apply has created the VM, "+command)
+	expect(t, w, applyChecked, operation.ExitOK, "("+command, "Nothing to change")
 
 	w.Fake.AddReplication(100, 2, 0)
-	if said := expect(t, w, applyChecked, engine.ExitOK).said; strings.Contains(said, "HASharedStorage") {
+	if said := expect(t, w, applyChecked, operation.ExitOK).said; strings.Contains(said, "HASharedStorage") {
 		t.Errorf("the advice stays after it was followed:\n%s", said)
 	}
 	if text := imported(t, w); !strings.Contains(text, "# replication job 100-0") {
@@ -86,7 +86,7 @@ func TestPreflightKnowsTheStoragesOfAMachineAfterItsJoin(t *testing.T) {
 			}
 
 			if test.refusal == "" {
-				expect(t, w, applyChecked, engine.ExitOK)
+				expect(t, w, applyChecked, operation.ExitOK)
 				return
 			}
 			said := start(t.Context(), t, w, applyChecked, nil).said

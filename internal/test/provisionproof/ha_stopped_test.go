@@ -3,8 +3,8 @@ package provisionproof
 import (
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -17,5 +17,5 @@ func TestApplyWaitsForTheHAManagerIfNoGuestIsToRun(t *testing.T) {
 	w.Spec.Spec.HA.Groups = nil
 	apply(t, w)
 	guests[0].HA = &spec.GuestHA{State: "stopped"}
-	expect(t, w, plainApply, engine.ExitOK, "ha-master")
+	expect(t, w, plainApply, operation.ExitOK, "ha-master")
 }

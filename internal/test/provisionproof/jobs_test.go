@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -123,7 +123,7 @@ func (o outcome) must(t *testing.T, code int, says ...string) {
 func refused(t *testing.T, w *World, run command, says ...string) {
 	t.Helper()
 	before := len(w.Writes())
-	expect(t, w, run, engine.ExitError, says...)
+	expect(t, w, run, operation.ExitError, says...)
 	if wrote := w.Writes()[before:]; len(wrote) > 0 {
 		t.Errorf("the command was refused, but sent %v", wrote)
 	}
@@ -210,7 +210,7 @@ func proveKills(t *testing.T, s scenario) {
 			points = append(points, w.Fake.Requests()-begun+1)
 		}
 		return nil
-	}).must(t, engine.ExitOK)
+	}).must(t, operation.ExitOK)
 	requests := w.Fake.Requests() - begun
 	want := s.end(t, w)
 	for _, k := range testkit.Sample(t, points, 2) {
@@ -223,12 +223,12 @@ func proveKills(t *testing.T, s scenario) {
 			kill()
 			w.Fake.CrashAfter(0, nil)
 			w.Fake.AgeLocks(3 * time.Minute)
-			expect(t, w, s.run, engine.ExitOK)
+			expect(t, w, s.run, operation.ExitOK)
 			if have := s.end(t, w); have != want {
 				t.Errorf("the result is\n%s\nand without the interruption\n%s", have, want)
 			}
 			before := len(w.Writes())
-			expect(t, w, s.run, engine.ExitOK, "Nothing to change")
+			expect(t, w, s.run, operation.ExitOK, "Nothing to change")
 			if wrote := w.Writes()[before:]; len(wrote) > 0 {
 				t.Errorf("one more run sent %v", wrote)
 			}
@@ -259,7 +259,7 @@ func proveFailedReads(t *testing.T, s scenario, destroys ...string) {
 			since = append(slices.DeleteFunc(since, func(r read) bool { return r.what == what }), read{what, calls[what]})
 		}
 		return nil
-	}).must(t, engine.ExitOK)
+	}).must(t, operation.ExitOK)
 	if len(points) < 3 {
 		t.Fatalf("only %d reads come before a change that destroys", len(points))
 	}
@@ -280,7 +280,7 @@ func proveFailedReads(t *testing.T, s scenario, destroys ...string) {
 				}
 				return nil
 			})
-			if !failed || o.code == engine.ExitOK {
+			if !failed || o.code == operation.ExitOK {
 				t.Errorf("the read failed: %t, exit code %d\n%s", failed, o.code, o.said)
 			}
 		})

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func wantCertificatesOfTheCA(t *testing.T, w *World) {
@@ -35,6 +35,6 @@ func TestAMachineThatNeverKnewTheOldCAReachesTheMembers(t *testing.T) {
 	apply(t, w)
 	w.Fake.ReplaceCA()
 	w.Certificates = &nodes.Certificates{}
-	expect(t, w, plainApply, engine.ExitOK, "renew the certificate of the API", "3 changes made")
+	expect(t, w, plainApply, operation.ExitOK, "renew the certificate of the API", "3 changes made")
 	wantCertificatesOfTheCA(t, w)
 }

@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -73,7 +75,7 @@ func plansJoinEffects(t *testing.T, w *World, want ...string) {
 
 func TestJoinKeepsEachLocalStorageOnItsNodes(t *testing.T) {
 	w := machinesWithStorages(t, installedOnLVM, installedOnZFS, installedOnLVM, installedOnZFS, installedOnBtrfs)
-	expect(t, w, plainApply, engine.ExitOK,
+	expect(t, w, plainApply, operation.ExitOK,
 		"pve2: keep its storage local-zfs (zfspool rpool/data) in the cluster",
 		"pve2: exclude this node from storage local-lvm (lvmthin pve/data), which it does not have")
 	hasStorages(t, w, "local-btrfs[pve5] local-lvm[pve1 pve3] local-zfs[pve2 pve4] local[]")
@@ -102,8 +104,8 @@ func TestJoinKeepsStoragesIfItIsInterruptedAtAnyChange(t *testing.T) {
 		w := machinesWithStorages(t, installedOnLVM, installedOnZFS, installedOnZFS)
 		ctx, kill := context.WithCancel(t.Context())
 		begun := 0
-		_, err := w.Apply(ctx, func(e engine.Event) {
-			if e.Step == "join" && e.Event == engine.EventChange {
+		_, err := w.Apply(ctx, func(e ui.Event) {
+			if e.Step == "join" && e.Event == ui.EventChange {
 				if begun++; begun == last {
 					kill()
 				}
@@ -121,7 +123,7 @@ func TestJoinKeepsStoragesIfItIsInterruptedAtAnyChange(t *testing.T) {
 func TestJoinDoesNotStartIfAStorageCannotBeKept(t *testing.T) {
 	w := machinesWithStorages(t, installedOnLVM, installedOnZFS, installedOnZFS)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/storage", Status: 403, Reason: "Permission check failed"})
-	if _, err := w.Apply(t.Context(), func(engine.Event) {}); err == nil || w.Fake.Hears(1, 2) {
+	if _, err := w.Apply(t.Context(), func(ui.Event) {}); err == nil || w.Fake.Hears(1, 2) {
 		t.Errorf("error %v, pve2 has joined: %t", err, w.Fake.Hears(1, 2))
 	}
 }
@@ -129,7 +131,7 @@ func TestJoinDoesNotStartIfAStorageCannotBeKept(t *testing.T) {
 func TestJoinGivesAStorageToANodeThatHasOnlyItsPool(t *testing.T) {
 	w := machinesWithStorages(t, tankStorage, installedOnLVM, installedOnLVM, "alias --type zfspool --pool tank")
 	output(t, w, 3, "zpool create tank /dev/sdb")
-	expect(t, w, plainApply, engine.ExitOK, "its storage alias (zfspool tank), but not the data: the cluster has it as storage tank")
+	expect(t, w, plainApply, operation.ExitOK, "its storage alias (zfspool tank), but not the data: the cluster has it as storage tank")
 	hasStorages(t, w, "local-lvm[pve2 pve3] local[] tank[pve1 pve3 pve4]")
 }
 
@@ -182,11 +184,11 @@ func TestJoinByNodeAddKeepsLocalStorages(t *testing.T) {
 		s.Spec = &file
 		return plainApply(ctx, s)
 	}
-	expect(t, w, firstThree, engine.ExitOK)
+	expect(t, w, firstThree, operation.ExitOK)
 	defineStorage(t, w, 1, "usb --type dir --path /mnt/usb")
 	output(t, w, 4, "pvesh create /access/users --userid ann@pve")
 
-	expect(t, w, addNode(4, 3, ""), engine.ExitOK, "keep its storage local-zfs", "user ann@pve")
+	expect(t, w, addNode(4, 3, ""), operation.ExitOK, "keep its storage local-zfs", "user ann@pve")
 	hasStorages(t, w, "local-lvm[pve1 pve2 pve3] local-zfs[pve4] local[] usb[pve1 pve2 pve3]")
 }
 
@@ -200,7 +202,7 @@ func TestJoinOfAReinstalledNodeKeepsTheStoragesOfItsDataDisks(t *testing.T) {
 	w.Fake.Advance(time.Minute)
 	defineStorage(t, w, 3, installedOnZFS)
 
-	expect(t, w, addNode(3, 3, "pve3"), engine.ExitOK, "storage tank (zfspool tank) stays enabled for this node")
+	expect(t, w, addNode(3, 3, "pve3"), operation.ExitOK, "storage tank (zfspool tank) stays enabled for this node")
 	hasStorages(t, w, "local-lvm[pve1 pve2] local-zfs[pve3] local[] tank[]")
 }
 

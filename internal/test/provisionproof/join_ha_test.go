@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -42,7 +42,7 @@ func TestApplyDoesNotJoinASingleNodeWithActiveHA(t *testing.T) {
 		output(t, w, 1, "systemctl stop pve-ha-lrm")
 		refused(t, w, plainApply, joinWouldReset) // the CRM has a watchdog too
 		output(t, w, 1, "systemctl stop pve-ha-crm")
-		expect(t, w, plainApply, engine.ExitOK, "join the cluster", startHA)
+		expect(t, w, plainApply, operation.ExitOK, "join the cluster", startHA)
 		if !w.Fake.Hears(1, 2) {
 			t.Error("pve2 has not joined")
 		}
@@ -68,7 +68,7 @@ func TestAReinstalledNodeOfTwoDoesNotJoinWithActiveHA(t *testing.T) {
 		w.Fake.Advance(time.Minute)
 		refused(t, w, addNode(2, 2, "pve2"), joinWouldReset, stopHA, startHA)
 		output(t, w, 1, "systemctl stop pve-ha-lrm pve-ha-crm")
-		expect(t, w, addNode(2, 2, "pve2"), engine.ExitOK, "add the quorum device", startHA+" on pve1: HA is stopped there")
+		expect(t, w, addNode(2, 2, "pve2"), operation.ExitOK, "add the quorum device", startHA+" on pve1: HA is stopped there")
 	}
 }
 
@@ -76,5 +76,5 @@ func TestASingleNodeWithDisarmedHATakesAJoin(t *testing.T) {
 	w := pairWithHA(t, pvesim.V92, 1, "")
 	output(t, w, 1, "pvesh create /cluster/ha/status/disarm-ha --resource-mode freeze")
 	w.Fake.Advance(time.Minute)
-	expect(t, w, addNode(2, 1, ""), engine.ExitOK, "join the cluster")
+	expect(t, w, addNode(2, 1, ""), operation.ExitOK, "join the cluster")
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // `quorate status` and the web interface show what pvestatd has sent, which is up to ten seconds old.
@@ -34,7 +34,7 @@ func TestAGuestThatLeavesDoesNotStopTheAdditionOfItsNode(t *testing.T) {
 			w.Fake.Advance(5 * time.Minute)
 		}
 		return nil
-	}).must(t, engine.ExitOK)
+	}).must(t, operation.ExitOK)
 	if !moved {
 		t.Error("the command has not read the guest")
 	}
@@ -49,7 +49,7 @@ func TestAGuestWhoseFileSeemsMissingIsNotForgotten(t *testing.T) {
 			return &nodes.CommandError{Code: 1, Stderr: "cat: 101.conf: No such file or directory"}
 		}
 		return nil
-	}).must(t, engine.ExitError, "No such file")
+	}).must(t, operation.ExitError, "No such file")
 }
 
 func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
@@ -77,7 +77,7 @@ func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
 					output(t, w, 1, "mv -f /etc/pve/nodes/pve3/lxc/102.conf /etc/pve/nodes/pve2/lxc/102.conf")
 				}
 				return nil
-			}).must(t, engine.ExitOK, "check that ct:102", "runs on pve2: it has moved there")
+			}).must(t, operation.ExitOK, "check that ct:102", "runs on pve2: it has moved there")
 		})
 	}
 }
@@ -90,10 +90,10 @@ func TestNodeAddStartsTheGuestsThatAnInterruptedRemovalHasMoved(t *testing.T) {
 			return errors.New("interrupted")
 		}
 		return nil
-	}).must(t, engine.ExitPartial)
+	}).must(t, operation.ExitPartial)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK)
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK)
 	if end := nodeEnd(t, w); !strings.Contains(end, "running 100 101 102,") {
 		t.Errorf("the cluster has %s", end)
 	}
@@ -104,7 +104,7 @@ func TestNodeAddNamesAGuestThatHAHasNotRecoveredYet(t *testing.T) {
 	powerOff(t, w, 3)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(50 * time.Second)
-	expect(t, w, addNode(3, 3, "pve3"), engine.ExitOK, `check that HA starts vm:100 (ha): it is in the state "fence"`)
+	expect(t, w, addNode(3, 3, "pve3"), operation.ExitOK, `check that HA starts vm:100 (ha): it is in the state "fence"`)
 	if end := nodeEnd(t, w); !strings.Contains(end, "running 100 101 102,") {
 		t.Errorf("the cluster has %s", end)
 	}

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
@@ -31,8 +33,8 @@ func TestALockedGuestIsToldAndChangedOnceItIsFree(t *testing.T) {
 	if !errors.As(err, &step) || step.Node != "pve1" || step.Step != "guests" || !strings.Contains(err.Error(), "VM is locked (migrate)") {
 		t.Errorf("error %v, want one that names pve1, the step and the lock", err)
 	}
-	if code := engine.ExitCode(err, run.Result.Changed > 0, nodes.Unreachable); code != engine.ExitError || run.Result.Changed != 0 {
-		t.Errorf("exit code %d after %d changes, want %d after none", code, run.Result.Changed, engine.ExitError)
+	if code := engine.ExitCode(err, run.Result.Changed > 0, nodes.Unreachable); code != operation.ExitError || run.Result.Changed != 0 {
+		t.Errorf("exit code %d after %d changes, want %d after none", code, run.Result.Changed, operation.ExitError)
 	}
 	w.Fake.SetLock(100, "")
 	if run := apply(t, w); run.Result.Changed != 1 {
@@ -159,8 +161,8 @@ func TestAReplyThatIsTooSlowIsLookedForNotSentAgain(t *testing.T) {
 	w.Timeout = 3 * time.Second
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/backup", Slow: 6 * time.Second, Times: 1})
 	retried := ""
-	_, err := w.Apply(t.Context(), func(e engine.Event) {
-		if e.Event == engine.EventRetry {
+	_, err := w.Apply(t.Context(), func(e ui.Event) {
+		if e.Event == ui.EventRetry {
 			retried += e.Text
 		}
 	})

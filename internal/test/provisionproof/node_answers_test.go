@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func TestALivingNodeLeavesInOneRunIfCephNeverAnswers(t *testing.T) {
@@ -21,7 +21,7 @@ func TestALivingNodeLeavesInOneRunIfCephNeverAnswers(t *testing.T) {
 	t.Parallel() // the limit is in real time
 	w := busyCluster(t, pvesim.V92, 4, 4, "")
 	w.Fake.Inject(pvesim.Rule{Command: "ceph mon remove", NeverEnd: true})
-	expect(t, w, removeNode("pve3", ""), engine.ExitOK, "`ceph mon remove pve3`: no answer in 15s")
+	expect(t, w, removeNode("pve3", ""), operation.ExitOK, "`ceph mon remove pve3`: no answer in 15s")
 	inThisOrder(t, w.Writes(), "mon remove pve3", "disable --now ceph-mon@pve3", "poweroff")
 	endsAs(t, w, withoutPVE3)
 	if state := w.Fake.NodeStatus(3); state != "gone" {
@@ -75,9 +75,9 @@ func TestTheStateDecidesWhetherAChangeOfANodeCommandWasMade(t *testing.T) {
 			}
 		}
 		w := reinstalled(t, 4, withQDevice)
-		expect(t, w, misled(addNode(3, 4, "pve3")), engine.ExitOK, "is no longer needed after this error")
+		expect(t, w, misled(addNode(3, 4, "pve3")), operation.ExitOK, "is no longer needed after this error")
 		endsAs(t, w, "records [], qdevice true, "+allFourBack)
-		expect(t, w, misled(removeNode("pve3", "")), engine.ExitOK)
+		expect(t, w, misled(removeNode("pve3", "")), operation.ExitOK)
 		endsAs(t, w, withoutPVE3)
 		if found := traces(t, w); len(found) > 0 {
 			t.Errorf("pve3 is still in %q", found)
@@ -95,5 +95,5 @@ func TestANodeLeavesWhileStoragesHaveAbsurdSizes(t *testing.T) {
 	if resources := output(t, w, 1, "pvesh get /cluster/resources"); !strings.Contains(resources, "18446744054835569093") {
 		t.Errorf("all sizes are sane: %s", resources)
 	}
-	expect(t, w, removeNode("pve4", ""), engine.ExitOK)
+	expect(t, w, removeNode("pve4", ""), operation.ExitOK)
 }

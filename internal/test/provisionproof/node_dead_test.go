@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -34,7 +34,7 @@ func TestANodeThatAnswersOnlyInANetworkOfCephIsNotDead(t *testing.T) {
 		refused(t, w, removeNode("pve4", "pve4"), "pve4 still answers: "+address+" answers a ping")
 	}
 	w.Fake.AnswerPings(netip.Prefix{})
-	expect(t, w, removeNode("pve4", "pve4"), engine.ExitOK)
+	expect(t, w, removeNode("pve4", "pve4"), operation.ExitOK)
 }
 
 // withUnmovedGuests is a cluster whose pve3 has died, with guests that HA leaves there.
@@ -76,7 +76,7 @@ func TestGuestsThatHALeavesOnADeadNodeAreMoved(t *testing.T) {
 	for _, v := range versions {
 		w := withUnmovedGuests(t, v)
 		powerOff(t, w, 3)
-		expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, `HA does not move it in the state "error"`, "`ha-manager set vm:105 --state started`")
+		expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, `HA does not move it in the state "error"`, "`ha-manager set vm:105 --state started`")
 		if have, want := haStates(w, 104, 105), "104 stopped runs=false moved=true, 105 stopped runs=false moved=true"; have != want {
 			t.Errorf("%s: %s, want %s", v, have, want)
 		}
@@ -99,7 +99,7 @@ func neverBack(t *testing.T) *World {
 
 func TestFrozenGuestsOfADeadNodeRunAgain(t *testing.T) {
 	w := neverBack(t)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, `HA does not move it in the state "freeze"`, "correct the paths and devices of vm:106")
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, `HA does not move it in the state "freeze"`, "correct the paths and devices of vm:106")
 	want := "100 started runs=true moved=true, 104 stopped runs=false moved=true, 106 stopped runs=false moved=true"
 	if have := haStates(w, 100, 104, 106); have != want {
 		t.Errorf("%s, want %s", have, want)
@@ -114,10 +114,10 @@ func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
 			return errors.New("interrupted")
 		}
 		return nil
-	}).must(t, engine.ExitPartial)
+	}).must(t, operation.ExitPartial)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK, "set the HA state of vm:100 (ha) to started")
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK, "set the HA state of vm:100 (ha) to started")
 	if have := haStates(w, 100); !strings.HasPrefix(have, "100 started runs=true") {
 		t.Error(have)
 	}
@@ -130,7 +130,7 @@ func TestALivingNodeWithAGuestInTheHAStateErrorIsNotRemoved(t *testing.T) {
 	refused(t, w, removeNode("pve3", ""), "`ha-manager set vm:105 --state disabled`")
 	must(t, w.Fake.SetHAState("vm:105", "disabled"))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, removeNode("pve3", ""), engine.ExitOK)
+	expect(t, w, removeNode("pve3", ""), operation.ExitOK)
 	if have, want := haStates(w, 104, 105), "104 stopped runs=false moved=true, 105 stopped runs=false moved=true"; have != want {
 		t.Errorf("%s, want %s", have, want)
 	}
@@ -144,7 +144,7 @@ func TestTheOldCopyOfAGuestInAnotherClusterIsNeitherAwaitedNorStarted(t *testing
 	refused(t, w, removeNode("pve3", ""), "vm:101 (web) is locked (migrate)")
 
 	powerOff(t, w, 3)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "has moved to another cluster before you unlock, start or restore it")
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "has moved to another cluster before you unlock, start or restore it")
 	if node, runs := w.Fake.GuestNode(101); runs || node == "pve3" {
 		t.Errorf("vm:101 is on %s, and runs: %t", node, runs)
 	}
@@ -175,7 +175,7 @@ func TestAGuestWithADeviceOfTheDeadNodeStaysOff(t *testing.T) {
 				must(t, w.Fake.Reinstall(3))
 				w.Fake.Advance(5 * time.Minute)
 			}
-			expect(t, w, tt.run, engine.ExitOK, tt.says+"4", tt.says+"5", tt.says+"6")
+			expect(t, w, tt.run, operation.ExitOK, tt.says+"4", tt.says+"5", tt.says+"6")
 			if end := nodeEnd(t, w); !strings.Contains(end, "running 100 101 102,") {
 				t.Errorf("only 100 to 102 may run: %s", end)
 			}
@@ -195,7 +195,7 @@ func TestADeadNodeThatComesBackKeepsItsDaemonsAndOSDs(t *testing.T) {
 					w.Fake.Advance(2 * time.Minute)
 				}
 				return nil
-			}).must(t, engine.ExitPartial, "pve3 still answers: corosync reports it online")
+			}).must(t, operation.ExitPartial, "pve3 still answers: corosync reports it online")
 			if sent(w.Writes(), tt.never) >= 0 {
 				t.Errorf("%s was sent", tt.never)
 			}
@@ -207,9 +207,9 @@ func TestTheCommandsWaitUntilCorosyncHasDroppedTheMember(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := reinstalled(t, 4, "")
 	w.Fake.SlowCorosyncReload(20 * time.Second)
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK)
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK)
 	powerOff(t, w, 3)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK)
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK)
 	if found := traces(t, w); len(found) > 0 {
 		t.Errorf("pve3 is still in %q", found)
 	}
@@ -223,7 +223,7 @@ func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
 	w.Fake.SetConfig(101, "cores", "64")
 	powerOff(t, w, 3)
 
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "start vm:101 (web) when a node has what it needs: it has 64 virtual CPUs")
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "start vm:101 (web) when a node has what it needs: it has 64 virtual CPUs")
 	if node, runs := w.Fake.GuestNode(103); node != "pve4" || !runs {
 		t.Errorf("guest 103 is on %s (runs: %t), want it to run on the only node of its architecture", node, runs)
 	}
@@ -245,7 +245,7 @@ func TestAFailedReadLeavesNoGuestOfADeadNodeOff(t *testing.T) {
 		t.Fatalf("guest 103 has moved to %s although its architecture was not read", node)
 	}
 
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK)
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK)
 	if node, runs := w.Fake.GuestNode(103); !runs {
 		t.Errorf("guest 103 does not run on %s", node)
 	}

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // failsLate lets the commands that match fail after their visible effect.
@@ -24,18 +24,18 @@ func TestAChangeThatFailsHalfWayDoesNotCountAsMade(t *testing.T) {
 	w := reinstalled(t, 4, withQDevice)
 	add := addNode(3, 4, "pve3")
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve3/apt/update", Status: 500, Reason: "cannot fork", Times: 1})
-	expect(t, w, add, engine.ExitPartial, "cannot fork", "failed: repositories")
-	expect(t, w, failsLate(add, "pvecm qdevice remove"), engine.ExitPartial, "failed: qdevice-remove", "`systemctl disable --now corosync-qdevice`")
-	expect(t, w, failsLate(add, "pveceph install|pvecm qdevice setup"), engine.ExitPartial,
+	expect(t, w, add, operation.ExitPartial, "cannot fork", "failed: repositories")
+	expect(t, w, failsLate(add, "pvecm qdevice remove"), operation.ExitPartial, "failed: qdevice-remove", "`systemctl disable --now corosync-qdevice`")
+	expect(t, w, failsLate(add, "pveceph install|pvecm qdevice setup"), operation.ExitPartial,
 		"failed: ceph-install, qdevice", "`systemctl enable --now corosync-qdevice`")
-	expect(t, w, add, engine.ExitOK)
+	expect(t, w, add, operation.ExitOK)
 	endsAs(t, w, "records [], qdevice true, "+allFourBack)
 }
 
 func TestALostAnswerAboutTheQuorumDeviceDoesNotStopNodeAdd(t *testing.T) {
 	w := reinstalled(t, 4, withQDevice)
 	w.Fake.Inject(pvesim.Rule{Command: "pvecm qdevice", LoseReply: true})
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK)
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK)
 	endsAs(t, w, "records [], qdevice true, "+allFourBack)
 }
 
@@ -43,5 +43,5 @@ func TestACertificateThatTheAPIDoesNotLoadIsAFailure(t *testing.T) {
 	w := busyCluster(t, pvesim.V92, 3, 4, "")
 	w.Fake.ReplaceCA()
 	w.Fake.Inject(pvesim.Rule{Command: "reload-or-restart", Node: 2, Status: 1, Reason: "Job for pveproxy.service failed"})
-	expect(t, w, addNode(4, 3, ""), engine.ExitPartial, "failed: join", "`systemctl restart pvedaemon pveproxy`")
+	expect(t, w, addNode(4, 3, ""), operation.ExitPartial, "failed: join", "`systemctl restart pvedaemon pveproxy`")
 }

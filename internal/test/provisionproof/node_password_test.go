@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -18,6 +18,6 @@ func TestAUnitJoinsThroughTheAPIWithThePasswordOfTheCommand(t *testing.T) {
 		s.Spec.Spec.Access.API.Password = spec.Secret{}
 		s.JoinPassword = pve.NewSecret(RootPassword)
 		return addNode(3, 3, "pve3")(ctx, s)
-	}, engine.ExitOK)
+	}, operation.ExitOK)
 	inThisOrder(t, w.Writes()[before:], "POST /cluster/config/join")
 }

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 const (
@@ -25,19 +25,19 @@ func TestNodeAddRemovesOnlyAQuorumDeviceThatItCanAddAgain(t *testing.T) {
 
 	w.Fake.AuthorizeAtQDevice(4)
 	repair := w.Fake.Inject(pvesim.Rule{Command: "qdevice setup", Status: 255, Reason: "No route to host"})
-	expect(t, w, add, engine.ExitPartial, "No route to host", "failed: qdevice; not started: finish\n")
+	expect(t, w, add, operation.ExitPartial, "No route to host", "failed: qdevice; not started: finish\n")
 	if end := nodeEnd(t, w); !strings.HasSuffix(end, "qdevice false, "+allFourBack) {
 		t.Errorf("only the quorum device may be missing: %s", end)
 	}
 	repair()
-	expect(t, w, add, engine.ExitOK)
+	expect(t, w, add, operation.ExitOK)
 	endsAs(t, w, "records [], qdevice true, "+allFourBack)
 }
 
 func TestTheQuorumDeviceReturnsAlsoIfTheOSDsDoNot(t *testing.T) {
 	w := reinstalled(t, 4, withQDevice)
 	w.Fake.Inject(pvesim.Rule{Command: "activate 2", Status: 1, Reason: "Input/output error"})
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitPartial, "Input/output error", "failed: ceph-osds;")
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitPartial, "Input/output error", "failed: ceph-osds;")
 	if end := nodeEnd(t, w); !strings.Contains(end, "qdevice true") {
 		t.Error(end)
 	}
@@ -56,5 +56,5 @@ func TestTheLoginToANewQuorumDeviceIsTriedBeforeTheFirstChange(t *testing.T) {
 	refused(t, w, applyChecked, "run `ssh-copy-id -i /root/.ssh/id_rsa root@10.0.10.5` on pve1")
 
 	w.Fake.AuthorizeAtQDevice(1)
-	expect(t, w, applyChecked, engine.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK)
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 const (
@@ -87,7 +87,7 @@ func TestAGuestOfADeadNodeGetsItsNewestCompleteReplica(t *testing.T) {
 			replicate(w, 2, noon-2*hour, 0, 1)
 			tt.second(w)
 			powerOff(t, w, 3)
-			expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, append(tt.says, "vm:105 to "+tt.node)...)
+			expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, append(tt.says, "vm:105 to "+tt.node)...)
 			endsOnWithoutJobs(t, w, tt.node)
 			inThisOrder(t, w.Writes(), "DELETE /cluster/replication/105-0", "DELETE /cluster/replication/105-1", "105.conf")
 		})
@@ -98,7 +98,7 @@ func TestAJobThatHasSentNothingIsNoReplica(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := withTwoJobs(t, 4)
 	powerOff(t, w, 3)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "restore vm:105 from a backup").mustNotSay(t, "start vm:105")
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "restore vm:105 from a backup").mustNotSay(t, "start vm:105")
 }
 
 func TestAnInterruptedRemovalStillFindsTheNewestReplica(t *testing.T) {
@@ -111,11 +111,11 @@ func TestAnInterruptedRemovalStillFindsTheNewestReplica(t *testing.T) {
 					return errors.New("interrupted")
 				}
 				return nil
-			}).must(t, engine.ExitPartial)
+			}).must(t, operation.ExitPartial)
 			if node, _ := w.Fake.GuestNode(105); node != "pve3" {
 				endsOnWithoutJobs(t, w, "pve4")
 			}
-			expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "start vm:105 on pve4", "the replica on pve4 is from 2025-12-31 12:00:00 UTC")
+			expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "start vm:105 on pve4", "the replica on pve4 is from 2025-12-31 12:00:00 UTC")
 			endsOnWithoutJobs(t, w, "pve4")
 		})
 	}
@@ -130,7 +130,7 @@ func TestAReplicaThatCannotBeReadStopsTheRemoval(t *testing.T) {
 			return &nodes.CommandError{Command: what, Code: 1, Stderr: "cannot open 'tank/vm': dataset does not exist"}
 		}
 		return nil
-	}).must(t, engine.ExitError, "the replica on pve2 cannot be read", "dataset does not exist")
+	}).must(t, operation.ExitError, "the replica on pve2 cannot be read", "dataset does not exist")
 	if wrote := w.Writes()[before:]; len(wrote) > 0 {
 		t.Errorf("the command sent %v", wrote)
 	}
@@ -147,7 +147,7 @@ func TestTheJobsOfAGuestThatHAMovesAreRemovedFirst(t *testing.T) {
 	w.Fake.AddNodeAffinity("prefer2", map[string]int{"pve3": 2, "pve2": 1}, false, "vm:105")
 	w.Fake.Advance(time.Minute)
 	powerOff(t, w, 3)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "check the data of vm:105: it has moved to pve2", "the replica on pve4 is from 2025-12-31 12:00:00 UTC")
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "check the data of vm:105: it has moved to pve2", "the replica on pve4 is from 2025-12-31 12:00:00 UTC")
 	if jobs := output(t, w, 1, "pvesh get /cluster/replication"); strings.Contains(jobs, "105-") {
 		t.Errorf("a job is left: %s", jobs)
 	}
@@ -163,8 +163,8 @@ func TestNodeAddNamesTheNewestReplica(t *testing.T) {
 			return errors.New("interrupted")
 		}
 		return nil
-	}).must(t, engine.ExitPartial)
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK, "the replica on pve4 is from 2025-12-31 12:00:00 UTC",
+	}).must(t, operation.ExitPartial)
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK, "the replica on pve4 is from 2025-12-31 12:00:00 UTC",
 		"`pvesr delete 105-0 --force`, `pvesr delete 105-1 --force`, `mv /etc/pve/nodes/pve3/qemu-server/105.conf /etc/pve/nodes/pve4/qemu-server/105.conf`",
 	).mustNotSay(t, "from a backup")
 }
@@ -178,7 +178,7 @@ func TestAReplicaThatIsAsNewAsAnotherIsNotReportedAsWorse(t *testing.T) {
 	w.Fake.AddNodeAffinity("prefer4", map[string]int{"pve3": 2, "pve4": 1}, false, "vm:105")
 	w.Fake.Advance(time.Minute)
 	powerOff(t, w, 3)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK).mustNotSay(t, "does not have its best replica")
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK).mustNotSay(t, "does not have its best replica")
 	if node, _ := w.Fake.GuestNode(105); node != "pve4" {
 		t.Errorf("guest 105 is on %s", node)
 	}
@@ -191,7 +191,7 @@ func TestTheRefusalNamesAWayOnIfAReplicaIsLostAfterItsJobWasRemoved(t *testing.T
 			return errors.New("interrupted")
 		}
 		return nil
-	}).must(t, engine.ExitPartial)
+	}).must(t, operation.ExitPartial)
 	powerOff(t, w, 4)
 	const move = "mv /etc/pve/nodes/pve3/qemu-server/105.conf /etc/pve/nodes/pve2/qemu-server/105.conf"
 	refused(t, w, removeNode("pve3", "pve3"), "the replica on pve4 cannot be read", "`"+move+"`")
@@ -211,7 +211,7 @@ func TestAJobToARemovedNodeLeavesNoSnapshots(t *testing.T) {
 			powerOff(t, w, 3)
 		}
 
-		expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK)
+		expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK)
 		left := output(t, w, 2, "zfs list -H -r -t snapshot -o name -- tank/vm") + output(t, w, 1, "pvesh get /cluster/replication")
 		if strings.Contains(left, "105-0") || strings.Count(left, "105-1") != 2 {
 			t.Errorf("dead: %t; want only the job 105-1 and its snapshot: %s", dead, left)

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -151,7 +151,7 @@ func TestNothingIsLeftOfADeadNode(t *testing.T) {
 		replicate(w, 2, noon, 0, 1)
 		powerOff(t, w, 3)
 		before := len(w.Writes())
-		expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "restore vm:104", "start vm:105", "start vm:103 (off) if it ran before",
+		expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "restore vm:104", "start vm:105", "start vm:103 (off) if it ran before",
 			"vm:101 (web) to another node", "vm:105 to pve2",
 			"spec.nodes: remove pve3", "spec.ceph.monitors: [pve1, pve2, pve4]", "spec.monitoring.pager.nodes: [pve1, pve2, pve4]", "qdevice: none")
 		writes := w.Writes()[before:]
@@ -164,7 +164,7 @@ func TestNothingIsLeftOfADeadNode(t *testing.T) {
 		if found := traces(t, w); len(found) > 0 {
 			t.Errorf("pve3 is still in %q", found)
 		}
-		expect(t, w, removeNode("pve3", ""), engine.ExitOK, "pve3 is not in the cluster", "Nothing to change")
+		expect(t, w, removeNode("pve3", ""), operation.ExitOK, "pve3 is not in the cluster", "Nothing to change")
 	}
 }
 
@@ -172,7 +172,7 @@ func TestALivingNodeLeavesWithoutALossOfRedundancy(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := busyCluster(t, pvesim.V92, 4, 4, "")
 	before := len(w.Writes())
-	expect(t, w, removeNode("pve3", ""), engine.ExitOK, "erase the disks of pve3")
+	expect(t, w, removeNode("pve3", ""), operation.ExitOK, "erase the disks of pve3")
 	inThisOrder(t, w.Writes()[before:], "PUT /cluster/ha/rules/prefer3", "/101/migrate", "POST /nodes/pve4/ceph/mon", "mon remove pve3", "osd out 2",
 		"stop ceph-osd@2", "osd purge 2", "authkey", "poweroff", "DELETE /cluster/config/nodes/pve3")
 	endsAs(t, w, withoutPVE3)
@@ -184,7 +184,7 @@ func TestALivingNodeLeavesWithoutALossOfRedundancy(t *testing.T) {
 func TestANodeIsNotRemovedWhileThatCouldDoHarm(t *testing.T) {
 	w := busyCluster(t, pvesim.V92, 3, 3, "")
 	refused(t, w, removeNode("pve3", "pve3"), "the data of its OSDs cannot move", "first add a node")
-	expect(t, w, removeNode("../priv", ""), engine.ExitUsage, "is not the name of a node")
+	expect(t, w, removeNode("../priv", ""), operation.ExitUsage, "is not the name of a node")
 
 	// Only its corosync is cut off.
 	if code, _, stderr := w.Fake.RunCommand(3, "nft -f -", "table inet quorate_drill {\n\tchain in { type filter hook input priority -300; udp dport 5404-5412 drop; }\n}\n"); code != 0 {
@@ -212,14 +212,14 @@ func TestANodeIsNotRemovedWhileThatCouldDoHarm(t *testing.T) {
 		}
 		return nil
 	})
-	o.must(t, engine.ExitPartial)
+	o.must(t, operation.ExitPartial)
 	if node, _ := w.Fake.GuestNode(101); node != "pve3" || sent(w.Writes(), "purge") >= 0 || !strings.Contains(o.said, "still answers") {
 		t.Errorf("guest 101 is on %s\n%s", node, o.said)
 	}
 
 	powerOff(t, w, 3)
 	w.Fake.FailStart("vm:101", true)
-	expect(t, w, removeNode("pve3", "pve3"), engine.ExitVerify, "vm:101 (web) did not start", "Ceph keeps only 2 monitors", "one copy less until you add OSDs",
+	expect(t, w, removeNode("pve3", "pve3"), operation.ExitVerify, "vm:101 (web) did not start", "Ceph keeps only 2 monitors", "one copy less until you add OSDs",
 		"the cluster has no quorum if one of its two nodes fails")
 }
 
@@ -232,7 +232,7 @@ func TestASecondFaultStopsTheRemovalOfANode(t *testing.T) {
 		}
 		died = true
 		return w.Fake.CrashOSD(0, true)
-	}).must(t, engine.ExitPartial, "osd.0 failed while this command ran")
+	}).must(t, operation.ExitPartial, "osd.0 failed while this command ran")
 	w.Fake.Advance(10 * time.Second)
 	if old := osdOn(t, w, "S00301"); !old.Up || sent(w.Writes(), "poweroff") >= 0 {
 		t.Errorf("the OSD of the node is %+v after %v", old, w.Writes())
@@ -246,7 +246,7 @@ func TestANewMachineGetsWhatTheOthersHave(t *testing.T) {
 		refused(t, w, addNode(4, 3, "", taken), "pve4 is to get the address 10.0.20.12, but pve2 has it")
 		refused(t, w, addNode(4, 3, "", spec.NIC{Address: netip.MustParseAddr("10.0.20.40"), Port: "bond0"}), "--nic 10.0.20.40=PORT")
 		before := len(w.Writes())
-		expect(t, w, addNode(4, 3, ""), engine.ExitOK, "install Ceph squid", "pve4 has no OSDs",
+		expect(t, w, addNode(4, 3, ""), operation.ExitOK, "install Ceph squid", "pve4 has no OSDs",
 			"    - name: pve4\n      management: 10.0.10.14\n      nics:\n        mgmt: {address: \"10.0.10.14\", port: eno1}\n        storage: {address: \"10.0.20.14\", port: eno2}")
 		for _, write := range w.Writes()[before:] {
 			if regexp.MustCompile(`/nodes/pve[123]/(network|apt)`).MatchString(write) {
@@ -257,8 +257,8 @@ func TestANewMachineGetsWhatTheOthersHave(t *testing.T) {
 			t.Error("the new node has no exporter")
 		}
 		w.Spec.Spec.Nodes[3].OSDs = nil
-		expect(t, w, plainApply, engine.ExitOK, "Nothing to change") // the file with the new node, also its MTU
-		expect(t, w, addNode(4, 4, ""), engine.ExitOK, "pve4 is in the cluster already", "Nothing to change")
+		expect(t, w, plainApply, operation.ExitOK, "Nothing to change") // the file with the new node, also its MTU
+		expect(t, w, addNode(4, 4, ""), operation.ExitOK, "pve4 is in the cluster already", "Nothing to change")
 	}
 }
 
@@ -278,7 +278,7 @@ func TestAReinstalledNodeKeepsItsOSDs(t *testing.T) {
 	oldKeys := w.Fake.EtcPVE(1)["priv/authorized_keys"]
 	refused(t, w, addNode(3, 4, "no"), "not confirmed")
 	before := len(w.Writes())
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK, "start osd.2 with the data on its disk")
+	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK, "start osd.2 with the data on its disk")
 	writes := w.Writes()[before:]
 	inThisOrder(t, writes, "PUT /nodes/pve3/network", "mon remove pve3", "DELETE /cluster/config/nodes/pve3", "qdevice remove", "POST /cluster/config/join",
 		"pveceph install", "activate 2", "unset-group noout pve3", "POST /nodes/pve3/ceph/mon", "startall", "qdevice setup")
@@ -300,11 +300,11 @@ func TestAReinstalledNodeLeavesTheOtherPagersAlone(t *testing.T) {
 	powerOff(t, w, 2)
 	must(t, w.Fake.Reinstall(2))
 	w.Fake.Advance(5 * time.Minute)
-	said := expect(t, w, addNode(2, 3, "pve2"), engine.ExitOK, "pve2: start quorate-alertmanager").said
+	said := expect(t, w, addNode(2, 3, "pve2"), operation.ExitOK, "pve2: start quorate-alertmanager").said
 	if strings.Contains(said, "pve3: start quorate-alertmanager") {
 		t.Errorf("the pager of pve3 was restarted:\n%s", said)
 	}
-	expect(t, w, plainApply, engine.ExitOK, "Nothing to change")
+	expect(t, w, plainApply, operation.ExitOK, "Nothing to change")
 }
 
 func nodeScenarios() []scenario {

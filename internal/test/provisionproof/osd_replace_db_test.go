@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -30,10 +30,10 @@ func TestADiskThatCannotGetTheDBIsRefusedBeforeTheOSDIsDestroyed(t *testing.T) {
 	refused(t, w, replace(0, "NEW1"), foreign)
 	refused(t, w, replaceWithDB(0, "NEW1", "FILES"), "it is in use (ext4)")
 	refused(t, w, replaceWithDB(0, "NEW1", "TINY"), "it is smaller than 60.0 GiB")
-	expect(t, w, replaceWithDB(0, "NEW1", "DB"), engine.ExitOK)
+	expect(t, w, replaceWithDB(0, "NEW1", "DB"), operation.ExitOK)
 
 	refused(t, w, replaceWithDB(1, "NEW2", "DB"), "its volume group has 40.0 GiB free, but needs 60.0 GiB")
-	expect(t, w, replace(1, "NEW2"), engine.ExitOK) // the group ends with its last volume
+	expect(t, w, replace(1, "NEW2"), operation.ExitOK) // the group ends with its last volume
 	if first, second := osdOn(t, w, "NEW1"), osdOn(t, w, "NEW2"); first.DBSerial != "DB" || second.DBSerial != "S00103" {
 		t.Errorf("the new OSDs are %+v and %+v", first, second)
 	}

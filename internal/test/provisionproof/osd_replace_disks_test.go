@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func (o outcome) mustNotSay(t *testing.T, texts ...string) {
@@ -47,14 +47,14 @@ func TestAReplacementStopsWhenItsNewDiskCannotBeUsedAnyMore(t *testing.T) {
 				happened = true
 				return tt.fault(w)
 			})
-			o.must(t, engine.ExitPartial, tt.says)
+			o.must(t, operation.ExitPartial, tt.says)
 			o.mustNotSay(t, "pull the old disk")
 			w.Fake.Advance(10 * time.Second)
 			if old := w.Fake.OSDs()[0]; sent(w.Writes(), tt.never) >= 0 || old.Up != tt.up {
 				t.Fatalf("the old OSD is %+v after %v", old, w.Writes())
 			}
 			w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sde", Serial: "NEW1"})
-			expect(t, w, replace(0, "NEW1"), engine.ExitOK)
+			expect(t, w, replace(0, "NEW1"), operation.ExitOK)
 			if osd := osdOn(t, w, "NEW1"); !osd.Up || !osd.In {
 				t.Errorf("the new OSD is %+v", osd)
 			}
@@ -69,7 +69,7 @@ func TestTheOldOSDStaysIfTheOneThatWasCreatedFirstFails(t *testing.T) {
 			return w.Fake.CrashOSD(osdOn(t, w, "S00102").ID, false)
 		}
 		return nil
-	}).must(t, engine.ExitPartial, "osd.3 on the new disk is down")
+	}).must(t, operation.ExitPartial, "osd.3 on the new disk is down")
 	if sent(w.Writes(), "osd destroy") >= 0 {
 		t.Error("the old OSD was destroyed")
 	}
@@ -83,7 +83,7 @@ func TestTheOldOSDStaysIfTheDiskForTheNewDBIsUsedMeanwhile(t *testing.T) {
 			return w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sde", Used: "ext4"})
 		}
 		return nil
-	}).must(t, engine.ExitPartial, "it is in use (ext4)")
+	}).must(t, operation.ExitPartial, "it is in use (ext4)")
 	if sent(w.Writes(), "osd destroy") >= 0 {
 		t.Error("the old OSD was destroyed")
 	}
@@ -101,7 +101,7 @@ func TestTheRefusalOfAUsedDiskNamesItsUsesAndDoesNotAdviseErasing(t *testing.T) 
 		"POOL":    "ZFS on /dev/sde",
 		"FOREIGN": "osd.1 (not of this cluster)",
 	} {
-		o := expect(t, w, replace(0, serial), engine.ExitError, "is not empty: it has "+uses+"; name another disk")
+		o := expect(t, w, replace(0, serial), operation.ExitError, "is not empty: it has "+uses+"; name another disk")
 		o.mustNotSay(t, "erase it")
 	}
 }
@@ -131,20 +131,20 @@ func TestAnOldDiskWithOtherUsesIsNotToBePulled(t *testing.T) {
 			}
 			const pull = "pull the old disk of"
 			must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb", Fails: true}))
-			expect(t, w, replace(0, ""), engine.ExitPartial, "do not pull the old disk: it also has "+tt.uses).mustNotSay(t, "pull it")
+			expect(t, w, replace(0, ""), operation.ExitPartial, "do not pull the old disk: it also has "+tt.uses).mustNotSay(t, "pull it")
 			must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb"}))
-			expect(t, w, replace(0, ""), engine.ExitOK, "do not pull the old disk: it also has "+tt.uses+"\n").mustNotSay(t, pull)
-			expect(t, w, replace(0, "S00103"), engine.ExitOK, "do not pull the old disk: it also has "+tt.uses+"\n").mustNotSay(t, pull)
+			expect(t, w, replace(0, ""), operation.ExitOK, "do not pull the old disk: it also has "+tt.uses+"\n").mustNotSay(t, pull)
+			expect(t, w, replace(0, "S00103"), operation.ExitOK, "do not pull the old disk: it also has "+tt.uses+"\n").mustNotSay(t, pull)
 		})
 	}
 }
 
 func TestAnOldDiskWithTheDBOfAnotherOSDIsNotToBePulled(t *testing.T) {
 	w := smallCluster(t, 3, "{byId: ata-FAKE_SSD_S00N01}, {byId: ata-FAKE_SSD_S00N02}")
-	expect(t, w, replace(0, ""), engine.ExitOK, "pull the old disk of pve1")
+	expect(t, w, replace(0, ""), operation.ExitOK, "pull the old disk of pve1")
 	output(t, w, 1, "pvesh create /nodes/pve1/ceph/osd --dev /dev/sdd --db_dev /dev/sdb")
 	w.Fake.Advance(5 * time.Minute)
-	expect(t, w, replace(0, ""), engine.ExitOK, "do not pull the old disk: it also has the DB of osd.6").mustNotSay(t, "pull the old disk of")
+	expect(t, w, replace(0, ""), operation.ExitOK, "do not pull the old disk: it also has the DB of osd.6").mustNotSay(t, "pull the old disk of")
 }
 
 func TestAnOldDiskWithPartitionsCannotBeTheNewDisk(t *testing.T) {
@@ -159,7 +159,7 @@ func TestAnOldDiskWithPartitionsCannotBeTheNewDisk(t *testing.T) {
 func beginReplacement(t *testing.T, w *World) {
 	start(t.Context(), t, w, replace(0, ""), func(what string, reads bool) error {
 		if !reads && strings.Contains(what, "ceph") {
-			return engine.ErrInterrupted
+			return operation.ErrInterrupted
 		}
 		return nil
 	})

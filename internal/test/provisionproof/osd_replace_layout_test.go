@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 const osdWithDB = "{byId: ata-FAKE_SSD_S00N01, db: /dev/sdd, dbSize: 60G}"
@@ -22,9 +22,9 @@ func TestTheNewDBGetsThePartitionOfTheOldOne(t *testing.T) {
 		w := withDBOnPartition(t)
 		if dead {
 			must(t, w.Fake.CrashOSD(0, true))
-			expect(t, w, replace(0, ""), engine.ExitOK, "create a volume group for the new DB on /dev/sdd2")
+			expect(t, w, replace(0, ""), operation.ExitOK, "create a volume group for the new DB on /dev/sdd2")
 		}
-		expect(t, w, replace(0, "S00102"), engine.ExitOK)
+		expect(t, w, replace(0, "S00102"), operation.ExitOK)
 		if osd := osdOn(t, w, "S00102"); !osd.Up || osd.DBSerial != "S00103" {
 			t.Errorf("dead %t: the new OSD is %+v", dead, osd)
 		}
@@ -58,7 +58,7 @@ func TestALinkOfTheNewDiskIsResolvedOnTheNode(t *testing.T) {
 	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sde", Serial: "S00103", Model: "TWIN"})
 	w.Fake.AddDiskLinks(1, "/dev/sdd", "scsi-36001", "scsi-0FAKE_slot3")
 	refused(t, w, replace(0, "/dev/disk/by-id/ata-OTHER_S00103"), "pve1 has no disk")
-	expect(t, w, replace(0, "/dev/disk/by-id/scsi-36001"), engine.ExitOK)
+	expect(t, w, replace(0, "/dev/disk/by-id/scsi-36001"), operation.ExitOK)
 	if volumes := output(t, w, 1, listVolumes); !strings.Contains(volumes, "sdd") {
 		t.Errorf("the new OSD is not on /dev/sdd: %s", volumes)
 	}
@@ -69,7 +69,7 @@ func TestTheNewOSDDoesNotInheritTheMeasuredIOPS(t *testing.T) {
 	output(t, w, 1, "ceph config set osd.0 osd_mclock_max_capacity_iops_hdd 11")
 	output(t, w, 1, "ceph config set osd.0 osd_mclock_max_capacity_iops_ssd 12")
 	output(t, w, 1, "ceph config set osd.1 osd_mclock_max_capacity_iops_ssd 13")
-	expect(t, w, replace(0, "S00103"), engine.ExitOK)
+	expect(t, w, replace(0, "S00103"), operation.ExitOK)
 	if config := output(t, w, 1, "pvesh get /nodes/pve1/ceph/cfg/db"); strings.Contains(config, "osd.0") || !strings.Contains(config, "osd.1") {
 		t.Errorf("want only the option of osd.1: %s", config)
 	}
@@ -82,7 +82,7 @@ func TestANodeThatCannotCreateAnOSDKeepsTheOldOne(t *testing.T) {
 			w.Fake.SetFile(2, "/etc/ceph/ceph.conf", "[global]\n")
 		}
 		return nil
-	}).must(t, engine.ExitPartial, "/etc/ceph/ceph.conf is not a link")
+	}).must(t, operation.ExitPartial, "/etc/ceph/ceph.conf is not a link")
 	if sent(w.Writes(), "osd destroy") >= 0 {
 		t.Error("the old OSD was destroyed")
 	}
@@ -111,9 +111,9 @@ func TestTheWALKeepsItsDiskWhenThatGetsTheNameOfTheDeadDBDisk(t *testing.T) {
 	w.Fake.SwapDiskNames(1, "/dev/sdd", "/dev/sde")
 	must(t, w.Fake.PullDisk(1, "S00103"))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, replace(3, ""), engine.ExitOK, "create a volume group for the new WAL on /dev/sdd2")
+	expect(t, w, replace(3, ""), operation.ExitOK, "create a volume group for the new WAL on /dev/sdd2")
 	w.Fake.SwapDiskNames(1, "/dev/sdd", "/dev/sdf")
-	expect(t, w, replaceWithDB(3, "NEW", "NEWDB"), engine.ExitOK)
+	expect(t, w, replaceWithDB(3, "NEW", "NEWDB"), operation.ExitOK)
 	if meta := output(t, w, 1, "ceph osd metadata 3 --format json"); !strings.Contains(meta, `"bluefs_wal_devices":"sdf"`) {
 		t.Errorf("the WAL is not on its disk: %s", meta)
 	}
@@ -121,9 +121,9 @@ func TestTheWALKeepsItsDiskWhenThatGetsTheNameOfTheDeadDBDisk(t *testing.T) {
 
 func TestAWALDiskThatIsLostBetweenTwoRunsGetsTheManualSteps(t *testing.T) {
 	w := withWAL(t)
-	expect(t, w, replace(3, ""), engine.ExitOK)
+	expect(t, w, replace(3, ""), operation.ExitOK)
 	must(t, w.Fake.PullDisk(1, "WAL"))
-	expect(t, w, replace(3, "NEW"), engine.ExitError, "Replace the disk by hand").mustNotSay(t, "--db-disk")
+	expect(t, w, replace(3, "NEW"), operation.ExitError, "Replace the disk by hand").mustNotSay(t, "--db-disk")
 }
 
 func TestDisksThatShareASerialNumberAreNotRefused(t *testing.T) {
@@ -136,20 +136,20 @@ func TestDisksThatShareASerialNumberAreNotRefused(t *testing.T) {
 		output(t, w, 1, "pvesh create /nodes/pve1/ceph/osd --dev "+prefix+"1 --db_dev "+prefix+"10")
 		w.Fake.Advance(5 * time.Minute)
 		w.Fake.RenameVolumeGroup(1, prefix+"10", "ceph-db") // the simulator names a group after the serial number
-		expect(t, w, replace(3, prefix+"2"), engine.ExitOK, "do not pull the old disk")
+		expect(t, w, replace(3, prefix+"2"), operation.ExitOK, "do not pull the old disk")
 	}
 }
 
 func TestThePlanSaysThatAWALBecomesAPartOfTheDB(t *testing.T) {
 	w := withWAL(t)
 	w.Fake.PartitionDisk(1, "/dev/sde") // a whole disk again
-	expect(t, w, replaceWithDB(3, "NEW", "WAL"), engine.ExitOK, "DB of 93.2 GiB, which includes the WAL)")
+	expect(t, w, replaceWithDB(3, "NEW", "WAL"), operation.ExitOK, "DB of 93.2 GiB, which includes the WAL)")
 }
 
 func TestTheDataDiskCanStayIfOnlyTheDBDiskHasDied(t *testing.T) {
 	w := withWAL(t)
 	must(t, w.Fake.PullDisk(1, "S00103"))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, replace(3, ""), engine.ExitOK, "--disk can be the old data disk").mustNotSay(t, "pull the old disk")
-	expect(t, w, replaceWithDB(3, "S00102", "NEWDB"), engine.ExitOK)
+	expect(t, w, replace(3, ""), operation.ExitOK, "--disk can be the old data disk").mustNotSay(t, "pull the old disk")
+	expect(t, w, replaceWithDB(3, "S00102", "NEWDB"), operation.ExitOK)
 }

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -44,18 +44,18 @@ func TestADeadDiskIsReplacedDaysLaterWithItsSettings(t *testing.T) {
 	w := smallCluster(t, 3, "{byId: ata-FAKE_SSD_S00N01, db: /dev/sdd, dbSize: 60G, deviceClass: fast, encrypted: true}")
 	must(t, w.Fake.CrashOSD(0, true))
 	before := len(w.Writes())
-	expect(t, w, replace(0, ""), engine.ExitOK,
+	expect(t, w, replace(0, ""), operation.ExitOK,
 		"pve1: the old disk of osd.0: model FAKE_SSD, serial number S00101; the node does not see it any more",
 		"class fast, encrypted, DB of 60.0 GiB", "the data cannot move first: the rule of pool .mgr, vms has no other place",
 		"erase the volumes of osd.0 (db on S00103)", "run `quorate osd replace 0 --disk SERIAL`")
 	if old := w.Fake.OSDs()[0]; !old.Destroyed || !old.In || !old.Noout || old.DBSerial != "" {
 		t.Fatalf("%+v, want a destroyed OSD that stays in, without a DB", old)
 	}
-	expect(t, w, replace(0, ""), engine.ExitOK, "Nothing to change", "--disk SERIAL")
+	expect(t, w, replace(0, ""), operation.ExitOK, "Nothing to change", "--disk SERIAL")
 
 	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sdb", Serial: "NEW1"})
 	w.Fake.SwapDiskNames(1, "/dev/sdb", "/dev/sdd") // the node has booted since
-	expect(t, w, replace(0, "new1"), engine.ExitOK, "replace `byId: ata-FAKE_SSD_S00101` with `byId: ata-FAKE_SSD_NEW1`")
+	expect(t, w, replace(0, "new1"), operation.ExitOK, "replace `byId: ata-FAKE_SSD_S00101` with `byId: ata-FAKE_SSD_NEW1`")
 	want := pvesim.OSD{ID: 0, Node: "pve1", Class: "fast", Serial: "NEW1", DBSerial: "S00103", Up: true, In: true, Encrypted: true}
 	if have := osdOn(t, w, "NEW1"); have != want {
 		t.Errorf("%+v, want %+v", have, want)
@@ -66,7 +66,7 @@ func TestADeadDiskIsReplacedDaysLaterWithItsSettings(t *testing.T) {
 	if writes := w.Writes()[before:]; sent(writes, "osd out") >= 0 || len(filesBelow(w, 1, "quorate-osd")) > 0 {
 		t.Errorf("the OSD was marked out, or its record is left: %v", writes)
 	}
-	expect(t, w, replace(0, "NEW1"), engine.ExitOK, "osd.0 is on the disk NEW1 already", "Nothing to change")
+	expect(t, w, replace(0, "NEW1"), operation.ExitOK, "osd.0 is on the disk NEW1 already", "Nothing to change")
 }
 
 func TestTheDataMovesFirstIfItFits(t *testing.T) {
@@ -93,7 +93,7 @@ func TestTheDataMovesFirstIfItFits(t *testing.T) {
 					degraded = strings.Contains(pgs, "degraded")
 				}
 				return nil
-			}).must(t, engine.ExitOK, tt.says, "pull the old disk of pve1 (model FAKE SSD, serial number S00101)")
+			}).must(t, operation.ExitOK, tt.says, "pull the old disk of pve1 (model FAKE SSD, serial number S00101)")
 			writes := w.Writes()[before:]
 			inThisOrder(t, writes, tt.order...)
 			if sent(writes, tt.never) >= 0 || degraded != (tt.never == "osd out") {
@@ -146,7 +146,7 @@ func TestASecondFaultStopsAReplacement(t *testing.T) {
 					defer w.Fake.RunCommand(1, "pvesh set /cluster/ceph/flags/nodown --value 0", "")
 				}
 				return w.Fake.CrashOSD(second, true)
-			}).must(t, engine.ExitPartial, fmt.Sprintf("osd.%d failed while this command ran", second))
+			}).must(t, operation.ExitPartial, fmt.Sprintf("osd.%d failed while this command ran", second))
 			w.Fake.Advance(10 * time.Second)
 			if old := osdOn(t, w, "S00101"); sent(w.Writes(), tt.never) >= 0 || old.Up != tt.up {
 				t.Errorf("the old OSD is %+v after %v", old, w.Writes())
@@ -160,7 +160,7 @@ func TestOSDsWithADeadDiskForTheirDBsGetANewOne(t *testing.T) {
 	must(t, w.Fake.PullDisk(1, "S00103"))
 	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sde", Serial: "DB2"})
 	for id := range 2 {
-		expect(t, w, replace(id, ""), engine.ExitOK)
+		expect(t, w, replace(id, ""), operation.ExitOK)
 	}
 	refused(t, w, replace(0, "S00101"), "serial number S00103) is not there; name a disk for the DB with --db-disk")
 	withDB := func(id int, disk string) command {
@@ -168,8 +168,8 @@ func TestOSDsWithADeadDiskForTheirDBsGetANewOne(t *testing.T) {
 			return s.ReplaceOSD(ctx, &steps.OSDReplacement{ID: id, Disk: disk, DBDisk: "DB2"})
 		}
 	}
-	expect(t, w, withDB(0, "S00101"), engine.ExitOK, "osd.1 is still down")
-	expect(t, w, withDB(1, "S00102"), engine.ExitOK)
+	expect(t, w, withDB(0, "S00101"), operation.ExitOK, "osd.1 is still down")
+	expect(t, w, withDB(1, "S00102"), operation.ExitOK)
 	for _, serial := range []string{"S00101", "S00102"} {
 		if o := osdOn(t, w, serial); !o.Up || o.DBSerial != "DB2" {
 			t.Errorf("%+v, want an OSD that is up, with its DB on DB2", o)
@@ -180,9 +180,9 @@ func TestOSDsWithADeadDiskForTheirDBsGetANewOne(t *testing.T) {
 func TestADiskThatCannotBeErasedIsPulledInstead(t *testing.T) {
 	w := smallCluster(t, 3, twoOSDs)
 	must(t, w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb", Fails: true}))
-	expect(t, w, replace(0, "S00103"), engine.ExitPartial, "pull it (model FAKE SSD, serial number S00101) and run the command again")
+	expect(t, w, replace(0, "S00103"), operation.ExitPartial, "pull it (model FAKE SSD, serial number S00101) and run the command again")
 	must(t, w.Fake.PullDisk(1, "S00101"))
-	expect(t, w, replace(0, "S00103"), engine.ExitOK)
+	expect(t, w, replace(0, "S00103"), operation.ExitOK)
 	if o := osdOn(t, w, "S00103"); o.ID != 0 || !o.Up {
 		t.Errorf("%+v", o)
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/vm"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // A diskLayout is how osd.0 lies on the disks of the machine.
@@ -77,7 +77,7 @@ func (l diskLayout) proveRefused(t *testing.T, r *realDisks, run command) {
 func (l diskLayout) proveReplaced(t *testing.T, r *realDisks, run command) {
 	before, err := nodes.ReadOSDVolumes(t.Context(), r)
 	must(t, err)
-	expect(t, r.w, run, engine.ExitOK)
+	expect(t, r.w, run, operation.ExitOK)
 	if (r.created["encrypted"] != nil) != l.encrypted || (r.created["db_dev"] != nil) != l.db {
 		t.Errorf("the new OSD has other settings: %v", r.created)
 	}

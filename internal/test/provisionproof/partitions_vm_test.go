@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -71,8 +71,8 @@ func TestVMOSDOnAPartition(t *testing.T) {
 		return fmt.Sprintf("%screate_osd %s %s %v", partitionFunctions, p["dev"], p["db_dev"], p["db_dev_size"])
 	}
 	use(spec.OSD{Dev: data + "2", DB: db + "p5", DBSize: gib})
-	expect(t, r.w, run, engine.ExitOK, "create an OSD on the partition "+data+"2", "with a DB of 1.0 GiB on "+db+"p5")
-	expect(t, r.w, run, engine.ExitOK, "Nothing to change")
+	expect(t, r.w, run, operation.ExitOK, "create an OSD on the partition "+data+"2", "with a DB of 1.0 GiB on "+db+"p5")
+	expect(t, r.w, run, operation.ExitOK, "Nothing to change")
 	if after := call(fingerprint); after != before {
 		t.Errorf("the other partitions were\n%s\nand are\n%s", before, after)
 	}
@@ -84,11 +84,11 @@ func TestVMOSDOnAPartition(t *testing.T) {
 	use(spec.OSD{Dev: "/dev/pve/root"})
 	refused(t, r.w, run, "/dev/pve/root is not empty (ext4)")
 	use(spec.OSD{Dev: "/dev/pve/ceph", DeviceClass: "small"})
-	advice := regexp.MustCompile("run `(lvcreate .*?) && ceph auth .* && (.*?)`").FindStringSubmatch(expect(t, r.w, run, engine.ExitError).said)
+	advice := regexp.MustCompile("run `(lvcreate .*?) && ceph auth .* && (.*?)`").FindStringSubmatch(expect(t, r.w, run, operation.ExitError).said)
 	byHand(t, r.w, "POST /nodes/pve1/ceph/osd dev=/dev/sdd")
 	r.w.Fake.Advance(time.Minute)
 	call(advice[1] + " && " + strings.Replace(advice[2], "create", "prepare --osd-fsid $uuid", 1)) // the machine runs no OSD
-	expect(t, r.w, run, engine.ExitOK, "Nothing to change")
+	expect(t, r.w, run, operation.ExitOK, "Nothing to change")
 
 	volumes, err := nodes.ReadOSDVolumes(t.Context(), r)
 	if err != nil || len(volumes) != 3 {

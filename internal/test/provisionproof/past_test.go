@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // `provision apply` on machines and clusters that have a past.
@@ -29,19 +29,19 @@ func TestTheOSDsOfAFormerClusterAreNotTakenForNewOnes(t *testing.T) {
 		w.Fake.SetForeignOSD(i+1, "/dev/sdb", i)
 	}
 	checked := applyWith(func(s *provision.Session) { s.Preflight = true })
-	expect(t, w, checked, engine.ExitPreflight, "disk /dev/sdb of pve2 is not empty (osd.1 of another Ceph cluster)")
+	expect(t, w, checked, operation.ExitPreflight, "disk /dev/sdb of pve2 is not empty (osd.1 of another Ceph cluster)")
 	refused(t, w, plainApply, "the disk is not empty (osd.0 of another Ceph cluster)")
 
 	w.Spec = smallFile(t, pvesim.V92, 3, "{dev: /dev/sdb, wipe: true}", "")
 	wipe := applyWith(func(s *provision.Session) { s.AllowWipe = true })
-	expect(t, w, wipe, engine.ExitOK, "erase /dev/sdb (1000 GB FAKE SSD) and create an OSD on it", "3 OSDs, 3 up, 3 in")
+	expect(t, w, wipe, operation.ExitOK, "erase /dev/sdb (1000 GB FAKE SSD) and create an OSD on it", "3 OSDs, 3 up, 3 in")
 	inThisOrder(t, w.Writes(), "zap", "udevadm trigger --settle /dev/sdb", "POST /nodes/pve1/ceph/osd")
-	expect(t, w, wipe, engine.ExitOK, "Nothing to change")
+	expect(t, w, wipe, operation.ExitOK, "Nothing to change")
 
 	// A second-hand disk has the ID of an OSD of the same node.
 	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sdc", Serial: "USED"})
 	w.Fake.SetForeignOSD(1, "/dev/sdc", 0)
-	expect(t, w, wipe, engine.ExitOK, "Nothing to change")
+	expect(t, w, wipe, operation.ExitOK, "Nothing to change")
 	w.Spec = smallFile(t, pvesim.V92, 3, "{dev: /dev/sdb, wipe: true}, {dev: /dev/sdc}", "")
 	refused(t, w, wipe, "pve1: cannot create an OSD on /dev/sdc", "osd.0 of another Ceph cluster")
 }
@@ -49,19 +49,19 @@ func TestTheOSDsOfAFormerClusterAreNotTakenForNewOnes(t *testing.T) {
 func TestAWriteAfterAJoinSurvivesWorkersWithTheOldCSRFSecret(t *testing.T) {
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve3/ceph/mon/*", Status: 401, Reason: "Permission denied - invalid csrf token", Times: 8})
-	expect(t, w, plainApply, engine.ExitOK, "in quorum: pve1, pve2, pve3")
+	expect(t, w, plainApply, operation.ExitOK, "in quorum: pve1, pve2, pve3")
 }
 
 func TestDataThatMovesAfterApplyIsNoFailure(t *testing.T) {
 	w := smallCluster(t, 3, oneOSD)
 	w.Fake.SlowBackfill(5 * time.Hour)
 	w.Spec = smallFile(t, pvesim.V92, 3, twoOSDs, "")
-	expect(t, w, plainApply, engine.ExitOK, "all 33 are active, and data still moves: 33 active+remapped+backfilling")
+	expect(t, w, plainApply, operation.ExitOK, "all 33 are active, and data still moves: 33 active+remapped+backfilling")
 	w.Spec.Spec.Ceph.Pools[0].PGNum = 64
-	expect(t, w, plainApply, engine.ExitOK, "all 65 are active")
+	expect(t, w, plainApply, operation.ExitOK, "all 65 are active")
 	must(t, w.Fake.CrashOSD(0, false))
 	w.Spec.Spec.HA.Watchdog = "iTCO_wdt"
-	expect(t, w, plainApply, engine.ExitVerify, "65 of 65 are not active and clean")
+	expect(t, w, plainApply, operation.ExitVerify, "65 of 65 are not active and clean")
 }
 
 func TestRepositoryLeaveChangesNoRepository(t *testing.T) {
@@ -83,7 +83,7 @@ func TestRepositoryLeaveChangesNoRepository(t *testing.T) {
 				w.Fake.RunCommand(i, fmt.Sprintf("pvesh set /nodes/pve%d/apt/repositories --handle ceph-squid-test", i), "")
 			}
 			before := repositories()
-			expect(t, w, plainApply, engine.ExitOK, "install Ceph squid")
+			expect(t, w, plainApply, operation.ExitOK, "install Ceph squid")
 			if after := repositories(); after != before || sent(w.Writes(), "no-subscription") >= 0 {
 				t.Errorf("the repositories were %s, and are %s", before, after)
 			}
@@ -98,14 +98,14 @@ func TestAPoolGetsTheFailureDomainRackOnlyWithRacks(t *testing.T) {
 	for i := range w.Spec.Spec.Nodes {
 		w.Spec.Spec.Nodes[i].Rack = fmt.Sprint("r", i)
 	}
-	expect(t, w, plainApply, engine.ExitOK, "pve3: change the rack to r2")
+	expect(t, w, plainApply, operation.ExitOK, "pve3: change the rack to r2")
 	inThisOrder(t, w.Writes(), "crush move pve3 root=default rack=r2", "create-replicated replicated_rack default rack", "POST /nodes/pve1/ceph/pool")
-	expect(t, w, plainApply, engine.ExitOK, "Nothing to change")
+	expect(t, w, plainApply, operation.ExitOK, "Nothing to change")
 
 	// Racks that were made by hand count too.
 	for i := range w.Spec.Spec.Nodes {
 		w.Spec.Spec.Nodes[i].Rack = ""
 	}
 	w.Spec.Spec.Ceph.Pools[0].PGNum = 64
-	expect(t, w, applyWith(func(s *provision.Session) { s.Preflight = true }), engine.ExitOK, "change pg_num")
+	expect(t, w, applyWith(func(s *provision.Session) { s.Preflight = true }), operation.ExitOK, "change pg_num")
 }

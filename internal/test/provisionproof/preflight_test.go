@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func TestTheHomelabPassesPreflightBeforeAndAfter(t *testing.T) {
@@ -21,7 +21,7 @@ func TestTheHomelabPassesPreflightBeforeAndAfter(t *testing.T) {
 			s.Preflight, s.Ignore = true, []string{"CephVersion"}
 			for _, when := range []string{"before", "after"} {
 				found.Reset()
-				if code, err := s.Apply(t.Context(), nil); code != engine.ExitOK {
+				if code, err := s.Apply(t.Context(), nil); code != operation.ExitOK {
 					t.Fatalf("%s: exit code %d, %v\n%s", when, code, err, found.String())
 				}
 				if strings.Contains(found.String(), "this run may only read") {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // The files in testdata/clusters describe clusters that people have published. The test of wiredClusters builds some more of them.
@@ -52,7 +52,7 @@ func machinesOfFile(t *testing.T, path string) *World {
 func TestTwoTiersAreBuiltFromTheFileAlone(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := machinesOfFile(t, "testdata/clusters/two-tiers.yaml")
-	expect(t, w, applyChecked, engine.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK)
 	wantImport(t, w, "name: fast", "failureDomain: host deviceClass: nvme", "failureDomain: host deviceClass: hdd")
 }
 
@@ -60,7 +60,7 @@ func TestMiniPCsAreToldToCreateTheirOSDs(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := machinesOfFile(t, "testdata/clusters/one-disk.yaml")
 	followAdvice(t, w)
-	expect(t, w, applyChecked, engine.ExitOK, "create the CephFS file system")
+	expect(t, w, applyChecked, operation.ExitOK, "create the CephFS file system")
 	wantImport(t, w, "dev: /dev/pve/ceph")
 }
 
@@ -71,6 +71,6 @@ func TestARoutedMeshIsToldToConfigureItsAddresses(t *testing.T) {
 
 	const ports = "auto eno2;iface eno2 inet static;address 10.15.15.5@/24;auto eno3;iface eno3 inet static;address 10.15.15.5@/24"
 	must(t, w.Fake.SetNetwork(layout{interfaces: installerBridge + ports}.network()))
-	expect(t, w, applyChecked, engine.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK)
 	wantImport(t, w, "unmanaged: true")
 }

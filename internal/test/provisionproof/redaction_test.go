@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -40,7 +41,7 @@ func TestOutputForProgramsStaysValidWithAnyPassword(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(out.String()) {
-		var e engine.Event
+		var e ui.Event
 		if err := json.Unmarshal([]byte(line), &e); err != nil || strings.Contains(line, "vm-storage") {
 			t.Fatalf("apply: %v: %s", err, line)
 		}

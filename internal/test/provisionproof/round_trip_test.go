@@ -14,9 +14,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -210,7 +210,7 @@ func TestAnImportBuildsTheSameCluster(t *testing.T) {
 	}
 
 	first := fresh("ext4")
-	expect(t, first, applyWithWipe, engine.ExitOK)
+	expect(t, first, applyWithWipe, operation.ExitOK)
 	imported := importText(t, first)
 
 	got := valuesOf(t, imported)
@@ -226,7 +226,7 @@ func TestAnImportBuildsTheSameCluster(t *testing.T) {
 
 	second := fresh("")
 	second.Spec = parseFile(t, imported)
-	expect(t, second, applyChecked, engine.ExitOK)
+	expect(t, second, applyChecked, operation.ExitOK)
 	if diff := cmp.Diff(configurationOf(t, first), configurationOf(t, second)); diff != "" {
 		t.Errorf("(-first +second)\n%s", diff)
 	}

@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -37,7 +39,7 @@ func newSession(t *testing.T, w *World, format string) (s *provision.Session, ou
 		t.Fatal(ferr)
 	}
 	t.Cleanup(func() { _ = fleet.Close() })
-	redact := &engine.Redactor{}
+	redact := &ui.Redactor{}
 	redact.Add(RootPassword) // as provision.Connect does, which resolves it
 	out, err = &bytes.Buffer{}, &bytes.Buffer{}
 	return &provision.Session{
@@ -62,20 +64,20 @@ func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {
 		want int
 		says string
 	}{
-		{"plan with changes", func(t *testing.T, _ *World, s *provision.Session) (int, error) { return s.Plan(t.Context(), "", true) }, engine.ExitChanges, ""},
+		{"plan with changes", func(t *testing.T, _ *World, s *provision.Session) (int, error) { return s.Plan(t.Context(), "", true) }, operation.ExitChanges, ""},
 		{"plan with changes, nobody asked", func(t *testing.T, _ *World, s *provision.Session) (int, error) {
 			return s.Plan(t.Context(), "", false)
-		}, engine.ExitOK, ""},
+		}, operation.ExitOK, ""},
 		{"a node is off", func(t *testing.T, w *World, s *provision.Session) (int, error) {
 			if err := w.Fake.SetNodeDown(2, true); err != nil {
 				t.Fatal(err)
 			}
 			return s.Plan(t.Context(), "", false)
-		}, engine.ExitUnreachable, "pve2"},
+		}, operation.ExitUnreachable, "pve2"},
 		{"a wrong password", func(t *testing.T, w *World, s *provision.Session) (int, error) {
 			w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/access/ticket", Status: 401, Reason: "authentication failure"})
 			return s.Plan(t.Context(), "", false)
-		}, engine.ExitUnreachable, "authentication failure"},
+		}, operation.ExitUnreachable, "authentication failure"},
 		{"a preflight check fails", func(t *testing.T, w *World, s *provision.Session) (int, error) {
 			nameDisks(w.Spec)
 			if err := w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb", Used: "ext4"}); err != nil {
@@ -83,42 +85,42 @@ func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {
 			}
 			s.Preflight, s.Ignore = true, []string{"CephVersion"}
 			return s.Apply(t.Context(), nil)
-		}, engine.ExitPreflight, "DisksEmpty"},
+		}, operation.ExitPreflight, "DisksEmpty"},
 		{"not confirmed", func(t *testing.T, _ *World, s *provision.Session) (int, error) {
 			s.Confirm = func(string) (bool, error) { return false, nil }
 			return s.Apply(t.Context(), nil)
-		}, engine.ExitError, "nothing was changed"},
+		}, operation.ExitError, "nothing was changed"},
 		{"a disk that is in use", func(t *testing.T, w *World, s *provision.Session) (int, error) {
 			nameDisks(w.Spec)
 			if err := w.Fake.SetDisk(1, pvesim.Disk{Dev: "/dev/sdb", Used: "ext4"}); err != nil {
 				t.Fatal(err)
 			}
 			return s.Apply(t.Context(), nil)
-		}, engine.ExitError, "--allow-wipe"},
+		}, operation.ExitError, "--allow-wipe"},
 		{"an unknown step", func(t *testing.T, _ *World, s *provision.Session) (int, error) {
 			s.Options.Target = []string{"pools"}
 			return s.Plan(t.Context(), "", false)
-		}, engine.ExitUsage, "ceph-pools"},
+		}, operation.ExitUsage, "ceph-pools"},
 		{"interrupted before it begins", func(t *testing.T, _ *World, s *provision.Session) (int, error) {
 			stop := make(chan struct{})
 			close(stop)
 			s.Options.Stop = stop
 			return s.Apply(t.Context(), nil)
-		}, engine.ExitInterrupted, "interrupted: nothing was changed"},
+		}, operation.ExitInterrupted, "interrupted: nothing was changed"},
 		{"half way", func(t *testing.T, w *World, s *provision.Session) (int, error) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "clusterjoin", TaskStatus: "Check if node may join a cluster failed!", Times: 1})
 			return s.Apply(t.Context(), nil)
-		}, engine.ExitPartial, "record of the run"},
+		}, operation.ExitPartial, "record of the run"},
 		{"applied, and Ceph is not well", func(t *testing.T, w *World, s *provision.Session) (int, error) {
 			unwell(t, w, s)
-			if code, err := s.Verify(t.Context(), nil); code != engine.ExitVerify {
+			if code, err := s.Verify(t.Context(), nil); code != operation.ExitVerify {
 				t.Errorf("verify: exit code %d with %v", code, err)
 			}
-			if code, err := s.Verify(t.Context(), []string{"OSD_FLAGS"}); code != engine.ExitOK {
+			if code, err := s.Verify(t.Context(), []string{"OSD_FLAGS"}); code != operation.ExitOK {
 				t.Errorf("verify, accepted: exit code %d with %v", code, err)
 			}
 			return s.Apply(t.Context(), nil)
-		}, engine.ExitVerify, "some checks failed"},
+		}, operation.ExitVerify, "some checks failed"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(t, pvesim.V92)
@@ -151,11 +153,11 @@ func TestACertificateThatAJoinHasLostIsMadeAgain(t *testing.T) {
 	w := newWorld(t, pvesim.V92)
 	s, _, progress := newSession(t, w, provision.FormatText)
 	works := w.Fake.Inject(pvesim.Rule{Command: "pvecm updatecerts", Status: 255, Reason: "no quorum - unable to update files"})
-	if code, err := s.Apply(t.Context(), nil); code != engine.ExitPartial || !strings.Contains(progress.String(), "the certificate of pve2") {
+	if code, err := s.Apply(t.Context(), nil); code != operation.ExitPartial || !strings.Contains(progress.String(), "the certificate of pve2") {
 		t.Fatalf("exit %d: %v\n%s", code, err, progress)
 	}
 	works()
-	if code, plan, err := savedPlan(t, s); code != engine.ExitChanges || !strings.Contains(plan, "create the missing certificate") {
+	if code, plan, err := savedPlan(t, s); code != operation.ExitChanges || !strings.Contains(plan, "create the missing certificate") {
 		t.Errorf("exit %d: %v; the plan does not say it\n%s", code, err, plan)
 	}
 	if code, err := s.Apply(t.Context(), nil); code != 0 {
@@ -167,7 +169,7 @@ func TestAppliesAPlanThatStillHoldsAndNoOther(t *testing.T) {
 	w := newWorld(t, pvesim.V92)
 	s, _, _ := newSession(t, w, provision.FormatText)
 	code, text, err := savedPlan(t, s)
-	if code != engine.ExitChanges {
+	if code != operation.ExitChanges {
 		t.Fatal(code, err)
 	}
 	read := func() *engine.Plan {
@@ -183,7 +185,7 @@ func TestAppliesAPlanThatStillHoldsAndNoOther(t *testing.T) {
 	if code, err := s.Apply(t.Context(), read()); code != 0 {
 		t.Fatal(code, err)
 	}
-	if code, err := s.Apply(t.Context(), read()); code != engine.ExitError || !errors.Is(err, engine.ErrChanged) {
+	if code, err := s.Apply(t.Context(), read()); code != operation.ExitError || !errors.Is(err, engine.ErrChanged) {
 		t.Errorf("the same plan again: exit code %d, %v; want %v", code, err, engine.ErrChanged)
 	}
 }
@@ -242,7 +244,7 @@ func TestOutputIsOfTheFormatAskedFor(t *testing.T) {
 		}
 		kinds[e.Event]++
 	}
-	for _, k := range []string{engine.EventStart, engine.EventChange, engine.EventTask, engine.EventProgress, engine.EventDone, engine.EventEnd, "verify"} {
+	for _, k := range []string{ui.EventStart, ui.EventChange, ui.EventTask, ui.EventProgress, ui.EventDone, ui.EventEnd, "verify"} {
 		if kinds[k] == 0 {
 			t.Errorf("no event of kind %s in %v", k, kinds)
 		}

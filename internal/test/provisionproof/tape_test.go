@@ -2,6 +2,7 @@ package provisionproof
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/provision/steps"
 )
 
 // A use is one request, command or access to a local file.
@@ -170,7 +170,7 @@ func (n tapedNode) Do(ctx context.Context, method, path string, p pve.Params, ou
 }
 
 func (n tapedNode) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
-	u := use{way: "SSH", node: n.name, what: c.String(), data: steps.Sum(c.Stdin), write: !c.Reads()}
+	u := use{way: "SSH", node: n.name, what: c.String(), data: fmt.Sprintf("%x", sha256.Sum256(c.Stdin)), write: !c.Reads()}
 	a := n.answer(u, func() answer {
 		out, err := n.nodes.Shell(n.name).Run(ctx, c)
 		return answer{data: []byte(out.Stdout), err: err}

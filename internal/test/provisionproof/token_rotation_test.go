@@ -11,10 +11,11 @@ import (
 
 	proxmox "github.com/luthermonson/go-proxmox"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -41,10 +42,10 @@ func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) 
 			return ctx.Err()
 		})
 		kill()
-		if first.code == engine.ExitOK {
+		if first.code == operation.ExitOK {
 			t.Fatalf("the run was not interrupted before %s", request)
 		}
-		expect(t, w, monitoringWith(steps.Flags{}), engine.ExitOK)
+		expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK)
 
 		acl, err := pve.Read[[]proxmox.ACL](t.Context(), api, "/access/acl")
 		must(t, err)
@@ -57,7 +58,7 @@ func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) 
 		if _, err := w.Files.Read(m.Token.SecretOut + ".pending"); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("interrupted before %s: the marker file is left: %v", request, err)
 		}
-		expect(t, w, monitoringWith(steps.Flags{}), engine.ExitOK, "Nothing to change")
+		expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK, "Nothing to change")
 	}
 
 	pending := m.Token.SecretOut + ".pending"
@@ -65,7 +66,7 @@ func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) 
 	refused(t, w, monitoringWith(steps.Flags{}), "is from a newer version of Quorate")
 
 	must(t, w.Files.Write(pending, []byte(`{"privsep":true,"comment":"from 0.9.0","expire":0,"rights":null}`), 0o600))
-	expect(t, w, monitoringWith(steps.Flags{}), engine.ExitOK)
+	expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK)
 	if token, err := pve.Read[pve.Token](t.Context(), api, path); err != nil || token.Comment != "from 0.9.0" {
 		t.Errorf("after a file without a version, the token is %+v: %v", token, err)
 	}
@@ -95,7 +96,7 @@ func TestARunForSomeNodesKeepsTheTokenOfTheOthersValid(t *testing.T) {
 		path := "/access/users/" + m.User + "/token/" + m.Token.ID
 		must(t, fleet.API("pve1").Do(t.Context(), "PUT", path, pve.Params{"expire": w.Fake.Now().Unix() + 10*day}, nil))
 
-		expect(t, w, onlyPVE1(steps.Flags{}), engine.ExitOK, "Nothing to change")
+		expect(t, w, onlyPVE1(steps.Flags{}), operation.ExitOK, "Nothing to change")
 	})
 
 	t.Run("an interrupted replacement is not continued", func(t *testing.T) {
@@ -125,13 +126,13 @@ func TestATokenIsReplacedOnlyIfAllExportersGetTheNewOne(t *testing.T) {
 	} {
 		t.Run(advice, func(t *testing.T) {
 			refused(t, w, applyEdited(both, limit, rotate), advice)
-			expect(t, w, applyEdited(both, limit), engine.ExitOK, "this run does not renew it", advice, "0 changes made")
+			expect(t, w, applyEdited(both, limit), operation.ExitOK, "this run does not renew it", advice, "0 changes made")
 		})
 	}
 
 	t.Run("only the step exporter", func(t *testing.T) {
 		refused(t, w, applyEdited(target("exporter"), rotate), "use --target monitoring,exporter")
-		expect(t, w, applyEdited(target("exporter")), engine.ExitOK, "Nothing to change")
+		expect(t, w, applyEdited(target("exporter")), operation.ExitOK, "Nothing to change")
 	})
 
 	failing := func(t *testing.T, node, file string) {
@@ -147,7 +148,7 @@ func TestATokenIsReplacedOnlyIfAllExportersGetTheNewOne(t *testing.T) {
 	t.Run("a node cannot be read", func(t *testing.T) {
 		failing(t, "pve3", installedToken)
 		allNodesHave(t, w, installedToken, old)
-		sourcesAre(t, w, provision.OK, "all")
+		sourcesAre(t, w, ui.OK, "all")
 	})
 
 	t.Run("the upgrade of the first exporter fails", func(t *testing.T) {
@@ -156,13 +157,13 @@ func TestATokenIsReplacedOnlyIfAllExportersGetTheNewOne(t *testing.T) {
 		if now, _, _ := w.Fake.FileOf(4, installedToken); now == old {
 			t.Error("pve4 has the old token")
 		}
-		sourcesAre(t, w, provision.OK, "all")
+		sourcesAre(t, w, ui.OK, "all")
 	})
 
 	t.Run("the token was deleted", func(t *testing.T) {
 		apply(t, w)
 		runAsRoot(t, w, 1, "pvesh delete "+path, "")
 		apply(t, w)
-		sourcesAre(t, w, provision.OK, "all")
+		sourcesAre(t, w, ui.OK, "all")
 	})
 }

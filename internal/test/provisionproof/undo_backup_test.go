@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -20,7 +20,7 @@ func TestUndoRemovesTheBackupTimer(t *testing.T) {
 	}
 	w.Fake.SetFile(2, nodes.BackupServiceFile, "[Service]\nExecStart=/usr/local/bin/quorate backup create\n")
 	output(t, w, 2, "systemctl restart quorate-backup.timer")
-	expect(t, w, undoSetup, engine.ExitOK, "pve2: remove the backup timer", "its archives stay")
+	expect(t, w, undoSetup, operation.ExitOK, "pve2: remove the backup timer", "its archives stay")
 	if _, runs := w.Fake.Runs(2, "quorate-backup.timer"); runs {
 		t.Error("the timer is still active")
 	}
@@ -40,7 +40,7 @@ func TestUndoKeepsABackupTimerWhoseProgramStays(t *testing.T) {
 		w.Fake.SetFile(node, nodes.BackupServiceFile, "[Service]\nExecStart="+program+" backup create\n")
 		w.Fake.SetFile(node, nodes.BackupTimerFile, "[Timer]\n")
 	}
-	expect(t, w, undoSetup, engine.ExitOK, "pve3: remove the backup timer")
+	expect(t, w, undoSetup, operation.ExitOK, "pve3: remove the backup timer")
 	for _, file := range []string{program, nodes.BackupServiceFile, nodes.BackupTimerFile} {
 		if _, _, exists := w.Fake.FileOf(2, file); !exists {
 			t.Errorf("%s was removed", file)

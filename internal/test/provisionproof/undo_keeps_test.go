@@ -3,8 +3,8 @@ package provisionproof
 import (
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -12,11 +12,11 @@ func TestUndoKeepsACephUserWithFurtherRights(t *testing.T) {
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
 	apply(t, w)
 	output(t, w, 1, "ceph auth get-or-create client.quorate mon 'allow r' mgr 'allow r' osd 'allow rw'")
-	expect(t, w, undoSetup, engine.ExitOK, "the Ceph user client.quorate is kept")
+	expect(t, w, undoSetup, operation.ExitOK, "the Ceph user client.quorate is kept")
 
 	output(t, w, 1, "ceph auth rm client.quorate")
 	output(t, w, 1, "ceph auth get-or-create client.quorate mon 'allow r' mgr 'allow r'")
-	expect(t, w, undoSetup, engine.ExitOK, "remove the Ceph user client.quorate")
+	expect(t, w, undoSetup, operation.ExitOK, "remove the Ceph user client.quorate")
 }
 
 func TestUndoKeepsTheRunningProgram(t *testing.T) {
@@ -29,7 +29,7 @@ func TestUndoKeepsTheRunningProgram(t *testing.T) {
 	this.Host = "pve2.example.org"
 	w.Program = func() (steps.Program, error) { return this, nil }
 
-	expect(t, w, undoSetup, engine.ExitOK)
+	expect(t, w, undoSetup, operation.ExitOK)
 	for node, want := range map[int]bool{1: false, 2: true} {
 		if _, _, exists := w.Fake.FileOf(node, program); exists != want {
 			t.Errorf("the program exists on pve%d: %t", node, exists)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func TestUndoOnOneNodeKeepsWhatTheOthersNeed(t *testing.T) {
@@ -24,7 +24,7 @@ func TestUndoOnOneNodeKeepsWhatTheOthersNeed(t *testing.T) {
 		return undoSetup(ctx, s)
 	}
 
-	expect(t, w, undoOnPve1, engine.ExitOK, "pve1: remove the exporter")
+	expect(t, w, undoOnPve1, operation.ExitOK, "pve1: remove the exporter")
 	for _, file := range leftovers {
 		if _, _, exists := w.Fake.FileOf(1, file); exists {
 			t.Errorf("%s is left", file)

@@ -6,10 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // taskType is the sixth part of UPID:NODE:PID:PSTART:START:TYPE:ID:USER:.
@@ -27,7 +28,7 @@ func TestATaskWithWarningsHasDoneItsWork(t *testing.T) {
 		t.Run(string(v), func(t *testing.T) {
 			calm := newWorld(t, v)
 			var types []string
-			run, err := calm.Apply(t.Context(), func(e engine.Event) {
+			run, err := calm.Apply(t.Context(), func(e ui.Event) {
 				if typ := taskType(e.UPID); typ != "" && !slices.Contains(types, typ) {
 					types = append(types, typ)
 				}
@@ -49,12 +50,12 @@ func TestATaskWithWarningsHasDoneItsWork(t *testing.T) {
 			for _, typ := range types {
 				w.Fake.Inject(pvesim.Rule{TaskType: typ, TaskStatus: "WARNINGS: 1", Times: 1})
 			}
-			told := map[string]engine.Event{}
-			run, err = w.Apply(t.Context(), func(e engine.Event) {
+			told := map[string]ui.Event{}
+			run, err = w.Apply(t.Context(), func(e ui.Event) {
 				switch e.Event {
-				case engine.EventWarning:
+				case ui.EventWarning:
 					told[taskType(e.UPID)] = e
-				case engine.EventRetry, engine.EventError:
+				case ui.EventRetry, ui.EventError:
 					t.Errorf("%s: %s", e.Event, e.Text)
 				}
 			})
@@ -86,7 +87,7 @@ func TestWarningsAreShownInEveryFormat(t *testing.T) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "cephcreatepool", TaskStatus: "WARNINGS: 1", Times: 1})
 			s, out, stderr := newSession(t, w, format)
 			s.Verbose = false // a warning is not of the things that one has to ask for
-			if code, err := s.Apply(t.Context(), nil); code != engine.ExitOK {
+			if code, err := s.Apply(t.Context(), nil); code != operation.ExitOK {
 				t.Fatalf("exit %d, %v", code, err)
 			}
 			for _, want := range says[format] {

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // ontoLACPAndAVLAN moves the management address as far as a file can.
@@ -40,7 +40,7 @@ func TestAMoveIsUndoneIfTheSwitchIsNotReady(t *testing.T) {
 			w.Fake.SetSwitchPort(1, "eno1", tt.port)
 			w.Fake.SetSwitchPort(1, "eno2", tt.port)
 
-			expect(t, w, applyNetwork, engine.ExitPartial, tt.says, advice)
+			expect(t, w, applyNetwork, operation.ExitPartial, tt.says, advice)
 			activations := slices.DeleteFunc(w.Writes(), func(write string) bool { return !strings.HasSuffix(write, "/network") || write[:3] != "PUT" })
 			isElsewhere := func(write string) bool { return strings.Contains(write, "pve2") || strings.Contains(write, "pve3") }
 			if len(activations) != 1 || slices.ContainsFunc(w.Writes(), isElsewhere) {
@@ -52,7 +52,7 @@ func TestAMoveIsUndoneIfTheSwitchIsNotReady(t *testing.T) {
 
 			w.Fake.SetSwitchPort(1, "eno1", pvesim.SwitchPort{})
 			w.Fake.SetSwitchPort(1, "eno2", pvesim.SwitchPort{})
-			expect(t, w, applyNetwork, engine.ExitOK)
+			expect(t, w, applyNetwork, operation.ExitOK)
 			if left := planned(t, w); left != "" {
 				t.Error(left)
 			}
@@ -67,7 +67,7 @@ func TestAnLACPBondUnderAnyAddressNeedsAPartner(t *testing.T) {
 		w := wiredWorld(t, "", onTheBridge+", storage: {cidr: 10.0.20.0/24}", node)
 		w.Fake.SetSwitchPort(1, "eno1", pvesim.SwitchPort{NoLACP: true})
 		w.Fake.SetSwitchPort(1, "eno2", pvesim.SwitchPort{NoLACP: true})
-		expect(t, w, applyNetwork, engine.ExitPartial, "port eno2 in bond0 of pve1 gets no LACP answer", "one LACP group for")
+		expect(t, w, applyNetwork, operation.ExitPartial, "port eno2 in bond0 of pve1 gets no LACP answer", "one LACP group for")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestARestoreThatHasBegunIsNoSuccess(t *testing.T) {
 			w.Fake.SetFile(1, interfacesFile, old)
 		}
 		return nil
-	}).must(t, engine.ExitPartial, "restored its old network", "the tagged VLAN 10")
+	}).must(t, operation.ExitPartial, "restored its old network", "the tagged VLAN 10")
 	if slices.ContainsFunc(w.Writes(), func(write string) bool { return strings.Contains(write, "pve2") }) {
 		t.Errorf("pve2 was changed: %v", w.Writes())
 	}
@@ -98,12 +98,12 @@ func TestAMoveThatCannotBeActivatedDoesNotWaitForABoot(t *testing.T) {
 		}
 	}
 
-	start(t.Context(), t, w, applyNetwork, failing("systemd-run")).must(t, engine.ExitPartial)
+	start(t.Context(), t, w, applyNetwork, failing("systemd-run")).must(t, operation.ExitPartial)
 	if staged, _, exists := w.Fake.FileOf(1, interfacesFile+".new"); exists {
 		t.Errorf("staged is:\n%s", staged)
 	}
 
-	start(t.Context(), t, w, applyNetwork, failing("systemd-run", "DELETE /nodes/pve1/network")).must(t, engine.ExitPartial, "before pve1 reboots")
+	start(t.Context(), t, w, applyNetwork, failing("systemd-run", "DELETE /nodes/pve1/network")).must(t, operation.ExitPartial, "before pve1 reboots")
 }
 
 func TestAMoveThatIsKilledAfterAnyWriteConverges(t *testing.T) {
@@ -125,7 +125,7 @@ func TestAMoveThatIsKilledAfterAnyWriteConverges(t *testing.T) {
 			})
 
 			w.Fake.AgeLocks(3 * time.Minute)
-			expect(t, w, applyNetwork, engine.ExitOK)
+			expect(t, w, applyNetwork, operation.ExitOK)
 			wantSections(t, w, 1, sections(t, whole, 1)...)
 		})
 	}
@@ -146,7 +146,7 @@ func TestCtrlCInTheMiddleOfAMoveLeavesNothingStaged(t *testing.T) {
 		}
 		return nil
 	})
-	if staged, _, exists := w.Fake.FileOf(1, "/etc/network/interfaces.new"); exists || result.code != engine.ExitInterrupted {
+	if staged, _, exists := w.Fake.FileOf(1, "/etc/network/interfaces.new"); exists || result.code != operation.ExitInterrupted {
 		t.Errorf("exit code %d, and staged is:\n%s\n%s", result.code, staged, result.said)
 	}
 }
@@ -176,7 +176,7 @@ func TestAMoveOfTheOnlyLinkIsRefusedWhileHACanResetTheNode(t *testing.T) {
 	for node := 1; node <= 3; node++ {
 		output(t, w, node, "systemctl stop pve-ha-lrm pve-ha-crm")
 	}
-	expect(t, w, applyNetwork, engine.ExitOK)
+	expect(t, w, applyNetwork, operation.ExitOK)
 }
 
 func TestAMoveIsAllowedWithHAIfASecondLinkStays(t *testing.T) {
@@ -191,7 +191,7 @@ func TestAMoveIsAllowedWithHAIfASecondLinkStays(t *testing.T) {
 	byHand(t, w, "POST /nodes/pve1/qemu vmid=100", "POST /cluster/ha/resources sid=vm:100")
 
 	w.Spec = wiredFile(t, networks, "bonds: {bond0: {ports: [eno1, eno2]}}, "+managementOnBond+ring)
-	expect(t, w, applyFile, engine.ExitOK)
+	expect(t, w, applyFile, operation.ExitOK)
 	wantSections(t, w, 1,
 		"bond0: bond-slaves eno1 eno2 bond-mode active-backup", "eno4: address 10.0.9.1/24", "vmbr0: "+mgmtAddress+" bridge-ports bond0")
 }

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -148,9 +148,9 @@ func TestClustersWithBondsAndBridgesAreBuiltFromTheirFiles(t *testing.T) {
 			t.Parallel()
 			w := machinesOfFile(t, path)
 			file := w.Spec
-			expect(t, w, applyChecked, engine.ExitOK)
+			expect(t, w, applyChecked, operation.ExitOK)
 			wantSections(t, w, 1, want...)
-			expect(t, w, applyChecked, engine.ExitOK, "Nothing to change")
+			expect(t, w, applyChecked, operation.ExitOK, "Nothing to change")
 
 			wantImport(t, w)
 			importedIsEmpty(t, w)
@@ -402,13 +402,13 @@ func TestThePlanRefusesBondsAndBridgesThatCannotWork(t *testing.T) {
 func TestVerifyNoticesABondThatHasLostAPort(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := cabledMachines(t, readClusterFile(t, "../../../examples/bonds.yaml"))
-	expect(t, w, applyFile, engine.ExitOK)
+	expect(t, w, applyFile, operation.ExitOK)
 
 	w.Fake.SetSwitchPort(2, "eno1", pvesim.SwitchPort{NoLink: true})
 	w.Fake.SetSwitchPort(3, "ens1f1", pvesim.SwitchPort{NoLACP: true})
 	w.Fake.SetSwitchPort(1, "ens1f0", pvesim.SwitchPort{OtherGroup: true})
 	byHand(t, w, "PUT /nodes/pve1/network/bond0 type=bond slaves=eno1", "PUT /nodes/pve1/network")
-	expect(t, w, verifyFile, engine.ExitVerify,
+	expect(t, w, verifyFile, operation.ExitVerify,
 		"bond0 of pve1 lacks its port eno2", "port eno1 in bond0 of pve2 has no link", "port ens1f1 in bond1 of pve3 gets no LACP answer",
 		"port ens1f0 in bond1 of pve1 is in another LACP group")
 }

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/vm"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 //go:embed testdata/switch.sh
@@ -114,7 +114,7 @@ func TestVMBondsAndBridges(t *testing.T) {
 
 	t.Log("a move onto LACP without a partner is undone")
 	installers := m.Run(t, "cat "+interfacesFile)
-	expect(t, w, r.apply, engine.ExitPartial, "port eno1 in bond0 of pve1 gets no LACP answer", "one LACP group for eno1 and eno2")
+	expect(t, w, r.apply, operation.ExitPartial, "port eno1 in bond0 of pve1 gets no LACP answer", "one LACP group for eno1 and eno2")
 	m.Record(t, "../../nodes/testdata/bond-without-partner.txt", "cat /proc/net/bonding/bond0")
 	m.Run(t, "until [ ! -e /sys/class/net/bond0 ] && ! systemctl is-active --quiet quorate-*.service; do sleep 2; done")
 	if restored := m.Run(t, "cat "+interfacesFile); restored != installers {
@@ -126,7 +126,7 @@ func TestVMBondsAndBridges(t *testing.T) {
 	t.Log("the address moves onto a VLAN of a bridge on a bond, and Ceph gets LACP")
 	m.Run(t, "ip -n switch address flush dev br0; ip -n switch address add 10.0.10.12/24 dev br0.10")
 	w.Spec = wiredFile(t, networks, "bonds: {bond0: {ports: [eno1, eno2], primary: eno1}, "+rest)
-	expect(t, w, r.apply, engine.ExitOK)
+	expect(t, w, r.apply, operation.ExitOK)
 	r.ping(t, "ping -I vmbr0.10 10.0.10.12")
 	r.ping(t, "ping -M do -s 8972 -I bond1.20 10.0.20.12")
 	r.wantBondFault(t, "bond1", "eno4", "")
@@ -153,7 +153,7 @@ func TestVMBondsAndBridges(t *testing.T) {
 	t.Log("with a partner, the management address moves onto LACP")
 	m.Run(t, "ip -n switch -batch - <<<$'link set sw1 down\\nlink set sw2 down\\nlink set sw1 master lag0\\nlink set sw2 master lag0'")
 	w.Spec = wiredFile(t, networks, "bonds: {bond0: {ports: [eno1, eno2], mode: 802.3ad}, "+rest)
-	expect(t, w, r.apply, engine.ExitOK)
+	expect(t, w, r.apply, operation.ExitOK)
 	r.ping(t, "ping -I vmbr0.10 10.0.10.12")
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
@@ -159,7 +160,7 @@ func (w *World) Fleet() (*Nodes, error) {
 // env is what the steps of one run share.
 func (w *World) env(nodes nodes.Set) *steps.Env {
 	e := &steps.Env{
-		Spec: w.Spec, Nodes: nodes, Clock: w, Resolver: Secrets{}, Redact: &engine.Redactor{}, Files: w.Files, Program: w.Program, Flags: steps.Flags{BySSH: w.BySSH},
+		Spec: w.Spec, Nodes: nodes, Clock: w, Resolver: Secrets{}, Redact: &ui.Redactor{}, Files: w.Files, Program: w.Program, Flags: steps.Flags{BySSH: w.BySSH},
 	}
 	if w.Change != nil {
 		w.Change(e)
@@ -175,7 +176,7 @@ type Run struct {
 }
 
 // Apply runs `apply` once, as a new process would, and counts.
-func (w *World) Apply(ctx context.Context, tell func(engine.Event)) (run Run, err error) {
+func (w *World) Apply(ctx context.Context, tell func(ui.Event)) (run Run, err error) {
 	fleet, err := w.Fleet()
 	if err != nil {
 		return run, err
@@ -190,11 +191,11 @@ func (w *World) Apply(ctx context.Context, tell func(engine.Event)) (run Run, er
 	return run, err
 }
 
-func (w *World) options(tell func(engine.Event)) engine.Options {
+func (w *World) options(tell func(ui.Event)) engine.Options {
 	o := w.Options
 	o.Cluster, o.Clock, o.OnEvent, o.Keep = w.Spec.Metadata.Name, w, tell, func(string, []byte) {}
 	if tell == nil {
-		o.OnEvent = func(engine.Event) {}
+		o.OnEvent = func(ui.Event) {}
 	}
 	return o
 }

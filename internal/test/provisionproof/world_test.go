@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -48,7 +48,7 @@ var versions = []pvesim.Version{pvesim.V84, pvesim.V92}
 func apply(t *testing.T, w *World) Run {
 	t.Helper()
 	var log bytes.Buffer
-	p := &engine.Printer{Out: &log, Verbose: true}
+	p := &ui.Printer{Out: &log, Verbose: true}
 	run, err := w.Apply(t.Context(), p.Print)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, log.String())
@@ -173,7 +173,7 @@ func TestVerifyTellsWhatIsWrong(t *testing.T) {
 			w.Fake.Advance(30 * time.Second)
 			bad := map[string]string{}
 			for _, c := range report(t, w).Checks {
-				if c.Result != provision.OK {
+				if c.Result != ui.OK {
 					bad[c.Name] = c.Found
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/wait"
@@ -259,7 +260,7 @@ func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
 // waitForJoin waits until the cluster and the new node see each other, and both have quorum. It asks member first, because the API of the
 // new node restarts during the join, with another key and certificate. upid is the task of the join, or "".
 func waitForJoin(o *op.Op, member, name, upid string) error {
-	var failed *engine.TaskError
+	var failed *operation.TaskError
 	var last pve.Members
 	err := o.Wait(name+" to join cluster "+o.Name(), op.JoinLimit, func(o *op.Op) (bool, string, error) {
 		m, err := o.ClusterAt(member)
@@ -312,7 +313,7 @@ func joinState(m pve.Members, name string) string {
 
 // taskStatus returns the state of the task of a join. It is the zero value if there is no task, or if the node does not answer. Errors are
 // ignored, because the task only explains a failure: the list of members shows whether the join is complete.
-func taskStatus(o *op.Op, upid string) (t engine.TaskStatus) {
+func taskStatus(o *op.Op, upid string) (t operation.TaskStatus) {
 	if upid != "" {
 		t, _ = o.Tasks().Status(o.Ctx, upid)
 	}

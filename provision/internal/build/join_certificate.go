@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
@@ -41,7 +42,7 @@ func retryWhileAPIReloads(o *op.Op, member string) wait.Policy {
 		Tries:  6,
 		Pauses: []time.Duration{5 * time.Second},
 		Again: func(err error) bool {
-			task, ok := errors.AsType[*engine.TaskError](err)
+			task, ok := errors.AsType[*operation.TaskError](err)
 			return ok && strings.HasPrefix(task.Status, "fingerprint '") && strings.Contains(task.Status, "' not verified")
 		},
 		Report: func(error) { o.Report.Progress(member, "waiting for the API to load its current certificate") },

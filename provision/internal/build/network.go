@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
@@ -71,7 +73,7 @@ func waitForRestore(o *op.Op, node string) error {
 // WaitForOldNetwork waits until the nodes have restored their old networks, if an interrupted run has left timers for that. Without this
 // wait, a plan would be based on the network that is about to be removed.
 func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string)) error {
-	o := &op.Op{Env: e, Ctx: ctx, Report: engine.Reporter{Send: func(e engine.Event) { report(e.Text) }}}
+	o := &op.Op{Env: e, Ctx: ctx, Report: operation.Reporter{Send: func(e ui.Event) { report(e.Text) }}}
 	for _, n := range nodesWithNICs(o.Env) {
 		// Ignore an error, so that it does not stop a run without the step "network". If that step runs, it checks the timer again.
 		if restoring, err := isRestoring(o, n); err != nil || !restoring {

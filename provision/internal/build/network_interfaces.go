@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -134,7 +135,7 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 // stage adds a change of an interface. Proxmox VE only stages it, until the network is activated.
 func (p *networkPlan) stage(c engine.Change) {
 	write := c.Do
-	c.Do = func(ctx context.Context, report engine.Reporter) error {
+	c.Do = func(ctx context.Context, report operation.Reporter) error {
 		err := write(ctx, report)
 		if err == nil && len(p.rewired) > 0 {
 			err = p.Interrupted() // halfway through a move, the next boot would activate a network without a port or an address

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -120,7 +121,7 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 				t.Fatal(err)
 			}
 			if c.Writes() {
-				_ = c.Do(t.Context(), engine.Reporter{}) // which ends at its first write
+				_ = c.Do(t.Context(), operation.Reporter{}) // which ends at its first write
 			}
 			wipes := c.Writes() && strings.Contains(sent.first, "wipedisk")
 			if c.Action != tt.want || wipes != tt.wipes || wipes != c.ErasesDisk || wipes != (c.Risk == engine.High) {
@@ -236,7 +237,7 @@ func FuzzForeignText(f *testing.F) {
 		pve.ParseCard(s)
 		pve.ParseWeights(s)
 		releaseOf(s)
-		engine.NodeOf(s)
+		operation.NodeOf(s)
 	})
 }
 

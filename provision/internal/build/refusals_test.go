@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
@@ -163,7 +164,7 @@ func TestManagersAreReadyOnlyIfOneIsActive(t *testing.T) {
 		reply := `[{"name":"pve1","state":"standby"},{"name":"pve2","state":"` + state + `"}]`
 		o := opOn(t, replies{"/nodes/pve1/ceph/mgr": reply}, nil)
 		o.Spec.Spec.Ceph.Managers = []string{"pve1", "pve2"}
-		return Managers(o.Env).Wait(t.Context(), engine.Reporter{})
+		return Managers(o.Env).Wait(t.Context(), operation.Reporter{})
 	}
 	if err := waitFor("active"); err != nil {
 		t.Errorf("one is active: %v", err)

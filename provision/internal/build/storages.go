@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
@@ -26,7 +27,7 @@ func Storages(e *op.Env) engine.Step {
 		Needs:  []string{"ceph-pools", "ceph-fs", "options"},
 		Unused: len(e.Want().Storage) == 0,
 		Plan:   e.Plan(planStorages),
-		Wait: func(ctx context.Context, r engine.Reporter) error {
+		Wait: func(ctx context.Context, r operation.Reporter) error {
 			if err := waitUntilActive(ctx, r); err != nil {
 				return err
 			}

@@ -5,8 +5,8 @@ import (
 	"context"
 	"reflect"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // api returns the API of a node, or of a member with quorum if node is "".
@@ -57,8 +57,8 @@ func (o *Op) Send(node, method, path string, p pve.Params) error {
 }
 
 // Tasks returns the object that starts tasks of Proxmox VE and waits for them.
-func (e *Env) Tasks() engine.Tasks {
-	return engine.Tasks{Nodes: e.Nodes, Clock: e.Clock, Limit: TaskLimit}
+func (e *Env) Tasks() operation.Tasks {
+	return operation.Tasks{Nodes: e.Nodes, Clock: e.Clock, Limit: TaskLimit}
 }
 
 // Start sends a request that starts a task, and waits for the task.
@@ -72,13 +72,13 @@ func (o *Op) Write(node string, request func(context.Context, pve.API) (upid str
 	if err != nil || upid == "" {
 		return err
 	}
-	o.Report.Task(engine.NodeOf(upid), upid)
+	o.Report.Task(operation.NodeOf(upid), upid)
 	return o.Tasks().Wait(o.Ctx, upid, o.Report)
 }
 
 // Resume returns the Resume function of a step. It waits for running tasks of these types, which an interrupted run may have left.
-func (e *Env) Resume(types ...string) func(context.Context, engine.Reporter) error {
-	return func(ctx context.Context, report engine.Reporter) error {
+func (e *Env) Resume(types ...string) func(context.Context, operation.Reporter) error {
+	return func(ctx context.Context, report operation.Reporter) error {
 		return e.Tasks().Resume(ctx, e.Names(), report, types...)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
@@ -21,8 +22,8 @@ import (
 type Op struct {
 	*Env
 	Ctx    context.Context
-	Report engine.Reporter // the zero value during a plan
-	Member string          // the member with quorum that gets requests whose node is ""; the first such request sets it
+	Report operation.Reporter // the zero value during a plan
+	Member string             // the member with quorum that gets requests whose node is ""; the first such request sets it
 }
 
 // Plan returns the Plan function of a step.
@@ -38,8 +39,8 @@ func (e *Env) PlanEach(names []string, f func(o *Op, node string) ([]engine.Chan
 }
 
 // Do turns f into the Do function of a change, or the Wait or Resume function of a step.
-func (e *Env) Do(f func(*Op) error) func(context.Context, engine.Reporter) error {
-	return func(ctx context.Context, report engine.Reporter) error {
+func (e *Env) Do(f func(*Op) error) func(context.Context, operation.Reporter) error {
+	return func(ctx context.Context, report operation.Reporter) error {
 		return f(&Op{Env: e, Ctx: ctx, Report: report})
 	}
 }
@@ -73,7 +74,7 @@ func Advise(err error, node, format string, args ...any) error {
 	if err == nil {
 		return nil
 	}
-	return &engine.Advice{Node: node, Err: err, Do: fmt.Sprintf(format, args...)}
+	return &operation.Advice{Node: node, Err: err, Do: fmt.Sprintf(format, args...)}
 }
 
 // Wait polls until check returns true, or the limit has passed. After a change, services restart, join or elect a leader, so a failed read
@@ -118,7 +119,7 @@ type ProblemFinder func(*Op) ([]string, error)
 
 // WaitUntilNone returns the Wait function of a step, which waits until find reports no problem. Meanwhile it shows the problems after
 // prefix.
-func (e *Env) WaitUntilNone(what string, limit time.Duration, prefix string, find ProblemFinder) func(context.Context, engine.Reporter) error {
+func (e *Env) WaitUntilNone(what string, limit time.Duration, prefix string, find ProblemFinder) func(context.Context, operation.Reporter) error {
 	return e.Do(func(o *Op) error {
 		return o.Wait(what, limit, func(o *Op) (bool, string, error) {
 			problems, err := find(o)

@@ -2,7 +2,7 @@ package op
 
 import (
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 // Operation returns the cluster as an operation.Cluster, so that a step can use the code of commands such as maintenance. A non-nil
@@ -16,7 +16,7 @@ func (o *Op) Operation() *operation.Cluster {
 }
 
 // reportProgress shows the events of an operation as the progress of the current change.
-func (o *Op) reportProgress(e engine.Event) {
+func (o *Op) reportProgress(e ui.Event) {
 	if o.Report.Send != nil && e.Text != "" {
 		o.Report.Progress(e.Node, e.Text)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -51,7 +52,7 @@ func makeChange(o *op.Op, step engine.Step, c engine.Change) error {
 	// Only the errors of commands and requests are checked against the state of the cluster. Other errors, such as those of waits and
 	// checks, are based on that state already.
 	isCommandError := lost || ofAPI || op.CommandFailed(err)
-	_, hasAdvice := errors.AsType[*engine.Advice](err)
+	_, hasAdvice := errors.AsType[*operation.Advice](err)
 	if !isCommandError || hasAdvice || o.Ctx.Err() != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/jsonfile"
 	"github.com/quorate/quorate/provision/engine"
@@ -132,14 +133,14 @@ func (s *sharedView[V]) thenInvalidate(do action) action {
 	if do == nil {
 		return nil
 	}
-	return func(ctx context.Context, report engine.Reporter) error {
+	return func(ctx context.Context, report operation.Reporter) error {
 		defer s.invalidate()
 		return do(ctx, report)
 	}
 }
 
 // An action is the type of Change.Do, Step.Resume and Step.Wait.
-type action = func(context.Context, engine.Reporter) error
+type action = func(context.Context, operation.Reporter) error
 
 // inOrder makes each step need the one before it, so that nothing runs after a failure.
 func inOrder(all ...engine.Step) []engine.Step {

@@ -3,7 +3,7 @@ package setup
 import (
 	"testing"
 
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -17,7 +17,7 @@ func TestThePagerUsesTheProgramThatIsInstalled(t *testing.T) {
 		{"", packagedPath, packagedPath}, // installs its own package
 		{"./quorate.deb", "/root/quorate", packagedPath},
 	} {
-		e := &op.Env{Spec: &spec.Cluster{}, Redact: &engine.Redactor{}, Files: noFiles{}, Program: func() (op.Program, error) { return op.Program{Path: c.running}, nil }}
+		e := &op.Env{Spec: &spec.Cluster{}, Redact: &ui.Redactor{}, Files: noFiles{}, Program: func() (op.Program, error) { return op.Program{Path: c.running}, nil }}
 		e.Spec.Spec.Monitoring.Exporter.Install, e.Spec.Spec.Monitoring.Exporter.Package = true, c.deb
 		e.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}
 		o := &op.Op{Env: e, Ctx: t.Context()}
