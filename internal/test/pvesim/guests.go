@@ -529,7 +529,7 @@ func guestResize(q *call) any {
 		g.refuseLocked()
 		refuseIf(g.conf[key] == "", 500, "disk '%s' does not exist", key)
 		refuseIf(size < sizeBytes(old), 500, "shrinking disks is not supported")
-		g.change(key, strings.Replace(g.conf[key], "size="+old, fmt.Sprintf("size=%dG", size>>30), 1))
+		g.change(key, strings.Replace(g.conf[key], "size="+old, "size="+diskSize(size), 1))
 		g.disk = size
 	})
 }
@@ -599,11 +599,23 @@ func (q *call) allocate(g *guestConf, conf map[string]string, t *task) {
 		}
 		refuseIf(!q.n.usable(d.on), 500, "storage '%s' is not available on node '%s'", d.on.id, q.n.name)
 		options := choose(d.options == "", "", ","+d.options)
-		conf[d.key] = fmt.Sprintf("%s:%s%s,size=%gG", d.on.id, d.name, options, float64(d.bytes)/(1<<30))
+		conf[d.key] = fmt.Sprintf("%s:%s%s,size=%s", d.on.id, d.name, options, diskSize(d.bytes))
 		q.c.keepImage(d.on, d.name, d.bytes)
 		g.disk += d.bytes
 		t.logf("%s: successfully created disk '%s'", d.key, conf[d.key])
 	}
+}
+
+// diskSize writes a size with the largest unit that needs no fraction, as format_size of PVE::JSONSchema does.
+func diskSize(bytes int64) string {
+	unit := ""
+	for _, next := range []string{"K", "M", "G", "T"} {
+		if bytes == 0 || bytes%1024 != 0 {
+			break
+		}
+		bytes, unit = bytes/1024, next
+	}
+	return fmt.Sprintf("%d%s", bytes, unit)
 }
 
 // keepImage notes an image in its pool, and with 0 bytes removes it.

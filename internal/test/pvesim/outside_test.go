@@ -115,7 +115,7 @@ func TestANewGuestsDisksAreHandedOverByTheNamesThatTheyGet(t *testing.T) {
 		t.Fatal(err)
 	}
 	conf := x.must("pve1", "GET", "/nodes/pve2/qemu/100/config").(map[string]any)
-	if conf["scsi0"] != "vm-storage:vm-100-disk-0,cache=writeback,size=8G" || conf["scsi1"] != "vm-storage:vm-100-disk-1,size=0.5G" {
+	if conf["scsi0"] != "vm-storage:vm-100-disk-0,cache=writeback,size=8G" || conf["scsi1"] != "vm-storage:vm-100-disk-1,size=512M" {
 		t.Errorf("disks %v and %v", conf["scsi0"], conf["scsi1"])
 	}
 }

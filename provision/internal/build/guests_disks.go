@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"strconv"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
@@ -33,8 +34,8 @@ func editDisk(e *op.Env, config pve.Settings, want spec.Disk, at string) {
 	d := pve.ParseDrive(config[want.Bus])
 	isNew := config[want.Bus] == ""
 	if isNew {
-		sizeInGiB := (int64(want.Size) + (1 << 30) - 1) >> 30    // rounded up
-		d.Volume = fmt.Sprintf("%s:%d", want.Storage, sizeInGiB) // for the volume STORAGE:SIZE, Proxmox VE creates a disk
+		// For the volume STORAGE:SIZE, Proxmox VE creates a disk. The size is in GiB, and can have a fraction.
+		d.Volume = want.Storage + ":" + strconv.FormatFloat(float64(want.Size)/(1<<30), 'f', -1, 64)
 	}
 
 	changed := isNew
