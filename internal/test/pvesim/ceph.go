@@ -49,7 +49,7 @@ type cephDaemon struct {
 }
 
 func (d cephDaemon) runs() bool {
-	return d.n.up && !d.n.disconnected && !d.lost && !d.since.After(d.n.c.now)
+	return d.n.reachesCeph() && !d.lost && !d.since.After(d.n.c.now)
 }
 
 type cephOSD struct {
@@ -77,7 +77,7 @@ type cephOSD struct {
 }
 
 func (o *cephOSD) up() bool {
-	return o.n.up && !o.n.disconnected && !o.stopped && !o.broken && !o.since.After(o.n.c.now)
+	return o.n.reachesCeph() && !o.stopped && !o.broken && !o.since.After(o.n.c.now)
 }
 
 type cephPool struct {
@@ -214,7 +214,7 @@ func (s *cephState) quorum() []cephDaemon {
 
 // serves reports whether guests can read and write.
 func (s *cephState) serves(now time.Time) bool {
-	return s.quorum() != nil && !s.flags["pause"] && !slices.ContainsFunc(s.pools, func(p *cephPool) bool { return !strings.Contains(s.pgState(p, now), "active") })
+	return s.quorum() != nil && !s.flags["pause"] && !slices.ContainsFunc(s.pools, func(p *cephPool) bool { return !s.poolServes(p, now) })
 }
 
 // activeMgr is the name of the first manager that runs, "" if none does.
@@ -252,7 +252,7 @@ func (s *cephState) pgState(p *cephPool, now time.Time) string {
 	case now.Before(p.healed):
 		return "active+recovering+degraded"
 	}
-	return cmp.Or(s.fillState(now), "active+clean")
+	return cmp.Or(s.fillState(now), choose(s.isRemapped(p), "active+clean+remapped", "active+clean"))
 }
 
 // currentHealth returns the health and its checks (code to message).

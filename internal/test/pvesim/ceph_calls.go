@@ -155,7 +155,7 @@ func (s *cephState) set(p *cephPool, values map[string]string, t *task) {
 		switch key {
 		case "size":
 			if fits = !p.erasure; fits && n != p.size {
-				p.size, p.minSize = n, n-n/2
+				s.resize(p, n)
 			}
 		case "application":
 			p.app = v
@@ -289,7 +289,7 @@ func cephPools(_ *call, s *cephState) any {
 		rows = append(rows, obj{
 			"pool": p.id, "pool_name": p.name, "type": choose(p.erasure, "erasure", "replicated"), "size": p.size, "min_size": p.minSize, "pg_num": p.pgs,
 			"pg_autoscale_mode": p.autoscale, "crush_rule": s.ruleID(p.rule), "crush_rule_name": p.rule, "application_metadata": app,
-			"bytes_used": 85, "percent_used": 1.3e-08,
+			"bytes_used": choose(s.fill > 0, s.poolBytes(p), 85), "percent_used": max(s.fill, 1.3e-08),
 		})
 	}
 	return rows

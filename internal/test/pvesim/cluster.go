@@ -67,6 +67,9 @@ type Cluster struct {
 
 	stray      netip.Prefix  // see AnswerPings
 	reloadTime time.Duration // see SlowCorosyncReload
+
+	backups []Backup
+	watch   *outageWatch // nil before WatchOutages
 }
 
 // New makes a cluster whose nodes listen already. Close ends it.
@@ -204,6 +207,7 @@ func (c *Cluster) tick() {
 	c.now = c.now.Add(time.Second)
 	c.tickEvents()
 	c.tickMembership()
+	c.tickCephNetwork()
 	c.tickTasks()
 	for _, n := range c.nodes {
 		if n.running() && c.since(n.booted)%(10*time.Second) == time.Duration(n.id%10)*time.Second {
@@ -215,6 +219,7 @@ func (c *Cluster) tick() {
 		c.tickLRM(n)
 	}
 	c.tickCRM()
+	c.tickOutages()
 }
 
 // event is something that happens later.

@@ -20,7 +20,8 @@
 // # Faults
 //
 // Inject makes requests, commands and tasks fail, CrashAfter loses an answer, Options.Real adds faults that happen at random. The
-// methods SetNodeDown, Partition, SetMembership, SetDisk, FailStart and others change the cluster itself.
+// methods SetNodeDown, Partition, SetMembership, SetDisk, FailStart and others change the cluster itself. WatchOutages records what that does
+// to guests, pools and nodes, also where no API shows it.
 //
 // # Real daemons
 //

@@ -156,7 +156,7 @@ func grepFiles(s *shell) string {
 // FillCeph sets the used share of all OSDs.
 func (c *Cluster) FillCeph(share float64) { c.update(func() { c.ceph.fill = share }) }
 
-// cephLayout answers the commands with OSDs and rules. Each rule has the failure domain host.
+// cephLayout answers the commands with OSDs and rules.
 func cephLayout(s *shell) string {
 	s.c.followCeph()
 	ceph := s.c.ceph
@@ -171,7 +171,7 @@ func cephLayout(s *shell) string {
 		}
 		answer = obj{
 			"erasure_code_profiles": profiles,
-			"backfillfull_ratio":    0.9,
+			"backfillfull_ratio":    backfillFull,
 			"crush_node_flags":      ceph.flagsOfKind(hostGroup),
 			"device_class_flags":    ceph.flagsOfKind(classGroup),
 			"flags_set":             ceph.mapFlags(),
@@ -194,13 +194,14 @@ func cephLayout(s *shell) string {
 			return obj{"id": o.id, "kb": o.bytes >> 10, "kb_used": int64(ceph.fill * float64(o.bytes>>10)), "status": choose(o.listedUp(), "up", "down")}
 		})}
 	default:
-		answer = obj{"pools": rows(ceph.pools, func(p *cephPool) obj { return obj{"id": p.id, "stats": obj{"bytes_used": p.pgs << 20}} })}
+		answer = obj{"pools": rows(ceph.pools, func(p *cephPool) obj { return obj{"id": p.id, "stats": obj{"bytes_used": ceph.poolBytes(p)}} })}
 	}
 	return string(encode(answer)) + "\n"
 }
 
 func (c *Cluster) crushTree() list {
-	var tree, hosts list
+	var tree, top list
+	racks := map[string]list{}
 	for i, n := range c.nodes {
 		osds := list{}
 		for _, o := range c.ceph.osds {
@@ -212,9 +213,17 @@ func (c *Cluster) crushTree() list {
 			}
 		}
 		if len(osds) > 0 || c.ceph.emptyHosts[n.name] {
-			hosts = append(hosts, -2-i)
+			if rack := c.ceph.racks[n.name]; rack != "" {
+				racks[rack] = append(racks[rack], -2-i)
+			} else {
+				top = append(top, -2-i)
+			}
 			tree = append(tree, obj{"id": -2 - i, "name": n.name, "type": "host", "children": osds})
 		}
 	}
-	return append(tree, obj{"id": -1, "name": "default", "type": "root", "children": hosts})
+	for i, rack := range sortedKeys(racks) {
+		top = append(top, -100-i)
+		tree = append(tree, obj{"id": -100 - i, "name": rack, "type": "rack", "children": racks[rack]})
+	}
+	return append(tree, obj{"id": -1, "name": "default", "type": "root", "children": top})
 }

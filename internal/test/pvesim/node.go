@@ -68,6 +68,9 @@ type node struct {
 
 	waitsForStorage bool // pvestatd hangs
 
+	cephNetwork string // the public network of Ceph in which it has had an address
+	offCeph     bool   // that address does not work
+
 	stats        *sample         // the last one that pvestatd has sent
 	seen         map[int]*sample // the last one of each node
 	lastOnline   time.Time       // when the HA manager last saw it

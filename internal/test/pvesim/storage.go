@@ -204,6 +204,9 @@ func storageContent(q *call) any {
 	if content := q.str("content"); content == "iso" || content == "snippets" {
 		return q.storageFiles(s, content)
 	}
+	if q.str("content") == "backup" {
+		return q.backupRows(s)
+	}
 	for _, g := range q.view().sortedGuests() {
 		for _, key := range sortedKeys(g.conf) {
 			disk := properties(g.conf[key], "volume")
@@ -278,7 +281,7 @@ func notBackedUp(q *call) any {
 	rows := bag{}
 	for _, g := range q.view().sortedGuests() {
 		saved := slices.ContainsFunc(q.view().objects[backupJobs], func(j *object) bool {
-			return j.on("all") || slices.Contains(j.list("vmid"), fmt.Sprint(g.vmid))
+			return selects(j, g)
 		})
 		if !saved && q.seesGuest(g) {
 			rows = append(rows, obj{"vmid": g.vmid, "type": g.typ(), "name": g.name()})
