@@ -36,6 +36,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		return s.fail(err, false)
 	}
 	dir.KeepPlan(p)
+	s.Options.Shown = p
 
 	if s.hasRunner() {
 		return s.Runner.Run(ctx, PlannedJob{Plan: p, session: s, dir: dir})

@@ -75,10 +75,12 @@ func newProvisionPlan(parent *kingpin.CmdClause) subcommand {
 	f := newProvisionFlags(c, "text", "json")
 	out := c.Flag("out", "Also save the plan to this file, for apply --plan.").PlaceHolder("PLAN.json").String()
 	prune := pruneFlag(c)
+	accept := acceptRefusalsFlag(c)
 	detailed := c.Flag("detailed-exitcode", "Return exit code 2 if there are changes.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			s.Prune = *prune
+			s.Accept = splitList(*accept)
 			return s.Plan(ctx, *out, *detailed)
 		})
 	}}
@@ -121,6 +123,7 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 	plan := c.Flag("plan", "Apply this plan, saved by plan --out, without asking. Stop if the cluster or the file has changed since.").PlaceHolder("PLAN.json").String()
 	wipe := c.Flag("allow-wipe", "Erase the disks that have wipe: true in the cluster file.").Bool()
 	prune := pruneFlag(c)
+	accept := acceptRefusalsFlag(c)
 	rotate := c.Flag("rotate-token", rotateHelp).Bool()
 	rotateCA := rotateCAFlag(c)
 	repair := c.Flag("repair-join", "Repair an interrupted join: remove the node from the cluster, and join it again. The node must have no guests.").Bool()
@@ -134,6 +137,7 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			s.AllowWipe = *wipe
 			s.Prune = *prune
+			s.Accept = splitList(*accept)
 			s.RotateToken = *rotate
 			s.RepairJoin = *repair
 			s.RotateCA = *rotateCA

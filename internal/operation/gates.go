@@ -82,7 +82,7 @@ func unknownLoss(node, why string) Reason {
 		p.Fix = "bring that node back, or check that its OSDs answer `ceph tell osd.ID version`"
 		p.Accept = AcceptOfflineOSDs
 	}
-	return Reason{Code: LossUnknown, Text: p.Reason()}
+	return Reason{Code: LossUnknown, Text: p.Reason(), Accept: p.Accept}
 }
 
 // OfflineReasons returns a reason if a node does not exist or is offline, and otherwise nil.

@@ -56,6 +56,8 @@ const (
 type Reason struct {
 	Code cluster.Code
 	Text string // for people: what is wrong, and what to do
+	// Accept has the values of --accept that override the reason, separated by commas. Text names them too.
+	Accept string
 }
 
 // Reasons are the result of a check before an operation. There are none if the operation may continue.
@@ -99,6 +101,19 @@ func (all Reasons) Texts() []string {
 	return texts
 }
 
+// Accepts returns the values of --accept that the reasons name, each one once.
+func (all Reasons) Accepts() []string {
+	var names []string
+	for _, r := range all {
+		for name := range strings.SplitSeq(r.Accept, ",") {
+			if name != "" && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
 // String returns all texts in one line.
 func (all Reasons) String() string { return strings.Join(all.Texts(), "; ") }
 
@@ -107,7 +122,7 @@ func Unaccepted(all []cluster.Problem, accept []string) Reasons {
 	var reasons Reasons
 	for _, p := range all {
 		if !slices.Contains(accept, p.Accept) {
-			reasons = append(reasons, Reason{Code: p.Code, Text: p.Reason()})
+			reasons = append(reasons, Reason{Code: p.Code, Text: p.Reason(), Accept: p.Accept})
 		}
 	}
 	return reasons

@@ -45,6 +45,12 @@ type Change struct {
 	// Settings has what the field To does not say about the result, such as the DB of an OSD. Plans of 0.12.0 and earlier lack it.
 	Settings string `json:"settings,omitempty"`
 
+	Impacts []Impact `json:"impacts,omitempty"` // what the change does to guests and their backups
+	Accept  []string `json:"accept,omitempty"`  // for a forbidden change: the values of --accept that override its reasons
+
+	// Effect says what the change can do to a cluster that is in use. It is nil if the change is harmless.
+	Effect *Effect `json:"-"`
+
 	// Summary is Text without its details, such as "create pool vm-storage". The error of a failed change shows it. If it is "", Text is
 	// used.
 	Summary string `json:"-"`

@@ -47,6 +47,10 @@ func (p *Plan) Redacted(r *ui.Redactor) *Plan {
 			for _, text := range []*string{&c.Node, &c.Path, &c.From, &c.To, &c.Note, &c.Text, &c.Settings} {
 				*text = r.Clean(*text)
 			}
+			c.Impacts = slices.Clone(c.Impacts)
+			for k := range c.Impacts {
+				c.Impacts[k].Text = r.Clean(c.Impacts[k].Text)
+			}
 		}
 	}
 	out.Hash = out.hash()

@@ -37,6 +37,9 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 				line = colors[c.Action] + line + reset
 			}
 			b.WriteString(line + "\n")
+			for _, impact := range c.Impacts {
+				b.WriteString("      " + plaintext.Line(impact.Text) + "\n")
+			}
 		}
 	}
 

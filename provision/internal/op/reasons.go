@@ -8,7 +8,7 @@ import (
 )
 
 // Refused returns c as a forbidden change, with the reasons as its note.
-func Refused(c engine.Change, why operation.Reasons) engine.Change { return Forbidden(c, why.String()) }
+func Refused(c engine.Change, why operation.Reasons) engine.Change { return c.Refused(why) }
 
 // ErrorOf returns the reasons as an error, or nil if there are none. Use it instead of operation.Refuse if the run may have made changes
 // already, because the error of operation.Refuse says that nothing was changed.
@@ -23,7 +23,7 @@ func ErrorOf(why operation.Reasons) error {
 func Reworded(why operation.Reasons, before, after string) operation.Reasons {
 	var all operation.Reasons
 	for _, r := range why {
-		all = append(all, operation.Reason{Code: r.Code, Text: before + r.Text + after})
+		all = append(all, operation.Reason{Code: r.Code, Text: before + r.Text + after, Accept: r.Accept})
 	}
 	return all
 }

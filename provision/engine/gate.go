@@ -1,0 +1,225 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// A Gate judges changes with an Effect by the live state of the cluster. It judges each one as if those before it were made. begun is
+// true if the run has made changes already, whose data may still move.
+type Gate func(ctx context.Context, changes []Change, begun bool) (Judgement, error)
+
+// A Judgement is the answer of a Gate.
+type Judgement struct {
+	InUse    bool      // a guest runs, or a pool has data
+	Verdicts []Verdict // one for each change
+}
+
+// A Verdict is what a Gate says about one change.
+type Verdict struct {
+	Impacts   []Impact
+	Refusal   operation.Reasons // none if the change may be made
+	Temporary bool              // the refusal can end by itself, as when Ceph recovers
+}
+
+// AcceptPartial is the value of --accept for a change that relies on a part of the plan which the run leaves out.
+const AcceptPartial = "partial"
+
+const partLeftOut cluster.Code = "PartLeftOut"
+
+// gateTimeout is how long the changes of a node wait until the cluster has recovered from the earlier ones.
+const gateTimeout = 15 * time.Minute
+
+// isGated returns whether the gate judges the change.
+func (c Change) isGated() bool { return c.Effect != nil && c.Writes() }
+
+// judge asks the gate about the changes of the plan. It adds their impacts, and forbids those that the gate refuses.
+func (p *Plan) judge(ctx context.Context, steps []Step, opt Options) {
+	var gated []*Change
+	var changes []Change
+	for _, s := range p.Steps {
+		for i, c := range s.Changes {
+			if c.isGated() {
+				gated = append(gated, &s.Changes[i])
+				changes = append(changes, c)
+			}
+		}
+	}
+	if opt.Gate == nil || len(gated) == 0 {
+		return
+	}
+
+	var j Judgement
+	err := wait.Retry(ctx, opt.readPolicy(), func(ctx context.Context) (err error) {
+		j, err = opt.Gate(ctx, changes, false)
+		return err
+	})
+	if err != nil {
+		p.setUnknown(changes[0].Step, err)
+		return
+	}
+
+	rest := leftOut{steps: steps, opt: opt, read: map[string]StepPlan{}}
+	for i, c := range gated {
+		v := j.Verdicts[i]
+		if j.InUse {
+			more, err := rest.reasons(ctx, *c)
+			if err != nil {
+				p.setUnknown(c.Step, err)
+				return
+			}
+			v.Refusal = append(v.Refusal, more...)
+		}
+
+		c.Impacts = v.Impacts
+		if len(v.Refusal) > 0 {
+			*c = c.Refused(v.Refusal)
+		}
+	}
+}
+
+// setUnknown records that the state which a step needs cannot be read.
+func (p *Plan) setUnknown(step string, err error) {
+	s := &p.Steps[slices.IndexFunc(p.Steps, func(s StepPlan) bool { return s.ID == step })]
+	s.err = err
+	s.Unknown = err.Error()
+}
+
+// Refused returns c as a forbidden change, with the reasons as its note.
+func (c Change) Refused(why operation.Reasons) Change {
+	c.Action = Forbidden
+	c.Note = why.String()
+	c.Accept = why.Accepts()
+	return c
+}
+
+// leftOut finds the changes that Options.Target and Options.Nodes exclude from a run.
+type leftOut struct {
+	steps []Step
+	opt   Options
+	read  map[string]StepPlan // the plans of steps for all nodes
+}
+
+// reasons returns a reason if c relies on a change that the run leaves out.
+func (l leftOut) reasons(ctx context.Context, c Change) (operation.Reasons, error) {
+	isWholeRun := len(l.opt.Target) == 0 && len(l.opt.Nodes) == 0
+	if isWholeRun || slices.Contains(l.opt.Accept, AcceptPartial) {
+		return nil, nil
+	}
+
+	isEarlier := true
+	for _, s := range l.steps {
+		isEarlier = isEarlier && s.Name != c.Step
+		if !slices.Contains(c.Effect.ReliesOn, s.Name) {
+			continue
+		}
+		whole := l.planOf(ctx, s)
+		if whole.err != nil {
+			return nil, whole.err
+		}
+		for _, other := range whole.Changes {
+			matters := other.Action == Forbidden || isEarlier && other.Writes()
+			if matters && !(l.opt.selectsStep(s.Name) && l.opt.selectsNode(other.Node)) {
+				return operation.UnlessAccepted(nil, AcceptPartial, partLeftOut,
+					"it relies on step %s, and this run leaves out %q; run without --target and --nodes", s.Name, other.String()), nil
+			}
+		}
+	}
+	return nil, nil
+}
+
+func (l leftOut) planOf(ctx context.Context, s Step) StepPlan {
+	p, isRead := l.read[s.Name]
+	if !isRead {
+		allNodes := l.opt
+		allNodes.Nodes = nil
+		p.read(ctx, s, allNodes)
+		l.read[s.Name] = p
+	}
+	return p
+}
+
+// awaitGate returns when the gate allows the changes of one node. It fails if a refusal is not temporary, or if the changes do something
+// that the confirmed plan did not say.
+func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report operation.Reporter) error {
+	changes := slices.DeleteFunc(slices.Clone(todo), func(c Change) bool { return !c.isGated() })
+	if r.opt.Gate == nil || len(changes) == 0 {
+		return nil
+	}
+
+	var refusal error
+	p := wait.Poll{
+		Clock: r.opt.Clock, What: "the cluster to be ready for the next change", Every: operation.PollEvery, Limit: gateTimeout,
+		Show: report.ShowWait(changes[0].Node),
+	}
+	err := p.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		if r.isStopped() {
+			return false, "", operation.ErrInterrupted
+		}
+		j, err := r.opt.Gate(ctx, changes, r.touched.Load())
+		if err != nil {
+			return false, "", err
+		}
+
+		for i, c := range changes {
+			v := j.Verdicts[i]
+			if len(v.Refusal) > 0 {
+				refusal = stepError(s, &c, errors.New(v.Refusal.String()))
+				if !v.Temporary {
+					return false, "", refusal
+				}
+				return false, v.Refusal.String(), nil
+			}
+			if news := r.unconfirmed(c, v.Impacts); j.InUse && news != "" {
+				err := fmt.Errorf("the cluster has changed since the plan, which did not have %s", news)
+				return false, "", stepError(s, &c, &operation.Advice{Err: err, Do: "run `quorate provision plan`, and check it before you apply again"})
+			}
+		}
+		return true, "", nil
+	})
+	switch {
+	case errors.Is(err, wait.ErrTimeout) && refusal != nil:
+		return refusal
+	case err != nil:
+		return stepError(s, &changes[0], err)
+	}
+	return nil
+}
+
+// unconfirmed describes what a change does beyond the confirmed plan, or returns "".
+func (r *run) unconfirmed(c Change, impacts []Impact) string {
+	var named []Impact
+	isPlanned := false
+	for _, p := range r.confirmed {
+		if p.Step == c.Step && p.Path == c.Path && p.Node == c.Node {
+			named = append(named, p.Impacts...)
+			isPlanned = isPlanned || isPartOf(c.To, p.To)
+		}
+	}
+	if !isPlanned {
+		return "this change: " + c.Text
+	}
+
+	for _, i := range impacts {
+		// The plan could not name the guests that this run has created. They are off, and have no backups.
+		canBeNewGuest := i.Kind == Starts || i.Kind == NoBackup
+		if !canBeNewGuest && !i.isAmong(named) {
+			return "this: " + i.Text
+		}
+	}
+	return ""
+}
+
+// isPartOf returns whether each setting in the Change.To of a change is in the planned one. A step that is repeated can have less to do.
+func isPartOf(to, planned string) bool {
+	settings := strings.Split(planned, ", ")
+	return !slices.ContainsFunc(strings.Split(to, ", "), func(s string) bool { return !slices.Contains(settings, s) })
+}

@@ -1,0 +1,171 @@
+package op
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// Gate returns the gate of apply. It judges the effects of changes by the live cluster, with the checks of the operations.
+func Gate(e *Env) engine.Gate {
+	return func(ctx context.Context, changes []engine.Change, begun bool) (engine.Judgement, error) {
+		g := &gate{Op: &Op{Env: e, Ctx: ctx}, begun: begun}
+		g.checks = g.Operation()
+
+		var j engine.Judgement
+		if err := g.unlessUnreadAccepted(g.read()); err != nil {
+			return j, err
+		}
+		j.InUse = g.inUse
+		for _, c := range changes {
+			var v engine.Verdict
+			if err := g.unlessUnreadAccepted(g.judge(c, &v)); err != nil {
+				return j, err
+			}
+			v.Refusal = g.unaccepted(v.Refusal)
+			v.Temporary = !slices.ContainsFunc(v.Refusal, isLasting)
+			j.Verdicts = append(j.Verdicts, v)
+		}
+		return j, nil
+	}
+}
+
+// A gate is one call of the Gate.
+type gate struct {
+	*Op
+	checks *operation.Cluster
+	begun  bool
+
+	state cluster.State
+	inUse bool
+}
+
+// read reads the state of the cluster, and finds out whether it is in use. What cannot be read counts as in use.
+func (g *gate) read() (err error) {
+	g.inUse = true
+	if g.state, err = g.State(g.Ctx); err != nil {
+		return err
+	}
+	if err := g.state.Unread[cluster.PartNodes]; err != nil {
+		return err
+	}
+	if len(g.running()) > 0 || g.state.Unread[cluster.PartCeph] != nil {
+		return nil
+	}
+
+	var pools []pve.Pool
+	if ceph := g.state.Ceph; ceph.Runs() {
+		if pools, err = pve.ReadCeph[[]pve.Pool](g.Ctx, g.Nodes.API(ceph.Node), ceph.Node, "pool"); err != nil {
+			return err
+		}
+	}
+	g.inUse = slices.ContainsFunc(pools, hasData)
+	return nil
+}
+
+// hasData returns whether a pool has data of users. Ceph's manager keeps its own data in the pool .mgr.
+func hasData(p pve.Pool) bool { return p.Name != ".mgr" && p.Used.V > 0 }
+
+// running returns the guests that run.
+func (g *gate) running() []pve.Guest {
+	return slices.DeleteFunc(slices.Clone(g.state.Guests), func(guest pve.Guest) bool { return !guest.IsOn() })
+}
+
+// judge adds the impacts of a change to v, and the reasons against it.
+func (g *gate) judge(c engine.Change, v *engine.Verdict) error {
+	if !g.inUse {
+		return nil
+	}
+	if c.Effect.CutsOff {
+		if err := g.judgeCutOff(c.Node, v); err != nil {
+			return err
+		}
+	}
+	if c.Effect.NeedsCleanCeph {
+		if err := g.state.Unread[cluster.PartCeph]; err != nil {
+			return err
+		}
+		v.Refusal = append(v.Refusal, g.uncleanReasons()...)
+	}
+	return nil
+}
+
+// judgeCutOff asks whether the cluster can lose a node, as maintenance does. The guests of the node stay on it.
+func (g *gate) judgeCutOff(node string, v *engine.Verdict) error {
+	s := g.state
+	if _, isMember := s.Node(node); !isMember {
+		return nil
+	}
+	for _, guest := range g.running() {
+		if guest.Node == node {
+			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest,
+				"can hang or lose its network for some minutes if the new network does not work; `quorate maintenance enter %s` moves it away first", node))
+		}
+	}
+	if len(s.Nodes) < 2 {
+		return nil
+	}
+	for _, part := range slices.Sorted(maps.Keys(s.Unread)) {
+		return s.Unread[part]
+	}
+
+	s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(guest pve.Guest) bool { return guest.Node == node })
+	reasons, err := g.checks.LossReasons(g.Ctx, s, node, g.Accept...)
+	v.Refusal = append(v.Refusal, reasons...)
+	return err
+}
+
+// uncleanReasons returns why Ceph is not ready to move data. Data that an earlier change of the run moves is no reason, because that can
+// take hours, and would move again.
+func (g *gate) uncleanReasons() operation.Reasons {
+	if ceph := g.state.Ceph; g.begun && ceph.Runs() && ceph.Up == ceph.Num && ceph.Unclean > 0 && pve.DataMoves(ceph.States) {
+		return nil
+	}
+	return operation.ProblemReasons(g.state, g.Accept, operation.IsCeph)
+}
+
+// impact returns an impact whose text is the name of the guest and the formatted rest of the sentence.
+func impact(kind engine.ImpactKind, guest pve.Guest, format string, args ...any) engine.Impact {
+	return engine.Impact{Kind: kind, Guest: guest.SID(), Text: guest.String() + " " + fmt.Sprintf(format, args...)}
+}
+
+// unaccepted drops the reasons that the user has accepted. A change can be the repair, so each reason can be accepted: by its code, if it
+// has no other name.
+func (g *gate) unaccepted(all operation.Reasons) (left operation.Reasons) {
+	for _, r := range all {
+		if r.Accept == "" {
+			left = append(left, operation.UnlessAccepted(g.Accept, string(r.Code), r.Code, "%s", r.Text)...)
+		} else if !slices.Contains(g.Accept, r.Accept) {
+			left = append(left, r)
+		}
+	}
+	return left
+}
+
+// unlessUnreadAccepted returns the error of a read with the way on, or nil if the user has accepted such errors.
+func (g *gate) unlessUnreadAccepted(err error) error {
+	if err == nil || slices.Contains(g.Accept, string(cluster.NotRead)) {
+		return g.Ctx.Err()
+	}
+	return fmt.Errorf("check what the change does to the running cluster: %w (use --accept %s to continue anyway)", err, cluster.NotRead)
+}
+
+// isLasting returns whether a reason needs a person. The others can end while the cluster recovers from an earlier change.
+func isLasting(r operation.Reason) bool {
+	return slices.Contains([]cluster.Code{cluster.HarmfulOSDFlag}, r.Code)
+}
+
+// UnlessAccepted returns c as a forbidden change with the formatted reason, which names `--accept name` as a way on. If the user has
+// accepted name, it returns c unchanged.
+func (e *Env) UnlessAccepted(c engine.Change, name, format string, args ...any) engine.Change {
+	if why := operation.UnlessAccepted(e.Accept, name, cluster.Code(name), format, args...); why != nil {
+		return c.Refused(why)
+	}
+	return c
+}
