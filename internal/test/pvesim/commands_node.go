@@ -202,6 +202,8 @@ func ping(s *shell) string {
 	received, target := count, s.c.nodeByAddress(to)
 	if target == nil || !target.up || target.group != s.group || target.spec.DropsPings || size > min(s.mtuTo(to), target.mtuTo(to)) {
 		received = 0
+	} else if target != s.node && size > min(s.switchLimitTo(to), target.switchLimitTo(to)) {
+		received = 0
 	}
 	if stray := s.c.stray; stray.Addr().String() == to && len(s.addressesIn(stray.Masked().String())) > 0 {
 		received = count
@@ -216,7 +218,8 @@ func ping(s *shell) string {
 
 // neighbor prints the entry of the ARP table.
 func neighbor(s *shell) string {
-	if target := s.c.nodeByAddress(s.args[1]); target == nil || !target.up || target.group != s.group {
+	target := s.c.nodeByAddress(s.args[1])
+	if target == nil || !target.up || target.group != s.group || min(s.switchLimitTo(s.args[1]), target.switchLimitTo(s.args[1])) == 0 {
 		return s.args[1] + " dev vmbr0 FAILED\n"
 	}
 	return s.args[1] + " dev vmbr0 lladdr 02:00:00:00:00:01 REACHABLE\n"
@@ -295,6 +298,7 @@ type unit struct {
 	program   string // that it ran when it was last started
 	transient bool   // made by systemd-run: it is gone after a boot
 	failed    bool   // it stays loaded
+	timer     *timer // of a transient timer
 
 	exporter exporterStart // only for the unit quorate
 }
@@ -358,6 +362,9 @@ func (n *node) osdOf(unit string) *cephOSD {
 }
 
 func startUnits(s *shell) {
+	if s.startTransient(unitName(s.args[1])) {
+		return
+	}
 	for _, name := range s.needUnits() {
 		if o := s.osdOf(name); o != nil {
 			if o.stopped && !o.broken {
@@ -438,25 +445,6 @@ func (n *node) halt(name string) {
 	if l := n.own().ha.lrm[n.name]; l != nil && name == "pve-ha-lrm" && l.empty > 0 {
 		l.state = "wait_for_agent_lock"
 	}
-}
-
-// runLater is systemd-run. A unit that fails stays loaded and blocks the next one of its name, unless it has --collect.
-func runLater(s *shell) {
-	n, collects, name, line := s.node, s.args[1] != "", s.args[2], s.args[4]
-	timer := &unit{transient: true}
-	refuseIf(n.units[name] != nil || n.units[name+".timer"] != nil, 1, "Failed to start transient timer unit: %s.timer was already loaded", name)
-	n.units[name+".timer"] = timer
-	n.c.later(time.Duration(numberOr(s.args[3], 0))*time.Second, func() {
-		if n.units[name+".timer"] != timer || !n.up {
-			return
-		}
-		delete(n.units, name+".timer")
-		for _, part := range strings.Split(line, " && ") {
-			if out := n.runLocal(part); out.exit != 0 && !collects {
-				n.units[name] = &unit{transient: true, failed: true}
-			}
-		}
-	})
 }
 
 // Update is a package that apt upgrades. proxmox-kernel-VERSION-signed brings a kernel, which runs after the next boot.

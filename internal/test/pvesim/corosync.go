@@ -21,7 +21,7 @@ const (
 // hearsOn reports whether two nodes hear each other on a link.
 func (n *node) hearsOn(link int, m *node) bool {
 	cut := func(o *node) bool {
-		return o.disconnected || slices.Contains(o.cutLinks, link) || link == 0 && o.unplugged
+		return o.disconnected || slices.Contains(o.cutLinks, link) || o.hasLostLink(link)
 	}
 	return n == m || m.up && m.group == n.group && !cut(n) && !cut(m)
 }

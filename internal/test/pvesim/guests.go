@@ -53,6 +53,8 @@ type process struct {
 	started time.Time
 	real    bool   // SetGuestProcess: it is not simulated
 	halted  string // the status of QEMU, unless it is running
+
+	taps map[string]tap // by key, such as net0
 }
 
 func (g *guestConf) typ() string        { return choose(g.lxc, "lxc", "qemu") }
@@ -129,6 +131,7 @@ func (f *cfs) newGuest(vmid int, n *node, conf map[string]string) *guestConf {
 func (c *Cluster) startProcess(g *guestConf) {
 	c.nextPID += 3
 	c.running[g.vmid] = &process{node: g.node, pid: c.nextPID, started: c.now}
+	c.plug(g)
 }
 
 // startGuest is the work of a task that starts a guest.
@@ -155,7 +158,10 @@ func (c *Cluster) SetLock(vmid int, lock string) { c.SetConfig(vmid, "lock", loc
 
 // SetConfig sets or, with "", removes a key of a guest's configuration.
 func (c *Cluster) SetConfig(vmid int, key, value string) {
-	c.update(func() { c.guest(vmid).change(key, value) })
+	c.update(func() {
+		c.guest(vmid).change(key, value)
+		c.plug(c.guest(vmid))
+	})
 }
 
 // SetPending gives a VM one pending change. The simulator shows it, and never applies it.

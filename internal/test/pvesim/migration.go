@@ -87,6 +87,7 @@ func (c *Cluster) migrate(from, to *node, g *guestConf, user string, ended func(
 		}
 		if online {
 			c.running[g.vmid].node = to
+			c.plug(g)
 		}
 		if live {
 			t.logAt(c.now, "average migration speed: %s/s - downtime 12 ms", RenderBytes(rate))

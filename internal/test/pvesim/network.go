@@ -140,6 +140,7 @@ func (m *machine) commitInterfaces() {
 // ifreload configures the machine as the file says. An interface that ifupdown2 does not recognise goes down. A node that no
 // interface connects to the cluster any more loses its connections.
 func (n *node) ifreload() {
+	n.c.plugAll()
 	all, _ := readInterfaces(n.files[interfaces].content, n.spec.NICs)
 	n.active = map[string]*iface{}
 	var raise func(name string)

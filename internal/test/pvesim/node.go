@@ -198,11 +198,13 @@ func (n *node) powerOff() {
 // powerOn boots: the newest kernel runs, firewall rules are gone, and all services start.
 func (n *node) powerOn() {
 	c := n.c
+	n.runDropIns("pvenetcommit")
 	n.commitInterfaces()
+	n.guestVLANs = nil
 	n.kernel = n.kernels[len(n.kernels)-1]
-	n.up, n.booted, n.lostAt, n.stats, n.cutLinks, n.unplugged = true, c.now, c.now, nil, nil, false
+	n.up, n.booted, n.lostAt, n.stats, n.cutLinks = true, c.now, c.now, nil, nil
 	n.apiWaits = c.real(RealLateAPI) && n.inCluster()
-	n.updatePorts()
+	n.ifreload()
 	maps.DeleteFunc(n.units, func(_ string, u *unit) bool { return u.transient })
 	maps.DeleteFunc(n.files, func(name string, _ nodeFile) bool { return strings.HasPrefix(name, "/run/") })
 	n.stopping, n.halted = false, nil

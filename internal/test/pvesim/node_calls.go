@@ -27,7 +27,9 @@ type machine struct {
 	files        map[string]nodeFile
 	active       map[string]*iface // interfaces that are up, as they were configured
 	addresses    []liveAddress
-	leases       map[string]string // see NodeNetwork
+	guestVLANs   map[string]guestVLAN // by name
+	cutAddresses map[string]bool      // which it has lost, or whose packets the switch drops
+	leases       map[string]string    // see NodeNetwork
 	disks        []*disk
 	repos        map[string]bool // by handle; false: there, but disabled
 	cephRelease  string          // installed

@@ -133,6 +133,8 @@ type Machine struct {
 type NIC struct {
 	Name    string
 	Address string // with prefix, configured already
+
+	KernelName string // if Name is only an alternative name
 }
 
 // Disk is a block device.
