@@ -19,6 +19,9 @@ const (
 
 	// AcceptOfflineOSDs confirms that the OSDs of an offline node still run, as Ceph reports.
 	AcceptOfflineOSDs = "offline-osds"
+
+	// AcceptPendingNetwork lets a node reboot into a network configuration that was never tried.
+	AcceptPendingNetwork = "pending-network"
 )
 
 // Acceptable returns the names of all risks that people can accept.
@@ -34,6 +37,7 @@ func Acceptable() []string {
 		AcceptTasks,
 		cluster.AcceptFailover,
 		AcceptOfflineOSDs,
+		AcceptPendingNetwork,
 	}
 }
 

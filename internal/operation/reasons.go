@@ -36,6 +36,7 @@ const (
 	// Reasons against a rolling update.
 	PackagesWouldBeRemoved cluster.Code = "PackagesWouldBeRemoved"
 	NewMajorVersion        cluster.Code = "NewMajorVersion"
+	NetworkChangePending   cluster.Code = "NetworkChangePending"
 	MonitorDown            cluster.Code = "MonitorDown"
 	OSDDown                cluster.Code = "OSDDown"
 

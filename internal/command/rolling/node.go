@@ -248,8 +248,12 @@ func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reaso
 	if err != nil {
 		return nil, err
 	}
+	network, err := v.pendingNetworkReasons(ctx)
+	if err != nil {
+		return nil, err
+	}
 	tasks, err := v.c.TaskReasons(ctx, s, v.Node, v.update.Accept)
-	return slices.Concat(inMaintenance, reasons, tasks, v.Host.reasons(v.Node)), err
+	return slices.Concat(inMaintenance, reasons, network, tasks, v.Host.reasons(v.Node)), err
 }
 
 // acceptedRisks returns the risks that the user has accepted. It adds the check for OSD flags, because the update sets noout itself.

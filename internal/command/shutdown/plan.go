@@ -73,6 +73,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.report.fill(v, r)
 
 	v.warnOfMissingProgram(ctx)
+	v.warnOfPendingNetworks(ctx, r)
 	return errors.Join(v.stateErr, readerErr, guestErr)
 }
 
