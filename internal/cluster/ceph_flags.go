@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
@@ -62,4 +63,28 @@ func (c *Ceph) FlagsOf(osds []int) []OSDFlag {
 // KeepsUp reports whether a flag such as nodown would keep one of these OSDs marked as up after it has failed.
 func (c *Ceph) KeepsUp(osds []int) bool {
 	return slices.ContainsFunc(c.FlagsOf(osds), func(f OSDFlag) bool { return f.Effect == cephhealth.KeepsOSDsUp })
+}
+
+// GroupHasNoout reports whether the flag noout is set for a group of OSDs, such as the host pve2.
+func (c *Ceph) GroupHasNoout(group string) bool {
+	return slices.ContainsFunc(c.GroupFlags, func(g cephhealth.GroupFlag) bool { return g.Name == cephhealth.NoOut && g.Group == group })
+}
+
+// MaintenanceChecks returns the health check OSD_FLAGS if its only cause is the flag noout on the OSDs of nodes in maintenance mode, or
+// of the nodes in planned. That flag is part of a maintenance, so it is no further reason to refuse an operation.
+func (s State) MaintenanceChecks(planned ...string) []string {
+	if !s.Ceph.Runs() || s.Ceph.GroupFlagsUnread || len(s.Ceph.GroupFlags) == 0 {
+		return nil
+	}
+
+	for _, g := range s.Ceph.GroupFlags {
+		isInUse := func(o pve.OSD) bool {
+			n, _ := s.Node(o.Node)
+			return slices.Contains(g.OSDs, o.ID) && n.HA != pve.HANodeMaintenance && !slices.Contains(planned, o.Node)
+		}
+		if g.Name != cephhealth.NoOut || slices.ContainsFunc(s.Ceph.OSDs, isInUse) {
+			return nil
+		}
+	}
+	return []string{cephhealth.GroupFlags}
 }

@@ -109,7 +109,7 @@ func NoSuchNodeText(node string, all []string) string {
 // false for its subject.
 func ProblemReasons(s cluster.State, accept []string, concerns func(subject string) bool) Reasons {
 	var blocking []cluster.Problem
-	for _, p := range forecast.Obstacles(s.Accept(accept)) {
+	for _, p := range forecast.Obstacles(s.Accept(accept).Accept(s.MaintenanceChecks())) {
 		if concerns(p.Subject) {
 			blocking = append(blocking, p)
 		}

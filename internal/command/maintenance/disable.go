@@ -97,6 +97,34 @@ func (d *disableRun) endOffline(ctx context.Context) error {
 	if err := d.list.disableOffline(ctx, d.s, d.requested, d.report); err != nil {
 		return operation.Unfinished(err, d.m.Node+" is offline, and its maintenance mode can still be requested", operation.RunAgain)
 	}
+	return d.unsetNoout(ctx)
+}
+
+// unsetNoout removes the flag noout if Enable has set it. On a node that is online, it first waits for the OSDs. With NoWait, the flag
+// stays instead if one of them is down.
+func (d *disableRun) unsetNoout(ctx context.Context) (err error) {
+	if len(d.list.Noout) == 0 {
+		return nil
+	}
+	d.report.Changed = true
+
+	node, _ := d.s.Node(d.m.Node)
+	switch {
+	case !node.Online:
+	case !d.m.NoWait:
+		err = d.list.waitOSDs(ctx, d.log)
+	case downOSDs(d.s, d.m.Node) != nil:
+		d.report.Noout = true
+		d.report.Stay = append(d.report.Stay, "OSDs of the node are down; run this command again without --no-wait to remove noout")
+		return nil
+	}
+
+	if err == nil {
+		err = d.list.unsetNoout(ctx, d.log)
+	}
+	if err != nil {
+		return operation.Unfinished(err, "the OSD flag noout can still be set for "+d.m.Node, operation.RunAgain)
+	}
 	return nil
 }
 
@@ -114,6 +142,9 @@ func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
 	if err := d.list.restoreSettings(ctx, d.s, d.log); err != nil {
 		return err
 	}
+	if err := d.unsetNoout(ctx); err != nil {
+		return err
+	}
 
 	// Guests can still be on their way although d.away is empty: the HA manager forgets that a guest has left for a maintenance as
 	// soon as it begins to move the guest back.
@@ -127,7 +158,8 @@ func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
 	if d.report.NotRunning, err = d.list.finish(ctx); err != nil {
 		return err
 	}
-	if d.list.repaired {
+	isCompleted := d.report.Changed && !d.m.NoWait
+	if d.list.repaired || isCompleted {
 		d.report.completed(d.c.Clock.Now().Sub(d.began))
 	}
 	return nil
@@ -150,6 +182,10 @@ func (d *disableRun) end(ctx context.Context) (err error) {
 		if err := setMaintenance(ctx, d.c, d.s, d.m.Node, false); err != nil {
 			return err
 		}
+	}
+
+	if err := d.unsetNoout(ctx); err != nil {
+		return err
 	}
 
 	d.report.Stay = append(d.report.Stay, "guests that are not under HA do not move back")

@@ -31,7 +31,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 
 	began := c.Clock.Now()
 	report := &Report{Cluster: c.Name, Node: m.Node, On: true, guests: s.Guests}
-	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: report}
+	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: report, byPerson: byPerson}
 	e.node, _ = s.Node(m.Node)
 
 	if err := e.read(ctx); err != nil {
@@ -47,7 +47,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 		if err := e.recheck(ctx); err != nil {
 			return nil, stillInMaintenanceError(ctx, c, e.m, err)
 		}
-		if e.list.repaired {
+		if e.list.repaired || e.report.Changed {
 			e.report.completed(c.Clock.Now().Sub(began))
 		}
 		return e.report, nil
@@ -66,6 +66,9 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	}
 	if err := e.request(ctx); err != nil {
 		return nil, err
+	}
+	if err := e.setNoout(ctx); err != nil {
+		return nil, stillInMaintenanceError(ctx, c, e.m, err)
 	}
 	e.report.Stay = append(e.report.Stay, e.staying()...)
 	if m.NoWait {
@@ -87,6 +90,8 @@ type enableRun struct {
 	node   cluster.Node
 	log    *operation.EventLog
 	report *Report
+	// byPerson is false in a rolling update, which sets the flag noout itself.
+	byPerson bool
 
 	rules     []pve.HARule
 	requested bool // the maintenance was already requested before this run
@@ -149,7 +154,23 @@ func (e *enableRun) recheck(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := e.setNoout(ctx); err != nil {
+		return err
+	}
 	e.report.NotRunning, err = e.list.checkMoved(ctx)
+	return err
+}
+
+// setNoout sets the flag noout for the node, and says so in the report.
+func (e *enableRun) setNoout(ctx context.Context) error {
+	if !e.byPerson {
+		return nil
+	}
+	changed, err := e.list.setNoout(ctx, e.s, e.log)
+	e.report.Changed = e.report.Changed || changed
+	if len(e.list.Noout) > 0 {
+		e.report.Noout = true
+	}
 	return err
 }
 

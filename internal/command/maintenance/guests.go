@@ -42,6 +42,8 @@ type maintenanceGuests struct {
 	// out of the HA state "error", and still has to be set to "started".
 	HADisabled   int   `json:"haDisabled,omitempty"`
 	HADisabledAt int64 `json:"haDisabledAt,omitempty"` // when "disabled" was requested, as Unix time
+	// Noout are the groups of OSDs, such as the host, for which the maintenance has set the flag noout and has to remove it.
+	Noout []string `json:"noout,omitempty"`
 	rebootSettings
 }
 
@@ -95,9 +97,14 @@ func (l *GuestList) staysOnNode(vmid int) bool {
 // All returns the guests that have to run after the maintenance.
 func (l *GuestList) All() []int { return slices.Concat(l.Moving, l.Left, l.Off) }
 
-// forget empties the list. It keeps only the record of changed guest settings, because these still have to be restored.
+// forget empties the list. It keeps only the record of changed settings, because these still have to be restored.
 func (l *GuestList) forget() {
-	l.maintenanceGuests = maintenanceGuests{rebootSettings: l.rebootSettings, HADisabled: l.HADisabled, HADisabledAt: l.HADisabledAt}
+	l.maintenanceGuests = maintenanceGuests{
+		rebootSettings: l.rebootSettings,
+		HADisabled:     l.HADisabled,
+		HADisabledAt:   l.HADisabledAt,
+		Noout:          l.Noout,
+	}
 }
 
 // noticeReboot moves the guests from Left to Off if the node has booted since they were saved, because the reboot has stopped them.

@@ -49,7 +49,8 @@ func maintenanceReasons(
 		return reasons, nil
 	}
 	if !m.Force && !requested {
-		if reasons, err = c.LossReasons(ctx, s, m.Node, append(m.Accept, cluster.FlagsCheck)...); err != nil {
+		accept := slices.Concat(m.Accept, []string{cluster.FlagsCheck}, s.MaintenanceChecks(m.Node))
+		if reasons, err = c.LossReasons(ctx, s, m.Node, accept...); err != nil {
 			return nil, err
 		}
 		reasons = append(reasons, MemoryReasons(s, m, guests)...)

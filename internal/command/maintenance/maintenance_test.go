@@ -219,7 +219,7 @@ func TestMaintenanceNoWait(t *testing.T) {
 	l := newLab(t, pvesim.V92)
 	before := len(l.Writes())
 	r, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", NoWait: true})
-	if err != nil || r.Waited || len(l.Writes()) != before+1 {
+	if err != nil || r.Waited || len(l.Writes()) != before+4 { // the request, the flag noout, and two for the file
 		t.Errorf("%+v, %v, wrote %q", r, err, l.Writes()[before:])
 	}
 	if !strings.Contains(strings.Join(r.Stay, ""), "not under HA: vm:200 (build) with 2.0 GiB") {

@@ -24,6 +24,8 @@ type Report struct {
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
 	// NotRunning has a sentence for each guest that ran before and does not run now.
 	NotRunning []string `json:"notRunning,omitempty"`
+	// Noout is true if the flag noout that the maintenance has set for the node is still set.
+	Noout bool `json:"noout,omitempty"`
 
 	offline bool        // the maintenance was ended while the node was offline
 	guests  []pve.Guest // all guests of the cluster, to show their names
@@ -76,6 +78,9 @@ func (r *Report) Text() string {
 	}
 	for _, s := range r.Stay {
 		fmt.Fprintf(&b, "  %s\n", plaintext.Line(s))
+	}
+	if r.Noout {
+		fmt.Fprintf(&b, "  the OSD flag noout is set for %s, so Ceph does not replace its copies while it is off\n", r.Node)
 	}
 
 	if r.On {

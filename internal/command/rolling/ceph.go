@@ -116,7 +116,7 @@ func notRecovered(s cluster.State, node string, accept []string) operation.Reaso
 		states := strings.Join(s.Ceph.States, ", ")
 		missing.Add(cluster.PGsNotClean, "%d of %d placement groups not clean (%s)", s.Ceph.Unclean, s.Ceph.PGs, states)
 	}
-	for _, k := range s.Accept(accept).Ceph.Checks {
+	for _, k := range s.Accept(accept).Accept(s.MaintenanceChecks(node)).Ceph.Checks {
 		if k.Blocks() {
 			missing.Add(cluster.CephNotHealthy, "%s: %s", k.Code, k.Message)
 		}

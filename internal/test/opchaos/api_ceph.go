@@ -80,6 +80,15 @@ func cephStatus(q request) any {
 	warn(len(c.flags) > 0, "OSDMAP_FLAGS", strings.Replace(flags, "pause", "pauserd,pausewr", 1)+" flag(s) set")
 	warn(strings.Contains(c.stored, "degraded"), "PG_DEGRADED", "Degraded data redundancy")
 	warn(!strings.Contains(c.stored, "active"), "PG_AVAILABILITY", "Reduced data availability")
+	var details []object
+	for _, h := range c.hosts {
+		if h.noout {
+			details = append(details, object{"message": "host " + h.node.name + " has flags noout"})
+		}
+	}
+	if details != nil {
+		checks["OSD_FLAGS"] = object{"severity": "HEALTH_WARN", "summary": object{"message": "CRUSH nodes have flags set"}, "detail": details}
+	}
 	health := "HEALTH_OK"
 	if len(checks) > 0 {
 		health = "HEALTH_WARN"

@@ -25,6 +25,7 @@ type cephHost struct {
 	since     time.Duration // of runs
 	up, in    bool          // in the OSD map
 	downSince time.Duration
+	noout     bool // the flag of its CRUSH bucket
 
 	monBroken, osdBroken bool
 }
@@ -98,7 +99,7 @@ func (c *ceph) tick() {
 			c.mark(h, true)
 		case !runs && h.up && reporters >= 2 && !c.flags["nodown"] && now-max(h.since, c.quorumSince) >= heartbeatGrace:
 			c.mark(h, false)
-		case !h.up && h.in && !c.flags["noout"] && now-max(h.downSince, c.quorumSince) >= downOutTime:
+		case !h.up && h.in && !c.flags["noout"] && !h.noout && now-max(h.downSince, c.quorumSince) >= downOutTime:
 			c.w.note("%s: its OSD is marked out", h.node.name)
 			h.in = false
 			c.healedAt = now + 10*recoveryTime

@@ -68,6 +68,11 @@ func (w *world) leftInCluster() (all []violation) {
 			left(violation{code: "OSD flag", text: flag})
 		}
 	}
+	for _, h := range w.ceph.hosts {
+		if h.noout {
+			left(violation{code: "OSD flag", text: "noout for " + h.node.name})
+		}
+	}
 	if w.shape.noout && !w.ceph.flags["noout"] {
 		left(violation{code: "noout of the administrator is removed"})
 	}

@@ -142,6 +142,14 @@ func (s *shell) cephTool(args []string) (string, error) {
 	case "osd set", "osd unset":
 		s.ceph.setFlag(args[2], args[1] == "set")
 		return "", nil
+	case "osd set-group", "osd unset-group":
+		h := s.ceph.host(s.node(args[3]))
+		if h == nil || args[2] != "noout" {
+			return "", errUnknown
+		}
+		h.noout = args[1] == "set-group"
+		s.note("OSD flag noout for %s: %t", args[3], h.noout)
+		return "", nil
 	case "osd down": // an OSD that runs marks itself up again
 		for id, h := range s.ceph.hosts {
 			if h.up && slices.Contains(args[2:], strconv.Itoa(id)) {
