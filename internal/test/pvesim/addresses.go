@@ -22,6 +22,14 @@ type liveAddress struct {
 	mtu    int
 }
 
+// isIn reports whether the address is in one of a list of networks.
+func (a liveAddress) isIn(cidrs string) bool {
+	return slices.ContainsFunc(listFields(cidrs), func(cidr string) bool {
+		network, err := netip.ParsePrefix(cidr)
+		return err == nil && network.Contains(a.prefix.Addr())
+	})
+}
+
 // frrConf can give an interface addresses.
 const frrConf = "/etc/frr/frr.conf"
 

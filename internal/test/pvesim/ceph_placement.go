@@ -2,7 +2,6 @@ package pvesim
 
 import (
 	"math"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -116,12 +115,7 @@ func (c *Cluster) tickCephNetwork() {
 
 // reachesNetwork reports whether the node has a working address in one of a list of networks.
 func (n *node) reachesNetwork(cidrs string) bool {
-	return slices.ContainsFunc(listFields(cidrs), func(cidr string) bool {
-		network, err := netip.ParsePrefix(cidr)
-		return err == nil && slices.ContainsFunc(n.addresses, func(a liveAddress) bool {
-			return network.Contains(a.prefix.Addr()) && !n.isCutOff(a.prefix.Addr().String())
-		})
-	})
+	return slices.ContainsFunc(n.addresses, func(a liveAddress) bool { return a.isIn(cidrs) && !n.cutAddresses[a.prefix.Addr().String()] })
 }
 
 // reachesCeph reports whether the node's clients and daemons of Ceph can talk to those of other nodes.

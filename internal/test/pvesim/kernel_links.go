@@ -82,13 +82,17 @@ func (c *Cluster) GuestsWithoutNetwork() (vmids []int) {
 	c.update(func() {
 		c.plugAll()
 		for vmid, p := range c.running {
-			if slices.ContainsFunc(slices.Collect(maps.Values(p.taps)), func(t tap) bool { return !t.works() }) {
+			if p.isOffline() {
 				vmids = append(vmids, vmid)
 			}
 		}
 	})
 	slices.Sort(vmids)
 	return vmids
+}
+
+func (p *process) isOffline() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.taps)), func(t tap) bool { return !t.works() })
 }
 
 func (t tap) works() bool {

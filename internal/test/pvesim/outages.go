@@ -2,8 +2,8 @@ package pvesim
 
 import (
 	"maps"
-	"regexp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -22,6 +22,8 @@ const (
 	PoolInactive  OutageKind = "has inactive PGs"
 	CephFull      OutageKind = "is too full to recover"
 	NodeReset     OutageKind = "is reset"
+
+	OtherCephOffered OutageKind = "gets another release of Ceph with its next upgrade"
 )
 
 // An Outage is what really happens in the simulation, whether or not an API shows it.
@@ -53,6 +55,9 @@ func (c *Cluster) WatchOutages() {
 func (c *Cluster) Outages() map[Outage]time.Time {
 	return read(c, func() map[Outage]time.Time { return maps.Clone(c.watch.began) })
 }
+
+// LastingOutages returns those that can be seen now, whenever they have begun.
+func (c *Cluster) LastingOutages() []Outage { return read(c, c.lastingOutages) }
 
 func (c *Cluster) tickOutages() {
 	w := c.watch
@@ -103,13 +108,14 @@ func (c *Cluster) guestEvents(before map[int]process) (all []Outage) {
 	return all
 }
 
-// lastingOutages returns those that can be seen in the present state.
 func (c *Cluster) lastingOutages() (all []Outage) {
-	inactive := map[string]bool{}
+	hanging := map[string]bool{}
 	if s := c.ceph; s != nil {
+		losesWrites := c.losesLargePacketsIn(s.conf["public_network"])
 		for _, p := range s.pools {
+			hanging[p.name] = losesWrites
 			if c.since(p.since) >= peeringTime && !s.poolServes(p, c.now) && !s.peersBriefly(p, c.now) {
-				inactive[p.name] = true
+				hanging[p.name] = true
 				all = append(all, Outage{PoolInactive, p.name})
 			}
 		}
@@ -118,9 +124,16 @@ func (c *Cluster) lastingOutages() (all []Outage) {
 		}
 	}
 
+	for _, n := range c.nodes {
+		if n.offersOtherCeph() {
+			all = append(all, Outage{OtherCephOffered, n.name})
+		}
+	}
+
+	c.plugAll()
 	for vmid, p := range c.running {
 		if g := c.live.guests[vmid]; g != nil {
-			for _, kind := range c.outagesOf(g, p.node, inactive) {
+			for _, kind := range c.outagesOf(g, p.node, hanging) {
 				all = append(all, Outage{kind, g.sid()})
 			}
 		}
@@ -133,14 +146,13 @@ func (s *cephState) peersBriefly(p *cephPool, now time.Time) bool {
 	return s.quorum() != nil && !s.waitsForDeadOSD() && s.unmappedPGs(p) == 0 && s.pgState(p, now) == "peering"
 }
 
-var cardKeyRE = regexp.MustCompile(`^net\d+$`)
-
 // outagesOf returns what disturbs a guest that runs on a node.
-func (c *Cluster) outagesOf(g *guestConf, n *node, inactivePools map[string]bool) (kinds []OutageKind) {
+func (c *Cluster) outagesOf(g *guestConf, n *node, hangingPools map[string]bool) (kinds []OutageKind) {
+	if c.running[g.vmid].isOffline() {
+		kinds = append(kinds, GuestOffline)
+	}
+
 	for key, value := range g.conf {
-		if cardKeyRE.MatchString(key) && !n.connects(properties(value, "model")) {
-			kinds = append(kinds, GuestOffline)
-		}
 		if !diskKeyRE.MatchString(key) || properties(value, "file")["media"] == "cdrom" {
 			continue
 		}
@@ -149,18 +161,19 @@ func (c *Cluster) outagesOf(g *guestConf, n *node, inactivePools map[string]bool
 		if s == nil || !n.enables(s) || !slices.Contains(s.list("content"), choose(g.lxc, "rootdir", "images")) {
 			kinds = append(kinds, GuestStranded)
 		}
-		if s != nil && s.kind == "rbd" && s.set["monhost"] == "" && (inactivePools[poolOf(s)] || !n.reachesCeph()) {
+		if s != nil && s.kind == "rbd" && s.set["monhost"] == "" && (hangingPools[poolOf(s)] || !n.reachesCeph()) {
 			kinds = append(kinds, GuestHangs)
 		}
 	}
 	return kinds
 }
 
-// connects reports whether the packets of a guest's card reach the switch.
-func (n *node) connects(card map[string]string) bool {
-	bridge := n.active[card["bridge"]]
-	if bridge == nil || len(bridge.ports()) == 0 || truth(card["link_down"]) {
-		return false
+// offersOtherCeph reports whether the next upgrade of a node would install another release of Ceph.
+func (n *node) offersOtherCeph() bool {
+	for handle, enabled := range n.repos {
+		if release, isCeph := strings.CutPrefix(handle, "ceph-"); isCeph && enabled && n.cephRelease != "" && !strings.HasPrefix(release, n.cephRelease) {
+			return true
+		}
 	}
-	return !n.dropsAll(bridge.name, card["tag"] != "", 0)
+	return false
 }

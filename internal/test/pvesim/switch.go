@@ -67,18 +67,24 @@ func (c *Cluster) CutOffAddresses(i int) (addresses []string) {
 }
 
 // LosesLargePackets reports whether two nodes have agreed on a size of packets that the switch drops. Their TCP connections then hang.
-func (c *Cluster) LosesLargePackets() (loses bool) {
-	c.update(func() {
-		for _, n := range c.nodes {
-			for _, a := range n.addresses {
-				to := a.prefix.Addr().String()
-				limit := n.switchLimitTo(to)
-				for _, other := range c.nodes {
-					loses = loses || other != n && limit > 0 && min(a.mtu, other.mtuTo(to)) > limit
-				}
+func (c *Cluster) LosesLargePackets() bool {
+	return read(c, func() bool { return c.losesLargePacketsIn("0.0.0.0/0,::/0") })
+}
+
+// losesLargePacketsIn is LosesLargePackets for a list of networks.
+func (c *Cluster) losesLargePacketsIn(cidrs string) (loses bool) {
+	for _, n := range c.nodes {
+		for _, a := range n.addresses {
+			if !a.isIn(cidrs) {
+				continue
+			}
+			to := a.prefix.Addr().String()
+			limit := n.switchLimitTo(to)
+			for _, other := range c.nodes {
+				loses = loses || other != n && limit > 0 && a.mtu > limit && other.mtuTo(to) > limit
 			}
 		}
-	})
+	}
 	return loses
 }
 
