@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -37,7 +38,8 @@ func importsFromISOs(t spec.Template) bool {
 	return strings.HasPrefix(t.Import, t.ImportStorage()+":iso/")
 }
 
-// guestAddresses warns about a fixed address of a guest that a node has too, or another guest on the same bridge and VLAN.
+// guestAddresses warns about a fixed address of a guest that has no gateway, or that a node has too, or another guest on the same bridge
+// and VLAN.
 func guestAddresses(r *run) {
 	ofNode := map[netip.Addr]string{}
 	for _, n := range r.spec.Nodes {
@@ -62,6 +64,11 @@ func guestAddresses(r *run) {
 			continue
 		}
 
+		if !g.CloudInit.Gateway.IsValid() && !r.keepsGateway(g, address) {
+			r.add(Warning, fmt.Sprintf("spec.guests[%d].cloudInit.address", i), "add gateway:, unless the VM needs no other network",
+				"%s has a fixed address and no gateway: it reaches only %s", guestName(g), address.Masked())
+		}
+
 		here := place{address.Addr(), g.Net[0].Bridge, g.Net[0].VLAN}
 		for _, owner := range []string{ofNode[here.address], ofGuest[here]} {
 			if owner != "" {
@@ -71,4 +78,16 @@ func guestAddresses(r *run) {
 		}
 		ofGuest[here] = guestName(g)
 	}
+}
+
+// keepsGateway returns whether a VM has a gateway for an address already. apply keeps it if the file has none.
+func (r *run) keepsGateway(g spec.Guest, address netip.Prefix) bool {
+	if r.Facts == nil {
+		return false
+	}
+	have := pve.ParseProperties(r.Facts.VMs[g.VMID].Or(pve.VM{}).Rest[pve.IPConfigKey(g.FirstCard())])
+	return slices.ContainsFunc([]string{have["gw"], have["gw6"]}, func(text string) bool {
+		gateway, _ := netip.ParseAddr(text) // invalid if there is none
+		return spec.Network{CIDR: address}.Reaches(gateway)
+	})
 }

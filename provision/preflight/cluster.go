@@ -241,6 +241,7 @@ func corosyncLatency(r *run) {
 			r.addNode(from.Name, Error, "check cables, VLANs and firewall", "no answer to %d packets %s", pings.Sent, way)
 		case p99 > maxLatency:
 			r.addNode(from.Name, Error, fix, "packets %s take up to %s; corosync does not work above %s", way, p99.Round(100*time.Microsecond), maxLatency)
+			r.markAlready(r.areMembers(from.Name, p.To))
 		case p99 > recommendedLatency:
 			r.addNode(from.Name, Warning, fix, "packets %s take up to %s; corosync needs less than %s", way, p99.Round(100*time.Microsecond), recommendedLatency)
 		case pings.Lost() > 0:
@@ -259,6 +260,7 @@ func mtuEqual(r *run) {
 		}
 		if passes, ok := measurement(r, from.Name, "the MTU to "+p.To, p.MTUPasses); ok && !passes {
 			r.addNode(from.Name, Error, "set the MTU on the ports of the switch, or write mtu: 1500", "packets of %d bytes do not reach %s at %s: the peering of Ceph would hang", p.MTU, p.To, p.Addr)
+			r.markAlready(!r.gainsDaemons(from, to))
 		}
 	})
 }

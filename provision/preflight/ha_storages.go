@@ -63,7 +63,7 @@ func (r *run) checkSharedNodes(g spec.Guest, s pve.Storage, at string) {
 
 func (r *run) reportLocalDisk(g spec.Guest, d spec.Disk, at, fix string) {
 	r.add(Error, at, fix, "HA guest %s has a disk on the local storage %s: it cannot start on another node", guestName(g), d.Storage)
-	r.found[len(r.found)-1].Already = r.isHAResource(g) && r.drive(g, d).Storage() == d.Storage
+	r.markAlready(r.isHAResource(g) && r.drive(g, d).Storage() == d.Storage)
 }
 
 // isHAResource returns whether the cluster has a guest under HA already.

@@ -130,6 +130,7 @@ func (r *run) requireUnique(what, fix string, value func(nodes.Machine) nodes.Kn
 		}
 		if other := firstNode[v]; other != "" {
 			r.addNode(n.Name, Error, fix, "has the same %s as %s: one machine is a copy of the other", what, other)
+			r.markAlready(r.areMembers(n.Name, other))
 		} else {
 			firstNode[v] = n.Name
 		}
@@ -225,15 +226,18 @@ func vmidFree(r *run) {
 	if !ok {
 		return
 	}
+	byVMID := map[int]pve.Guest{}
+	for _, g := range guests {
+		byVMID[g.VMID] = g
+	}
+
 	for i, want := range r.spec.Guests {
-		for _, g := range guests {
-			// A guest without a real name is not a conflict, because it may be the wanted guest, which is still being created.
-			otherName := g.Name != want.Name && g.ID().IsName(g.Name)
-			isOtherGuest := otherName || g.Kind != pve.KindVM
-			if g.VMID == want.VMID && isOtherGuest {
-				r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), "choose another VMID",
-					"VMID %d is already used by %s on %s; the file needs it for %s", g.VMID, g, g.Node, want.Name)
-			}
+		g, exists := byVMID[want.VMID]
+		// A guest without a real name is not a conflict, because it may be the wanted guest, which is still being created.
+		otherName := g.Name != want.Name && g.ID().IsName(g.Name)
+		if exists && (otherName || g.Kind != pve.KindVM) {
+			r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), "choose another VMID",
+				"VMID %d is already used by %s on %s; the file needs it for %s", g.VMID, g, g.Node, want.Name)
 		}
 	}
 }
@@ -259,6 +263,7 @@ func timeSync(r *run) {
 				level = Error
 			}
 			r.addNode(a.Name, level, "run `systemctl enable --now chrony` on both nodes, and wait", "its clock differs by %s from the clock of %s", apart.Round(100*time.Millisecond), b.Name)
+			r.markAlready(!r.gainsDaemons(a, b))
 		}
 	}
 
@@ -336,6 +341,7 @@ func (r *run) countDaemons(n spec.Node) (osds, others int) {
 }
 
 func ramForOSD(r *run) {
+	ofGuests := r.guestMemoryByNode()
 	for _, n := range r.reachableNodes() {
 		osds, others := r.countDaemons(n.Node)
 		if osds+others == 0 {
@@ -346,13 +352,7 @@ func ramForOSD(r *run) {
 			continue
 		}
 
-		var guests int64 // MiB
-		for _, g := range r.spec.Guests {
-			if g.Node == n.Name {
-				guests += int64(g.Memory)
-			}
-		}
-
+		guests := ofGuests[n.Name].mib
 		withoutOSDs := systemMemory + int64(others)*daemonMemory + guests<<20
 		least := withoutOSDs + int64(osds)*minOSDMemory
 		good := withoutOSDs + int64(osds)*recommendedOSDMemory
@@ -364,6 +364,7 @@ func ramForOSD(r *run) {
 		switch {
 		case memory < least:
 			r.addNode(n.Name, Error, "add memory, or move guests and OSDs to other nodes", "has %d GiB of memory, but %s need at least %d GiB", memory/gib, what, least/gib)
+			r.markAlready(!ofGuests[n.Name].grows && !r.gainsDaemons(n))
 		case memory < good:
 			r.addNode(n.Name, Warning, "add memory, or reduce osd_memory_target", "has %d GiB of memory; %d GiB are recommended for %s", memory/gib, good/gib, what)
 		}

@@ -111,51 +111,6 @@ func (r *run) checkStorageUse(p storagePlan, g spec.Guest, node string, use stor
 // guestName names a guest of the file for people: vm:100 (mail).
 func guestName(g spec.Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) }
 
-// backupStorages reports the storage of a new or changed backup job if no node can use it, or the node of one of its guests cannot.
-func backupStorages(r *run) {
-	if len(r.spec.Backup.Jobs) == 0 {
-		return
-	}
-	p, ok := r.readStoragePlan()
-	if !ok {
-		return
-	}
-
-	nodeOf := r.guestNodes()
-	for i, j := range r.spec.Backup.Jobs {
-		isUnchanged := slices.ContainsFunc(r.Facts.BackupJobs.Or(nil), func(is pve.BackupJob) bool { return is.ID == j.ID && is.Storage == j.Storage })
-		inFile, _ := r.Spec.Storage(j.Storage)
-		if isUnchanged || inFile.Type == spec.StorageRBD { // RBDNoBackupContent reports the latter
-			continue
-		}
-		r.checkBackupStorage(p, j, fmt.Sprintf("spec.backup.jobs[%d].storage", i), nodeOf)
-	}
-}
-
-func (r *run) checkBackupStorage(p storagePlan, j spec.BackupJob, at string, nodeOf map[int]string) {
-	names := r.Spec.NodeNames()
-	if !slices.ContainsFunc(names, func(node string) bool { return p.fault(node, j.Storage, "backup").found == "" }) {
-		level := Error
-		if _, exists := p.all[j.Storage]; exists && !j.Enabled {
-			level = Warning
-		}
-		f := p.fault(names[0], j.Storage, "backup")
-		r.add(level, at, f.fix, "backup job %s cannot use its storage: %s", j.ID, f.found)
-		return
-	}
-
-	for _, g := range r.spec.Guests {
-		isSelected := slices.Contains(j.VMIDs, g.VMID) || (j.All && !slices.Contains(j.Exclude, g.VMID))
-		if !isSelected {
-			continue
-		}
-		if f := p.fault(nodeOf[g.VMID], j.Storage, "backup"); f.found != "" {
-			r.add(Warning, at, f.fix, "backup job %s cannot back up %s: %s", j.ID, guestName(g), f.found)
-			return
-		}
-	}
-}
-
 // misspeltStorages warns about a storage that is not in the file, but has nearly the name of one that is. With the machines, GuestStorages
 // and BackupStorages know whether it exists.
 func (r *run) misspeltStorages() {

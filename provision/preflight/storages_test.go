@@ -47,9 +47,18 @@ func (c tankCluster) replicate(jobs ...pve.ReplicationConfig) {
 	c.facts.Replication = nodes.Is(jobs)
 }
 
+// listContainer makes the backup job select only a container on pve3.
+func (c tankCluster) listContainer() {
+	c.facts.Guests = nodes.Is([]pve.Guest{{VMID: 200, Name: "proxy", Kind: "lxc", Node: "pve3"}})
+	c.file.Backup.Jobs[0].All = false
+	c.file.Backup.Jobs[0].VMIDs = []int{200}
+}
+
 func TestStoragesOfARunningCluster(t *testing.T) {
 	const cannotUse = "error: GuestStorages: vm:100 (dns) cannot use its storage: "
 	const isLocal = "HASharedStorage: HA guest vm:100 (dns) has a disk on the local storage tank: it cannot start on another node "
+	const failsElsewhere = "warning: BackupStorages: backup job nightly runs on all nodes, and fails each time on pve1, pve3: " +
+		"storage pbs-backup is only for pve2, not for pve1 (write node: pve2, and add another job for the guests of other nodes; or use a storage that all nodes have)"
 	toPVE2 := pve.ReplicationConfig{ID: "100-0", Guest: 100, Target: "pve2"}
 	toPVE3 := pve.ReplicationConfig{ID: "100-1", Guest: 100, Target: "pve3"}
 
@@ -92,7 +101,31 @@ func TestStoragesOfARunningCluster(t *testing.T) {
 		{"backups on ZFS", false, func(c tankCluster) { c.file.Backup.Jobs[0].Storage = "tank" },
 			"error: BackupStorages: backup job nightly cannot use its storage: storage tank does not have the content type backup (a storage of type zfspool cannot have it; pve1 can use pbs-backup)"},
 		{"backups on another node", false, func(c tankCluster) { c.file.Storage[2].Nodes = []string{"pve2"} },
-			"warning: BackupStorages: backup job nightly cannot back up vm:100 (dns): storage pbs-backup is only for pve2, not for pve1 (add pve1 to nodes: of the storage)"},
+			failsElsewhere},
+		{"such a job that exists", false, func(c tankCluster) {
+			c.file.Storage[2].Nodes = []string{"pve2"}
+			c.facts.BackupJobs = nodes.Is([]pve.BackupJob{{ID: "nightly", Storage: "pbs-backup"}})
+		}, failsElsewhere},
+		{"a job for that node", false, func(c tankCluster) {
+			c.file.Storage[2].Nodes = []string{"pve2"}
+			c.file.Backup.Jobs[0].Node = "pve2"
+		}, ""},
+		{"a job that was limited to it by hand", false, func(c tankCluster) {
+			c.file.Storage[2].Nodes = []string{"pve2"}
+			c.facts.BackupJobs = nodes.Is([]pve.BackupJob{{ID: "nightly", Storage: "pbs-backup", Node: "pve2"}})
+		}, ""},
+		{"a job for a node without the storage", false, func(c tankCluster) {
+			c.file.Storage[2].Nodes = []string{"pve2"}
+			c.file.Backup.Jobs[0].Node = "pve3"
+		}, "error: BackupStorages: backup job nightly cannot use its storage: storage pbs-backup is only for pve2, not for pve3 (add pve3 to nodes: of the storage)"},
+		{"a listed container on a node without it", false, func(c tankCluster) {
+			c.file.Storage[2].Nodes = []string{"pve2"}
+			c.listContainer()
+		}, "warning: BackupStorages: backup job nightly cannot back up ct:200 (proxy): storage pbs-backup is only for pve2, not for pve3 (add pve3 to nodes: of the storage)"},
+		{"a listed container on another node than the job", false, func(c tankCluster) {
+			c.file.Backup.Jobs[0].Node = "pve2"
+			c.listContainer()
+		}, "warning: BackupStorages: backup job nightly runs only on pve2, so it does not back up ct:200 (proxy) on pve3 (list these guests in a job without a node)"},
 
 		{"HA on a shared storage without an entry", true, func(c tankCluster) { c.tank.Type = "cifs" }, ""},
 		{"HA on LVM-thin", true, func(c tankCluster) { c.tank.Type = "lvmthin" },

@@ -34,7 +34,7 @@ func TestCloudInitIsChecked(t *testing.T) {
 		"{sshKeys: [@KEY], address: 10.0.0.5}":                           "is neither dhcp nor an address with a prefix length",
 		"{sshKeys: [@KEY], address: 10.0.0.500/24}":                      "is neither dhcp nor an address with a prefix length",
 		"{sshKeys: [@KEY], address: 10.0.0.0/24}":                        "is a network, not an address",
-		"{sshKeys: [@KEY], address: DHCP}":                               "write dhcp in lower case",
+		"{sshKeys: [@KEY], address: DHCP}":                               "",
 		"{sshKeys: [@KEY], gateway: 10.0.0.1}":                           "with DHCP, the gateway comes from the DHCP server",
 		"{sshKeys: [@KEY], address: 10.0.0.5/24, gateway: 10.0.1.1}":     "is not in the network 10.0.0.0/24",
 		"{sshKeys: [@KEY], address: 10.0.0.5/24, gateway: 10.0.0.5}":     "is the address of the VM",

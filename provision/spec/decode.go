@@ -273,7 +273,7 @@ func (d *decoder) string(path string, n *yaml.Node, v reflect.Value, r rules) {
 	case n.Kind != yaml.ScalarNode:
 		d.fail(path, n, "", "must be text, not %s", describeNode(n))
 	case len(r.enum) > 0 && !slices.Contains(r.enum, word):
-		d.fail(path, n, suggest(n.Value, r.enum), "must be %s, not %q", allowed, n.Value)
+		d.fail(path, n, suggestValue(n.Value, r.enum), "must be %s, not %q", allowed, n.Value)
 	case r.need && n.Value == "":
 		d.fail(path, n, "add a value", "the value is empty")
 	}

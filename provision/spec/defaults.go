@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -33,6 +34,12 @@ func (c *Cluster) addDerivedDefaults() {
 		}
 		if fs := s.Ceph.Filesystems; st.Type == StorageCephFS && len(fs) == 1 {
 			setIfZero(&st.Filesystem, fs[0].Name)
+		}
+	}
+
+	for _, g := range s.Guests {
+		if g.CloudInit != nil && strings.EqualFold(g.CloudInit.Address, DHCP) { // as the values of an enum, it can have any case
+			g.CloudInit.Address = DHCP
 		}
 	}
 

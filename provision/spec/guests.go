@@ -27,6 +27,9 @@ type HAGroup struct {
 	NoFailback bool `yaml:"nofailback"`
 }
 
+// OwnTag is the tag of guests that were created from a cluster file.
+const OwnTag = "quorate"
+
 // Guest is one virtual machine.
 type Guest struct {
 	// ID of the VM in the cluster.
@@ -35,6 +38,8 @@ type Guest struct {
 	Name string `yaml:"name" need:"yes" form:"guest"`
 	// Node on which the VM is created. The HA manager can move it later.
 	Node string `yaml:"node" need:"yes" form:"host"`
+	// Tags of the VM. With no-alert, a stopped VM raises no alert. apply never removes a tag, also not with --prune.
+	Tags []string `yaml:"tags" form:"tag"`
 	// What the first disk or the CD drive of a new VM contains.
 	Template Template `yaml:"template"`
 	// CPU of the VM.
@@ -160,6 +165,9 @@ type BackupJob struct {
 	Schedule string `yaml:"schedule" need:"yes" form:"calendar"`
 	// Storage for the backups: an entry of spec.storage, or any storage that the nodes have.
 	Storage string `yaml:"storage" need:"yes" form:"storage"`
+	// Run the job only on this node. It then backs up only the guests that are there at that time. Without it, a new
+	// job runs on all nodes.
+	Node string `yaml:"node" form:"host"`
 	// Backup mode. With snapshot, the guest keeps running. Default: snapshot.
 	Mode string `yaml:"mode" default:"snapshot" enum:"snapshot,suspend,stop"`
 	// Compression. It has no effect on a Proxmox Backup Server. Default: zstd.

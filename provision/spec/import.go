@@ -95,29 +95,6 @@ func (i *importer) omitUnreadParts() {
 
 func oneLineOf(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-// whyInvalid tests whether a cluster file accepts an object. A cluster can have objects that it does not accept, and the import leaves them
-// out, so that they do not make the whole file invalid. The function change adds the object to a copy of the file, which is then written
-// and parsed. whyInvalid returns the first mistake below path, or "".
-func (i *importer) whyInvalid(path string, change func(*Spec)) string {
-	c := *i.c
-	// No other part of the file refers to guests, backup jobs or notes, so the trial copy does not need them.
-	c.Spec.Guests = nil
-	c.Spec.Backup.Jobs = nil
-	c.notes = nil
-	change(&c.Spec)
-	text, err := Marshal(&c)
-	if err != nil {
-		return err.Error()
-	}
-	_, errs := parse("", text)
-	for _, e := range errs {
-		if strings.HasPrefix(e.Path, path) {
-			return e.Message
-		}
-	}
-	return ""
-}
-
 func (i *importer) major() int {
 	for _, n := range i.inventory.Nodes {
 		if major, _ := n.Version.Or(pve.Version{}).Numbers(); major > 0 {
@@ -158,19 +135,6 @@ func (i *importer) nodes(m pve.Members) {
 
 		i.c.Spec.Nodes = append(i.c.Spec.Nodes, Node{Name: member.Name, Management: a, NICs: map[string]NIC{}})
 	}
-}
-
-// keepValid returns those of the objects in all that a cluster file accepts, and adds a note for each of the others. path is the place of
-// their list in the file, name describes an object in a note, and set replaces that list in a Spec.
-func keepValid[T any](i *importer, path string, all []T, name func(T) string, set func(*Spec, []T)) []T {
-	set(&i.c.Spec, nil)
-	return slices.DeleteFunc(all, func(o T) bool {
-		why := i.whyInvalid(path, func(s *Spec) { set(s, []T{o}) })
-		if why != "" {
-			i.omit("%s: %s", name(o), why)
-		}
-		return why != ""
-	})
 }
 
 // onlyMembers returns a copy of a map by node name, without the nodes that are not in the cluster any more. Proxmox VE keeps the names of

@@ -11,7 +11,8 @@ func (i *importer) jobs() {
 	var all []BackupJob
 	for _, f := range i.inventory.BackupJobs.Or(nil) {
 		j := BackupJob{
-			ID: f.ID, Schedule: f.Schedule, Storage: f.Storage, Mode: cmp.Or(f.Mode, "snapshot"), Compress: cmp.Or(f.Compress, "none"),
+			ID: f.ID, Schedule: f.Schedule, Storage: f.Storage, Node: f.Node,
+			Mode: cmp.Or(f.Mode, "snapshot"), Compress: cmp.Or(f.Compress, "none"),
 			All: f.All.V, VMIDs: sortedVMIDs(f.VMIDs), Exclude: sortedVMIDs(f.Exclude),
 			Enabled: !f.Enabled.Known || f.Enabled.V, Notify: f.Notify, Prune: toPrune(f.Prune),
 		}
@@ -22,19 +23,16 @@ func (i *importer) jobs() {
 			j.Compress = "" // "1" selects the default of vzdump
 		}
 
-		switch {
-		case f.Node != "":
-			i.omit("backup job %s: it backs up the guests of one node", f.ID)
-		case f.Pool != "":
+		if f.Pool != "" {
 			i.omit("backup job %s: it backs up the guests of a resource pool", f.ID)
-		default:
-			all = append(all, j)
+			continue
 		}
+		all = append(all, j)
 	}
 
-	i.c.Spec.Backup.Jobs = keepValid(i, "spec.backup", all,
+	i.c.Spec.Backup.Jobs = keepValid(i, "spec.backup.jobs", all,
 		func(j BackupJob) string { return "backup job " + j.ID },
-		func(s *Spec, one []BackupJob) { s.Backup.Jobs = one })
+		func(s *Spec, list []BackupJob) { s.Backup.Jobs = list })
 }
 
 // sortedVMIDs returns a list of VMIDs, sorted.

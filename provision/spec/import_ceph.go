@@ -38,10 +38,10 @@ func (i *importer) ceph() {
 	i.pools()
 	c.Pools = keepValid(i, "spec.ceph.pools", c.Pools,
 		func(p Pool) string { return "pool " + p.Name },
-		func(s *Spec, one []Pool) { s.Ceph.Pools = one })
+		func(s *Spec, list []Pool) { s.Ceph.Pools = list })
 	c.Filesystems = keepValid(i, "spec.ceph.filesystems", c.Filesystems,
 		func(f Filesystem) string { return "file system " + f.Name },
-		func(s *Spec, one []Filesystem) { s.Ceph.Filesystems = one })
+		func(s *Spec, list []Filesystem) { s.Ceph.Filesystems = list })
 }
 
 // cephRelease returns the release that the monitors run, or "" if it is not known or they run several.

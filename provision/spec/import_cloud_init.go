@@ -2,6 +2,7 @@ package spec
 
 import (
 	"net/netip"
+	"reflect"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -16,7 +17,13 @@ func (i *importer) cloudInit(g Guest, vm pve.VM, described map[string]bool) *Clo
 	}
 	whyInvalid := func(ci CloudInit) string {
 		g.CloudInit = &ci
-		return i.whyInvalid("spec.guests[0].cloudInit", func(s *Spec) { s.Guests = []Guest{g} })
+		v := &validator{c: i.c}
+		v.forms(reflect.ValueOf(&ci).Elem())
+		v.cloudInit(g, "")
+		if len(v.errs) == 0 {
+			return ""
+		}
+		return v.errs[0].Message
 	}
 	name := pve.IDOfVM(g.VMID).Named(vm.Name)
 

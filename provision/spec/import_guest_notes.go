@@ -52,9 +52,6 @@ func (i *importer) omitSettings(f pve.Guest, vm pve.VM, g Guest, described map[s
 	}
 
 	others = slices.Concat(others, otherOptions("cpu", vm.CPU, "", "cputype"), otherOptions("agent", vm.Agent, "", "enabled"))
-	if slices.ContainsFunc(vm.Tags, func(tag string) bool { return tag != "quorate" }) { // apply sets this one
-		others = append(others, "tags")
-	}
 
 	if len(ofCloudInit) > 0 {
 		i.omit("cloud-init settings of %s: %s", f, strings.Join(ofCloudInit, ", "))

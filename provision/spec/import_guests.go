@@ -14,6 +14,7 @@ import (
 // guests describes the VMs, ordered by VMID.
 func (i *importer) guests() {
 	var all []Guest
+	ha := i.guestsHA()
 	byVMID := func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) }
 	for _, guest := range slices.SortedFunc(slices.Values(i.inventory.Guests.Or(nil)), byVMID) {
 		config, ok := i.inventory.VMs[guest.VMID].Get()
@@ -28,11 +29,13 @@ func (i *importer) guests() {
 			i.omit("%s: its configuration could not be read", guest)
 			continue
 		}
-		all = append(all, i.guest(guest, config))
+		g := i.guest(guest, config)
+		g.HA = ha[pve.IDOfVM(guest.VMID).String()]
+		all = append(all, g)
 	}
 	i.c.Spec.Guests = keepValid(i, "spec.guests", all,
 		func(g Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) },
-		func(s *Spec, one []Guest) { s.Guests = one })
+		func(s *Spec, list []Guest) { s.Guests = list })
 	i.omitReplication()
 }
 
@@ -44,7 +47,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 		VMID: f.VMID, Name: cmp.Or(vm.Name, "VM"+strconv.Itoa(f.VMID)), Node: f.Node,
 		CPU:    CPU{Cores: int(cmp.Or(vm.Cores.V, 1)), Sockets: int(cmp.Or(vm.Sockets.V, 1)), Type: cmp.Or(vm.CPU.First("cputype"), "kvm64")},
 		Memory: MiB(memory),
-		OnBoot: vm.OnBoot.V, Agent: pve.On(vm.Agent.First("enabled")), HA: i.guestHA(f.VMID),
+		OnBoot: vm.OnBoot.V, Agent: pve.On(vm.Agent.First("enabled")), Tags: i.tags(f, vm),
 	}
 	i.omitHardware(f, vm)
 	i.drives(f, vm, &g)
@@ -54,6 +57,21 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 	g.CloudInit = i.cloudInit(g, vm, described)
 	i.omitSettings(f, vm, g, described)
 	return g
+}
+
+// tags returns the tags of a VM, without the one that apply sets by itself.
+func (i *importer) tags(f pve.Guest, vm pve.VM) (tags []string) {
+	for _, tag := range vm.Tags {
+		isListed := slices.ContainsFunc(tags, func(other string) bool { return strings.EqualFold(other, tag) })
+		switch {
+		case tag == OwnTag:
+		case isListed || !forms["tag"].pattern.MatchString(tag):
+			i.omit("tag %s of %s", tag, f)
+		default:
+			tags = append(tags, tag)
+		}
+	}
+	return tags
 }
 
 // drives adds the disks and the ISO image of a VM to g. The disk from which it boots comes first.

@@ -24,6 +24,11 @@ func (i *importer) ha() {
 	for _, g := range i.inventory.HAGroups.Or(nil) {
 		h.Groups = append(h.Groups, HAGroup{Name: g.Name, Nodes: onlyMembers(i, g.Nodes), Restricted: g.Restricted.V, NoFailback: g.NoFailback.V})
 	}
+
+	withoutFailback := map[string]bool{}
+	for _, s := range i.inventory.HAResources.Or(nil) {
+		withoutFailback[s.SID] = s.Failback.Known && !s.Failback.V
+	}
 	for _, r := range i.inventory.HARules.Or(nil) {
 		if r.Avoids() {
 			i.omit("HA rule %s: it keeps guests away from %s", r.Name, r.Nodes)
@@ -36,39 +41,36 @@ func (i *importer) ha() {
 
 		// Proxmox VE 9 has failback as a setting of each HA resource, but the file has it only for a whole group. So the group gets
 		// nofailback only if all resources of the rule have failback turned off.
-		withoutFailback := 0
-		for _, s := range i.inventory.HAResources.Or(nil) {
-			if slices.Contains(r.Resources, s.SID) && s.Failback.Known && !s.Failback.V {
-				withoutFailback++
-			}
-		}
-		noFailback := withoutFailback > 0 && withoutFailback == len(r.Resources)
+		noFailback := len(r.Resources) > 0 && !slices.ContainsFunc(r.Resources, func(sid string) bool { return !withoutFailback[sid] })
 		h.Groups = append(h.Groups, HAGroup{Name: r.Name, Nodes: onlyMembers(i, r.Nodes), Restricted: r.Strict.V, NoFailback: noFailback})
 	}
 
 	h.Groups = keepValid(i, "spec.ha.groups", h.Groups,
 		func(g HAGroup) string { return "HA group " + g.Name },
-		func(s *Spec, one []HAGroup) { s.HA.Groups = one })
+		func(s *Spec, list []HAGroup) { s.HA.Groups = list })
 }
 
-// guestHA returns the HA settings of a VM, or nil if it is no HA resource.
-func (i *importer) guestHA(vmid int) *GuestHA {
-	sid := pve.IDOfVM(vmid).String()
-	s, ok := find(i.inventory.HAResources.Or(nil), func(s pve.HAResource) bool { return s.SID == sid })
-	if !ok {
-		return nil
+// guestsHA returns the settings of each HA resource, by its ID, such as vm:100.
+func (i *importer) guestsHA() map[string]*GuestHA {
+	all := map[string]*GuestHA{}
+	for _, s := range i.inventory.HAResources.Or(nil) {
+		h := &GuestHA{State: string(cmp.Or(pve.ParseHARequest(s.State), pve.HARequestStarted)), Group: s.Group, MaxRestart: 1, MaxRelocate: 1}
+		if s.MaxRestart.Known {
+			h.MaxRestart = int(s.MaxRestart.V)
+		}
+		if s.MaxRelocate.Known {
+			h.MaxRelocate = int(s.MaxRelocate.V)
+		}
+		all[s.SID] = h
 	}
-	h := &GuestHA{State: string(cmp.Or(pve.ParseHARequest(s.State), pve.HARequestStarted)), Group: s.Group, MaxRestart: 1, MaxRelocate: 1}
-	if s.MaxRestart.Known {
-		h.MaxRestart = int(s.MaxRestart.V)
-	}
-	if s.MaxRelocate.Known {
-		h.MaxRelocate = int(s.MaxRelocate.V)
-	}
+
 	for _, r := range i.inventory.HARules.Or(nil) {
-		if _, ok := i.c.Group(r.Name); ok && slices.Contains(r.Resources, sid) {
-			h.Group = r.Name
+		_, isInFile := i.c.Group(r.Name)
+		for _, sid := range r.Resources {
+			if isInFile && all[sid] != nil {
+				all[sid].Group = r.Name
+			}
 		}
 	}
-	return h
+	return all
 }

@@ -64,7 +64,7 @@ func (i *importer) storages() {
 			s.Shared = f.Shared.V
 		}
 
-		if why := i.whyInvalid("spec.storage", func(spec *Spec) { spec.Storage = []Storage{s} }); why != "" {
+		if why := i.trial(func(spec *Spec) { spec.Storage = []Storage{s} }).about("spec.storage", 0); why != "" {
 			i.omit("storage %s of type %s: %s", f.ID, f.Type, why)
 			continue
 		}

@@ -20,6 +20,7 @@ func (i *importer) wiring() {
 		for _, omitted := range i.c.addWiring(n, i.interfacesOf(*n)) {
 			i.omit("on %s, %s", n.Name, omitted)
 		}
+		i.omitNetworkSettings(*n)
 	}
 }
 

@@ -206,7 +206,9 @@ func (p *proposal) managementNetwork(machines []Machine) error {
 			p.Management.Gateway = p.Management.gateway(iface)
 		}
 		if network != p.Management.CIDR {
-			return fmt.Errorf("%s is in network %s and %s is in %s: put all machines in the same network", machines[0].Name, p.Management.CIDR, m.Name, network)
+			return fmt.Errorf("%s is in network %s and %s is in %s, but init needs one network for all. If the machines share a private network, "+
+				"give init their addresses in it. Otherwise write the file by hand: see \"Rented servers\" in docs/reference/provision.md",
+				machines[0].Name, p.Management.CIDR, m.Name, network)
 		}
 
 		port := name

@@ -25,7 +25,7 @@ type validator struct {
 // check whether the cluster is well designed: package preflight does that.
 func (c *Cluster) Validate() Errors {
 	v := &validator{c: c}
-	v.forms()
+	v.forms(reflect.ValueOf(c).Elem())
 	v.access()
 	v.networks()
 	v.nodes()
@@ -345,6 +345,8 @@ func (v *validator) guests() {
 		v.requireNode(at+".node", g.Node)
 		v.require(g.Memory >= 64, at+".memory", fmt.Sprintf("write %dG for GiB", g.Memory), "%d MiB is too small for a VM", g.Memory)
 
+		v.tags(g.Tags, at+".tags")
+
 		requireUnique(v, at+".disks", g.Disks, "bus", func(d Disk) string { return d.Bus })
 		for j, d := range g.Disks {
 			at := fmt.Sprintf("%s.disks[%d]", at, j)
@@ -370,12 +372,25 @@ func (v *validator) guests() {
 	}
 }
 
+// tags checks the tags of a guest. By default, Proxmox VE stores them in lower case.
+func (v *validator) tags(tags []string, list string) {
+	seen := map[string]bool{}
+	for i, tag := range tags {
+		at := fmt.Sprintf("%s[%d]", list, i)
+		v.require(!seen[strings.ToLower(tag)], at, "", "%s is listed twice", tag)
+		seen[strings.ToLower(tag)] = true
+	}
+}
+
 func (v *validator) backup() {
 	jobs := v.c.Spec.Backup.Jobs
 	requireUnique(v, "spec.backup.jobs", jobs, "id", func(j BackupJob) string { return j.ID })
 	for i, j := range jobs {
 		at := fmt.Sprintf("spec.backup.jobs[%d]", i)
 		v.requireStorage(at+".storage", j.Storage, "backup")
+		if j.Node != "" {
+			v.requireNode(at+".node", j.Node)
+		}
 		hasList := len(j.VMIDs) > 0
 		v.require(j.All != hasList, at, "remove or add one of them", "a backup job needs either all: true or vmids: with a list")
 		v.require(j.All || len(j.Exclude) == 0, at+".exclude", "remove it, or write all: true", "exclude needs all: true")
@@ -416,6 +431,7 @@ var forms = map[string]form{
 	"job":         {lazyregexp.New(`^[a-zA-Z0-9][a-zA-Z0-9_-]*$`), "is not a valid name", "use letters, digits, - and _"},
 	"storage":     {lazyregexp.New(`^[a-zA-Z][a-zA-Z0-9_.-]*[a-zA-Z0-9]$`), "is not a valid storage name", "use letters, digits, -, _ and ., and begin with a letter"},
 	"word":        {lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_.+-]*$`), "is not a valid name", "use letters, digits, -, _, + and ."},
+	"tag":         {lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_.+-]*$`), "is not a valid tag", "use letters, digits, -, _, + and ., and list each tag by itself: [web, no-alert]"},
 	"user":        {lazyregexp.New(`^[\p{L}\p{N}_][\p{L}\p{N}_.+-]*@[a-zA-Z][a-zA-Z0-9._-]+$`), "is not a user with a realm", "example: root@pam"},
 	"account":     {lazyregexp.New(`^[\p{L}\p{N}_][\p{L}\p{N}_.+-]*@[a-zA-Z][a-zA-Z0-9._-]+(![a-zA-Z0-9_][a-zA-Z0-9_.-]*)?$`), "is not a user with a realm, or a token", "example: backup@pbs or backup@pbs!token"},
 	"interface":   {lazyregexp.New(`^[a-zA-Z][a-zA-Z0-9_.]{1,14}$`), "is not a valid name of a network interface", "example: vmbr0 or eno1"},
@@ -433,7 +449,7 @@ var forms = map[string]form{
 	"bus":         {lazyregexp.New(`^(ide[0-3]|sata[0-5]|scsi(\d|[12]\d|30)|virtio(\d|1[0-5]))$`), "is not a valid bus for a disk", "example: scsi0"},
 	"card":        {lazyregexp.New(`^net([0-9]|[12][0-9]|3[01])$`), "is not a valid name of a network card", "example: net1"},
 	"login":       {lazyregexp.New(`^[a-zA-Z_][a-zA-Z0-9_.-]{0,31}$`), "is not a valid user name", "use up to 32 letters, digits, -, _ and ., and begin with a letter"},
-	"ipconfig":    {lazyregexp.New(`^(dhcp|[0-9A-Fa-f.:]+/[0-9]{1,3})$`), "is neither dhcp nor an address with a prefix length", "write dhcp in lower case, or for example 10.0.10.50/24"},
+	"ipconfig":    {lazyregexp.New(`^([Dd][Hh][Cc][Pp]|[0-9A-Fa-f.:]+/[0-9]{1,3})$`), "is neither dhcp nor an address with a prefix length", "write dhcp, or for example 10.0.10.50/24"},
 	"url":         {lazyregexp.New(`^https?://[A-Za-z0-9.:\[\]-]+(/[A-Za-z0-9._~/=&?%+@:,-]*)?$`), "is not a URL", "example: https://hc-ping.com/…"},
 	"mac":         {lazyregexp.New(`^[0-9A-Fa-f][02468aceACE](:[0-9A-Fa-f]{2}){5}$`), "is not a MAC address for a single machine", "example: BC:24:11:00:00:01"},
 	"calendar":    {lazyregexp.New(`^[A-Za-z0-9*][A-Za-z0-9 *,./:~-]*$`), "is not a calendar event", "example: 02:00 or sun 03:00"},
@@ -441,9 +457,9 @@ var forms = map[string]form{
 	"variable":    {lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`), "is not a valid name of an environment variable", "example: PVE_PASSWORD"},
 }
 
-// forms checks the syntax of all texts in the file, including the keys of maps.
-func (v *validator) forms() {
-	walk("", reflect.ValueOf(v.c).Elem(), "", func(path string, value reflect.Value, tag reflect.StructTag) {
+// forms checks the syntax of all texts in the file or in a part of it, including the keys of maps.
+func (v *validator) forms(part reflect.Value) {
+	walk("", part, "", func(path string, value reflect.Value, tag reflect.StructTag) {
 		switch x := value.Interface().(type) {
 		case Secret:
 			form := ""

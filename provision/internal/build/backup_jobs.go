@@ -49,6 +49,7 @@ func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
 	b.ID = j.ID
 	b.Schedule = j.Schedule
 	b.Storage = j.Storage
+	setIf(j.Node != "", &b.Node, j.Node)
 	setIf(given(j.Enabled, "enabled"), &b.Enabled, knownBool(j.Enabled))
 	setIf(given(j.Mode, "mode"), &b.Mode, j.Mode)
 	setIf(given(j.Compress, "compress"), &b.Compress, strings.Replace(j.Compress, "none", "0", 1))

@@ -16,9 +16,6 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Tag is the tag of guests that were created from a cluster file.
-const Tag = "quorate"
-
 // Guests returns the step that creates virtual machines, and changes those that exist.
 func Guests(e *op.Env) engine.Step {
 	return engine.Step{
@@ -108,6 +105,11 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		if images := slices.DeleteFunc([]string{g.Template.Import, g.Template.ISO}, func(s string) bool { return s == "" }); len(images) > 0 {
 			c.Note = "apply does not download " + strings.Join(images, " or ") + "; if that is missing, upload it and apply again"
 		}
+		if len(g.Tags) > 0 {
+			tags := "tags " + strings.Join(g.Tags, " ")
+			c.Text += " (" + tags + ")"
+			c.To += ", " + tags
+		}
 		if g.CloudInit != nil {
 			c.Text += " (cloud-init: " + cloudInitText(*g.CloudInit) + ")"
 			c.To += ", " + cloudInitText(*g.CloudInit)
@@ -130,7 +132,7 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.From = is.kind
 		c.To = "qemu"
 		c = op.Forbidden(c, "a container has this VMID; choose another one")
-	case name != g.Name && !slices.Contains(is.vm.Tags, Tag):
+	case name != g.Name && !slices.Contains(is.vm.Tags, spec.OwnTag):
 		c.From = name
 		c.To = g.Name
 		c = op.Forbidden(c, pve.IDOfVM(g.VMID).Named(is.vm.Name)+" has this VMID, and it was not created by quorate; choose another one")
@@ -168,6 +170,11 @@ func editVM(e *op.Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
 	// If a VM has no name, an imported cluster file has a placeholder such as VM100. Do not write that placeholder to the VM.
 	setIf(v.Name != "" || g.Name != defaultName(g), &v.Name, g.Name)
 	setIf(given(g.OnBoot, "onBoot"), &v.OnBoot, knownBool(g.OnBoot))
+	for _, tag := range g.Tags {
+		if !slices.Contains(v.Tags, strings.ToLower(tag)) { // by default, Proxmox VE stores a tag in lower case
+			v.Tags = v.Tags.With(tag)
+		}
+	}
 
 	setIf(g.CPU.Cores > 0 && given(g.CPU.Cores, "cpu.cores"), &v.Cores, knownInt(g.CPU.Cores))
 	setIf(g.CPU.Sockets > 0 && given(g.CPU.Sockets, "cpu.sockets"), &v.Sockets, knownInt(g.CPU.Sockets))
@@ -196,7 +203,7 @@ func editVM(e *op.Env, v *pve.VM, g spec.Guest, at string, isNew bool) {
 
 // newVM returns the configuration of a new guest.
 func newVM(e *op.Env, g spec.Guest, at string) pve.VM {
-	v := pve.VM{Tags: pve.List{Tag}, Rest: pve.Settings{"vmid": strconv.Itoa(g.VMID), "ostype": "l26", "scsihw": "virtio-scsi-single"}}
+	v := pve.VM{Tags: pve.List{spec.OwnTag}, Rest: pve.Settings{"vmid": strconv.Itoa(g.VMID), "ostype": "l26", "scsihw": "virtio-scsi-single"}}
 	editVM(e, &v, g, at, true)
 
 	if len(g.Disks) > 0 && g.Template.Import != "" {

@@ -117,7 +117,7 @@ func TestAVMOfSomebodyElseIsNotChanged(t *testing.T) {
 		want engine.Action
 	}{
 		{"another name", pve.VM{Name: "payroll"}, engine.Forbidden},
-		{"another name, but created by quorate", pve.VM{Name: "payroll", Tags: pve.List{Tag}}, engine.Update},
+		{"another name, but created by quorate", pve.VM{Name: "payroll", Tags: pve.List{spec.OwnTag}}, engine.Update},
 	} {
 		is := guest{node: "pve1", kind: "qemu", vm: tt.vm}
 		changes := planGuest(opOn(t, nil, nil).Env, spec.Guest{VMID: 100, Name: "web"}, is, "spec.guests[0]")

@@ -75,6 +75,7 @@ spec:
     - vmid: 100
       name: web
       node: pve1
+      tags: [no-alert, web]
       template: {iso: "local:iso/debian.iso", import: "local:import/debian.qcow2"}
       cloudInit:
         user: admin
@@ -91,7 +92,7 @@ spec:
   backup:
     jobs:
       - {id: nightly, schedule: "02:00", storage: pbs, mode: stop, compress: none, all: true, exclude: [101], enabled: false, notify: always, prune: {daily: 7}}
-      - {id: weekly, schedule: sun 03:00, storage: files, vmids: [100]}
+      - {id: weekly, schedule: sun 03:00, storage: files, node: pve1, vmids: [100]}
   monitoring:
     user: monitoring@pve
     role: PVEAuditor

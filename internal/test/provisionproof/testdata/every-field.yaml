@@ -78,6 +78,7 @@ spec:
     - vmid: 100
       name: web
       node: pve2
+      tags: [no-alert, web]
       template: {iso: "files:iso/debian.iso", import: "files:import/debian.qcow2"}
       cpu: {cores: 2, sockets: 2, type: host}
       memory: 3072
@@ -103,4 +104,4 @@ spec:
         enabled: false
         notify: always
         prune: {last: 1, hourly: 2, daily: 3, weekly: 4, monthly: 5, yearly: 6}
-      - {id: weekly, schedule: sun 03:00, storage: files, vmids: [100]}
+      - {id: weekly, schedule: sun 03:00, storage: files, node: pve2, vmids: [100]}
