@@ -193,7 +193,7 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 		if !r.VMID.Known || listed {
 			continue
 		}
-		if !slices.ContainsFunc(enabledJobs, func(j BackupJob) bool { return j.includes(r) }) {
+		if !slices.ContainsFunc(enabledJobs, func(j BackupJob) bool { return j.Includes(r) }) {
 			guests = append(guests, UncoveredGuest{VMID: r.VMID, Type: r.Type, Name: r.Name})
 		}
 	}

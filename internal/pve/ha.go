@@ -345,6 +345,14 @@ type HAResource struct {
 	Rest Settings
 }
 
+// Request returns the requested state. A resource without one is to be started.
+func (r HAResource) Request() HARequest {
+	if r.State == "" {
+		return HARequestStarted
+	}
+	return ParseHARequest(r.State)
+}
+
 // HAResources describes the HA resources in the API.
 func HAResources() Objects[HAResource] {
 	return Objects[HAResource]{Path: "/cluster/ha/resources", Noun: "HA resource", Digest: true}

@@ -168,17 +168,9 @@ func (n *NodeOffer) readBridges(ctx context.Context, api API, node string, q Que
 		return nil
 	}
 
-	rows, err := Read[[]struct {
-		Name   string `json:"iface"`
-		Active Bool   `json:"active"` // false for a bridge that is only in the pending file interfaces.new
-	}](ctx, api, NodePath(node, "network?type=any_bridge"))
+	active, err := ReadBridges(ctx, api, node)
 	if err != nil {
 		return err
-	}
-
-	active := map[string]bool{}
-	for _, r := range rows {
-		active[r.Name] = r.Active.V
 	}
 	for _, need := range q.Needs {
 		if need.Kind == NeedBridge {
@@ -186,6 +178,20 @@ func (n *NodeOffer) readBridges(ctx context.Context, api API, node string, q Que
 		}
 	}
 	return nil
+}
+
+// ReadBridges returns the bridges and VNets of a node, and whether each is active.
+func ReadBridges(ctx context.Context, api API, node string) (map[string]bool, error) {
+	rows, err := Read[[]struct {
+		Name   string `json:"iface"`
+		Active Bool   `json:"active"` // false for a bridge that is only in the pending file interfaces.new
+	}](ctx, api, NodePath(node, "network?type=any_bridge"))
+
+	active := map[string]bool{}
+	for _, r := range rows {
+		active[r.Name] = r.Active.V
+	}
+	return active, err
 }
 
 func (n *NodeOffer) readReplicas(ctx context.Context, api API, node string, q Questions) error {

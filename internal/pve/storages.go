@@ -60,8 +60,8 @@ type BackupJob struct {
 	Rest Settings
 }
 
-// includes reports whether the job selects a guest. It does not check whether the job is enabled.
-func (j BackupJob) includes(guest Resource) bool {
+// Includes reports whether the job selects a guest. It does not check whether the job is enabled.
+func (j BackupJob) Includes(guest Resource) bool {
 	id := strconv.FormatInt(guest.VMID.V, 10)
 	switch {
 	case j.Node != "" && j.Node != guest.Node:

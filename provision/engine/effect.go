@@ -2,6 +2,9 @@ package engine
 
 import (
 	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
 // An Effect says what a change can do to a cluster that is in use. A step only declares it, and Options.Gate judges it. On such a cluster,
@@ -10,12 +13,44 @@ type Effect struct {
 	CutsOff        bool // the node of the change can lose its networks for some minutes
 	NeedsCleanCeph bool // data moves, or a pool needs more copies to work
 
+	// The change of Ceph.
+	Rack string // the node of the change moves into this rack
+	Pool *PoolChange
+
+	// The change of what guests need.
+	Storage *StorageChange
+	Cards   []CardChange
+
+	// The object as it is after the change.
+	HAResource *pve.HAResource
+	HAGroup    *pve.HAGroup
+	HARule     *pve.HARule
+	Job        *pve.BackupJob
+
 	// Bridges are the bridges that the node of the change has afterwards. A later change can connect a guest to them.
 	Bridges []string
 
 	// ReliesOn names other steps. A run with Options.Target or Options.Nodes must not leave out what they refuse, nor the changes of those
 	// that come earlier.
 	ReliesOn []string
+}
+
+// A PoolChange is a pool as it is now, and the one setting that grows or changes.
+type PoolChange struct {
+	Now           pve.Pool
+	Size, MinSize int
+	Placement     crush.Placement
+}
+
+// A StorageChange is a storage before and after a change.
+type StorageChange struct{ Now, To pve.Storage }
+
+// A CardChange is a network card of a VM that is added or changed.
+type CardChange struct {
+	VMID   int
+	Name   string // net0
+	Bridge string // "" if it stays
+	IsNew  bool
 }
 
 // An ImpactKind says what happens to a guest or to its backups.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/operation"
 )
@@ -84,7 +86,22 @@ func (e *BlockedError) Error() string {
 	for _, c := range e.Forbidden {
 		text += "\n  " + c.String()
 	}
+	if names := e.accepts(); len(names) > 1 {
+		text += "\nthe flag that overrides all these reasons is --accept " + strings.Join(names, ",")
+	}
 	return text
+}
+
+// accepts returns the values of --accept with which the plan can be applied, or nil if some refusal has none.
+func (e *BlockedError) accepts() (names []string) {
+	for _, c := range e.Forbidden {
+		if len(c.Accept) == 0 {
+			return nil
+		}
+		names = append(names, c.Accept...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 var (

@@ -13,9 +13,15 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A Gate judges changes with an Effect by the live state of the cluster. It judges each one as if those before it were made. begun is
-// true if the run has made changes already, whose data may still move.
-type Gate func(ctx context.Context, changes []Change, begun bool) (Judgement, error)
+// A Gate judges changes with an Effect by the live state of the cluster. It judges each one as if those before it were made.
+type Gate func(context.Context, Question) (Judgement, error)
+
+// A Question is what a Gate is asked: once for a plan, and again before the changes of each node.
+type Question struct {
+	Changes []Change
+	Planned []Change // for a plan, all its changes
+	Begun   bool     // the run has made changes already, whose data may still move
+}
 
 // A Judgement is the answer of a Gate.
 type Judgement struct {
@@ -59,7 +65,7 @@ func (p *Plan) judge(ctx context.Context, steps []Step, opt Options) {
 
 	var j Judgement
 	err := wait.Retry(ctx, opt.readPolicy(), func(ctx context.Context) (err error) {
-		j, err = opt.Gate(ctx, changes, false)
+		j, err = opt.Gate(ctx, Question{Changes: changes, Planned: p.Changes(Create, Update)})
 		return err
 	})
 	if err != nil {
@@ -79,7 +85,7 @@ func (p *Plan) judge(ctx context.Context, steps []Step, opt Options) {
 			v.Refusal = append(v.Refusal, more...)
 		}
 
-		c.Impacts = v.Impacts
+		c.Impacts = append(c.Impacts, v.Impacts...)
 		if len(v.Refusal) > 0 {
 			*c = c.Refused(v.Refusal)
 		}
@@ -164,7 +170,7 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 		if r.isStopped() {
 			return false, "", operation.ErrInterrupted
 		}
-		j, err := r.opt.Gate(ctx, changes, r.touched.Load())
+		j, err := r.opt.Gate(ctx, Question{Changes: changes, Begun: r.touched.Load()})
 		if err != nil {
 			return false, "", err
 		}

@@ -14,6 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 )
 
+// planVersion is the format of plan files. The first two formats have no field for it.
+const planVersion = 3
+
 // ReadPlan reads a plan that this or an earlier version of quorate has saved. It refuses a file that was edited.
 func ReadPlan(r io.Reader) (*Plan, error) {
 	data, err := textfile.ReadAll(r, textfile.MaxPlan)
@@ -87,14 +90,17 @@ func sumOfJSON(v any) string {
 	return fmt.Sprintf("%x", sha256.Sum256(data))
 }
 
-// Matches returns whether p makes exactly the changes of a saved plan. Titles, texts and notes are not compared, because another version of
-// quorate can describe the same change in other words.
+// Matches returns whether p makes exactly the changes of a saved plan, and affects no guest that it did not name. Titles, texts and notes
+// are not compared, because another version of quorate can describe the same change in other words.
 func (p *Plan) Matches(saved *Plan) bool {
 	incomplete := slices.ContainsFunc(saved.Steps, func(s StepPlan) bool { return s.Unknown != "" })
 	if incomplete || p.Cluster != saved.Cluster {
 		return false
 	}
-	return slices.EqualFunc(p.Changes(Create, Update, Forbidden), saved.Changes(Create, Update, Forbidden), sameChange)
+	return slices.EqualFunc(p.Changes(Create, Update, Forbidden), saved.Changes(Create, Update, Forbidden), func(now, old Change) bool {
+		hasNewImpact := slices.ContainsFunc(now.Impacts, func(i Impact) bool { return !i.isAmong(old.Impacts) })
+		return sameChange(now, old) && (saved.Version == 0 || !hasNewImpact)
+	})
 }
 
 func sameChange(now, saved Change) bool {

@@ -39,6 +39,9 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 			b.WriteString(line + "\n")
 			for _, impact := range c.Impacts {
 				b.WriteString("      " + plaintext.Line(impact.Text) + "\n")
+				for _, volume := range impact.Backups {
+					b.WriteString("        " + plaintext.Line(volume) + "\n")
+				}
 			}
 		}
 	}

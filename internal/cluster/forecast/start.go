@@ -232,6 +232,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	available, reported := r.available[storageKey{name, node}]
 	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared() && !r.copiesDisks
 	canBeReplicated := storage.Type == "zfspool" && !n.NoReplicate
+	content := contentTypeOf(v.guest, n)
 	cephFails := func() bool { return !r.Ceph.Runs() || r.Ceph.BlockedPGs() > 0 }
 
 	switch {
@@ -241,6 +242,10 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 		a.add(Issue{Code: cluster.StorageMissing, outcome: StaysOff, blocksRelocation: true,
 			Text: fmt.Sprintf("storage %s (%s) is not enabled on %s", name, n.Key, node),
 			Fix:  "enable the storage on " + node + ", or limit the guest to the nodes that have it with an HA rule"})
+	case len(storage.Content) > 0 && content != "" && !slices.Contains(storage.Content, content):
+		a.add(Issue{Code: cluster.StorageMissing, outcome: StaysOff, blocksRelocation: true,
+			Text: fmt.Sprintf("storage %s (%s) does not allow the content type %s", name, n.Key, content),
+			Fix:  "add " + content + " to the content types of the storage"})
 	case isLocalDisk && !canBeReplicated:
 		a.add(localDisk(n, "is not replicated"))
 	case !reported || a.on.Silent:
@@ -257,6 +262,21 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 		a.immovable = a.immovable || isLocalISO
 		r.tryFile(a, n)
 	}
+}
+
+// contentTypeOf returns the content type that Proxmox VE checks when it starts a guest with a volume or file, or "".
+func contentTypeOf(g pve.Guest, n pve.Need) string {
+	switch {
+	case n.Kind == pve.NeedFile && strings.Contains(n.Name, ":iso/"):
+		return "iso"
+	case n.Kind != pve.NeedVolume:
+		return ""
+	case g.Kind == pve.KindContainer:
+		return "rootdir"
+	case g.Kind == pve.KindVM:
+		return "images"
+	}
+	return ""
 }
 
 // localDisk returns the issue of a disk on a local storage. lacks is the end of the sentence, such as "is not replicated".

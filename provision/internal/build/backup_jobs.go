@@ -38,6 +38,7 @@ func planBackupJobs(o *op.Op) ([]engine.Change, error) {
 			continue
 		}
 		edit := func(b *pve.BackupJob) { editJob(o.Env, b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
+		c.Effect = &engine.Effect{Job: edited(have[j.ID], edit)}
 		changes = append(changes, op.Object(o.Env, pve.BackupJobs(), c, j.ID, have, edit, nil)...)
 	}
 	return changes, nil

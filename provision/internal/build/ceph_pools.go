@@ -43,26 +43,30 @@ func planPools(o *op.Op) ([]engine.Change, error) {
 
 	var changes []engine.Change
 	for i, p := range want {
-		var ofPool []engine.Change
 		if is, exists := findPool(existing, p); exists {
 			at := fmt.Sprintf("spec.ceph.pools[%d]", i)
-			ofPool = append(planPoolChanges(o.Env, p, is, at), rules.planChange(p, is, at)...)
-		} else {
-			if ruleOfNewPool(p) != "" {
-				ofPool = rules.planRule(placementOf(p), p.Size)
-			}
-			create, err := refuseWithoutOSDs(o, planNewPool(o.Env, p))
-			if err != nil {
-				return nil, err
-			}
-			ofPool = append(ofPool, create)
+			changes = slices.Concat(changes, planPoolChanges(o.Env, p, is, at), rules.planChange(p, is, at))
+			continue
 		}
+
+		var ofPool []engine.Change
+		if ruleOfNewPool(p) != "" {
+			ofPool = rules.planRule(placementOf(p), p.Size)
+		}
+		create, err := refuseWithoutOSDs(o, planNewPool(o.Env, p))
+		if err != nil {
+			return nil, err
+		}
+		if p.FailureDomain == "rack" {
+			create.Effect = &engine.Effect{ReliesOn: []string{"ceph-racks"}}
+		}
+		ofPool = append(ofPool, create)
 		if !slices.ContainsFunc(ofPool, engine.Change.Writes) {
 			changes = append(changes, ofPool...)
 			continue
 		}
 
-		// If the pool needs more racks than there are, one forbidden change replaces all its changes.
+		// If a new pool needs more racks than there are, one forbidden change replaces all its changes.
 		why, err := whyNotInRacks(o, p)
 		if err != nil {
 			return nil, err
@@ -134,6 +138,19 @@ func newPoolParams(p spec.Pool) pve.Params {
 	return out
 }
 
+// effectOnPool returns the effect of a new value for a setting of the pool `is`. field is the name of the setting in the API.
+func effectOnPool(is pve.Pool, want spec.Pool, field string) *engine.Effect {
+	switch {
+	case field == "size":
+		return &engine.Effect{NeedsCleanCeph: true, Pool: &engine.PoolChange{Now: is, Size: want.Size}}
+	case field == "min_size" && want.MinSize > is.MinSize:
+		return &engine.Effect{NeedsCleanCeph: true, Pool: &engine.PoolChange{Now: is, MinSize: want.MinSize}}
+	case field == "pg_num", field == "pg_autoscale_mode" && want.Autoscale == "on":
+		return &engine.Effect{NeedsCleanCeph: true}
+	}
+	return &engine.Effect{} // a lower min_size can be the repair of an unhealthy Ceph
+}
+
 // planPoolChanges plans the changes that make the existing pool `is` match p. at is the path of p in the cluster file.
 func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Change {
 	var out []engine.Change
@@ -146,7 +163,7 @@ func planPoolChanges(e *op.Env, p spec.Pool, is pve.Pool, at string) []engine.Ch
 		}
 		out = append(out, engine.Change{
 			Text: "change " + field + " of pool " + p.Name + " " + fromTo(from, to), Path: "pool/" + p.Name + "/" + field,
-			From: from, To: to, Action: engine.Update, Risk: risk,
+			From: from, To: to, Action: engine.Update, Risk: risk, Effect: effectOnPool(is, p, field),
 			// This request keeps the settings of the pool that are not sent.
 			Do: e.Do(func(o *op.Op) error { return cephop.Start(o, "PUT", "pool/"+is.Name, pve.Params{field: to}) }),
 		})

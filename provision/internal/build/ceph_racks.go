@@ -51,7 +51,7 @@ func planRacks(o *op.Op) ([]engine.Change, error) {
 		}
 		changes = append(changes, engine.Change{
 			Node: n.Name, Text: "change the rack " + fromTo(have[n.Name], n.Rack), Path: "crush/" + n.Name, From: have[n.Name], To: n.Rack,
-			Action: engine.Update, Risk: engine.Medium,
+			Action: engine.Update, Risk: engine.Medium, Effect: &engine.Effect{NeedsCleanCeph: true, Rack: n.Rack},
 			Do: o.Do(func(o *op.Op) error {
 				// The command creates the rack if it does not exist.
 				_, err := cephop.Run(o, nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack))
@@ -62,7 +62,8 @@ func planRacks(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// whyNotInRacks returns a reason if a pool has the failure domain rack, but there are too few racks with OSDs for its copies or chunks.
+// whyNotInRacks returns a reason if a new pool has the failure domain rack, but there will be too few racks with OSDs for its copies or
+// chunks.
 func whyNotInRacks(o *op.Op, p spec.Pool) (operation.Reasons, error) {
 	if p.FailureDomain != "rack" {
 		return nil, nil

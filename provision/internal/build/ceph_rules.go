@@ -116,6 +116,7 @@ func (r *rulePlanner) planChange(p spec.Pool, is pve.Pool, at string) []engine.C
 	c.Note = "this can move all data of the pool"
 	c.Action = engine.Update
 	c.Risk = engine.Medium
+	c.Effect = &engine.Effect{NeedsCleanCeph: true, Pool: &engine.PoolChange{Now: is, Placement: want}, ReliesOn: []string{"ceph-racks"}}
 	c.Do = r.Do(func(o *op.Op) error { return cephop.Start(o, "PUT", "pool/"+is.Name, pve.Params{"crush_rule": c.To}) })
 	return append(r.planRule(want, is.Size), c)
 }

@@ -141,6 +141,9 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.Note = "some settings take effect at the next start of the guest"
 		have := map[string]pve.VM{"": is.vm}
 		edit := func(v *pve.VM) { editVM(e, v, g, at, false) }
+		if c.Effect = effectOnCards(g.VMID, is.vm, edit); c.Effect != nil {
+			c.Note = "network cards change at once, and some other settings at the next start of the guest"
+		}
 		settings := op.Object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)
 		return slices.Concat(planDisks(e, g, is), settings, planCloudInit(e, g, is, at))
 	}

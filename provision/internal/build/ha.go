@@ -74,6 +74,7 @@ func planHAResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) [
 		}
 		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
 		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), hasRules) }
+		c.Effect = &engine.Effect{HAResource: edited(have[sid(g)], edit)}
 		out = append(out, op.Object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
 	}
 	return out

@@ -34,6 +34,7 @@ func planHAGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
 			setIf(given(g.Restricted, "restricted"), &h.Restricted, knownBool(g.Restricted))
 			setIf(given(g.NoFailback, "nofailback"), &h.NoFailback, knownBool(g.NoFailback))
 		}
+		c.Effect = &engine.Effect{HAGroup: edited(have[g.Name], edit)}
 		out = append(out, op.Object(e, pve.HAGroups(), c, g.Name, have, edit, nil)...)
 	}
 	return out
@@ -81,6 +82,7 @@ func planHARules(e *op.Env, have map[string]pve.HARule) []engine.Change {
 				}
 				setIf(isNew || isGiven(e, g.Restricted, "spec.ha.groups[%d].restricted", i), &r.Strict, knownBool(g.Restricted))
 			}
+			c.Effect = &engine.Effect{HARule: edited(is, edit)}
 			out = append(out, op.Object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
 		}
 	}
@@ -111,7 +113,9 @@ func leaveOldRules(e *op.Env, have map[string]pve.HARule, ruleOf map[string]stri
 		}
 
 		edit := func(r *pve.HARule) { r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), leaves) }
-		changes := op.Object(e, pve.HARules(), RuleChange(name), name, have, edit, nil)
+		c := RuleChange(name)
+		c.Effect = &engine.Effect{HARule: edited(r, edit)}
+		changes := op.Object(e, pve.HARules(), c, name, have, edit, nil)
 		have[name], _ = pve.Edit(r, edit)
 		if len(have[name].Resources) == 0 {
 			changes[0] = op.Forbidden(changes[0],

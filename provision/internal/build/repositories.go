@@ -129,7 +129,8 @@ func planEnable(e *op.Env, node, path string, found nodes.Repositories, wanted [
 		}
 		c := engine.Change{
 			Node: node, Text: "enable the repository " + name, Path: "repository/" + name, From: "off", To: "on", Action: engine.Update,
-			Do: e.Do(func(o *op.Op) error { return o.Send(node, "PUT", path, pve.Params{"handle": name}) }),
+			Effect: &engine.Effect{ReliesOn: []string{"ceph-install"}}, // that step refuses another release of Ceph
+			Do:     e.Do(func(o *op.Op) error { return o.Send(node, "PUT", path, pve.Params{"handle": name}) }),
 		}
 		if !known {
 			names := strings.Join(slices.Sorted(maps.Keys(enabled)), ", ")

@@ -71,6 +71,10 @@ func planStorages(o *op.Op) ([]engine.Change, error) {
 	for i, st := range o.Want().Storage {
 		c := engine.Change{Text: "storage " + st.ID, Path: "storage/" + st.ID, Risk: engine.Low}
 		edit := func(s *pve.Storage) { editStorage(o.Env, s, st, fmt.Sprintf("spec.storage[%d]", i)) }
+		if now, exists := have[st.ID]; exists {
+			to, _ := pve.Edit(now, edit)
+			c.Effect = &engine.Effect{Storage: &engine.StorageChange{Now: now, To: to}}
+		}
 		password := func(o *op.Op) (pve.Params, error) { return storagePassword(o, st) }
 		changes = append(changes, op.Object(o.Env, pve.Storages(), c, st.ID, have, edit, password)...)
 	}

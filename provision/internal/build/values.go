@@ -53,3 +53,9 @@ func fromTo(from, to string) string {
 	}
 	return "from " + from + " to " + to
 }
+
+// edited returns a copy of an object after an edit.
+func edited[T any](object T, edit func(*T)) *T {
+	want, _ := pve.Edit(object, edit)
+	return &want
+}

@@ -9,13 +9,14 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 	"github.com/quorate/quorate/provision/engine"
 )
 
 // Gate returns the gate of apply. It judges the effects of changes by the live cluster, with the checks of the operations.
 func Gate(e *Env) engine.Gate {
-	return func(ctx context.Context, changes []engine.Change, begun bool) (engine.Judgement, error) {
-		g := &gate{Op: &Op{Env: e, Ctx: ctx}, begun: begun}
+	return func(ctx context.Context, q engine.Question) (engine.Judgement, error) {
+		g := &gate{Op: &Op{Env: e, Ctx: ctx}, Question: q, storages: map[string]pve.Storage{}, bridges: map[string][]string{}}
 		g.checks = g.Operation()
 
 		var j engine.Judgement
@@ -23,9 +24,9 @@ func Gate(e *Env) engine.Gate {
 			return j, err
 		}
 		j.InUse = g.inUse
-		for _, c := range changes {
+		for _, c := range q.Changes {
 			var v engine.Verdict
-			if err := g.unlessUnreadAccepted(g.judge(c, &v)); err != nil {
+			if err := g.judge(c, &v); err != nil {
 				return j, err
 			}
 			v.Refusal = g.unaccepted(v.Refusal)
@@ -39,11 +40,18 @@ func Gate(e *Env) engine.Gate {
 // A gate is one call of the Gate.
 type gate struct {
 	*Op
+	engine.Question
 	checks *operation.Cluster
-	begun  bool
 
 	state cluster.State
 	inUse bool
+
+	// The cluster after the changes that were judged so far. Each part is read when a change needs it.
+	layout   crush.Layout
+	storages map[string]pve.Storage // only the changed ones
+	bridges  map[string][]string    // by node, if its network changes
+	ha       *haConfig
+	backups  *backupConfig
 }
 
 // read reads the state of the cluster, and finds out whether it is in use. What cannot be read counts as in use.
@@ -77,57 +85,41 @@ func (g *gate) running() []pve.Guest {
 	return slices.DeleteFunc(slices.Clone(g.state.Guests), func(guest pve.Guest) bool { return !guest.IsOn() })
 }
 
-// judge adds the impacts of a change to v, and the reasons against it.
+// judge adds the impacts of a change to v, and the reasons against it. Each function looks at its own part of the effect.
 func (g *gate) judge(c engine.Change, v *engine.Verdict) error {
-	if !g.inUse {
-		return nil
-	}
-	if c.Effect.CutsOff {
-		if err := g.judgeCutOff(c.Node, v); err != nil {
+	for _, judge := range []func(engine.Change, *engine.Verdict) error{
+		g.judgeCutOff, g.judgeCeph, g.judgeStorage, g.judgeCards, g.judgeHA, g.judgeBackups,
+	} {
+		if err := g.unlessUnreadAccepted(judge(c, v)); err != nil {
 			return err
 		}
-	}
-	if c.Effect.NeedsCleanCeph {
-		if err := g.state.Unread[cluster.PartCeph]; err != nil {
-			return err
-		}
-		v.Refusal = append(v.Refusal, g.uncleanReasons()...)
 	}
 	return nil
 }
 
 // judgeCutOff asks whether the cluster can lose a node, as maintenance does. The guests of the node stay on it.
-func (g *gate) judgeCutOff(node string, v *engine.Verdict) error {
-	s := g.state
-	if _, isMember := s.Node(node); !isMember {
+func (g *gate) judgeCutOff(c engine.Change, v *engine.Verdict) error {
+	s, node := g.state, c.Node
+	if _, isMember := s.Node(node); !c.Effect.CutsOff || !g.inUse || !isMember {
 		return nil
 	}
 	for _, guest := range g.running() {
 		if guest.Node == node {
 			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest,
-				"can hang or lose its network for some minutes if the new network does not work; `quorate maintenance enter %s` moves it away first", node))
+				"can hang or lose its network for some minutes if the new network does not work; `quorate maintenance enable %s` moves it away first", node))
 		}
 	}
 	if len(s.Nodes) < 2 {
 		return nil
 	}
-	for _, part := range slices.Sorted(maps.Keys(s.Unread)) {
-		return s.Unread[part]
+	if parts := slices.Sorted(maps.Keys(s.Unread)); len(parts) > 0 {
+		return s.Unread[parts[0]]
 	}
 
 	s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(guest pve.Guest) bool { return guest.Node == node })
 	reasons, err := g.checks.LossReasons(g.Ctx, s, node, g.Accept...)
 	v.Refusal = append(v.Refusal, reasons...)
 	return err
-}
-
-// uncleanReasons returns why Ceph is not ready to move data. Data that an earlier change of the run moves is no reason, because that can
-// take hours, and would move again.
-func (g *gate) uncleanReasons() operation.Reasons {
-	if ceph := g.state.Ceph; g.begun && ceph.Runs() && ceph.Up == ceph.Num && ceph.Unclean > 0 && pve.DataMoves(ceph.States) {
-		return nil
-	}
-	return operation.ProblemReasons(g.state, g.Accept, operation.IsCeph)
 }
 
 // impact returns an impact whose text is the name of the guest and the formatted rest of the sentence.
@@ -158,7 +150,10 @@ func (g *gate) unlessUnreadAccepted(err error) error {
 
 // isLasting returns whether a reason needs a person. The others can end while the cluster recovers from an earlier change.
 func isLasting(r operation.Reason) bool {
-	return slices.Contains([]cluster.Code{cluster.HarmfulOSDFlag}, r.Code)
+	return slices.Contains([]cluster.Code{
+		cluster.HarmfulOSDFlag, NoPlaceForCopies, OSDsWouldBeFull, TooFewCopies, cluster.StorageMissing, cluster.BridgeMissing,
+		cluster.NotEnoughMemory, backupsWouldBeDeleted, backupsWouldEnd,
+	}, r.Code)
 }
 
 // UnlessAccepted returns c as a forbidden change with the formatted reason, which names `--accept name` as a way on. If the user has

@@ -23,11 +23,8 @@ const (
 	noOSDAddress      cluster.Code = "NoOSDAddress"
 
 	// Reasons that concern the data in Ceph.
-	noPlaceForCopies cluster.Code = "NoPlaceForCopies"
-	osdsTooFull      cluster.Code = "OSDsTooFull"
-	osdsWouldBeFull  cluster.Code = "OSDsWouldBeFull"
-	dataDamaged      cluster.Code = "DataDamaged"
-	tooFewCopies     cluster.Code = "TooFewCopies"
+	osdsTooFull cluster.Code = "OSDsTooFull"
+	dataDamaged cluster.Code = "DataDamaged"
 
 	// Reasons that concern a node that leaves the cluster.
 	nodeStillAnswers     cluster.Code = "NodeStillAnswers"

@@ -50,7 +50,7 @@ func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons,
 		return nil, err
 	}
 	if pools := copies.Homeless(layout, r.ids); len(pools) > 0 {
-		return operation.Because(noPlaceForCopies, "the rule of pool %s has no other place for a copy", strings.Join(pools, ", ")), nil
+		return operation.Because(op.NoPlaceForCopies, "the rule of pool %s has no other place for a copy", strings.Join(pools, ", ")), nil
 	}
 	if full := data.Progress().TooFull; full > 0 {
 		return operation.Because(osdsTooFull, "%s cannot move because an OSD is too full", human.Count(full, "placement group")), nil
@@ -77,7 +77,7 @@ func (r retirement) whyNoRoom(o *op.Op, data copies.Cluster) (operation.Reasons,
 }
 
 func wouldBeFull(fill float64) operation.Reasons {
-	return operation.Because(osdsWouldBeFull, "other OSDs would be %.0f %% full", 100*fill)
+	return operation.Because(op.OSDsWouldBeFull, "other OSDs would be %.0f %% full", 100*fill)
 }
 
 // addPlannedMoves updates the used bytes of each OSD in layout to what they will be after the moves that Ceph has planned. It returns the
@@ -131,7 +131,7 @@ func (r retirement) whyNotDestroyable(data copies.Cluster, moves bool) operation
 	case verdict.Damaged != "":
 		return operation.Because(dataDamaged, "%s; repair that first, see `ceph health detail`", verdict.Damaged)
 	case verdict.Lacking != "" && !moves:
-		return operation.Because(tooFewCopies, "%s; %s", verdict.Lacking, lackAdvice)
+		return operation.Because(op.TooFewCopies, "%s; %s", verdict.Lacking, lackAdvice)
 	}
 	return nil
 }

@@ -1,0 +1,268 @@
+package provisionproof
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+const busyText = `apiVersion: quorate/v1
+kind: Cluster
+metadata: {name: small}
+spec:
+  pve: {major: 9, repository: no-subscription}
+  access: {api: {password: {env: PVE_ROOT_PASSWORD}}}
+  networks:
+    mgmt: {cidr: 10.0.10.0/24, gateway: 10.0.10.1, bridge: vmbr0, corosyncLink: 0, priority: 10}
+    storage: {cidr: 10.0.20.0/24, corosyncLink: 1, ceph: public+cluster}
+  nodes:
+    - {name: pve1, management: 10.0.10.11, nics: {mgmt: {address: 10.0.10.11, port: eno1}, storage: {address: 10.0.20.11, port: eno2}}, osds: [{byId: ata-FAKE_SSD_S00101}]}
+    - {name: pve2, management: 10.0.10.12, nics: {mgmt: {address: 10.0.10.12, port: eno1}, storage: {address: 10.0.20.12, port: eno2}}, osds: [{byId: ata-FAKE_SSD_S00201}]}
+    - {name: pve3, management: 10.0.10.13, nics: {mgmt: {address: 10.0.10.13, port: eno1}, storage: {address: 10.0.20.13, port: eno2}}, osds: [{byId: ata-FAKE_SSD_S00301}]}
+  ceph: {release: squid, pools: [{name: vms, pgNum: 64, size: 3, minSize: 2}]}
+  storage:
+    - {id: vms, type: rbd, pool: vms, content: [images, rootdir]}
+    - {id: nas, type: nfs, server: 10.0.10.50, export: /backup, content: [backup]}
+  ha: {groups: [{name: web, nodes: {pve1: 2, pve2: 1, pve3: 1}}]}
+  guests:
+    - {vmid: 100, name: db, node: pve1, memory: 2048, disks: [{bus: scsi0, storage: vms, size: 8G}], net: [{bridge: vmbr0}], ha: {state: started, group: web}}
+  backup: {jobs: [{id: nightly, schedule: "02:00", storage: nas, all: true}]}
+`
+
+// busyFile returns the file of busyWorld after some replacements, each as an old and a new text.
+func busyFile(t *testing.T, edits ...string) *spec.Cluster {
+	t.Helper()
+	for pair := range slices.Chunk(edits, 2) {
+		if !strings.Contains(busyText, pair[0]) {
+			t.Fatalf("the file has no %q", pair[0])
+		}
+	}
+	return parseFile(t, strings.NewReplacer(edits...).Replace(busyText))
+}
+
+// busyWorld builds a cluster, and adds a running VM and a running container that its file does not have.
+func busyWorld(t *testing.T, v pvesim.Version, edits ...string) *World {
+	t.Helper()
+	testkit.SlowProvisioning(t)
+	w := machinesFor(t, busyFile(t, edits...), v)
+	apply(t, w)
+	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 200, Node: 3, Name: "mail", Storage: "vms", DiskBytes: 1 << 30}))
+	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 201, Node: 1, Name: "dns", Storage: "vms", DiskBytes: 1 << 30, Container: true}))
+	w.Fake.Advance(2 * time.Minute)
+	return w
+}
+
+// applyYes is `apply --yes` with flags, such as "--target ceph-pools --prune".
+func applyYes(flags string) func(context.Context, *provision.Session) (int, error) {
+	return func(ctx context.Context, s *provision.Session) (int, error) {
+		setFlags(s, flags)
+		return s.Apply(ctx, nil)
+	}
+}
+
+func setFlags(s *provision.Session, flags string) {
+	value := func(name string) []string {
+		if m := regexp.MustCompile(name + ` (\S+)`).FindStringSubmatch(flags); m != nil {
+			return strings.Split(m[1], ",")
+		}
+		return nil
+	}
+	s.Options.Target = value("--target")
+	s.Options.Nodes = value("--nodes")
+	s.Accept = value("--accept")
+	s.Prune = strings.Contains(flags, "--prune")
+}
+
+func inRacks() []string {
+	return []string{
+		"name: pve1,", "name: pve1, rack: a,", "name: pve2,", "name: pve2, rack: b,", "name: pve3,", "name: pve3, rack: c,",
+		"minSize: 2", "minSize: 2, failureDomain: rack",
+	}
+}
+
+func wantNoOutage(t *testing.T, w *World) {
+	t.Helper()
+	w.Fake.Advance(time.Minute)
+	if all := w.Fake.Outages(); len(all) > 0 {
+		t.Errorf("outages: %v", all)
+	}
+}
+
+func TestAPoolGetsARuleOnlyIfCephHasItsRacks(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Fake.WatchOutages()
+	w.Spec = busyFile(t, inRacks()...)
+	const hangs = "vm:200 (mail) can hang, because it has a disk in pool vms"
+	refused(t, w, applyYes("--target ceph-pools"), "pool vms would need 3 racks with OSDs, but Ceph would have 0", hangs)
+	refused(t, w, applyYes("--nodes pve1"), "but Ceph would have 1", "it relies on step ceph-racks")
+	refused(t, w, applyYes("--nodes pve1 --accept partial"), "but Ceph would have 1")
+	expect(t, w, applyYes(""), operation.ExitOK, "4 to change")
+
+	w.Spec = busyFile(t, slices.Replace(inRacks(), 5, 6, "name: pve3, rack: a,")...)
+	refused(t, w, applyYes(""), "pve3: cannot change the rack from c to a: pool vms would need 3 racks with OSDs, but Ceph would have 2")
+	wantNoOutage(t, w)
+}
+
+func TestAnUnchangedFileDoesNotUndoALowerMinSize(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	must(t, w.Fake.CrashOSD(1, false))
+	must(t, w.Fake.CrashOSD(2, false))
+	byHand(t, w, "PUT /nodes/pve1/ceph/pool/vms min_size=1")
+	w.Fake.Advance(2 * time.Minute)
+
+	for _, flags := range []string{"", "--target ceph-pools", "--nodes pve1", "--target ceph-pools --accept OSD_DOWN,PG_DEGRADED,recovery"} {
+		refused(t, w, applyYes(flags), "fewer than 2 copies would become inactive", "write minSize: 1 in the file", "vm:100 (db) can hang")
+	}
+	w.Spec = busyFile(t, "minSize: 2", "minSize: 1")
+	expect(t, w, showPlan, operation.ExitOK, "Nothing to change")
+}
+
+func TestAPoolWithDataIsInUseWithoutAGuest(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	w := machinesFor(t, busyFile(t, "state: started", "state: stopped"), pvesim.V92)
+	apply(t, w)
+	w.Fake.FillCeph(0.2)
+	must(t, w.Fake.CrashOSD(2, false))
+	w.Fake.Advance(2 * time.Minute)
+
+	w.Spec = busyFile(t, "state: started", "state: stopped", "pgNum: 64", "pgNum: 128, autoscale: off")
+	refused(t, w, applyYes(""), "cannot change pg_num of pool vms", "--accept OSD_DOWN,PG_DEGRADED,recovery")
+	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+		setFlags(s, "--accept OSD_DOWN,PG_DEGRADED,recovery")
+		return s.Plan(ctx, "", false)
+	}, operation.ExitOK, "apply -f", "--accept OSD_DOWN,PG_DEGRADED,recovery` makes these changes")
+}
+
+func TestAFurtherCopyNeedsRoomAndComesBeforeAHigherMinSize(t *testing.T) {
+	w := busyWorld(t, pvesim.V92, "size: 3", "size: 2")
+	w.Fake.FillCeph(0.7)
+	w.Spec = busyFile(t)
+	refused(t, w, applyYes(""), "an OSD would be 104 % full", "--accept OSDsWouldBeFull")
+
+	w.Fake.FillCeph(0.3)
+	w.Spec = busyFile(t, "minSize: 2", "minSize: 3")
+	refused(t, w, applyYes(""), "the pool has only 2 copies", "first apply the new size with minSize: 2")
+	w.Spec = busyFile(t)
+	expect(t, w, applyYes(""), operation.ExitOK)
+}
+
+func TestAStorageIsNotTakenFromItsGuests(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "content: [images, rootdir]", "content: [images], nodes: [pve1, pve2]")
+	refused(t, w, applyYes("--prune"), "vm:200 (mail) cannot start again: storage vms (scsi0) is not enabled on pve3",
+		"ct:201 (dns) cannot start again: storage vms (rootfs) does not allow the content type rootdir")
+
+	w.Spec = busyFile(t, "content: [backup]", "content: [backup], nodes: [pve1, pve2]")
+	refused(t, w, applyYes("--prune"), "vm:200 (mail) is no longer backed up to nas")
+
+	w.Spec = busyFile(t, "content: [images, rootdir]", "content: [images, rootdir], nodes: [pve1, pve3]")
+	expect(t, w, applyYes("--prune --target storages"), operation.ExitOK, "1 change made")
+}
+
+func TestThePlanNamesTheGuestsThatHAMovesStopsOrStarts(t *testing.T) {
+	for _, v := range versions {
+		t.Run(string(v), func(t *testing.T) {
+			major := []string{"major: 9", "major: 9"}
+			join := []string{"POST /cluster/ha/resources sid=ct:201", "PUT /cluster/ha/rules/web type=node-affinity resources=vm:100,ct:201"}
+			if v == pvesim.V84 {
+				major[1] = "major: 8"
+				join = []string{"POST /cluster/ha/resources sid=ct:201 group=web"}
+			}
+			w := busyWorld(t, v, major...)
+			byHand(t, w, join...)
+			w.Fake.Advance(time.Minute)
+
+			w.Spec = busyFile(t, append(major, "pve1: 2, pve2: 1, pve3: 1}", "pve1: 1, pve2: 2, pve3: 1}, nofailback: true")...)
+			if said := expect(t, w, showPlan, operation.ExitOK).said; v == pvesim.V84 && strings.Contains(said, "moves") || strings.Contains(said, "(db) moves") {
+				t.Errorf("a guest without failback moves:\n%s", said)
+			}
+			w.Spec = busyFile(t, append(major, "state: started", "state: stopped")...)
+			expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) stops")
+
+			w.Spec = busyFile(t, append(major, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")...)
+			expect(t, w, applyYes("--target ha"), operation.ExitOK,
+				"vm:100 (db) moves from pve1 to pve2, and keeps running", "ct:201 (dns) moves from pve1 to pve2, and restarts for that")
+			w.Fake.Advance(3 * time.Minute)
+			if node, _ := w.Fake.GuestNode(201); node != "pve2" {
+				t.Errorf("the container is on %s", node)
+			}
+
+			must(t, w.Fake.SetHAState("vm:100", "stopped"))
+			w.Fake.Advance(2 * time.Minute)
+			expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) is off, and starts")
+		})
+	}
+}
+
+func TestHADoesNotMoveAGuestToANodeWithoutItsStorage(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2", "content: [images, rootdir]", "content: [images, rootdir], nodes: [pve1, pve3]")
+	refused(t, w, applyYes("--prune"), "vm:100 (db) could not run on pve2: storage vms (scsi0) is not enabled on pve2")
+}
+
+func TestYesAloneLosesNoBackup(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	byHand(t, w, "PUT /storage/nas prune-backups=keep-all=1")
+	w.Fake.AddBackups("nas", 100, 10)
+
+	w.Spec = busyFile(t, "all: true", "vmids: [100], prune: {daily: 7}")
+	said := expect(t, w, applyYes(""), operation.ExitError, "vm:200 (mail) is no longer backed up to nas by job nightly", "ct:201 (dns) is no longer",
+		"vm:100 (db) loses 4 backups on nas", "--accept backups-deleted,no-backup").said
+	if n := strings.Count(said, "nas:backup/vzdump-qemu-100-"); n != 4 {
+		t.Errorf("the plan names %d backups:\n%s", n, said)
+	}
+	refused(t, w, applyYes("--target backup-jobs --accept no-backup"), "--accept backups-deleted")
+
+	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {last: 3}")
+	refused(t, w, applyYes(""), "vm:100 (db) loses 8 backups on nas", "vm:200 (mail) keeps fewer backups on nas: keep-last=3 instead of keep-all")
+
+	w.Spec = busyFile(t, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 2}}`)
+	refused(t, w, applyYes(""), "cannot create backup job noon", "loses 9 backups")
+
+	w.Spec = busyFile(t, "all: true}", `vmids: [100]}, {id: rest, schedule: "03:00", storage: nas, all: true, exclude: [100], prune: {last: 2}}`)
+	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
+
+	w.Spec = busyFile(t, "all: true", "vmids: [100], prune: {daily: 7}")
+	expect(t, w, applyYes("--accept backups-deleted"), operation.ExitOK, "vm:100 (db) loses 4 backups", "1 change made")
+}
+
+func TestAPartialRunDoesNotEnableTheRepositoryOfAnotherCeph(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "squid", "tentacle")
+	refused(t, w, applyYes("--target repositories"), "it relies on step ceph-install", "apply does not upgrade Ceph")
+	expect(t, w, applyYes("--target repositories --accept partial"), operation.ExitOK, "3 changes made")
+}
+
+func TestAChangeThatNobodyConfirmedIsNotMade(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "memory: 2048", "memory: 4096", "pve2: 1, pve3: 1", "pve2: 1, pve3: 0")
+	o := start(t.Context(), t, w, applyYes(""), func(what string, reads bool) error {
+		if !reads && strings.Contains(what, "/qemu/100/config") {
+			return w.Fake.SetHAState("vm:100", "stopped")
+		}
+		return nil
+	})
+	w.Fake.Advance(3 * time.Minute)
+	if _, runs := w.Fake.GuestNode(100); runs || o.code != operation.ExitPartial || !strings.Contains(o.said, "the cluster has changed since the plan") {
+		t.Errorf("the guest runs: %t; exit code %d:\n%s", runs, o.code, o.said)
+	}
+}
+
+func TestHarmlessChangesNeedNoFlagAndNameNoGuest(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "minSize: 2}", "minSize: 2}, {name: more, pgNum: 32}", "S00101}", "S00101}, {byId: ata-FAKE_SSD_S00102}",
+		"all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [101], prune: {last: 2}}`,
+		"  guests:\n", "  guests:\n    - {vmid: 101, name: web, node: pve1, memory: 1024, net: [{bridge: vmbr0}], ha: {state: started, group: web}}\n")
+	if said := expect(t, w, applyYes(""), operation.ExitOK).said; strings.Contains(said, "\n      ") || strings.Contains(said, "ready for the next change") {
+		t.Errorf("the plan names a guest, or the run waits:\n%s", said)
+	}
+}

@@ -1,0 +1,142 @@
+package op
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The codes of the reasons against a change of Ceph.
+const (
+	NoPlaceForCopies cluster.Code = "NoPlaceForCopies"
+	OSDsWouldBeFull  cluster.Code = "OSDsWouldBeFull"
+	TooFewCopies     cluster.Code = "TooFewCopies"
+)
+
+// judgeCeph judges a change that moves data, or after which a pool needs more copies.
+func (g *gate) judgeCeph(c engine.Change, v *engine.Verdict) error {
+	e := c.Effect
+	if e.NeedsCleanCeph && g.inUse {
+		if err := g.state.Unread[cluster.PartCeph]; err != nil {
+			return err
+		}
+		v.Refusal = append(v.Refusal, g.uncleanReasons()...)
+	}
+
+	switch {
+	case !g.state.Ceph.Runs():
+	case e.Rack != "" && g.inUse:
+		return g.judgeLayout(v, func(l crush.Layout) crush.Layout { return l.WithRack(c.Node, e.Rack) })
+	case e.Pool == nil:
+	case e.Pool.Size > 0:
+		return g.judgeLayout(v, func(l crush.Layout) crush.Layout { return l.WithSize(e.Pool.Now.Name, e.Pool.Now.Size, e.Pool.Size) })
+	case e.Pool.Placement != crush.Placement{}:
+		return g.judgeLayout(v, func(l crush.Layout) crush.Layout { return l.WithPlacement(e.Pool.Now.Name, e.Pool.Placement) })
+	case e.Pool.MinSize > 0 && g.inUse:
+		return g.judgeMinSize(*e.Pool, v)
+	}
+	return nil
+}
+
+// uncleanReasons returns why Ceph is not ready to move data. Data that an earlier change of the run moves is no reason, because that can
+// take hours, and would move again.
+func (g *gate) uncleanReasons() operation.Reasons {
+	accept := g.Accept
+	if ceph := g.state.Ceph; g.Begun && ceph.Runs() && ceph.Up == ceph.Num && pve.DataMoves(ceph.States) {
+		accept = append(slices.Clone(accept), cluster.AcceptRecovery, cephhealth.PGDegraded)
+	}
+	return operation.ProblemReasons(g.state, accept, operation.IsCeph)
+}
+
+// judgeMinSize refuses a higher min_size while placement groups can have fewer copies. They would become inactive at once.
+func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Verdict) error {
+	ceph := g.state.Ceph
+	switch {
+	case p.MinSize > p.Now.Size:
+		v.Refusal.Add(TooFewCopies, "the pool has only %d copies, so it would stop until Ceph has made more; "+
+			"first apply the new size with minSize: %d, and wait until Ceph has recovered", p.Now.Size, p.Now.MinSize)
+	case ceph.Degraded > 0 || ceph.Up < ceph.In:
+		v.Refusal.Add(cluster.PGsWouldGoOffline, "placement groups with fewer than %d copies would become inactive; "+
+			"until Ceph has recovered, write minSize: %d in the file", p.MinSize, p.Now.MinSize)
+	default:
+		return nil
+	}
+	return g.addHanging(p.Now.Name, v)
+}
+
+// judgeLayout refuses a change after which the rule of a pool finds no place for a copy, or the OSDs have no room. Ceph accepts such a
+// change, and can even report HEALTH_OK while no write ends.
+func (g *gate) judgeLayout(v *engine.Verdict, edit func(crush.Layout) crush.Layout) error {
+	// The places and the room of new OSDs are unknown until they exist. The gate is asked again then, before this change.
+	if slices.ContainsFunc(g.Planned, func(c engine.Change) bool { return c.Step == "ceph-osds" }) {
+		return nil
+	}
+	ceph := g.state.Ceph
+	if ceph.Layout == nil {
+		if err := g.checks.ReadLayout(g.Ctx, ceph); err != nil {
+			v.Refusal.Add(cluster.NotRead, "%v; try again in a minute", err) // a new OSD reports its size after some seconds
+			return g.Ctx.Err()
+		}
+		g.layout = *ceph.Layout
+	}
+	before := g.layout
+	g.layout = edit(before)
+
+	short := forecast.NewShortages(&before, &g.layout)
+	for _, s := range short {
+		v.Refusal.Add(NoPlaceForCopies, "pool %s would need %d %s with OSDs, but Ceph would have %d, so writes can hang; %s",
+			s.Pool, s.Copies, domainsText(s.Part), s.Places, placesAdvice(s.Part))
+		if err := g.addHanging(s.Pool, v); err != nil {
+			return err
+		}
+	}
+	if len(short) > 0 {
+		return nil
+	}
+
+	fill := forecast.FillAfter(ceph.Layout, &g.layout)
+	if fill > g.layout.BackfillFull && fill > forecast.FillAfter(ceph.Layout, &before) {
+		v.Refusal.Add(OSDsWouldBeFull, "an OSD would be %.0f %% full, and Ceph stops at %.0f %%; first add OSDs, or delete data",
+			100*fill, 100*g.layout.BackfillFull)
+	}
+	return nil
+}
+
+func domainsText(p crush.Part) string {
+	if p.Class == "" {
+		return p.Domain + "s"
+	}
+	return fmt.Sprintf("%ss of the class %s", p.Domain, p.Class)
+}
+
+func placesAdvice(p crush.Part) string {
+	if p.Domain == "rack" {
+		return "give the nodes enough different racks in the file, and run without --target and --nodes"
+	}
+	return "first add OSDs, or correct the file"
+}
+
+// addHanging names the running guests that have a disk in a pool.
+func (g *gate) addHanging(pool string, v *engine.Verdict) error {
+	if err := g.readNeeds(); err != nil {
+		return err
+	}
+	config := g.state.Failover
+	isInPool := func(n pve.Need) bool {
+		s := config.StorageOf(n)
+		return n.Kind == pve.NeedVolume && s.InOwnCeph() && (s.Pool == pool || s.DataPool == pool)
+	}
+	for _, guest := range g.running() {
+		if slices.ContainsFunc(config.Guests[guest.VMID].Needs, isInPool) {
+			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang, because it has a disk in pool %s", pool))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,125 @@
+package op
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// haConfig is the configuration of HA, by name. Proxmox VE 8 has groups, and 9 has rules.
+type haConfig struct {
+	resources map[string]pve.HAResource
+	groups    map[string]pve.HAGroup
+	rules     map[string]pve.HARule
+}
+
+func (g *gate) readHA() (h haConfig, err error) {
+	h = haConfig{groups: map[string]pve.HAGroup{}, rules: map[string]pve.HARule{}}
+	if h.resources, err = From(g.Op, "", pve.HAResources().ByName); err != nil {
+		return h, err
+	}
+	major, _, err := g.PVERelease(g.Member)
+	switch {
+	case err != nil:
+	case major < 9:
+		h.groups, err = From(g.Op, "", pve.HAGroups().ByName)
+	default:
+		h.rules, err = From(g.Op, "", pve.HARules().ByName)
+	}
+	return h, err
+}
+
+// relocations returns the guests that the HA manager moves with this configuration.
+func (h haConfig) relocations(s cluster.State) []forecast.Relocation {
+	resources := maps.Clone(h.resources)
+	for sid, r := range resources {
+		if h.groups[r.Group].NoFailback.V {
+			r.Failback = pve.Bool{Known: true}
+			resources[sid] = r
+		}
+	}
+	rules := pve.RulesOfGroups(slices.Collect(maps.Values(h.groups)), resources)
+	return forecast.Relocations(s, resources, slices.AppendSeq(rules, maps.Values(h.rules)))
+}
+
+// judgeHA names the guests that start, stop or move after a change of HA. It refuses to move a guest to where it cannot run.
+func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
+	e := c.Effect
+	if !g.inUse || e.HAResource == nil && e.HAGroup == nil && e.HARule == nil {
+		return nil
+	}
+	if g.ha == nil {
+		h, err := g.readHA()
+		if err != nil {
+			return err
+		}
+		g.ha = &h
+	}
+
+	before := g.ha.relocations(g.state)
+	switch {
+	case e.HAResource != nil:
+		g.addStartOrStop(*e.HAResource, v)
+		g.ha.resources[e.HAResource.SID] = *e.HAResource
+	case e.HAGroup != nil:
+		g.ha.groups[e.HAGroup.Name] = *e.HAGroup
+	default:
+		g.ha.rules[e.HARule.Name] = *e.HARule
+	}
+
+	for _, move := range g.ha.relocations(g.state) {
+		isOld := func(old forecast.Relocation) bool {
+			return old.Guest.VMID == move.Guest.VMID && slices.Equal(old.Targets, move.Targets)
+		}
+		if slices.ContainsFunc(before, isOld) {
+			continue
+		}
+		if err := g.judgeMove(move, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addStartOrStop names the guest of an HA resource if its new requested state starts or stops it.
+func (g *gate) addStartOrStop(r pve.HAResource, v *engine.Verdict) {
+	guest, exists := g.state.GuestByID(r.SID)
+	old, isManaged := g.ha.resources[r.SID]
+	switch {
+	case !exists, isManaged && old.Request() == r.Request():
+	case guest.IsOn() && r.Request().KeepsOff():
+		v.Impacts = append(v.Impacts, impact(engine.Stops, guest, "stops"))
+	case !guest.IsOn() && r.Request() == pve.HARequestStarted:
+		v.Impacts = append(v.Impacts, impact(engine.Starts, guest, "is off, and starts"))
+	}
+}
+
+func (g *gate) judgeMove(move forecast.Relocation, v *engine.Verdict) error {
+	guest := move.Guest
+	targets := human.Either(move.Targets)
+	if guest.MovesLive() {
+		v.Impacts = append(v.Impacts, impact(engine.Moves, guest, "moves from %s to %s, and keeps running", guest.Node, targets))
+	} else {
+		v.Impacts = append(v.Impacts, impact(engine.Restarts, guest, "moves from %s to %s, and restarts for that", guest.Node, targets))
+	}
+
+	if move.LacksMemory {
+		v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
+			"%s has too little free memory for %s; move other guests away first, or prefer another node", targets, guest)...)
+	}
+	if err := g.readNeeds(); err != nil {
+		return err
+	}
+	for _, node := range move.Targets {
+		for _, issue := range g.startObstacles(guest, node) {
+			v.Refusal.Add(issue.Code, "%s could not run on %s: %s; %s", guest, node, issue.Text, issue.Fix)
+		}
+	}
+	return nil
+}
