@@ -156,6 +156,7 @@ type repairLab struct {
 	l       *lab.Lab
 	w       *provisionproof.World
 	c       *coupling
+	file    string // the text of the cluster file
 	osds    int
 	written int // objects, in earlier stages
 	hookAt  string
@@ -184,7 +185,7 @@ spec:
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &repairLab{t: t, l: newLab(t, lab.Options{Nodes: 3, Ceph: true, Bare: true}), osds: 3 * osds}
+	r := &repairLab{t: t, l: newLab(t, lab.Options{Nodes: 3, Ceph: true, Bare: true}), file: text, osds: 3 * osds}
 	r.w, r.c = coupled(t, r.l, cluster)
 	r.w.Parallel = 1
 	if code, said, err := apply(t, r.w); code != operation.ExitOK {
