@@ -59,6 +59,9 @@ type Change struct {
 	// Plan.Matches then ignores the field To, because another version may have saved the plan.
 	ToOfProgram bool `json:"-"`
 
+	// NewGuest is the guest that Do creates, such as vm:100. No later change of the run can harm it.
+	NewGuest string `json:"-"`
+
 	// ErasesDisk is true if Do erases a disk that has data. The risk High has other causes too.
 	ErasesDisk bool `json:"-"`
 

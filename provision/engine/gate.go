@@ -20,7 +20,9 @@ type Gate func(context.Context, Question) (Judgement, error)
 type Question struct {
 	Changes []Change
 	Planned []Change // for a plan, all its changes
-	Begun   bool     // the run has made changes already, whose data may still move
+
+	Begun     bool     // the run has made changes already, whose data may still move
+	NewGuests []string // the guests that the run creates, such as vm:100
 }
 
 // A Judgement is the answer of a Gate.
@@ -161,6 +163,13 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 		return nil
 	}
 
+	var newGuests []string
+	for _, c := range r.confirmed {
+		if c.NewGuest != "" {
+			newGuests = append(newGuests, c.NewGuest)
+		}
+	}
+
 	var refusal error
 	p := wait.Poll{
 		Clock: r.opt.Clock, What: "the cluster to be ready for the next change", Every: operation.PollEvery, Limit: gateTimeout,
@@ -170,7 +179,7 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 		if r.isStopped() {
 			return false, "", operation.ErrInterrupted
 		}
-		j, err := r.opt.Gate(ctx, Question{Changes: changes, Begun: r.touched.Load()})
+		j, err := r.opt.Gate(ctx, Question{Changes: changes, Begun: r.touched.Load(), NewGuests: newGuests})
 		if err != nil {
 			return false, "", err
 		}
@@ -205,19 +214,16 @@ func (r *run) unconfirmed(c Change, impacts []Impact) string {
 	var named []Impact
 	isPlanned := false
 	for _, p := range r.confirmed {
-		if p.Step == c.Step && p.Path == c.Path && p.Node == c.Node {
-			named = append(named, p.Impacts...)
-			isPlanned = isPlanned || isPartOf(c.To, p.To)
-		}
+		named = append(named, p.Impacts...)
+		isSameObject := p.Step == c.Step && p.Path == c.Path && p.Node == c.Node
+		isPlanned = isPlanned || isSameObject && isPartOf(c.To, p.To)
 	}
 	if !isPlanned {
 		return "this change: " + c.Text
 	}
 
 	for _, i := range impacts {
-		// The plan could not name the guests that this run has created. They are off, and have no backups.
-		canBeNewGuest := i.Kind == Starts || i.Kind == NoBackup
-		if !canBeNewGuest && !i.isAmong(named) {
+		if !i.isAmong(named) {
 			return "this: " + i.Text
 		}
 	}

@@ -2,6 +2,7 @@ package provisionproof
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -198,7 +199,8 @@ func TestThePlanNamesTheGuestsThatHAMovesStopsOrStarts(t *testing.T) {
 
 			must(t, w.Fake.SetHAState("vm:100", "stopped"))
 			w.Fake.Advance(2 * time.Minute)
-			expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) is off, and starts")
+			w.Spec = busyFile(t, major...)
+			expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) is off, and starts", "vm:100 (db) moves from pve2 to pve1")
 		})
 	}
 }
@@ -260,9 +262,39 @@ func TestAChangeThatNobodyConfirmedIsNotMade(t *testing.T) {
 func TestHarmlessChangesNeedNoFlagAndNameNoGuest(t *testing.T) {
 	w := busyWorld(t, pvesim.V92)
 	w.Spec = busyFile(t, "minSize: 2}", "minSize: 2}, {name: more, pgNum: 32}", "S00101}", "S00101}, {byId: ata-FAKE_SSD_S00102}",
-		"all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [101], prune: {last: 2}}`,
-		"  guests:\n", "  guests:\n    - {vmid: 101, name: web, node: pve1, memory: 1024, net: [{bridge: vmbr0}], ha: {state: started, group: web}}\n")
+		"all: true}", `all: true, exclude: [101]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 2}}`,
+		"  guests:\n", "  guests:\n    - {vmid: 101, name: web, node: pve2, memory: 1024, net: [{bridge: vmbr0}], ha: {state: started, group: web}}\n")
 	if said := expect(t, w, applyYes(""), operation.ExitOK).said; strings.Contains(said, "\n      ") || strings.Contains(said, "ready for the next change") {
 		t.Errorf("the plan names a guest, or the run waits:\n%s", said)
+	}
+}
+
+func TestAFailedReadLetsNoHarmfulChangePass(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	for flags, edits := range map[string][]string{
+		"--target ceph-pools --accept partial": inRacks(),
+		"--target storages --prune":            {"content: [images, rootdir]", "content: [images]"},
+		"--target guests":                      {"net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]"},
+		"--target backup-jobs":                 {"all: true", "vmids: [100]"},
+	} {
+		w.Spec = busyFile(t, edits...)
+		var reads []string
+		start(t.Context(), t, w, applyYes(flags), func(what string, _ bool) error {
+			reads = append(reads, what)
+			return nil
+		}).must(t, operation.ExitError, "to continue anyway")
+
+		for _, failing := range slices.Compact(slices.Sorted(slices.Values(reads))) {
+			before := len(w.Writes())
+			o := start(t.Context(), t, w, applyYes(flags), func(what string, _ bool) error {
+				if what == failing {
+					return errors.New("the answer is damaged")
+				}
+				return nil
+			})
+			if o.code == operation.ExitOK || len(w.Writes()) > before {
+				t.Fatalf("%s, without %s: exit code %d\n%s", flags, failing, o.code, o.said)
+			}
+		}
 	}
 }

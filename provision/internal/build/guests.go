@@ -100,6 +100,7 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 	case is.node == "": // no guest has the VMID
 		c.Node = g.Node
 		c.Action = engine.Create
+		c.NewGuest = sid(g)
 		c.Risk = engine.Safe
 		c.Do = e.Do(func(o *op.Op) error { return createGuest(o, g, at) })
 		if images := slices.DeleteFunc([]string{g.Template.Import, g.Template.ISO}, func(s string) bool { return s == "" }); len(images) > 0 {

@@ -46,6 +46,8 @@ type gate struct {
 	state cluster.State
 	inUse bool
 
+	namedCephUsers bool
+
 	// The cluster after the changes that were judged so far. Each part is read when a change needs it.
 	layout   crush.Layout
 	storages map[string]pve.Storage // only the changed ones
@@ -63,6 +65,7 @@ func (g *gate) read() (err error) {
 	if err := g.state.Unread[cluster.PartNodes]; err != nil {
 		return err
 	}
+	g.state.Guests = slices.DeleteFunc(g.state.Guests, func(guest pve.Guest) bool { return slices.Contains(g.NewGuests, guest.SID()) })
 	if len(g.running()) > 0 || g.state.Unread[cluster.PartCeph] != nil {
 		return nil
 	}
@@ -119,6 +122,19 @@ func (g *gate) judgeCutOff(c engine.Change, v *engine.Verdict) error {
 	s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(guest pve.Guest) bool { return guest.Node == node })
 	reasons, err := g.checks.LossReasons(g.Ctx, s, node, g.Accept...)
 	v.Refusal = append(v.Refusal, reasons...)
+	isWaiting := g.Begun && len(g.unaccepted(reasons)) > 0
+	if err != nil || isWaiting || len(s.Ceph.UpOSDs(node)) == 0 || g.namedCephUsers {
+		return err
+	}
+
+	// All writes to Ceph wait for an OSD that is cut off, until it is marked down. That is the same for each node, so it is said once.
+	g.namedCephUsers = true
+	users, err := g.cephUsers(func(pve.Storage) bool { return true })
+	for _, guest := range users {
+		if guest.Node != node {
+			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang while a node with OSDs is cut off, because it has a disk in Ceph"))
+		}
+	}
 	return err
 }
 

@@ -60,7 +60,10 @@ func (g *gate) readBackupConfig() (*backupConfig, error) {
 	}
 
 	rows, err := From(g.Op, "", pve.ReadResources)
-	b.guests = slices.DeleteFunc(rows, func(r pve.Resource) bool { return !r.VMID.Known })
+	b.guests = slices.DeleteFunc(rows, func(r pve.Resource) bool {
+		_, counts := g.state.Guest(int(r.VMID.V))
+		return !counts
+	})
 	slices.SortFunc(b.guests, func(a, b pve.Resource) int { return cmp.Compare(a.VMID.V, b.VMID.V) })
 	return b, err
 }
@@ -109,7 +112,8 @@ func (g *gate) judgeBackups(c engine.Change, v *engine.Verdict) (err error) {
 	return g.judgeRetentions(before, after, v)
 }
 
-// judgeEndedRuns finds the guests that a job no longer backs up. It is no loss if another job of the step takes them over.
+// judgeEndedRuns finds the guests that a job no longer backs up. It is no loss if another job of the step takes them over, or if
+// the job only gets another storage.
 func (g *gate) judgeEndedRuns(c engine.Change, before, after []backupRun, v *engine.Verdict) {
 	jobs := maps.Clone(g.backups.jobs)
 	for _, other := range g.Changes {
@@ -121,8 +125,13 @@ func (g *gate) judgeEndedRuns(c engine.Change, before, after []backupRun, v *eng
 
 	ended := 0
 	for _, r := range before {
-		if !slices.ContainsFunc(after, r.isOfSameJob) && !slices.ContainsFunc(final, r.hasSameTarget) {
-			guest, _ := g.state.Guest(r.vmid)
+		guest, _ := g.state.Guest(r.vmid)
+		i := slices.IndexFunc(after, r.isOfSameJob)
+		switch {
+		case i >= 0 && after[i].hasSameTarget(r), slices.ContainsFunc(final, r.hasSameTarget):
+		case i >= 0:
+			v.Impacts = append(v.Impacts, impact(engine.NoBackup, guest, "is no longer backed up to %s, but to %s", r.job.Storage, after[i].job.Storage))
+		default:
 			v.Impacts = append(v.Impacts, impact(engine.NoBackup, guest, "is no longer backed up to %s by job %s", r.job.Storage, r.job.ID))
 			ended++
 		}

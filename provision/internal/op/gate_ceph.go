@@ -125,18 +125,27 @@ func placesAdvice(p crush.Part) string {
 
 // addHanging names the running guests that have a disk in a pool.
 func (g *gate) addHanging(pool string, v *engine.Verdict) error {
+	users, err := g.cephUsers(func(s pve.Storage) bool { return s.Pool == pool || s.DataPool == pool })
+	for _, guest := range users {
+		v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang, because it has a disk in pool %s", pool))
+	}
+	return err
+}
+
+// cephUsers returns the running guests that have a disk on one of the selected storages of the cluster's own Ceph.
+func (g *gate) cephUsers(selects func(pve.Storage) bool) (users []pve.Guest, err error) {
 	if err := g.readNeeds(); err != nil {
-		return err
+		return nil, err
 	}
 	config := g.state.Failover
-	isInPool := func(n pve.Need) bool {
+	isInCeph := func(n pve.Need) bool {
 		s := config.StorageOf(n)
-		return n.Kind == pve.NeedVolume && s.InOwnCeph() && (s.Pool == pool || s.DataPool == pool)
+		return n.Kind == pve.NeedVolume && s.InOwnCeph() && selects(s)
 	}
 	for _, guest := range g.running() {
-		if slices.ContainsFunc(config.Guests[guest.VMID].Needs, isInPool) {
-			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang, because it has a disk in pool %s", pool))
+		if slices.ContainsFunc(config.Guests[guest.VMID].Needs, isInCeph) {
+			users = append(users, guest)
 		}
 	}
-	return nil
+	return users, nil
 }

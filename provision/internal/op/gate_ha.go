@@ -97,6 +97,8 @@ func (g *gate) addStartOrStop(r pve.HAResource, v *engine.Verdict) {
 		v.Impacts = append(v.Impacts, impact(engine.Stops, guest, "stops"))
 	case !guest.IsOn() && r.Request() == pve.HARequestStarted:
 		v.Impacts = append(v.Impacts, impact(engine.Starts, guest, "is off, and starts"))
+		// From here on it counts as running, because a rule can move it after its start.
+		g.state.Guests[slices.Index(g.state.Guests, guest)].Status = pve.StatusRunning
 	}
 }
 
