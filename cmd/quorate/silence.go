@@ -96,9 +96,11 @@ func (f silenceFlags) clusterFlags() string {
 type selectorFlags struct{ alert, node, guest, labels *[]string }
 
 func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
+	const nodeHelp = "Only alerts that name this node, also those about its links, OSDs and disks. " +
+		"With --alertmanager, also the warnings that its absence causes."
 	return selectorFlags{
 		alert:  c.Flag("alert", "Only the alert with this name.").PlaceHolder("NAME").Strings(),
-		node:   c.Flag("node", "Only alerts that name this node, also those about its links, OSDs and disks.").PlaceHolder("NODE").Strings(),
+		node:   c.Flag("node", nodeHelp).PlaceHolder("NODE").Strings(),
 		guest:  c.Flag("guest", "Only alerts about this guest: its ID or its name.").PlaceHolder("GUEST").Strings(),
 		labels: c.Flag("label", "Only alerts with this label, such as serial=S3Z9NB0K. Repeat the flag to add more.").PlaceHolder("NAME=VALUE").Strings(),
 	}
@@ -143,6 +145,8 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	selector := newSelectorFlags(c)
 	var r client.NewSilence
 	duration := c.Flag("for", "End the silence after this time, such as 30m or 3d.").Default("2h").String()
+	from := c.Flag("from", `Begin the silence at this time, such as 22:00, "Sat 08:00" or "2027-03-06 08:00" (default: now). --for counts from then.`).
+		PlaceHolder("TIME").IsSetByUser(&r.Scheduled).String()
 	c.Flag("comment", "The reason, for others who see the silence.").PlaceHolder("TEXT").StringVar(&r.Comment)
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
 
@@ -150,6 +154,12 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 		period, err := human.ParseDuration(*duration)
 		if err != nil || period < time.Minute {
 			return exitSyntax, fmt.Errorf("--for: %q is not a duration of at least a minute: write it as 30m or 3d", *duration)
+		}
+		r.Begins = time.Now().Truncate(time.Second)
+		if r.Scheduled {
+			if r.Begins, err = human.ParseFutureTime(*from, r.Begins); err != nil {
+				return exitSyntax, fmt.Errorf("--from: %w", err)
+			}
 		}
 		selection, err := selector.parse()
 		if err != nil {
@@ -165,7 +175,6 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 			}
 
 			r.By = author()
-			r.Begins = time.Now().Truncate(time.Second)
 			r.Ends = r.Begins.Add(period)
 			added, err := chain.AddSilence(ctx, r)
 			if err != nil {
@@ -176,11 +185,24 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 				return writeCompactJSON(stdout, added)
 			}
 			printText(stdout, "Added the silence %s\n", added.Describe(time.Now()))
-			printSilencedAlerts(ctx, stdout, chain, added)
+			if added.Absence {
+				printAbsence(stdout, r.Selector)
+			}
+			if !added.BeginsAfter(time.Now()) {
+				printSilencedAlerts(ctx, stdout, chain, added)
+			}
 			printText(stdout, "To end it earlier: quorate silence end %s%s\n", added.ID(), f.clusterFlags())
 			return nil
 		})
 	}}
+}
+
+// printAbsence says what a silence covers besides the alerts that name its node.
+func printAbsence(w io.Writer, s client.Selector) {
+	printText(w, "It also covers the warnings that the absence of %s causes: quorum at risk, degraded PGs, and Ceph's flag noout.\n", plaintext.Line(s.Node))
+	if s.Labels["cluster"] == "" {
+		printText(w, "That applies to each cluster in this Alertmanager. To limit a silence to one, use --label cluster=NAME.\n")
+	}
 }
 
 // printSilencedAlerts lists the alerts that a new silence matches. If they cannot be read, it only says so, because the silence was added.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -8,10 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/silence"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -123,6 +126,7 @@ func TestWrongSilencesAreRefused(t *testing.T) {
 		"--alert A --guest=":      {exitSyntax, "--guest is empty"},
 		"--node a --node b":       {exitSyntax, "add a silence for each"},
 		"--label a=1 --label a=2": {exitSyntax, "has two values"},
+		"--node a --from=":        {exitSyntax, `--from: "" is not a time`},
 		"--guest mail":            {exitSyntax, "write its VMID"},
 		"--label serial=":         {exitSyntax, "is not a label with a value"},
 		"--node pve1 --for 2h":    {exitUnreachable, "read the silences from Alertmanager: dial tcp"},
@@ -131,5 +135,87 @@ func TestWrongSilencesAreRefused(t *testing.T) {
 		if code != want.code || !strings.Contains(errs, want.text) || strings.Contains(errs, "secret") {
 			t.Errorf("%s: exit %d, %q", flags, code, errs)
 		}
+	}
+}
+
+func TestASilenceForANodeCoversOnlyTheWarningsOfItsAbsence(t *testing.T) {
+	a := startAlertmanager(t)
+	covered := []string{
+		"alertname=NodeNotBack severity=warning subject=quorum node=pve3",
+		"alertname=ClusterQuorumAtRisk severity=warning subject=quorum",
+		"alertname=CephPGsDegraded severity=warning subject=ceph",
+		"alertname=CephHealthWarning severity=warning subject=ceph name=OSD_FLAGS",
+		"alertname=CephHealthWarning severity=warning subject=ceph name=MDS_INSUFFICIENT_STANDBY",
+	}
+	sent := []string{
+		"alertname=NodeDown severity=critical subject=quorum node=pve1",
+		"alertname=CephOSDDown severity=warning subject=ceph node=pve1",
+		"alertname=ClusterQuorumLost severity=critical subject=quorum",
+		"alertname=CephPGsInactive severity=critical subject=ceph",
+		"alertname=CephHealthWarning severity=warning subject=ceph name=SLOW_OPS",
+		"alertname=CephPGsDegraded severity=critical subject=ceph",              // a user has raised its severity
+		"alertname=CephPGsDegraded severity=warning",                            // a user's own rule
+		"alertname=CephPGsDegraded severity=warning subject=ceph cluster=other", // another cluster
+	}
+	for _, alert := range slices.Concat(covered, sent) {
+		a.fire(t, alert)
+	}
+
+	for flags, want := range map[string][]string{
+		"--node pve3 --label cluster=pve":  covered,
+		"--node pve3 --alert NodeNotBack":  covered[:1],
+		"--node pve3 --label subject=ceph": nil,
+	} {
+		var got []string
+		for _, line := range regexp.MustCompile(`(?m)^  \w+: (.*)$`).FindAllStringSubmatch(a.silence(t, 0, strings.Fields("add "+flags)...), -1) {
+			got = append(got, line[1])
+		}
+		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+			t.Errorf("%s covers %q, want %q", flags, got, want)
+		}
+		a.silence(t, 0, "end", a.list(t)[0].ID())
+		if all := a.list(t); len(all) > 0 {
+			t.Fatalf("%s: after its end, the list is %+v", flags, all)
+		}
+	}
+}
+
+// fire adds an alert of the cluster pve. Its summary is the text of its labels.
+func (a alertmanager) fire(t *testing.T, text string) {
+	t.Helper()
+	labels := map[string]string{"cluster": "pve"}
+	for label := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(label, "=")
+		labels[name] = value
+	}
+	body, err := json.Marshal([]map[string]map[string]string{{"labels": labels, "annotations": {"summary": text}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp, err := http.Post(a.url+"/api/v2/alerts", "application/json", bytes.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = resp.Body.Close()
+}
+
+func TestAPlannedSilenceHidesNothingBeforeItsStart(t *testing.T) {
+	a := startAlertmanager(t)
+	from := time.Now().Add(72 * time.Hour).Truncate(time.Minute)
+	out := a.silence(t, 0, "add", "--node", "pve2", "--from", from.Format("Mon 15:04"), "--for", "4h")
+	if !strings.Contains(out, "from "+from.Format("2006-01-02 15:04")) {
+		t.Errorf("the output lacks the start:\n%s", out)
+	}
+
+	all := a.list(t)
+	if len(all) != 1 || !all[0].Begins.Equal(from) || !all[0].Ends.Equal(from.Add(4*time.Hour)) {
+		t.Fatalf("the list is %+v", all)
+	}
+	if hidden, err := silence.Matched(t.Context(), client.Direct("", a.url), all[0]); err != nil || hidden != nil {
+		t.Errorf("it hides %q now: %v", hidden, err)
+	}
+	a.silence(t, 0, "end", all[0].ID())
+	if all := a.list(t); len(all) > 0 {
+		t.Errorf("after its end, the list is %+v", all)
 	}
 }

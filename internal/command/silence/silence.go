@@ -50,6 +50,16 @@ func (s Selection) Check() error {
 	return nil
 }
 
+// isWholeNode reports whether the selection means all alerts about a node. The label "cluster" only says which node of that name it is.
+func (s Selection) isWholeNode() bool {
+	for name := range s.Labels {
+		if name != "cluster" {
+			return false
+		}
+	}
+	return s.Node != "" && s.Alert == "" && s.Guest == (pve.GuestSelector{})
+}
+
 // Resolve returns the selector for Alertmanager. It fails if Prometheus knows no alert or no node of the given name, because such a silence
 // would match nothing. If there is no Prometheus or it does not answer, these checks are skipped, so that silencing still works. Only a
 // guest that is given by name cannot be resolved without Prometheus.
@@ -63,6 +73,8 @@ func (s Selection) Resolve(ctx context.Context, p client.Pager) (client.Selector
 		selector.Guest = guest.VMID
 	}
 	if p.Prometheus == "" {
+		// The user's own Alertmanager can get the core alerts. A pager has the full set, in which the node's alert inhibits its effects.
+		selector.Absence = s.isWholeNode()
 		return selector, nil
 	}
 	if err := checkAlert(ctx, p, s.Alert); err != nil {

@@ -21,10 +21,14 @@ func WriteTable(w io.Writer, all []client.Silence, now time.Time) error {
 	fmt.Fprintln(table, "ID\tFOR\tUNTIL\tBY\tCOMMENT")
 	for _, s := range all {
 		until := human.Zoned(s.Ends, now)
-		if s.Begins.After(now.Add(time.Minute)) {
+		if s.BeginsAfter(now) {
 			until += " (from " + human.Zoned(s.Begins, now) + ")"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", plaintext.Line(s.ID()), plaintext.Line(s.Subject), until, plaintext.Line(s.By), plaintext.Line(s.Comment))
+		subject := s.Subject
+		if s.Absence {
+			subject += ", with the warnings of its absence"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", plaintext.Line(s.ID()), plaintext.Line(subject), until, plaintext.Line(s.By), plaintext.Line(s.Comment))
 	}
 	return table.Flush()
 }

@@ -15,6 +15,9 @@ type Selector struct {
 	Node   string
 	Guest  int // a VMID
 	Labels map[string]string
+
+	// Absence adds the warnings that the absence of Node causes, and that name no node. Labels limit these too.
+	Absence bool
 }
 
 // A matcher is a condition of a silence in the API of Alertmanager.
@@ -29,7 +32,7 @@ type matcher struct {
 func guestPattern(vmid string) string { return vmid + "-[0-9]+|(qemu|lxc)/" + vmid }
 
 // matchers returns one list of matchers for each silence that Alertmanager needs for the selector. A guest needs two silences, because some
-// alerts name it in the label "id" and others in the label "vmid".
+// alerts name it in the label "id" and others in the label "vmid". The absence of a node needs a second one too.
 func (s Selector) matchers() [][]matcher {
 	var common []matcher
 	if s.Alert != "" {
@@ -38,8 +41,14 @@ func (s Selector) matchers() [][]matcher {
 	if s.Node != "" {
 		common = append(common, matcher{Name: "node", Value: s.Node})
 	}
+	var labels []matcher
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
-		common = append(common, matcher{Name: name, Value: s.Labels[name]})
+		labels = append(labels, matcher{Name: name, Value: s.Labels[name]})
+	}
+	common = append(common, labels...)
+
+	if s.Absence {
+		return [][]matcher{common, append(absenceMatchers(s.Node), labels...)}
 	}
 	if s.Guest == 0 {
 		return [][]matcher{common}

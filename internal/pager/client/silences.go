@@ -23,7 +23,7 @@ func (p Pager) silenceLimits() limits { return limits{time: 10 * time.Second, by
 // A Silence suppresses the messages about some alerts. Alertmanager passes it on to its peers.
 //
 // Some alerts name a guest in the label "id" and others in the label "vmid", and the matchers of one Alertmanager silence cannot express
-// "or". So a Silence for a guest consists of two silences in Alertmanager.
+// "or". So a Silence for a guest consists of two silences in Alertmanager. So does one that covers the absence of a node.
 type Silence struct {
 	IDs     []string  `json:"ids"`     // the IDs of its silences in Alertmanager; users see the first
 	Matches []string  `json:"matches"` // its conditions, such as "node pve2"
@@ -31,6 +31,7 @@ type Silence struct {
 	Ends    time.Time `json:"ends"`
 	By      string    `json:"by"`
 	Comment string    `json:"comment"`
+	Absence bool      `json:"absence,omitempty"` // it also covers the warnings that the absence of its node causes
 
 	Subject string `json:"-"` // Matches as one line, with the names of guests
 }
@@ -41,9 +42,16 @@ const shortIDLength = 8
 // ID returns the beginning of the first ID, which is enough to end the silence.
 func (s Silence) ID() string { return s.IDs[0][:min(shortIDLength, len(s.IDs[0]))] }
 
+// BeginsAfter reports whether the silence is still to begin. It allows for a clock of Alertmanager that is up to a minute ahead.
+func (s Silence) BeginsAfter(now time.Time) bool { return s.Begins.After(now.Add(time.Minute)) }
+
 // Describe returns one line about a silence, with times in the zone of now.
 func (s Silence) Describe(now time.Time) string {
-	text := fmt.Sprintf("%s for %s, until %s", s.ID(), s.Subject, human.Zoned(s.Ends, now))
+	period := "until " + human.Zoned(s.Ends, now)
+	if s.BeginsAfter(now) {
+		period = "from " + human.Zoned(s.Begins, now) + " " + period
+	}
+	text := fmt.Sprintf("%s for %s, %s", s.ID(), s.Subject, period)
 	if s.Comment != "" {
 		text += ": " + s.Comment
 	}
@@ -96,22 +104,27 @@ func (p Pager) guestsIn(ctx context.Context, stored []apiSilence) []pve.Guest {
 type NewSilence struct {
 	Selector
 	Begins, Ends time.Time
+	Scheduled    bool // the silence is not active before Begins
 	By, Comment  string
 }
 
-// AddSilence adds a silence, which is active at once. A silence for a guest needs two silences in Alertmanager. If the second of them
-// cannot be added, AddSilence tries to remove the first.
+// AddSilence adds a silence. If that needs two silences in Alertmanager, and the second cannot be added, it tries to remove the first.
 func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
 	alternatives := n.matchers()
 	if len(alternatives[0]) == 0 {
 		return Silence{}, errors.New("add the silence: it has no condition")
 	}
 
-	var added []apiSilence
-	for _, matchers := range alternatives {
+	starts := n.Begins
+	if !n.Scheduled {
 		// The start is set a day back, so that the silence is active at once even if this machine's clock is ahead. Alertmanager replaces a
 		// start in the past with its own current time.
-		s := apiSilence{Matchers: matchers, StartsAt: n.Begins.Add(-24 * time.Hour), EndsAt: n.Ends, CreatedBy: n.By, Comment: n.Comment}
+		starts = starts.Add(-24 * time.Hour)
+	}
+
+	var added []apiSilence
+	for _, matchers := range alternatives {
+		s := apiSilence{Matchers: matchers, StartsAt: starts, EndsAt: n.Ends, CreatedBy: n.By, Comment: n.Comment}
 		id, err := p.postSilence(ctx, s)
 		if err != nil {
 			for _, part := range mergeSilences(added, nil) {
@@ -170,6 +183,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 	var all []Silence
 	for _, s := range stored {
 		one := Silence{IDs: []string{s.ID}, Begins: s.StartsAt, Ends: s.EndsAt, By: s.CreatedBy, Comment: s.Comment}
+		s.Matchers, one.Absence = cutAbsence(s.Matchers)
 		var subjects []string
 		for _, m := range slices.SortedFunc(slices.Values(s.Matchers), compareMatchers) {
 			one.Matches = append(one.Matches, m.String())
@@ -181,6 +195,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 		if i, known := index[k]; known {
 			all[i].IDs = append(all[i].IDs, s.ID)
 			slices.Sort(all[i].IDs)
+			all[i].Absence = all[i].Absence || one.Absence
 			continue
 		}
 		index[k] = len(all)
