@@ -104,7 +104,7 @@ func TestGuestsStayOffBetweenTwoRareScrapes(t *testing.T) {
 func TestANodeThatWasShutDownIsNeitherOnlineNorDown(t *testing.T) {
 	inputs := append(lostNode(), input{`quorate_node_failed{cluster="a",node="pve3"}`, "0"})
 	for _, uid := range []string{uidQuorum, uidGuests} {
-		withoutRules(t, inputs, wantTile(t, uid, "Nodes online", "a", 1), wantTile(t, uid, "Nodes down", "a", 0))
+		withoutRules(t, inputs, wantTile(t, uid, "Nodes online", "a", 1), wantTile(t, uid, "Nodes down", "a", -1)) // "1 shut down"
 	}
 }
 

@@ -1,5 +1,7 @@
 package dashboards
 
+import "strconv"
+
 // nodeUp is 0 for a node that corosync or Proxmox VE shows as offline, and else 1. Without quorum, it has no value. The majority of the
 // exporters counts, because a node with a forced quorum takes all others for offline.
 const nodeUp = `min by (cluster, node) (avg by (cluster, node, id) (
@@ -48,9 +50,17 @@ func nodesOnlineTile() Panel {
 		of(nodeCount).runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown")
 }
 
+// nodesDownTile counts the nodes that failed. If there is none, it counts those that are off on purpose, as a negative number.
 func nodesDownTile() Panel {
-	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. A node that was shut down, or was empty and in maintenance, does not count.",
-		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`)`).of(nodeCount).steps(fromOne(red, "NodeDown"))
+	const mostNodes = 20
+	var shutDown []Word
+	for n := 1; n < mostNodes; n++ {
+		shutDown = append(shutDown, Word{Value: -n, Text: strconv.Itoa(n) + " shut down", Colour: blue})
+	}
+
+	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. If none has, those that were shut down, or were empty and in maintenance.",
+		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`) > 0
+or sum by (cluster) (`+nodeUp+` - 1)`).of(nodeCount).steps(fromOne(red, "NodeDown")).words(shutDown...)
 }
 
 // nodeLoad returns a metric of Proxmox VE for the nodes that match a regular expression, divided by the metric size unless that is empty.

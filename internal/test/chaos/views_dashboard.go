@@ -56,6 +56,9 @@ func (s viewer) checkPanels(ctx context.Context) error {
 			return err
 		}
 		word, name := p.word(result), "dashboard: "+tile.title
+		if strings.HasSuffix(word, " shut down") { // no node has failed
+			word = tile.good
+		}
 		troubles := where(s.settled(), tile.bad)
 		most := len(where(s.truth.all, tile.couldBe(s)))
 		if tile.title == guestsTile {
