@@ -26,6 +26,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 	plan := c.Flag("plan", "Only show the plan. Changes nothing.").Bool()
 	undo := c.Flag("undo", "End a running shutdown, and start everything that it has stopped. Waits for quorum.").Bool()
 	skip := c.Flag("skip-missing", "With --undo: do not wait for nodes and storages that are missing. Their guests start when they are back.").Bool()
+	byUPS := c.Flag("by-ups", "For the script of a UPS. With --undo, cancel a shutdown only if each request for it had this flag too.").Bool()
 	resume := c.Flag("resume", "Continue the shutdown or the start, without a new request. The unit of each node runs this.").Hidden().Bool()
 	yes := yesFlag(c)
 
@@ -40,7 +41,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 			return exitSyntax, errors.New("--skip-missing needs --undo")
 		}
 
-		d := shutdown.Shutdown{Within: *limit, StayOn: *stay}
+		d := shutdown.Shutdown{Within: *limit, StayOn: *stay, ByUPS: *byUPS}
 		// d.Local lets the shutdown run commands and write files on this machine. Allow that only on a real Proxmox VE node, which is
 		// recognized by its unit pve-guests.service.
 		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil {
@@ -66,7 +67,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 		case *undo:
 			call.Command = "shutdown --undo"
 			do = func(ctx context.Context, cluster *operation.Cluster) (runner.Report, error) {
-				return runner.ReportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip}))
+				return runner.ReportOf(shutdown.Start(ctx, cluster, shutdown.StartOptions{SkipMissing: *skip, ByUPS: *byUPS}))
 			}
 		default:
 			call = newShutdownCall(d, *yes, stderr)

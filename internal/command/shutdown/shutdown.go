@@ -22,6 +22,7 @@ type Shutdown struct {
 	Within  time.Duration // time limit until all nodes are off; 0 for no limit
 	Here    string        // the node that runs the command, and goes off last; "" if the command runs outside the cluster
 	StayOn  bool          // leave the last node on, for example so that it can tell the UPS to cut the power
+	ByUPS   bool          // the UPS asks, so the return of the power cancels the shutdown
 	Local   nodes.Shell   // runs commands on Here without SSH, in case its SSH does not answer; may be nil
 	Confirm func(*ShutdownReport) (bool, error)
 }
@@ -83,7 +84,7 @@ func (s *session) newShutdownRun(asked request) *shutdownRun {
 
 // request returns the request to switch the cluster off, as made at the given time.
 func (d Shutdown) request(s *session, at time.Time) request {
-	r := request{At: at, Off: true}
+	r := request{At: at, Off: true, ByUPS: d.ByUPS}
 	if d.Within > 0 {
 		r.End = at.Add(d.Within).Round(0)
 		r.Within = d.Within

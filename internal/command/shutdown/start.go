@@ -32,12 +32,16 @@ const (
 	crmHint  = "`systemctl status pve-ha-crm` on the nodes shows why it takes long"
 )
 
-var errQuorumLost = errors.New("the cluster has lost its quorum")
+var (
+	errQuorumLost = errors.New("the cluster has lost its quorum")
+	errNotByUPS   = errors.New("the shutdown was requested by a person, or for a low battery")
+)
 
 // StartOptions are the options of Start.
 type StartOptions struct {
 	Here        string // the node that runs the command; "" if the command runs outside the cluster
 	SkipMissing bool   // do not wait for nodes and storages that are missing; their guests start when they are back
+	ByUPS       bool   // the power has returned: cancel a shutdown only if the UPS alone has asked for it
 }
 
 // Undo is Start without options.
@@ -53,8 +57,11 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 	report = &StartReport{Cluster: c.Name}
 	defer func() { report.unfinished = err != nil }()
 
-	if err := s.publishWhenReachable(ctx, request{At: began, SkipMissing: o.SkipMissing}); err != nil {
+	if err := s.publishWhenReachable(ctx, request{At: began, SkipMissing: o.SkipMissing, ByUPS: o.ByUPS}); err != nil {
 		return report, err
+	}
+	if o.ByUPS && s.wanted().outlastsPower() {
+		return report, operation.Unfinished(errNotByUPS, "the shutdown is not cancelled", "nothing, or run `quorate shutdown --undo` to cancel it")
 	}
 
 	firstWorker, _ := s.worker()

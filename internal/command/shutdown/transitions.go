@@ -33,8 +33,14 @@ func (s *session) publishRequest(ctx context.Context, r request) error {
 }
 
 // overrules reports whether r asks for the opposite of o, and was made after o. A request with a time in the future overrules
-// nothing, because that time comes from a wrong clock.
+// nothing, because that time comes from a wrong clock. Between a person's shutdown and the return of the power, the times do not count.
 func (r request) overrules(o request, now time.Time) bool {
+	switch {
+	case r.outlastsPower() && o.isPowerBack():
+		return true
+	case r.isPowerBack() && o.outlastsPower():
+		return false
+	}
 	return r.Off != o.Off && r.At.After(o.At) && !r.At.After(now)
 }
 
@@ -50,6 +56,7 @@ func (r request) following(last request, now time.Time) request {
 			r = r.combinedWith(last)
 		}
 	}
+	r.ByUPS = r.ByUPS && !last.outlastsPower()
 	r.At = laterThan(last.At, r.At)
 	return r
 }
@@ -83,7 +90,7 @@ func (s *session) setPhase(ctx context.Context, to phase, applies func(request) 
 func (s *session) mergeOwnRequest(ctx context.Context, asked request) {
 	lacksSomething := func(r request) bool {
 		both := r.combinedWith(asked)
-		differs := !both.End.Equal(r.End) || len(both.Stay) != len(r.Stay)
+		differs := !both.End.Equal(r.End) || len(both.Stay) != len(r.Stay) || both.ByUPS != r.ByUPS
 		return r.isStopping() && differs
 	}
 	s.updateRequest(ctx, lacksSomething, func(r request) request { return r.combinedWith(asked) })

@@ -35,6 +35,8 @@ type request struct {
 	Stay   []string      `json:"stay,omitempty"`   // nodes that stay on
 
 	SkipMissing bool `json:"skipMissing,omitempty"` // the start does not wait for nodes and storages
+	// ByUPS is true if only the UPS has asked for this. The UPS can cancel its own shutdown, but not one that a person has asked for too.
+	ByUPS bool `json:"byUPS,omitempty"`
 }
 
 // A phase is the progress of a request to go off. It is "" while the shutdown runs.
@@ -48,8 +50,15 @@ const (
 // isStopping reports whether r asks for a shutdown that is neither held nor done.
 func (r request) isStopping() bool { return r.Off && r.Phase == "" }
 
+// outlastsPower reports whether r asks for a shutdown that continues when the power returns.
+func (r request) outlastsPower() bool { return r.Off && !r.ByUPS }
+
+// isPowerBack reports whether r is the request of the UPS to cancel its shutdown.
+func (r request) isPowerBack() bool { return !r.Off && r.ByUPS }
+
 // combinedWith returns r with the earlier of the time limits of r and o, and with the nodes that either of them leaves on.
 func (r request) combinedWith(o request) request {
+	r.ByUPS = r.ByUPS && !o.outlastsPower()
 	otherEndsFirst := r.End.IsZero() || o.End.Before(r.End)
 	if !o.End.IsZero() && otherEndsFirst {
 		r.End = o.End
@@ -118,8 +127,8 @@ type nodeCopy struct {
 }
 
 // readCopy reads the boot ID, the request and the worker's record from a node. A file that is missing or half written counts as empty.
-func (s *session) readCopy(ctx context.Context, node string) (c nodeCopy, err error) {
-	out, err := s.Nodes.Shell(node).Run(ctx, nodes.Query("cat", bootIDFile, requestFile, workerFile))
+func readCopy(ctx context.Context, shell nodes.Shell) (c nodeCopy, err error) {
+	out, err := shell.Run(ctx, nodes.Query("cat", bootIDFile, requestFile, workerFile))
 	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran { // cat also fails for a missing file
 		return c, err
 	}
@@ -166,7 +175,7 @@ func (s *session) exchange(ctx context.Context, names []string, rule doneRule) {
 	copies, _ := parallel.Map(names, func(node string) (*nodeCopy, error) {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
-		c, err := s.readCopy(ctx, node)
+		c, err := readCopy(ctx, s.Nodes.Shell(node))
 		if err != nil {
 			return nil, err
 		}

@@ -47,6 +47,9 @@ func ReadLocal(ctx context.Context, n LocalNode, accept ...string) (*Report, err
 	if err := checkConclusive(r, answer.Gaps); err != nil {
 		return nil, err
 	}
+	if err := n.checkNoStart(ctx); err != nil {
+		return nil, err
+	}
 	if r.OK() {
 		if err := n.checkNoCrash(ctx, answer.Guests); err != nil {
 			return nil, err

@@ -70,6 +70,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	r.state.Answers = r.Answers
 
 	readOperations(ctx, c, r)
+	readStart(ctx, c, r)
 	readFromNodes(ctx, c, r)
 	r.readOptional(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
 	var unread []string

@@ -13,7 +13,7 @@ func TestTriesOfTheScriptShareOneTimeLimit(t *testing.T) {
 		{"primary", "50", "--within 120s --stay-on\n--within 70s --stay-on\n--within 20s --stay-on\npoweroff\n"},
 		{"primary", "120", "--within 120s --stay-on\npoweroff\n"},
 		{"secondary", "70", "--within 120s\n--within 50s\npoweroff\n"},
-		{"battery", "300", "--within 480s --stay-on\n--within 180s --stay-on\n"},
+		{"battery", "300", "--within 480s --stay-on --by-ups\n--within 180s --stay-on --by-ups\n"},
 	} {
 		dir := t.TempDir()
 		for name, text := range map[string]string{

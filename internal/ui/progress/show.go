@@ -17,6 +17,7 @@ const (
 	Running   State = "running"
 	Rebooting State = "rebooting" // the operation's node reboots, and the operation continues afterwards
 	Silent    State = "silent"    // the operation has not ended, but its record is older than Silence
+	Starting  State = "starting"  // the cluster starts after a shutdown; see ShowStart
 	Failed    State = "failed"
 	Done      State = "done"
 )
@@ -43,7 +44,7 @@ type Operation struct {
 	State   State     `json:"state"`
 	Host    string    `json:"host"`
 	Unit    string    `json:"unit,omitempty"`
-	Began   time.Time `json:"began"`
+	Began   time.Time `json:"began,omitzero"`
 	Wait    *Wait     `json:"wait,omitempty"`
 	Text    string    `json:"text"`              // a sentence with the command and the state
 	Details []string  `json:"details,omitempty"` // what it waits for, and what people can do
@@ -109,6 +110,11 @@ func (r Record) show(now time.Time) Operation {
 		add("to end the wait: %s", cmp.Or(o.Wait.End, stopCommand+" stops the operation"))
 	case o.State == Running:
 		add("to stop it: %s", stopCommand)
+	case o.State == Silent && r.Kind == Shutdown:
+		// This is also the normal end of a shutdown, and the same command would switch a booted node off again.
+		add("a shutdown and the start after it cannot report without quorum")
+		add("to start the cluster, switch on all nodes; if they were not off, run `quorate shutdown --undo`")
+		add("to switch off the nodes that are on, run `quorate shutdown`")
 	case o.State == Silent:
 		add("it was killed or hangs, or %s is off or has no quorum", r.Host)
 		add("to continue, run the command again; to give it up, run %s", stopCommand)
