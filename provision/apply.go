@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -47,11 +50,48 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 
 	res, err := s.runAndShow(ctx, p, dir)
 	if err != nil {
-		code, err = s.fail(err, res.Touched)
-		interrupted := code == operation.ExitInterrupted
-		return code, s.unfinishedError(res, err, interrupted, dir.Path)
+		return s.failRun(res, err, dir.Path)
 	}
-	return s.finish(ctx, res)
+
+	code, err = s.finish(ctx, res)
+	for _, step := range manualSteps(res.Plan) {
+		_, _ = fmt.Fprintf(s.Redact.Writer(s.Err), "Now %s\n", step) // the result was written, and the exit code is about the cluster
+	}
+	return code, err
+}
+
+// failRun returns the exit code and the last lines of a run that has not made all its changes.
+func (s *Session) failRun(res *engine.Result, failure error, record string) (int, error) {
+	code, err := s.fail(failure, res.Touched)
+	interrupted := code == operation.ExitInterrupted
+	text := s.unfinishedError(res, err, interrupted, record)
+
+	// The error of an interrupted change is not shown, but its advice has the state in which the change has left the node.
+	if last, ok := errors.AsType[*engine.StepError](failure); ok && interrupted && last.Hint != "" {
+		text = fmt.Errorf("%w\n%s", text, s.Redact.Clean(last.Hint))
+	}
+	for _, step := range manualSteps(res.Plan) {
+		text = fmt.Errorf("%w\nwhen the node has a working network, %s", text, step)
+	}
+	return code, text
+}
+
+// manualSteps returns what the user must do after a plan, with the nodes. p can be nil.
+func manualSteps(p *engine.Plan) (all []string) {
+	if p == nil {
+		return nil
+	}
+
+	nodesOf := map[string][]string{}
+	for _, c := range p.Changes(engine.Create, engine.Update) {
+		if c.Afterwards != "" {
+			nodesOf[c.Afterwards] = append(nodesOf[c.Afterwards], c.Node)
+		}
+	}
+	for _, step := range slices.Sorted(maps.Keys(nodesOf)) {
+		all = append(all, step+" on "+strings.Join(nodesOf[step], ", "))
+	}
+	return all
 }
 
 // finish ends a run that has made all its changes. It verifies the cluster if the run has applied the whole cluster file, writes the

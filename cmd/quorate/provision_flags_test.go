@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -141,9 +142,22 @@ func TestASecondRunIsRefusedWhileTheFirstHoldsTheLock(t *testing.T) {
 	}
 }
 
-// TestAnInterruptEndsApplyBeforeItsNextChange sends the signal of Ctrl-C while the first change is on its way.
 func TestAnInterruptEndsApplyBeforeItsNextChange(t *testing.T) {
 	testkit.Slow(t)
+	interruptApply(t, syscall.SIGINT)
+}
+
+func TestAClosedTerminalEndsApplyBeforeItsNextChange(t *testing.T) {
+	testkit.Slow(t)
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP) // the tests may run under nohup
+	defer signal.Stop(hangups)
+	interruptApply(t, syscall.SIGHUP)
+}
+
+// interruptApply sends a signal while the first change is on its way.
+func interruptApply(t *testing.T, sig syscall.Signal) {
+	t.Helper()
 	file, w := labFile(t)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve1/hosts", Slow: 5 * time.Second, Times: 1})
 	done := make(chan struct{})
@@ -151,7 +165,7 @@ func TestAnInterruptEndsApplyBeforeItsNextChange(t *testing.T) {
 		defer close(done)
 		poll := testkit.Poll{Every: 20 * time.Millisecond, Limit: time.Minute}
 		poll.Wait(func() bool { return len(written(w)) > 0 })
-		if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil {
+		if err := syscall.Kill(os.Getpid(), sig); err != nil {
 			t.Error(err)
 		}
 	}()

@@ -15,32 +15,16 @@ func ReadAddresses(ctx context.Context, s Shell) Known[[]netip.Prefix] {
 	return runAndParse(ctx, s, parseAddresses, Query("ip", "-json", "address"))
 }
 
-// parseAddresses parses the output of `ip -json address`. It leaves out loopback, link-local and temporary addresses, because other nodes
-// cannot use them to reach a daemon.
+// parseAddresses parses the output of `ip -json address`.
 func parseAddresses(out string) ([]netip.Prefix, error) {
-	var links []struct {
-		Flags     []string `json:"flags"`
-		Addresses []struct {
-			Local     netip.Addr `json:"local"`
-			Bits      int        `json:"prefixlen"`
-			Temporary bool       `json:"temporary"`
-		} `json:"addr_info"`
-	}
+	var links []ipLink
 	if err := json.Unmarshal([]byte(out), &links); err != nil {
 		return nil, err
 	}
 
 	var all []netip.Prefix
 	for _, link := range links {
-		if !slices.Contains(link.Flags, "UP") {
-			continue
-		}
-		for _, a := range link.Addresses {
-			p := netip.PrefixFrom(a.Local, a.Bits)
-			if p.IsValid() && !a.Local.IsLoopback() && !a.Local.IsLinkLocalUnicast() && !a.Temporary {
-				all = append(all, p)
-			}
-		}
+		all = append(all, link.usableAddresses()...)
 	}
 	return all, nil
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Commands for what the API of Proxmox VE cannot do.
@@ -217,25 +216,6 @@ func StopGuest(kind string, vmid int) Command {
 	tool := map[string]string{"qemu": "qm", "lxc": "pct"}[kind]
 	return Change(tool, "stop", strconv.Itoa(vmid), "--skiplock", "1")
 }
-
-// The network configuration of a node, its backup, and the systemd timer that restores the backup.
-const (
-	interfacesFile   = "/etc/network/interfaces" // the API writes pending changes to interfaces.new beside it
-	interfacesBackup = "/etc/network/interfaces.quorate"
-	restoreUnit      = "quorate-network-restore"
-)
-
-// armRestore returns a command that starts the restore timer. After d, the timer restores the network configuration from interfacesBackup.
-//
-// With --collect, systemd removes the units even if they fail. Otherwise a failed unit would remain, and systemd would refuse the next
-// timer with this name.
-func armRestore(d time.Duration) Command {
-	script := "cp --preserve " + interfacesBackup + " " + interfacesFile + " && ifreload -a"
-	return Change("systemd-run", "--collect", "--unit="+restoreUnit, "--on-active="+strconv.Itoa(int(d/time.Second)), "/bin/sh", "-c", script)
-}
-
-// RestoreArmed returns a command that checks whether the timer of ArmDeadMan is running. If it is not, the command exits with 3.
-func RestoreArmed() Command { return Query("systemctl", "is-active", restoreUnit+".timer") }
 
 // ReadFile returns a command that shows a file of the node. Use it where a Command is needed. Otherwise use Read, whose error says whether
 // the file exists.

@@ -200,7 +200,14 @@ func TestTheDeadManSwitchIsArmedBeforeAndReleasedAfter(t *testing.T) {
 	}
 	want := []string{
 		"cp --preserve /etc/network/interfaces /etc/network/interfaces.quorate",
-		"systemd-run --collect --unit=quorate-network-restore --on-active=120 /bin/sh -c 'cp --preserve /etc/network/interfaces.quorate /etc/network/interfaces && ifreload -a'",
+		"sync /etc/network/interfaces.quorate",
+		"systemd-run --collect --unit=quorate-network-restore --on-active=120 --timer-property=AccuracySec=1s /bin/sh -c '" +
+			"rm -f /etc/network/interfaces.new; ! cmp -s /etc/network/interfaces.quorate /etc/network/interfaces && " +
+			"cp --preserve /etc/network/interfaces.quorate /etc/network/interfaces && ifreload -a; " +
+			"rm -f " + RestoreDropIn + "; systemctl stop quorate-network-restore.timer'",
+		"install -D -m 0644 /dev/stdin " + RestoreDropIn,
+		"sync " + RestoreDropIn,
+		"rm -f " + RestoreDropIn,
 		"systemctl stop quorate-network-restore.timer",
 	}
 	if !slices.Equal(r.calls, want) {

@@ -191,7 +191,7 @@ func runProbe(ctx context.Context, s Shell, p Probe) ProbeResult {
 		r.RTT = smallPings(ctx, s, p.Addr, pingCount)
 	}
 	if p.MTU > 0 {
-		r.MTUPasses = mtuPasses(ctx, s, p)
+		r.MTUPasses = MTUPasses(ctx, s, p)
 	}
 	if len(p.Ports) > 0 {
 		r.Closed = closedPorts(ctx, s, p)
@@ -208,9 +208,9 @@ func smallPings(ctx context.Context, s Shell, to netip.Addr, count int) Known[Pi
 	return result
 }
 
-// mtuPasses reports whether a ping with the size p.MTU is answered. The result is false only if small pings are answered and large ones are
+// MTUPasses reports whether a ping with the size p.MTU is answered. The result is false only if small pings are answered and large ones are
 // not. If neither are, it is unknown, because the MTU is then not the cause.
-func mtuPasses(ctx context.Context, s Shell, p Probe) Known[bool] {
+func MTUPasses(ctx context.Context, s Shell, p Probe) Known[bool] {
 	headers := 28 // IPv4 and ICMP
 	if p.Addr.Is6() {
 		headers = 48 // IPv6 and ICMPv6

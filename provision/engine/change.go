@@ -51,6 +51,9 @@ type Change struct {
 	// Effect says what the change can do to a cluster that is in use. It is nil if the change is harmless.
 	Effect *Effect `json:"-"`
 
+	// Afterwards is what the user must do on the node after the run, as an imperative. The last lines of apply repeat it.
+	Afterwards string `json:"-"`
+
 	// Summary is Text without its details, such as "create pool vm-storage". The error of a failed change shows it. If it is "", Text is
 	// used.
 	Summary string `json:"-"`

@@ -75,7 +75,7 @@ func faults() []fault {
 			says: []string{"pve1: step guests: create vm:100", "UPID:pve1:", "qmcreate", "may still be running"}, code: operation.ExitPartial},
 		{name: "a node is gone after its network was changed", do: func(w *World) error { return w.Fake.SetServicesDown(2, true) }, at: event(ui.EventTask, "network", "pve2"),
 			mend: func(w *World) error { w.Fake.Advance(nodes.DeadManTime); return w.Fake.SetServicesDown(2, false) },
-			says: []string{"pve2: step network", "the node restores its old network after 2m0s"}, code: operation.ExitPartial},
+			says: []string{"pve2: step network", "pve2 has its old network"}, code: operation.ExitPartial},
 		{name: "a task is interrupted", rule: &pvesim.Rule{TaskType: "cephcreateosd", TaskStatus: "interrupted by signal", Times: 1},
 			says: []string{"step ceph-osds", "UPID:", "cephcreateosd", "interrupted by signal"}, code: operation.ExitPartial, log: "TASK ERROR"},
 		{name: "not allowed", rule: &pvesim.Rule{Method: "POST", Path: "/storage", Status: 403, Reason: "Permission check failed (/storage, Datastore.Allocate)"},

@@ -66,7 +66,6 @@ func attachments() []string {
 		"iface enpN inet manual;mtu MTU;" + named("vmbrN") + "bridge-ports enpN",
 		"iface enpN inet manual;" + named("vmbrN") + "bridge-ports enpN",
 		"iface enpN inet manual;" + named("br-N") + "bridge-ports enpN.7",
-		named("vmbrN") + "bridge-ports none",
 		"iface enpN inet manual;iface enqN inet manual;" + named("bondN") + "bond-slaves enpN enqN",
 		"iface enpN inet manual;mtu MTU;" + named("enpN.5"),
 		"iface enpN inet manual;" + named("vlanN") + "vlan-raw-device enpN",

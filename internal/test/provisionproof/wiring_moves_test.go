@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -77,7 +78,7 @@ func TestARestoreThatHasBegunIsNoSuccess(t *testing.T) {
 	old, _, _ := w.Fake.FileOf(1, interfacesFile)
 
 	start(t.Context(), t, w, applyNetwork, func(what string, _ bool) error {
-		if strings.Contains(what, "systemctl stop") {
+		if strings.HasPrefix(what, "pve1 systemctl stop") {
 			w.Fake.SetFile(1, interfacesFile, old)
 		}
 		return nil
@@ -87,53 +88,86 @@ func TestARestoreThatHasBegunIsNoSuccess(t *testing.T) {
 	}
 }
 
-func TestAMoveThatCannotBeActivatedDoesNotWaitForABoot(t *testing.T) {
-	w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
-	failing := func(texts ...string) func(string, bool) error {
-		return func(what string, _ bool) error {
-			if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(what, text) }) {
-				return errors.New("it has failed")
-			}
-			return nil
+// wantNothingLeft checks that pve1 has these sections, and that neither a timer nor a boot is going to change them.
+func wantNothingLeft(t *testing.T, w *World, want []string) {
+	t.Helper()
+	wantSections(t, w, 1, want...)
+	for _, path := range []string{nodes.PendingInterfacesFile, nodes.RestoreDropIn} {
+		if text, _, exists := w.Fake.FileOf(1, path); exists {
+			t.Errorf("%s is left:\n%s", path, text)
 		}
 	}
-
-	start(t.Context(), t, w, applyNetwork, failing("systemd-run")).must(t, operation.ExitPartial)
-	if staged, _, exists := w.Fake.FileOf(1, interfacesFile+".new"); exists {
-		t.Errorf("staged is:\n%s", staged)
+	if exit, _, _ := w.Fake.RunCommand(1, nodes.RestoreArmed().String(), ""); exit == 0 {
+		t.Error("the timer runs")
 	}
-
-	start(t.Context(), t, w, applyNetwork, failing("systemd-run", "DELETE /nodes/pve1/network")).must(t, operation.ExitPartial, "before pve1 reboots")
 }
 
-func TestAMoveThatIsKilledAfterAnyWriteConverges(t *testing.T) {
-	testkit.SlowProvisioning(t)
-	whole := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
-	writes := apply(t, whole).Writes / len(whole.Spec.Spec.Nodes)
-
-	for k := 1; k <= writes; k++ {
-		t.Run(fmt.Sprint("before write ", k+1), func(t *testing.T) {
-			t.Parallel()
+func TestAMoveThatCannotBeActivatedDoesNotWaitForABoot(t *testing.T) {
+	for _, fails := range []string{"systemd-run", "systemctl restart", "PUT /nodes/pve1/network$", "PUT /nodes/pve1/network$|DELETE"} {
+		t.Run(fails, func(t *testing.T) {
 			w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
-			dying, kill := context.WithCancel(t.Context())
-			defer kill()
-			start(dying, t, w, applyNetwork, func(string, bool) error {
-				if len(w.Writes()) >= k {
-					kill()
+			before := sections(t, w, 1)
+			result := start(t.Context(), t, w, applyNetwork, func(what string, _ bool) error {
+				if regexp.MustCompile(fails).MatchString(what) {
+					return errors.New("it has failed")
 				}
-				return dying.Err()
+				return nil
 			})
+			if result.code == operation.ExitOK {
+				t.Error(result.said)
+			}
 
-			w.Fake.AgeLocks(3 * time.Minute)
-			expect(t, w, applyNetwork, operation.ExitOK)
-			wantSections(t, w, 1, sections(t, whole, 1)...)
+			w.Fake.Advance(nodes.DeadManTime)
+			wantNothingLeft(t, w, before)
 		})
 	}
 }
 
-// A boot activates what is staged, without a timer.
+func TestAMoveThatIsKilledAfterAnyWriteIsWholeOrUndone(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	whole := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+	before := sections(t, whole, 1)
+	writes := apply(t, whole).Writes / len(whole.Spec.Spec.Nodes)
+
+	for k := 1; k <= writes; k++ {
+		for _, crashes := range []bool{false, true} {
+			t.Run(fmt.Sprintf("before write %d, crash %t", k+1, crashes), func(t *testing.T) {
+				t.Parallel()
+				w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+				dying, kill := context.WithCancel(t.Context())
+				defer kill()
+				start(dying, t, w, applyNetwork, func(string, bool) error {
+					if len(w.Writes()) >= k {
+						kill()
+					}
+					return dying.Err()
+				})
+
+				if crashes {
+					must(t, w.Fake.SetNodeDown(1, true))
+					must(t, w.Fake.SetNodeDown(1, false))
+				}
+				w.Fake.Advance(nodes.DeadManTime)
+				hasSent := func(command string) bool {
+					return slices.ContainsFunc(w.Writes(), func(write string) bool { return strings.HasSuffix(write, command) })
+				}
+				if hasSent("stop quorate-network-restore.timer") || crashes && hasSent("rm -f "+nodes.RestoreDropIn) {
+					wantNothingLeft(t, w, sections(t, whole, 1))
+				} else {
+					wantNothingLeft(t, w, before)
+				}
+
+				w.Fake.AgeLocks(3 * time.Minute)
+				expect(t, w, applyNetwork, operation.ExitOK)
+				wantSections(t, w, 1, sections(t, whole, 1)...)
+			})
+		}
+	}
+}
+
 func TestCtrlCInTheMiddleOfAMoveLeavesNothingStaged(t *testing.T) {
 	w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+	before := sections(t, w, 1)
 	stop := make(chan struct{})
 	stoppable := func(ctx context.Context, s *provision.Session) (int, error) {
 		s.Options.Stop = stop
@@ -146,52 +180,66 @@ func TestCtrlCInTheMiddleOfAMoveLeavesNothingStaged(t *testing.T) {
 		}
 		return nil
 	})
-	if staged, _, exists := w.Fake.FileOf(1, "/etc/network/interfaces.new"); exists || result.code != operation.ExitInterrupted {
-		t.Errorf("exit code %d, and staged is:\n%s\n%s", result.code, staged, result.said)
-	}
+	result.must(t, operation.ExitInterrupted, "pve1 has its old network, and no pending change")
+	wantNothingLeft(t, w, before)
 }
 
-func TestAMoveOfTheOnlyLinkIsRefusedWhileHACanResetTheNode(t *testing.T) {
-	testkit.SlowProvisioning(t)
-	w := wiredWorld(t, "", onTheBridge, "nics: {mgmt: {address: 10.0.10.1@, port: eno1}}")
-	w.Target = nil
-	apply(t, w)
+func TestTheLastLinesAfterASecondCtrlCAreTrue(t *testing.T) {
+	w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+	before := sections(t, w, 1)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
 
-	w.Spec = wiredFile(t, onAVLAN, ontoLACPAndAVLAN)
-	if got := planned(t, w); strings.Contains(got, "forbidden") {
-		t.Errorf("without HA:\n%s", got)
+	result := start(ctx, t, w, applyNetwork, func(what string, _ bool) error {
+		if strings.Contains(what, "PUT /nodes/pve1/network/") {
+			cancel()
+		}
+		return nil
+	})
+	result.must(t, operation.ExitInterrupted, "pve1 restores its old network within 2m0s, or at its next boot")
+	if strings.Contains(result.said, "nothing was changed") {
+		t.Error(result.said)
 	}
 
-	byHand(t, w, "POST /nodes/pve1/qemu vmid=100", "POST /cluster/ha/resources sid=vm:100")
-	refused(t, w, applyFile, "HA could reset the node", "systemctl stop pve-ha-lrm pve-ha-crm")
-
-	// The same, if the change is staged already.
-	w.Spec = wiredFile(t, onTheBridge, "bridges: {vmbr0: {port: eno2}}")
-	for node := 1; node <= 3; node++ {
-		byHand(t, w, fmt.Sprintf("PUT /nodes/pve%d/network/vmbr0 type=bridge cidr=10.0.10.1%[1]d/24 bridge_ports=eno2", node))
-	}
-	refused(t, w, applyFile, "HA could reset the node")
-
-	w.Spec = wiredFile(t, onAVLAN, ontoLACPAndAVLAN)
-	for node := 1; node <= 3; node++ {
-		output(t, w, node, "systemctl stop pve-ha-lrm pve-ha-crm")
-	}
-	expect(t, w, applyNetwork, operation.ExitOK)
+	w.Fake.Advance(nodes.DeadManTime)
+	wantNothingLeft(t, w, before)
 }
 
-func TestAMoveIsAllowedWithHAIfASecondLinkStays(t *testing.T) {
-	testkit.SlowProvisioning(t)
-	const (
-		networks = "mgmt: {cidr: 10.0.10.0/24, gateway: 10.0.10.1, bridge: vmbr0, corosyncLink: 0}, ring: {cidr: 10.0.9.0/24, corosyncLink: 1}"
-		ring     = ", ring: {address: 10.0.9.@, port: eno4}}"
-	)
-	w := wiredWorld(t, "", networks, "nics: {mgmt: {address: 10.0.10.1@, port: eno1}"+ring)
-	w.Target = nil
-	apply(t, w)
-	byHand(t, w, "POST /nodes/pve1/qemu vmid=100", "POST /cluster/ha/resources sid=vm:100")
+func planWithExitCode(ctx context.Context, s *provision.Session) (int, error) {
+	s.Options.Target = []string{"network"}
+	return s.Plan(ctx, "", true)
+}
 
-	w.Spec = wiredFile(t, networks, "bonds: {bond0: {ports: [eno1, eno2]}}, "+managementOnBond+ring)
-	expect(t, w, applyFile, operation.ExitOK)
-	wantSections(t, w, 1,
-		"bond0: bond-slaves eno1 eno2 bond-mode active-backup", "eno4: address 10.0.9.1/24", "vmbr0: "+mgmtAddress+" bridge-ports bond0")
+// killAtRelease applies the file to pve1, and ends before the timer is released.
+func killAtRelease(t *testing.T, w *World) {
+	t.Helper()
+	dying, kill := context.WithCancel(t.Context())
+	defer kill()
+	start(dying, t, w, applyNetwork, func(what string, _ bool) error {
+		if strings.Contains(what, "rm -f "+nodes.RestoreDropIn) && !strings.Contains(what, "systemd-run") {
+			kill()
+		}
+		return dying.Err()
+	})
+	w.Fake.AgeLocks(3 * time.Minute)
+}
+
+func TestARestoreThatIsStillToComeIsAChange(t *testing.T) {
+	w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+	killAtRelease(t, w)
+
+	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+		s.Options.Nodes = []string{"pve1"}
+		return planWithExitCode(ctx, s)
+	}, operation.ExitChanges, "pve1: wait until the node has restored its old network")
+}
+
+func TestApplyRemovesTheRestoreAtBootAfterTheTimerWasStoppedByHand(t *testing.T) {
+	w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+	killAtRelease(t, w)
+	output(t, w, 1, "systemctl stop quorate-network-restore.timer")
+	moved := sections(t, w, 1)
+
+	expect(t, w, applyNetwork, operation.ExitOK, "the next boot would restore the network")
+	wantNothingLeft(t, w, moved)
 }

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,8 @@ type realPorts struct {
 	t       *testing.T
 	w       *World
 	machine *vm.Machine
+
+	beforeRestore func() // is called when apply gives up the new network; can be nil
 }
 
 func (r *realPorts) API(node string) pve.API {
@@ -46,12 +49,16 @@ func (r *realPorts) Shell(node string) nodes.Shell {
 }
 
 func (r *realPorts) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
-	isReal := regexp.MustCompile(`^(cp --preserve|systemd-run|systemctl \S+ \S+\.timer|ping|ip neighbor|cat /proc/net/bonding)`)
+	if strings.HasPrefix(c.String(), "systemctl start quorate-network-restore") && r.beforeRestore != nil {
+		r.beforeRestore()
+	}
+
+	isReal := regexp.MustCompile(`^(cp --preserve|sync|ping|ip neighbor|ip -json -details|cat /proc/net/bonding)|quorate-network-restore|pvenetcommit`)
 	if !isReal.MatchString(c.String()) {
 		return r.Set.Shell("pve1").Run(ctx, c)
 	}
 
-	result, err := r.machine.Try(ctx, c.String(), "")
+	result, err := r.machine.Try(ctx, c.String(), string(c.Stdin))
 	if err == nil && result.Code != 0 {
 		err = &nodes.CommandError{Command: c.String(), Code: result.Code, Stderr: result.Stderr}
 	}
@@ -114,12 +121,10 @@ func TestVMBondsAndBridges(t *testing.T) {
 
 	t.Log("a move onto LACP without a partner is undone")
 	installers := m.Run(t, "cat "+interfacesFile)
+	r.beforeRestore = func() { m.Record(t, "../../nodes/testdata/bond-without-partner.txt", "cat /proc/net/bonding/bond0") }
 	expect(t, w, r.apply, operation.ExitPartial, "port eno1 in bond0 of pve1 gets no LACP answer", "one LACP group for eno1 and eno2")
-	m.Record(t, "../../nodes/testdata/bond-without-partner.txt", "cat /proc/net/bonding/bond0")
-	m.Run(t, "until [ ! -e /sys/class/net/bond0 ] && ! systemctl is-active --quiet quorate-*.service; do sleep 2; done")
-	if restored := m.Run(t, "cat "+interfacesFile); restored != installers {
-		t.Fatalf("the node has restored\n%s", restored)
-	}
+	r.wantRestored(t, installers)
+	m.Run(t, "test ! -e /sys/class/net/bond0")
 	r.ping(t, "ping -I vmbr0 10.0.10.12")
 	must(t, w.Fake.SetNetwork(layout{interfaces: installerBridge}.network()))
 
@@ -155,6 +160,87 @@ func TestVMBondsAndBridges(t *testing.T) {
 	w.Spec = wiredFile(t, networks, "bonds: {bond0: {ports: [eno1, eno2], mode: 802.3ad}, "+rest)
 	expect(t, w, r.apply, operation.ExitOK)
 	r.ping(t, "ping -I vmbr0.10 10.0.10.12")
+}
+
+// TestVMChangesOfANetworkInUse shows the refusal for the VLAN of a guest, the test of an MTU, and the restore at a boot.
+func TestVMChangesOfANetworkInUse(t *testing.T) {
+	m := host.Start(t, vm.Cables(4)...)
+	m.Run(t, stopDaemons)
+	m.Run(t, switchScript)
+	// A bridge compares a frame with the MTU only when it forwards it, so pve2 gets a port of its own.
+	m.Run(t, `ip -n switch -batch - <<END
+		address flush dev br0
+		link add pve2port master br0 up type veth peer name pve2
+		address add 10.0.10.12/24 dev pve2
+		link set pve2 up
+END`)
+
+	w := wiredWorld(t, "", onTheBridge, onABond+"}")
+	w.Idle = func(ctx context.Context) error { return wait.Sleep(ctx, 200*time.Millisecond) }
+	r := &realPorts{t: t, w: w, machine: m}
+	must(t, r.reload(t.Context()))
+	r.ping(t, "ping -I vmbr0 10.0.10.12")
+	installers := m.Run(t, "cat "+interfacesFile)
+
+	t.Log("a bond and vlanAware are refused while the kernel has the VLAN of a guest")
+	m.Run(t, `ip -batch - <<END
+		link add vmbr0v30 up type bridge
+		link add link eno1 name eno1.30 master vmbr0v30 up type vlan id 30
+		link add tap100i0 master vmbr0v30 up type veth peer name guest0
+END`)
+	refused(t, w, r.apply, "the kernel has eno1.30", "quorate maintenance enable pve1")
+	w.Spec = wiredFile(t, onTheBridge, "bridges: {vmbr0: {vlanAware: true}}, "+onACard+"}")
+	refused(t, w, r.apply, "the kernel has eno1.30")
+	m.Run(t, "ip link delete tap100i0; ip link delete eno1.30")
+
+	t.Log("an MTU that the other end drops is undone")
+	network := layout{interfaces: strings.ReplaceAll(installerBridge, "manual;", "manual;mtu 9000;") + "mtu 9000"}.network()
+	network.Nodes[0] = layout{interfaces: installerBridge}.node(1)
+	must(t, w.Fake.SetNetwork(network))
+	w.Spec = wiredFile(t, strings.Replace(onTheBridge, "}", ", mtu: 9000}", 1), onACard+"}")
+	t.Log(expect(t, w, r.apply, operation.ExitPartial, "packets of 9000 bytes do not reach pve2").said)
+	r.wantRestored(t, installers)
+	if mtus := strings.Fields(m.Run(t, "cat /sys/class/net/{eno1,vmbr0}/mtu")); !slices.Equal(mtus, []string{"1500", "1500"}) {
+		t.Errorf("after the restore, eno1 and vmbr0 have the MTUs %v", mtus)
+	}
+
+	t.Log("it stays if the other end has it too")
+	m.Run(t, "for port in sw1 pve2port pve2; do ip -n switch link set $port mtu 9000; done")
+	must(t, w.Fake.SetNetwork(network))
+	expect(t, w, r.apply, operation.ExitOK)
+	r.ping(t, "ping -M do -s 8972 10.0.10.12")
+	m.Run(t, "test ! -e "+nodes.RestoreDropIn+"; ! systemctl is-active quorate-network-restore.timer")
+
+	t.Log("a power cut in the middle of a change")
+	tested := m.Run(t, "cat "+interfacesFile)
+	m.Run(t, "cat >/etc/systemd/system/pvenetcommit.service <<'END'\n"+commitUnit+"END\nsystemctl enable pvenetcommit.service; sync")
+	_, err := nodes.ArmDeadMan(t.Context(), r)
+	must(t, err)
+	m.Run(t, "echo 'auto lo' >"+nodes.PendingInterfacesFile+"; sync "+nodes.PendingInterfacesFile)
+	m.CutPower(t)
+	r.wantRestored(t, tested)
+}
+
+// commitUnit activates a pending file at the boot, at the same point as the unit of Proxmox VE.
+const commitUnit = `[Unit]
+DefaultDependencies=no
+After=local-fs.target
+Before=sysinit.target
+[Service]
+Type=oneshot
+ExecStart=-/bin/mv /etc/network/interfaces.new /etc/network/interfaces
+[Install]
+WantedBy=sysinit.target
+`
+
+// wantRestored waits for the end of a restore. The machine must then have this file, and nothing that changes it later.
+func (r *realPorts) wantRestored(t *testing.T, want string) {
+	t.Helper()
+	r.machine.Run(t, "while systemctl is-active --quiet quorate-network-restore.timer; do sleep 2; done")
+	if restored := r.machine.Run(t, "cat "+interfacesFile); restored != want {
+		t.Fatalf("the node has restored\n%s", restored)
+	}
+	r.machine.Run(t, "test ! -e "+nodes.RestoreDropIn+" -a ! -e "+nodes.PendingInterfacesFile)
 }
 
 // wantBondFault waits until a port of a bond has a fault, or none.

@@ -123,15 +123,13 @@ func showAddresses(s *shell) string {
 		{link: "lo", prefix: netip.MustParsePrefix("::1/128")},
 	}
 	byLink := map[string][]obj{}
-	mtus := map[string]int{}
 	for _, a := range slices.Concat(loopback, s.addresses) {
 		ip := a.prefix.Addr()
-		mtus[a.link] = cmp.Or(a.mtu, 65536)
 		byLink[a.link] = append(byLink[a.link], obj{"family": choose(ip.Is4(), "inet", "inet6"), "local": ip, "prefixlen": a.prefix.Bits()})
 	}
 	var links []obj
 	for _, name := range sortedKeys(byLink) {
-		links = append(links, obj{"ifname": s.kernelName(name), "mtu": mtus[name], "flags": []string{"UP", "LOWER_UP"}, "addr_info": byLink[name]})
+		links = append(links, obj{"ifname": s.kernelName(name), "flags": []string{"UP", "LOWER_UP"}, "addr_info": byLink[name]})
 	}
 	return string(must(json.Marshal(links))) + "\n"
 }

@@ -75,7 +75,7 @@ func commands() []command {
 		{`vgs --noheadings -o vg_name`, line(func(s *shell) string { return "  " + strings.Join(s.volumes.groups, "\n  ") })},
 		{`lvs --noheadings -o lv_full_name`, line(func(s *shell) string { return "  " + strings.Join(s.volumes.thinPools, "\n  ") })},
 		{`ip -json address`, showAddresses},
-		{`ip -json -details link`, showLinks},
+		{`ip -json -details address`, showLinks},
 		{`ip link delete (\S+)`, do(deleteLink)},
 		{`ping -n (?:-M do -s (\d+) )?-c (\d+) .*?(\S+)`, ping},
 		{`ip neighbor show (\S+)`, neighbor},

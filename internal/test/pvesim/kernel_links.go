@@ -139,13 +139,13 @@ func (n *node) kernelName(name string) string {
 	return name
 }
 
-// showLinks prints a part of what `ip -json -details link` prints.
+// showLinks prints a part of what `ip -json -details address` prints.
 func showLinks(s *shell) string {
 	s.c.plugAll()
 	links := map[string]obj{}
 	link := func(name string) obj {
 		if links[name] == nil {
-			links[name] = obj{"ifname": s.kernelName(name), "mtu": 1500}
+			links[name] = obj{"ifname": s.kernelName(name), "mtu": 1500, "flags": []string{"UP", "LOWER_UP"}}
 		}
 		return links[name]
 	}
@@ -157,6 +157,9 @@ func showLinks(s *shell) string {
 	for _, nic := range s.spec.NICs {
 		if card := link(nic.Name); nic.KernelName != "" {
 			card["altnames"] = []string{nic.Name}
+		}
+		if s.speed(nic.Name) == 0 {
+			link(nic.Name)["flags"] = []string{"BROADCAST"}
 		}
 	}
 	for name, f := range s.active {
@@ -173,6 +176,13 @@ func showLinks(s *shell) string {
 				addVLAN(port, m[1], numberOr(m[2], 0))
 			}
 		}
+	}
+
+	for _, a := range s.addresses {
+		ip := a.prefix.Addr()
+		addresses, _ := link(a.link)["addr_info"].([]obj)
+		link(a.link)["addr_info"] = append(addresses, obj{"local": ip, "prefixlen": a.prefix.Bits()})
+		link(a.link)["mtu"] = a.mtu
 	}
 
 	for name, v := range s.guestVLANs {

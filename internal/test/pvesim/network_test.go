@@ -62,7 +62,7 @@ func TestTheVLANOfAGuestOutlivesIt(t *testing.T) {
 	c.KillGuest(900)
 	c.StartGuest(900)
 	c.Advance(10 * time.Second)
-	if links, _ := said(t, c, 1, 0, "ip -json -details link"); !strings.Contains(links, `"master":"vmbr0v30"`) {
+	if links, _ := said(t, c, 1, 0, "ip -json -details address"); !strings.Contains(links, `"master":"vmbr0v30"`) {
 		t.Errorf("the links have no VLAN in vmbr0v30: %s", links)
 	}
 	if lost := c.GuestsWithoutNetwork(); !slices.Equal(lost, []int{900}) {

@@ -3,125 +3,135 @@ package build
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// activate activates the staged network configuration, with a timer that restores the old one.
-func (p *networkPlan) activate(o *op.Op) error {
-	old, staged, guard, err := p.arm(o)
-	if err != nil && p.needsSwitch() {
-		return p.revert(o.Ctx, err)
-	} else if err != nil {
+// The changes of a node are made whole or not at all. Proxmox VE stages each one in a file, and the last change activates that file. From
+// the first write until the tests of the new network have passed, a timer on the node is ready to undo all of it.
+
+// restoreTimeout is how long apply waits for a restore that it has started.
+const restoreTimeout = 30 * time.Second
+
+// stage adds a change of an interface. Proxmox VE only stages it, until the network is activated.
+func (p *networkPlan) stage(c engine.Change) {
+	write := c.Do
+	c.Do = p.Do(func(o *op.Op) error {
+		if p.timer == nil {
+			if err := p.arm(o); err != nil {
+				return err
+			}
+		}
+
+		err := write(o.Ctx, o.Report)
+		if err == nil {
+			err = p.Interrupted() // the engine would stop before the next change, and leave this one staged
+		}
+		return p.undo(o, err, "")
+	})
+	p.changes = append(p.changes, c)
+}
+
+// arm notes what works in the old network, and starts the timer.
+func (p *networkPlan) arm(o *op.Op) (err error) {
+	// The plan can be minutes old, if the run has waited for other nodes.
+	pending, err := nodes.ReadPendingNetwork(o.Ctx, o.Nodes.Shell(p.node))
+	if err != nil {
+		return err
+	}
+	if pending != "" {
+		return errors.New(pendingRefusal(pending))
+	}
+
+	if p.old, err = o.Output(p.node, nodes.ReadFile(nodes.InterfacesFile)); err != nil {
+		return err
+	}
+	if p.reached, err = p.findReachedAddresses(o); err != nil {
 		return err
 	}
 
-	const restores = "the node restores its old network after %s"
+	o.Keep(p.node+"-interfaces", p.old)
+	p.timer, err = nodes.ArmDeadMan(o.Ctx, o.Nodes.Shell(p.node))
+	return err
+}
+
+// activate activates the staged network configuration, tests it, and stops the timer.
+func (p *networkPlan) activate(o *op.Op) error {
+	if err := p.timer.Renew(o.Ctx); err != nil {
+		// If the timer has fired between two writes, the later ones are staged alone.
+		return p.leaveToTimer(errors.Join(err, p.dropStaged(o)), "")
+	}
+
 	if err := o.Start(p.node, "PUT", "/nodes/"+p.node+"/network", nil); err != nil {
-		return op.Advise(err, p.node, restores, nodes.DeadManTime)
+		// The reload may still be running, so the restore must not start now. The timer repeats the removal if it fails here.
+		_ = p.dropStaged(o)
+		return p.leaveToTimer(err, "")
 	}
 
-	err = p.waitForNetworks(o)
-	switch {
-	case err != nil && p.needsSwitch() && o.Ctx.Err() == nil:
+	if advice, err := p.test(o); err != nil && o.Ctx.Err() != nil {
+		return p.leaveToTimer(err, "")
+	} else if err != nil {
 		// The error loses its type, because another attempt would only cut the node off again.
-		return op.Advise(errors.New(err.Error()), p.node, restores+"; %s", nodes.DeadManTime, p.switchAdvice())
-	case err != nil:
-		return op.Advise(err, p.node, restores, nodes.DeadManTime)
+		return p.undo(o, errors.New(err.Error()), advice)
 	}
 
-	err = guard.Release(o.Ctx)
-	if err == nil && staged != "" && staged != old {
-		err = checkNotRestored(o, p.node, old)
+	err := p.timer.Release(o.Ctx)
+	if err == nil {
+		err = p.checkNotRestored(o)
 	}
-	if p.needsSwitch() && (op.CommandFailed(err) || errors.Is(err, errRestored)) {
+	if errors.Is(err, nodes.ErrRestored) {
 		return op.Advise(err, p.node, "%s", p.switchAdvice())
 	}
-	return err
+	return op.Advise(err, p.node, "unless its timer was stopped, the node restores its old network within %s", nodes.DeadManTime)
 }
 
-// arm returns the active and the staged network configuration, and starts the timer.
-func (p *networkPlan) arm(o *op.Op) (old, staged string, guard *nodes.DeadMan, err error) {
-	if old, err = o.Output(p.node, nodes.ReadFile(interfacesFile)); err != nil {
-		return "", "", nil, err
-	}
-	if staged, err = o.ReadFile(p.node, stagedFile); err != nil {
-		return "", "", nil, err
-	}
-
-	o.Keep(p.node+"-interfaces", old)
-	guard, err = nodes.ArmDeadMan(o.Ctx, o.Nodes.Shell(p.node))
-	return old, staged, guard, err
-}
-
-var errRestored = errors.New("the node has restored its old network, because it was not reachable")
-
-// checkNotRestored fails if a node has its old configuration. systemd still stops a timer whose restore has begun.
-func checkNotRestored(o *op.Op, node, old string) error {
-	now, err := o.Output(node, nodes.ReadFile(interfacesFile))
-	if err == nil && now == old {
-		return errRestored
+// checkNotRestored fails if the node has its old configuration. systemd still stops a timer whose restore has begun.
+func (p *networkPlan) checkNotRestored(o *op.Op) error {
+	now, err := o.Output(p.node, nodes.ReadFile(nodes.InterfacesFile))
+	if err == nil && now == p.old {
+		return nodes.ErrRestored
 	}
 	return err
 }
 
-// waitForNetworks waits until the API of the node answers, and the node reaches another node in each of its networks. It gives up after
-// half of DeadManTime, well before the timer on the node restores the old network.
-func (p *networkPlan) waitForNetworks(o *op.Op) error {
-	return o.Wait(p.node+" to answer on all its networks", nodes.DeadManTime/2, func(o *op.Op) (bool, string, error) {
-		if err := o.Answers(p.node); err != nil {
-			return false, "", err
-		}
-
-		if p.needsSwitch() {
-			// A node that was cut off answers again when it has its old network back. The release of the timer then reports that.
-			if restoring, err := isRestoring(o, p.node); err != nil || !restoring {
-				return err == nil, "", err
-			}
-			if problem, err := p.lacpProblem(o); err != nil || problem != "" {
-				return false, problem, err
-			}
-		}
-
-		for _, network := range slices.Sorted(maps.Keys(p.want.NICs)) {
-			if problem, err := reachabilityProblem(o, p.node, network); err != nil || problem != "" {
-				return false, problem, err
-			}
-		}
-		return true, "", nil
-	})
+func (p *networkPlan) dropStaged(o *op.Op) error {
+	return o.Nodes.API(p.node).Do(o.Ctx, "DELETE", "/nodes/"+p.node+"/network", nil, nil)
 }
 
-// reachabilityProblem describes why a node reaches none of the other nodes in a network. It returns "" if the node reaches one, or if no
-// other node has its address in this network yet.
-func reachabilityProblem(o *op.Op, node, network string) (problem string, err error) {
-	for _, other := range o.Want().Nodes {
-		nic, exists := other.NICs[network]
-		if other.Name == node || !exists {
-			continue
-		}
-
-		// The other node pings its own address, which shows whether the address is configured.
-		configured, err := o.Pings(other.Name, nic.Address)
-		if err != nil { // go on, because one of the remaining nodes may answer
-			problem = fmt.Sprintf("it is not known whether %s has its address in network %s: %v", other.Name, network, err)
-			continue
-		}
-		if !configured {
-			continue // the other node does not have this address yet
-		}
-
-		if reached, err := o.Pings(node, nic.Address); err != nil || reached {
-			return "", err
-		}
-		if nodes.NeighborAnswers(o.Ctx, o.Nodes.Shell(node), nic.Address).Or(false) { // the link works, and only a firewall blocks the ping
-			return "", nil
-		}
-		problem = fmt.Sprintf("%s does not reach %s at %s in network %s (check the cable, the switch and the VLAN)",
-			node, other.Name, nic.Address, network)
+// undo restores the old network after an error. It returns the error with the state of the node and the advice, or nil if err is nil.
+func (p *networkPlan) undo(o *op.Op, err error, advice string) error {
+	if err == nil {
+		return nil
 	}
-	return problem, nil
+	if o.Ctx.Err() != nil {
+		return p.leaveToTimer(err, advice)
+	}
+
+	failed := p.timer.RestoreNow(o.Ctx)
+	if op.CommandFailed(failed) { // the timer has fired already, and a write can have come after that
+		failed = p.dropStaged(o)
+	}
+	if failed == nil {
+		failed = waitForRestore(o, p.node, restoreTimeout)
+	}
+	if failed != nil {
+		return p.leaveToTimer(err, advice)
+	}
+	return op.Advise(err, p.node, "%s", thenAdvice(p.node+" has its old network, and no pending change", advice))
+}
+
+// leaveToTimer returns an error that says what the timer is going to do.
+func (p *networkPlan) leaveToTimer(err error, advice string) error {
+	state := fmt.Sprintf("%s restores its old network within %s, or at its next boot", p.node, nodes.DeadManTime)
+	return op.Advise(err, p.node, "%s", thenAdvice(state, advice))
+}
+
+func thenAdvice(state, advice string) string {
+	if advice == "" {
+		return state
+	}
+	return state + "; " + advice
 }

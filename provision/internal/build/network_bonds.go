@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -136,8 +137,16 @@ func readBondFaults(o *op.Op, node, bond string, wanted []string) (faults []stri
 		return nil, false, fmt.Errorf("read %s of %s: %w", bond, node, err)
 	}
 
+	// The bond lists the kernel's names of its ports, and the configuration can have alternative names.
+	var links nodes.Links
+	if slices.ContainsFunc(wanted, func(name string) bool { _, isInBond := ports[name]; return !isInBond }) {
+		if links, err = nodes.ReadLinks(o.Ctx, o.Nodes.Shell(node)); err != nil {
+			return nil, false, fmt.Errorf("read the links of %s: %w", node, err)
+		}
+	}
+
 	for _, name := range wanted {
-		port, isInBond := ports[name]
+		port, isInBond := ports[cmp.Or(links.Named(name).Name, name)]
 		switch {
 		case !isInBond:
 			faults = append(faults, fmt.Sprintf("%s of %s lacks its port %s", bond, node, name))

@@ -80,11 +80,8 @@ func (p *networkPlan) planBridge(name string) {
 	isReplaced := len(added) > 0 && len(is.Ports) == 1 && len(p.before[name].Ports) == 1 && hasManagement
 
 	note := ""
-	if exists && want.VLANAware.Known && want.VLANAware.V != is.VLANAware.V {
-		note = "restart its running guests that have a VLAN tag afterwards"
-		if vlans := p.vlansOn(name); !want.VLANAware.V && len(vlans) > 0 {
-			note += "; none of them may use the tag of " + strings.Join(vlans, " or ")
-		}
+	if vlans := p.vlansOn(name); is.VLANAware.V && want.VLANAware.Known && !want.VLANAware.V && len(vlans) > 0 {
+		note = "none of its guests may use the tag of " + strings.Join(vlans, " or ")
 	}
 	if len(added) > 0 && !isReplaced {
 		note = cmp.Or(p.loopNote(is.Ports), note)

@@ -2,8 +2,6 @@ package build
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -11,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -26,10 +24,16 @@ type networkPlan struct {
 	file    pve.Network       // the interfaces that the cluster file gives the node
 	before  pve.Network       // the interfaces without the changes of this plan
 	all     pve.Network       // the interfaces, with the changes that are planned so far
-	staged  bool              // the node already had changes that wait to be activated
 	refused map[string]string // interfaces that Proxmox VE would refuse, with the reason
 	rewired []string          // the interfaces that change for a bond, a bridge or the move of an address
 	changes []engine.Change
+
+	links nodes.Links // the links of the kernel before the changes; only read if there are changes
+
+	// The first change sets these.
+	timer   *nodes.DeadMan
+	old     string       // /etc/network/interfaces before the changes
+	reached []netip.Addr // addresses of other nodes that the node must still reach afterwards
 }
 
 // byHand is the advice for a network that apply cannot configure.
@@ -55,10 +59,13 @@ func (p *networkPlan) planInterfaces() {
 	if len(p.rewired) > 0 && len(engine.Of(p.changes, engine.Forbidden)) == 0 {
 		p.refuseStrandedAddresses()
 	}
-}
 
-// needsSwitch returns whether the activation can bring another bond, bridge or VLAN, for which the switch may not be ready.
-func (p *networkPlan) needsSwitch() bool { return len(p.rewired) > 0 || p.staged && hasWiring(p.want) }
+	for _, name := range p.before.Names() { // planNIC can give a bridge another port too
+		if !isSameSet(p.before[name].Members(), p.all[name].Members()) {
+			p.rewired = append(p.rewired, name)
+		}
+	}
+}
 
 // isWired returns whether an interface of the file is listed under bonds: or bridges:, or is built on one that is.
 func (p *networkPlan) isWired(name string) bool {
@@ -130,38 +137,6 @@ func (p *networkPlan) edit(name, note string, edit func(*pve.Interface)) {
 	}
 
 	p.stage(c)
-}
-
-// stage adds a change of an interface. Proxmox VE only stages it, until the network is activated.
-func (p *networkPlan) stage(c engine.Change) {
-	write := c.Do
-	c.Do = func(ctx context.Context, report operation.Reporter) error {
-		err := write(ctx, report)
-		if err == nil && len(p.rewired) > 0 {
-			err = p.Interrupted() // halfway through a move, the next boot would activate a network without a port or an address
-		}
-		return p.revert(ctx, err)
-	}
-	p.changes = append(p.changes, c)
-}
-
-// revert drops the staged changes after an error, so that nobody activates an incomplete configuration. It keeps them if the node had some
-// before this run, because they can be the user's.
-func (p *networkPlan) revert(ctx context.Context, err error) error {
-	if err == nil {
-		return nil
-	}
-
-	if !p.staged && ctx.Err() == nil {
-		revertErr := p.Nodes.API(p.node).Do(ctx, "DELETE", "/nodes/"+p.node+"/network", nil, nil)
-		if err = errors.Join(err, revertErr); revertErr == nil {
-			return err
-		}
-	}
-	if !p.needsSwitch() {
-		return err
-	}
-	return op.Advise(err, p.node, "run apply again, or remove %s, before %s reboots: a boot activates that file without a test", stagedFile, p.node)
 }
 
 // An attachment says how a node is to be connected to one network of the cluster file.

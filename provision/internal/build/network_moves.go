@@ -100,9 +100,7 @@ func (p *networkPlan) lossOfMove(from pve.Interface, network string) string {
 
 // refuseStrandedAddresses refuses to leave an address without a network card. That can be one which the cluster file does not name.
 func (p *networkPlan) refuseStrandedAddresses() {
-	hasCard := func(all pve.Network, a netip.Addr) bool {
-		return slices.ContainsFunc(all.Stack(all.Holding(a)), func(name string) bool { return all[name].Kind == "eth" })
-	}
+	hasCard := func(all pve.Network, a netip.Addr) bool { return len(cardsOf(all, all.Holding(a))) > 0 }
 
 	for _, name := range p.all.Names() {
 		for _, address := range p.all[name].Addresses() {

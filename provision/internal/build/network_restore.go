@@ -1,0 +1,103 @@
+package build
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// timerTimeout is how long a run waits for the timer of an interrupted one.
+const timerTimeout = nodes.DeadManTime + op.AnswerLimit
+
+// isRestoring returns whether a timer is going to restore the old network of a node.
+func isRestoring(o *op.Op, node string) (bool, error) {
+	return op.ActiveFrom(o.Run(node, nodes.RestoreArmed()))
+}
+
+// resumeNetwork waits until no node has a timer that restores its old network.
+func resumeNetwork(o *op.Op) error {
+	for _, n := range nodesWithNICs(o.Env) {
+		restoring, err := isRestoring(o, n)
+		if err == nil && restoring {
+			err = waitForRestore(o, n, timerTimeout)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func waitForRestore(o *op.Op, node string, limit time.Duration) error {
+	return o.Wait(node+" to restore its old network", limit, func(o *op.Op) (bool, string, error) {
+		restoring, err := isRestoring(o, node)
+		return !restoring, "a change of the network was not finished", err
+	})
+}
+
+// WaitForOldNetwork waits until the nodes have restored their old networks, if an interrupted run has left timers for that. Without this
+// wait, a plan would be based on the network that is about to be removed.
+func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string)) error {
+	o := &op.Op{Env: e, Ctx: ctx, Report: operation.Reporter{Send: func(e ui.Event) { report(e.Text) }}}
+	for _, n := range nodesWithNICs(o.Env) {
+		// Ignore an error, so that it does not stop a run without the step "network". If that step runs, it checks the timer again.
+		if restoring, err := isRestoring(o, n); err != nil || !restoring {
+			continue
+		}
+		if err := waitForRestore(o, n, timerTimeout); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planUnfinished returns the only change of a node whose network has an unfinished change, or nil. The API then shows a configuration
+// that is not active or does not stay, so no interface can be planned.
+func planUnfinished(o *op.Op, node string) ([]engine.Change, error) {
+	restoring, err := isRestoring(o, node)
+	if err != nil {
+		return nil, err
+	}
+	if restoring {
+		return []engine.Change{{
+			Node: node, Path: "dead-man-switch", Action: engine.Update, Text: "wait until the node has restored its old network",
+			Note: fmt.Sprintf("a change of the network was not finished; plan again in %s to see what is left", nodes.DeadManTime),
+			Do:   o.Do(func(o *op.Op) error { return waitForRestore(o, node, timerTimeout) }),
+		}}, nil
+	}
+
+	pending, err := nodes.ReadPendingNetwork(o.Ctx, o.Nodes.Shell(node))
+	if err != nil || pending == "" {
+		return nil, err
+	}
+	return []engine.Change{{
+		Node: node, Path: "network", From: "staged", To: "active", Action: engine.Forbidden,
+		Text: "compare the network with the file", Note: pendingRefusal(pending),
+	}}, nil
+}
+
+// pendingRefusal returns why the network of a node with a pending configuration is not changed.
+func pendingRefusal(difference string) string {
+	return fmt.Sprintf("%s has changes that apply did not write (%s); %s. --target runs other steps without that",
+		nodes.PendingInterfacesFile, difference, nodes.ResolvePendingNetwork)
+}
+
+// planBootRestore removes the restore at the next boot. It is left if a person has stopped the timer to keep the new network.
+func planBootRestore(o *op.Op, node string) ([]engine.Change, error) {
+	isLeft, err := nodes.RestoresAtBoot(o.Ctx, o.Nodes.Shell(node))
+	if err != nil || !isLeft {
+		return nil, err
+	}
+
+	c := o.Remove(node, "dead-man-switch", nodes.RestoreDropIn, func(o *op.Op) error {
+		return o.Run(node, nodes.Change("rm", "-f", nodes.RestoreDropIn))
+	})
+	c.Note = "the next boot would restore the network from before an unfinished change"
+	return []engine.Change{c}, nil
+}
