@@ -92,6 +92,11 @@ func (r *run) findDB(o osdEntry, entries []osdEntry) (pve.Disk, bool) {
 // checkRoom adds a finding unless Proxmox VE can create all DBs on a device. It follows createosd in PVE::API2::Ceph::OSD.
 func (r *run) checkRoom(d dbDevice) {
 	o := d.entry
+	if d.disk.Used == "partitions" {
+		r.add(Error, o.path+".db", spec.PartitionForDB(d.disk.Dev), "%s: %s cannot get a DB: %s", o.node.Name, o.DB, spec.DBDiskHasPartitions)
+		return
+	}
+
 	free, why, known := r.roomOn(d.disk, o)
 	if why != "" {
 		r.add(Error, o.path+".db", "use an empty disk or partition; wipe: true does not erase the device of a DB",
@@ -115,15 +120,6 @@ func (r *run) roomOn(d pve.Disk, o osdEntry) (free int64, why string, known bool
 	switch {
 	case d.Empty():
 		return max(0, d.Size.V-lvmHeader) / lvmExtent * lvmExtent, "", true
-
-	case d.Used == "partitions" && d.GPT.V: // Proxmox VE adds a partition for each DB
-		free = d.Size.V - lvmHeader
-		for _, p := range o.all {
-			if p.Parent == d.Dev {
-				free -= p.Size.V
-			}
-		}
-		return max(0, free), "", true
 
 	case d.Used == "LVM":
 		physical, known := fact(r, o.node.Name, "its volume groups", o.node.facts.Host.Disks.Physical)

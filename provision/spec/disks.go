@@ -87,3 +87,13 @@ func LogicalVolume(path string) string {
 
 // PerDevice returns the number of OSDs that the entry puts on each of its disks.
 func (o OSD) PerDevice() int { return max(1, o.OSDsPerDevice) }
+
+// DBDiskHasPartitions is why db: must not name a disk with partitions. Proxmox VE would add a partition for each DB with sgdisk, after
+// which the kernel must read the whole table again. It refuses that while any partition of the disk is open, also that of the first DB.
+const DBDiskHasPartitions = "it has partitions, and the kernel does not see one that Proxmox VE adds while another is in use"
+
+// PartitionForDB returns the advice for DBDiskHasPartitions. Unlike sgdisk, partx gives the kernel single partitions.
+func PartitionForDB(disk string) string {
+	return "write an empty partition in db:, which several OSDs can share; `sgdisk --new 0:0:0 " + disk + " && partx --update " + disk +
+		"` creates one in the free space"
+}

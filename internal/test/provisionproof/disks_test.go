@@ -162,11 +162,6 @@ func TestOSDsAreShownBuiltAndImported(t *testing.T) {
 			built:    []string{"HDD1 hdd PARTS-part1", "HDD2 hdd PARTS-part2"},
 			imported: []string{"HDD1 db: /dev/disk/by-id/ata-FAKE_SSD_PARTS-part1 dbSize: 59G", "PARTS-part2 dbSize: 79G"},
 		},
-		{
-			name: "a new partition for the DB", osds: "{dev: /dev/sdb, db: /dev/sdf, dbSize: 100G}",
-			built:    []string{"HDD1 hdd"},
-			imported: []string{"HDD1 db: /dev/disk/by-id/ata-FAKE_SSD_SHARED dbSize: 100G"},
-		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -196,7 +191,6 @@ func TestPreflightRefusesOSDsThatCannotWork(t *testing.T) {
 			"but 2 DBs need 600.0 GiB",
 		},
 		{"a DB as large as its partition", "{dev: /dev/sdb, db: /dev/sde1, dbSize: 60G}", "write dbSize: 59G for this OSD"},
-		{"a DB after the last partition", "{dev: /dev/sdb, db: /dev/sde, dbSize: 600G}", "/dev/sde has 521.5 GiB free"},
 		{"a tiny DB", "{dev: /dev/sdb, db: /dev/sdd, dbSize: 500M}", "write at least 1G"},
 		{"a DB on files", "{dev: /dev/sdb, db: /dev/sde3, dbSize: 10G, wipe: true}", "/dev/sde3 cannot get a DB: it is not empty (ext4)"},
 		{"a volume with its DB on files", "{dev: /dev/pve/ceph, db: /dev/sde3, dbSize: 10G}", "/dev/sde3 cannot get a DB: it is not empty (ext4)"},

@@ -38,12 +38,13 @@ func TestOtherLayoutsAreRefusedWithTheManualSteps(t *testing.T) {
 	w.Fake.AddLogicalVolume(2, "/dev/sdb")
 	refused(t, w, replace(1, "S00202"), "not supported: the disk of the OSD also has the volume group", "pveceph osd destroy 1 --cleanup")
 
-	output(t, w, 3, "pvesh create /nodes/pve3/ceph/osd --dev /dev/sdc --db_dev /dev/sda --db_dev_size 30")
+	w.Fake.PartitionDisk(3, "/dev/sdd", "ext4")
+	output(t, w, 3, "pvesh create /nodes/pve3/ceph/osd --dev /dev/sdc --db_dev /dev/sdd --db_dev_size 30")
 	w.Fake.Advance(5 * time.Minute)
 	refused(t, w, replace(3, "S00303"), "not supported: the DB is not in a logical volume")
 	must(t, w.Fake.CrashOSD(3, true))
 	w.Fake.Advance(time.Minute)
-	refused(t, w, replace(3, ""), "not supported: the DB is not in a logical volume on /dev/sda")
+	refused(t, w, replace(3, ""), "not supported: the DB is not in a logical volume on /dev/sdd")
 }
 
 func TestANewDiskForTheDBNeedsRoomForAVolumeGroup(t *testing.T) {

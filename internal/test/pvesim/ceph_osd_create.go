@@ -68,6 +68,9 @@ func (r osdRequest) needRoomForDB() {
 	case db == nil:
 	case r.plainDB:
 		refuseIf(db.unpartitioned() < r.dbBytes, 500, "error creating partition on '%s'", db.Dev)
+		// The kernel does not read the table again while a partition is open. append_partition then finds no new device, and returns no name.
+		isOpen := db.claimed() || len(db.plainDBs) > 0
+		refuseIf(isOpen, 500, "command 'ceph-volume lvm create --block.db '' --data %s' failed: exit code 2", r.data.Dev)
 	default:
 		ofCeph := db.hasGroup() && strings.HasPrefix(db.groupName(), "ceph-")
 		refuseIf(db.used() != "" && !ofCeph, 500, "no ceph vg found on '%s'", db.physicalVolume())

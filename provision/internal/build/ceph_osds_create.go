@@ -157,7 +157,7 @@ func whyNoDB(o *op.Op, node string, want spec.OSD) (operation.Reasons, error) {
 	if want.DB == "" || spec.LogicalVolume(want.DB) != "" {
 		return nil, nil
 	}
-	return nodedisk.WhyNoDB(o, node, want.DB)
+	return nodedisk.WhyNoDBInFile(o, node, want.DB)
 }
 
 func createOSD(o *op.Op, node, dev string, want spec.OSD) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/internal/op"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 // Proxmox VE overwrites each disk that its list shows as unused, but that list misses uses: see nodes.DiskProbe.
@@ -120,18 +121,38 @@ func WhyNoDB(o *op.Op, node, device string) (operation.Reasons, error) {
 	if err != nil {
 		return nil, err
 	}
+	return whyNoDB(listed, p, device), nil
+}
 
+// whyNoDB judges the probed device p. listed are the disks and partitions of its node.
+func whyNoDB(listed []pve.Disk, p nodes.DiskProbe, device string) operation.Reasons {
 	i := slices.IndexFunc(listed, func(d pve.Disk) bool { return d.Dev == p.Device })
 	if i < 0 {
-		return operation.Because(NoSuchDisk, "the node has no disk or partition %s for the DB or WAL; see `lsblk`", device), nil
+		return operation.Because(NoSuchDisk, "the node has no disk or partition %s for the DB or WAL; see `lsblk`", device)
 	}
 	if isOverwritten := listed[i].Empty(); !isOverwritten { // Proxmox VE adds a volume or a partition, or refuses the device
 		p = nodes.DiskProbe{Guests: p.Guests}
 	}
 	if use := useOf(p); use != "" {
-		return operation.Because(diskInUse, "%s cannot get a DB or WAL: it has %s; use another disk", device, use), nil
+		return operation.Because(diskInUse, "%s cannot get a DB or WAL: it has %s; use another disk", device, use)
 	}
-	return nil, nil
+	return nil
+}
+
+// WhyNoDBInFile is WhyNoDB for the device in db: of a cluster file, which also must not have partitions.
+func WhyNoDBInFile(o *op.Op, node, device string) (operation.Reasons, error) {
+	p, err := probe(o, node, device)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := listWithPartitions(o, node)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(listed, func(d pve.Disk) bool { return d.Parent == p.Device }) {
+		return operation.Because(diskInUse, "%s cannot get a DB: %s; %s", device, spec.DBDiskHasPartitions, spec.PartitionForDB(p.Device)), nil
+	}
+	return whyNoDB(listed, p, device), nil
 }
 
 // UseOfVolume returns what a logical volume has, or "" if it is empty. exists is false if it is missing, inactive or cannot be read.
