@@ -154,3 +154,14 @@ func TestTheDataDiskCanStayIfOnlyTheDBDiskHasDied(t *testing.T) {
 	expect(t, w, replace(3, ""), operation.ExitOK, "--disk can be the old data disk").mustNotSay(t, "pull the old disk")
 	expect(t, w, replaceWithDB(3, "S00102", "NEWDB"), operation.ExitOK)
 }
+
+func TestADeadDiskWithTwoOSDsIsRefusedBeforeOneIsDestroyed(t *testing.T) {
+	w := mixedWorld(t, "{dev: /dev/nvme0n1, osdsPerDevice: 2}, {dev: /dev/sdb}")
+	apply(t, w)
+	must(t, w.Fake.PullDisk(1, "FAST"))
+	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/nvme1n1", Serial: "NEW", Type: "nvme", Bytes: 2000e9})
+	w.Fake.Advance(20 * time.Minute)
+
+	refused(t, w, replace(0, "NEW"), "not supported: the disk of the OSD also had osd.1", "--osds-per-device 2", "Replace the disk by hand")
+	refused(t, w, replace(1, ""), "not supported: the disk of the OSD also had osd.0")
+}

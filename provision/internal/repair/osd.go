@@ -67,6 +67,7 @@ type osdView struct {
 	data       copies.Cluster
 	disks      nodedisk.Inventory
 	uses       nodedisk.Uses
+	sharers    []int // the other OSDs on a data disk that LVM cannot read; only before the replacement has begun
 
 	old         *ceph.OSD // the OSD to replace; nil once it is destroyed
 	placeholder bool      // the OSD map still has the ID, in the state "destroyed"
@@ -204,6 +205,12 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephop.Shell, m pve.Members, v *
 	}
 	if v.osdRecord, err = describeOSD(ceph, osd, meta, v.disks); err != nil {
 		return err
+	}
+
+	if _, isReadable := v.volume("block"); !isReadable {
+		if v.sharers, err = osdsOnSameDisk(ceph, r.ID, meta, v.data.OSDMap); err != nil {
+			return err
+		}
 	}
 
 	// The new OSD usually gets the ID of the old one. If the user repeats the command after its end, it must not destroy the new OSD.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/internal/cephop"
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
@@ -36,6 +37,10 @@ func (r *OSDReplacement) manualSteps() string {
 func (v osdView) whyNoWholeDisk() operation.Reasons {
 	if why := v.whyNoSimpleVolume("block", "data"); len(why) > 0 {
 		return why
+	}
+	if len(v.sharers) > 0 {
+		return operation.Because(layoutUnsupported, "the disk of the OSD also had %s; destroy each of these OSDs, and create the new ones with --osds-per-device %d",
+			cephop.OSDNames(v.sharers), len(v.sharers)+1)
 	}
 	disk, gone := v.disks.Named(v.Data.Name)
 	if len(gone) > 0 {

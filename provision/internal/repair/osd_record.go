@@ -64,6 +64,7 @@ func (r osdRecord) settings() string {
 // osdMetadata is the output of `ceph osd metadata`: what an OSD has reported to the monitors at its last start. The monitors keep it while
 // the OSD is down.
 type osdMetadata struct {
+	ID        int    `json:"id"`
 	Host      string `json:"hostname"`
 	DeviceIDs string `json:"device_ids"` // sdb=VENDOR_MODEL_SERIAL,nvme0n1=MODEL_SERIAL
 
@@ -87,6 +88,33 @@ func readOSDMetadata(c cephop.Shell, id int) (osdMetadata, error) {
 	meta.Host, _, _ = strings.Cut(meta.Host, ".")
 	return meta, err
 }
+
+// osdsOnSameDisk returns the other OSDs that have reported the same data disk as the OSD id, whose metadata is own. It is for a dead disk,
+// on which the node finds no volumes.
+func osdsOnSameDisk(c cephop.Shell, id int, own osdMetadata, m ceph.OSDMap) (ids []int, err error) {
+	all, err := cephop.Ask[[]osdMetadata](c, "osd", "metadata")
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range all {
+		host, _, _ := strings.Cut(other.Host, ".")
+		osd, exists := m.OSD(other.ID)
+		if other.ID == id || host != own.Host || !exists || osd.Destroyed() {
+			continue
+		}
+		if other.Devices != own.Devices || other.dataDiskID() != own.dataDiskID() {
+			continue
+		}
+		// Without a device ID, only the kernel's name is equal. A disk that works can have got that name at a later boot.
+		if own.dataDiskID() != "" || !osd.Up {
+			ids = append(ids, other.ID)
+		}
+	}
+	return ids, nil
+}
+
+// dataDiskID returns the model and the serial number of the data disk, or "" if Ceph has found none.
+func (m osdMetadata) dataDiskID() string { return pve.ParseProperties(m.DeviceIDs)[m.Devices] }
 
 // describeOSD makes the record of an OSD that Ceph still has. It also works if the node no longer sees the OSD's disks.
 func describeOSD(c cephop.Shell, osd ceph.OSD, meta osdMetadata, disks nodedisk.Inventory) (osdRecord, error) {
