@@ -16,8 +16,8 @@ import (
 )
 
 // FindMachine logs in to the machine at ADDRESS or ADDRESS:SSHPORT, and returns its name and how to reach it. The user must confirm its SSH
-// host key even if one is known for this address, because that key belongs to a former installation. If an online member has the address,
-// FindMachine returns that member without asking, and later connections require its known key.
+// host key even if one is known for this address, because that key belongs to a former installation. The new key replaces it in known_hosts.
+// If an online member has the address, FindMachine returns that member without asking, and later connections require its known key.
 func (s *Session) FindMachine(ctx context.Context, address string, how Connection) (spec.Node, error) {
 	probe, err := FileForMachines(spec.Secret{}, []string{address})
 	if err != nil {
@@ -44,9 +44,10 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	defer os.RemoveAll(dir)
 	probe.Spec.Access = s.Spec.Spec.Access
 	probe.Spec.Access.SSH.KnownHosts = filepath.Join(dir, "known_hosts")
+	var hostKey nodes.HostKey
 	if confirm := how.Confirm; confirm != nil { // without it, the connection refuses the key
 		how.Confirm = func(keys []nodes.HostKey) error {
-			machine.HostKey = keys[0].Fingerprint
+			hostKey = keys[0]
 			return confirm(keys)
 		}
 	}
@@ -83,6 +84,13 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	}
 
 	machine.Name = own.Node
+	machine.HostKey = hostKey.Fingerprint
+	if file := s.Spec.Spec.Access.SSH.KnownHosts; file != "" && machine.HostKey != "" {
+		if err := nodes.ReplaceHostKey(Home(file), hostKey); err != nil {
+			s.progressPrinter()(fmt.Sprintf("cannot save the SSH host key of %s, so later commands may refuse it: %v", machine.Name, err))
+		}
+	}
+
 	// The machine can get another management address in the cluster, so the endpoints keep the address at which it was reached.
 	machine.Endpoint.API = net.JoinHostPort(machine.Host(), pve.DefaultPort)
 	machine.Endpoint.SSH = cmp.Or(machine.Endpoint.SSH, hosts(probe)[0].SSH)

@@ -15,9 +15,10 @@ import (
 // and the Ceph release of the members. found is the inventory of the members and the machine. The addresses of the members are marked as
 // unmanaged, so that no step changes them.
 //
-// In each network, the machine gets an address from the first of these sources that has one: the list chosen, the addresses that the
-// machine has already, the corosync link of a former member with the same name, and the numbering of the members.
-func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, error) {
+// In each network, the machine gets an address from the first of these sources that has one: the list chosen, its entry in file, the
+// addresses that the machine has already, the corosync link of a former member with the same name, and the numbering of the members. It also
+// gets the bonds and bridges of that entry. file is the user's cluster file, or nil.
+func WithMachine(found nodes.Inventory, machine Node, chosen []NIC, file *Cluster) (*Cluster, error) {
 	own, _ := found.Node(machine.Name)
 	members := withoutMachine(found, machine.Name)
 	if err := unreadForJoin(members, own); err != nil {
@@ -40,7 +41,15 @@ func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, e
 	}
 
 	formerRings := found.Ring.Or(nil)[machine.Name].Rings
-	g := nicPlanner{c: c, members: members, own: own, machine: machine, chosen: chosen, formerRings: formerRings}
+	g := nicPlanner{c: c, members: members, own: own, chosen: chosen, formerRings: formerRings}
+	if file != nil {
+		g.entry, _ = file.Node(machine.Name)
+		g.fileNetworks = file.Spec.Networks
+	}
+	machine.Bonds = g.entry.Bonds
+	machine.Bridges = g.entry.Bridges
+	g.machine = machine
+
 	machine.NICs = map[string]NIC{}
 	for _, name := range c.NetworkNames() {
 		nic, err := g.nic(name)
@@ -111,12 +120,19 @@ type nicPlanner struct {
 	machine     Node
 	chosen      []NIC          // the addresses and ports from --nic
 	formerRings map[int]string // the corosync addresses of a former member with the machine's name, by link
+
+	entry        Node               // of the machine in the user's cluster file; zero if there is none
+	fileNetworks map[string]Network // of that file, whose names can differ from those in c
 }
 
 // nic returns the address and the port of the machine in the network with a name.
 func (g nicPlanner) nic(name string) (NIC, error) {
 	net := g.c.Spec.Networks[name]
-	nic, _ := find(g.chosen, func(n NIC) bool { return g.belongsTo(name, n.Address) })
+	nic, isChosen := find(g.chosen, func(n NIC) bool { return g.belongsTo(name, n.Address) })
+	var netInFile Network
+	if !isChosen {
+		nic, netInFile = g.nicInFile(name)
+	}
 	if name == "mgmt" {
 		nic.Address = g.machine.Management
 	}
@@ -129,10 +145,32 @@ func (g nicPlanner) nic(name string) (NIC, error) {
 			return nic, fmt.Errorf("%s is to get the address %s, but %s has it: choose another with --nic ADDRESS", g.machine.Name, nic.Address, m.Name)
 		}
 	}
+
+	// With bonds or bridges in the file, the machine is wired as the file says, and not like the members.
+	hasWiring := len(g.machine.Bonds)+len(g.machine.Bridges) > 0
+	fileHasInterface := netInFile.CIDR.IsValid() && !nic.Unmanaged && (nic.Port != "" || netInFile.Bridge != "")
+	if hasWiring && fileHasInterface {
+		net.Bridge = netInFile.Bridge
+		net.VLAN = netInFile.VLAN
+		g.c.Spec.Networks[name] = net
+		return nic, nil
+	}
+
 	if g.own.Has(nic.Address) {
 		return g.existingNIC(net, nic.Address), nil
 	}
 	return g.withPort(name, nic)
+}
+
+// nicInFile returns the NIC that the user's cluster file gives the machine in a network, and the file's description of that network. Both
+// are zero if there is none.
+func (g nicPlanner) nicInFile(name string) (NIC, Network) {
+	for _, nameInFile := range sortedKeys(g.entry.NICs) {
+		if nic := g.entry.NICs[nameInFile]; g.belongsTo(name, nic.Address) {
+			return nic, g.fileNetworks[nameInFile]
+		}
+	}
+	return NIC{}, Network{}
 }
 
 // belongsTo reports whether an address from --nic is meant for a network. Usually the subnet of the network must contain it. If the nodes
@@ -232,9 +270,10 @@ func (g nicPlanner) withPort(name string, nic NIC) (NIC, error) {
 	if nic.Port == "" && len(ports) == 1 { // all members use a port with this name
 		nic.Port = ports[0]
 	}
-	if nic.Port == "" || g.own.Network.Or(nil).Missing(nic.Port) {
+	_, isPlannedBond := g.machine.Bonds[nic.Port]
+	if nic.Port == "" || g.own.Network.Or(nil).Missing(nic.Port) && !isPlannedBond {
 		return nic, fmt.Errorf("the port of %s for the network %s is not known: name one of %v with --nic %s=PORT; "+
-			"create a bond first, by hand or with `quorate provision apply --target network`",
+			"for a bond, add the node with its bonds: to the cluster file, or create the bond by hand",
 			g.machine.Name, net.CIDR, g.own.Network.Or(nil).Names(), nic.Address)
 	}
 	return nic, nil
@@ -244,14 +283,15 @@ func (g nicPlanner) withPort(name string, nic NIC) (NIC, error) {
 // these bridges, but the machine neither has them nor gets them from c. They have no address and are only for guests, so they are not
 // networks of the cluster file.
 func MissingBridges(found nodes.Inventory, c *Cluster) []string {
-	machine := c.Spec.Nodes[len(c.Spec.Nodes)-1].Name
-	own, _ := found.Node(machine)
-	members := withoutMachine(found, machine).Nodes
+	machine := c.Spec.Nodes[len(c.Spec.Nodes)-1]
+	own, _ := found.Node(machine.Name)
+	members := withoutMachine(found, machine.Name).Nodes
 	var missing []string
 	first := members[0].Network.Or(nil)
 	for _, name := range first.Names() {
 		_, has := own.Network.Or(nil)[name]
-		gets := slices.ContainsFunc(c.NetworkNames(), func(net string) bool { return c.Spec.Networks[net].Bridge == name })
+		_, isInFile := machine.Bridges[name]
+		gets := isInFile || slices.ContainsFunc(c.NetworkNames(), func(net string) bool { return c.Spec.Networks[net].Bridge == name })
 		aMemberLacks := slices.ContainsFunc(members, func(m nodes.Machine) bool {
 			_, exists := m.Network.Or(nil)[name]
 			return !exists

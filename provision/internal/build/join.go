@@ -35,6 +35,9 @@ func planJoins(o *op.Op) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := forbidJoinsWithOldMonitor(o, changes); err != nil {
+		return nil, err
+	}
 	return WithJoinEffects(o, changes, false)
 }
 
@@ -138,6 +141,7 @@ func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Chang
 
 // planUnfinishedJoin plans for a node that is in corosync.conf already. c is the change that would join it as a new node. If the node is
 // online and has quorum, there is no change. Otherwise c becomes a wait for the node or, with --repair-join, a removal and a new join.
+// A machine that is not joining at all is left to planOutsider.
 func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, error) {
 	// Read the cluster as the node itself sees it. During a join, its API restarts and does not answer for a while.
 	isRestartError := func(err error) bool { return nodes.Passing(err) || nodes.Unreachable(err) }
@@ -168,6 +172,15 @@ func planUnfinishedJoin(o *op.Op, m pve.Members, c engine.Change) ([]engine.Chan
 	c.From = "listed, but not up"
 	c.Text = "remove the node from the cluster and join it again"
 	c.Summary = c.Text
+	if err == nil && !online && own.Name == "" {
+		outside, err := isOutside(o, c.Node)
+		if err != nil && !isRestartError(err) {
+			return nil, err
+		}
+		if outside {
+			return planOutsider(o, m, c)
+		}
+	}
 	if o.RepairJoin {
 		return forbidIfHAWouldReset(o, m, c)
 	}
