@@ -1,7 +1,9 @@
 package forecast
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -21,13 +23,14 @@ func Obstacles(s cluster.State) (all []cluster.Problem) {
 		return all
 	}
 	c := s.Ceph
+	repair := repairBeforeRecovery(c)
 	codes := c.BlockingCodes()
 	if len(codes) > 0 {
 		all = append(all, cluster.Problem{
 			Code:    cluster.CephNotHealthy,
 			Subject: "Ceph",
 			Text:    fmt.Sprintf("Ceph is %s: %s", c.Health, strings.Join(codes, ", ")),
-			Fix:     "wait until it is healthy, `ceph health detail` shows more",
+			Fix:     cmp.Or(repair, "wait until it is healthy") + ", `ceph health detail` shows more",
 			Accept:  strings.Join(codes, ","),
 		})
 	}
@@ -37,11 +40,31 @@ func Obstacles(s cluster.State) (all []cluster.Problem) {
 			Code:    cluster.PGsNotClean,
 			Subject: "Ceph",
 			Text:    fmt.Sprintf("%d of %d placement groups are not active and clean", c.Unclean, c.PGs),
-			Fix:     "wait until Ceph has recovered",
+			Fix:     cmp.Or(repair, "wait until Ceph has recovered"),
 			Accept:  cluster.AcceptRecovery,
 		})
 	}
 	return append(all, ioRefusals(c)...)
+}
+
+// repairBeforeRecovery returns what to do if OSDs are down and Ceph makes no new copies of their data, or else "". Waiting does not help then
+// if the OSDs have noout, or if no other host can take the copies, as in a cluster of three nodes.
+func repairBeforeRecovery(c *cluster.Ceph) string {
+	isMoving := func(state string) bool { return strings.Contains(state, "recover") || strings.Contains(state, "backfill") }
+	if c.Degraded == 0 || slices.ContainsFunc(c.States, isMoving) {
+		return ""
+	}
+
+	var down []string
+	for _, osd := range c.OSDs {
+		if !osd.Up {
+			down = append(down, fmt.Sprintf("osd.%d", osd.ID))
+		}
+	}
+	if len(down) == 0 {
+		return ""
+	}
+	return "Ceph makes no new copies now, so start or replace " + strings.Join(down, ", ")
 }
 
 // flagRefusal returns the flag as a reason to refuse an operation. The refusal has no value for --accept, because the user can simply remove

@@ -48,6 +48,12 @@ func (b *Bucket) isIn(name string) bool {
 	return b.Name == name || b.parent.isIn(name)
 }
 
+// HasNoout reports whether noout is set for an OSD: for the cluster, for a group with this OSD, or for the OSD itself.
+func (m OSDMap) HasNoout(id int) bool {
+	isForOSD := func(g cephhealth.GroupFlag) bool { return g.Name == cephhealth.NoOut && slices.Contains(g.OSDs, id) }
+	return slices.Contains(m.Flags, cephhealth.NoOut) || slices.ContainsFunc(m.GroupFlags(), isForOSD)
+}
+
 // keepsOSDsUp reports whether a flag can make a dead OSD count as up.
 func (m OSDMap) keepsOSDsUp() bool {
 	flags := slices.Clone(m.Flags)

@@ -109,7 +109,7 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 		}
 		changes = append(changes, ofEntry...)
 	}
-	return changes, nil
+	return changes, forbidDuringReplacement(o, node, changes)
 }
 
 // planEntry plans the OSDs of one entry of the cluster file.

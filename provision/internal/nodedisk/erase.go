@@ -49,7 +49,7 @@ func ReadErasure(o *op.Op, node string, disk pve.Disk) (e Erasure, err error) {
 	}
 
 	if len(e.osdUUIDs()) > 0 {
-		e.found.OSDs, err = currentOSDs(o)
+		e.found.OSDs, err = CurrentOSDs(o)
 	}
 	return e, err
 }

@@ -18,8 +18,8 @@ import (
 // The disks of a node can have OSDs before quorate creates any. They are from a former cluster, or from this cluster if the node was
 // installed again.
 
-// currentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
-func currentOSDs(o *op.Op) (ceph.OSDMap, error) {
+// CurrentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
+func CurrentOSDs(o *op.Op) (ceph.OSDMap, error) {
 	node, monitors, err := cephop.Node(o)
 	if err != nil {
 		return ceph.OSDMap{}, err
@@ -69,7 +69,7 @@ func FindOSDs(o *op.Op, node string, disks []pve.Disk) (f FoundOSDs, err error) 
 	if f.Volumes, err = nodes.ReadOSDVolumes(o.Ctx, o.Nodes.Shell(node)); err != nil {
 		return f, err
 	}
-	if f.OSDs, err = currentOSDs(o); err != nil {
+	if f.OSDs, err = CurrentOSDs(o); err != nil {
 		return f, err
 	}
 

@@ -20,8 +20,6 @@ import (
 // JSON file in /etc/pve, and its last change removes that file. A run after an interruption reads the record, and finds out from the state
 // of the cluster what is left to do.
 
-func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quorate-" + name + ".json" }
-
 // quorateMember returns the members of the cluster as a node with quorum sees them. It is an error if there is no cluster or no quorum.
 func quorateMember(o *op.Op) (pve.Members, error) {
 	m, err := o.Cluster()
@@ -39,13 +37,13 @@ func quorateMember(o *op.Op) (pve.Members, error) {
 // readRecord reads the record of a job from /etc/pve on a member. It returns nil if there is none, and an error if one of the JSON keys in
 // keys is missing.
 func readRecord[T any](o *op.Op, member, name string, keys ...string) (*T, error) {
-	text, err := o.ReadFile(member, recordPath(name))
+	text, err := o.ReadFile(member, op.RecordPath(name))
 	if err != nil || text == "" {
 		return nil, err
 	}
 	record := new(T)
 	if err := jsonfile.Unmarshal([]byte(text), record, keys...); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/guides/recover.md describes it)", recordPath(name), err)
+		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/guides/recover.md describes it)", op.RecordPath(name), err)
 	}
 	return record, nil
 }
@@ -59,7 +57,7 @@ func writeRecord[T any](o *op.Op, name string, record T) error {
 	if err != nil {
 		return err
 	}
-	return o.ReplaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
+	return o.ReplaceSharedFile(m.Node, op.RecordPath(name), string(text)+"\n")
 }
 
 func removeRecord(o *op.Op, name string) error {
@@ -67,7 +65,7 @@ func removeRecord(o *op.Op, name string) error {
 	if err != nil {
 		return err
 	}
-	return o.Run(m.Node, nodes.RemoveFile(recordPath(name)))
+	return o.Run(m.Node, nodes.RemoveFile(op.RecordPath(name)))
 }
 
 // A sharedView caches the state of the cluster that all steps of a job need (the "view"). So a plan reads this state once, and not for each

@@ -160,7 +160,7 @@ func (d *departure) editRecord(o *op.Op, edit func(*nodeRecord)) error {
 	}
 	record, err := readRecord[nodeRecord](o, m.Node, d.recordName)
 	if err != nil || record == nil {
-		return cmp.Or(err, fmt.Errorf("%s was removed while this command ran", recordPath(d.recordName)))
+		return cmp.Or(err, fmt.Errorf("%s was removed while this command ran", op.RecordPath(d.recordName)))
 	}
 	edit(record)
 	return writeRecord(o, d.recordName, record)

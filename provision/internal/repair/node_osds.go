@@ -127,7 +127,7 @@ func (d *departure) removeOSD(o *op.Op, id int, uuid string) error {
 	}
 
 	// An `osd replace` of this OSD may still wait for its new disk. Its record is obsolete now.
-	if err := removeRecord(o, osdRecordName(id)); err != nil {
+	if err := removeRecord(o, op.OSDRecordName(id)); err != nil {
 		return err
 	}
 	if v.online {

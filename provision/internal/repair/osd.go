@@ -141,7 +141,7 @@ func (r *OSDReplacement) read(o *op.Op) (v osdView, err error) {
 		return v, cmp.Or(err, errNoCeph)
 	}
 
-	record, err := readRecord[osdRecord](o, m.Node, osdRecordName(r.ID), "uuid")
+	record, err := readRecord[osdRecord](o, m.Node, op.OSDRecordName(r.ID), "uuid")
 	if err != nil {
 		return v, err
 	}
@@ -293,7 +293,7 @@ func (r *OSDReplacement) planRecord(o *op.Op, v osdView) ([]engine.Change, error
 	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
 	c.Text = "save the settings of " + name
 	c = op.WithDetails(c, v.settings())
-	c.Do = o.Do(func(o *op.Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
+	c.Do = o.Do(func(o *op.Op) error { return writeRecord(o, op.OSDRecordName(r.ID), v.osdRecord) })
 
 	why, err := r.whyNotReplaceable(o, v)
 	if err != nil {

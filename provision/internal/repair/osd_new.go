@@ -289,7 +289,7 @@ func (r *OSDReplacement) planFill(o *op.Op, v osdView) ([]engine.Change, error) 
 		return nil, nil
 	case r.replacedByHand(v):
 		c.Text = "remove the record of an earlier replacement, because another OSD is " + cephop.OSDName(r.ID) + " now"
-		c.Do = o.Do(func(o *op.Op) error { return removeRecord(o, osdRecordName(r.ID)) })
+		c.Do = o.Do(func(o *op.Op) error { return removeRecord(o, op.OSDRecordName(r.ID)) })
 	case r.Disk == "":
 		return []engine.Change{infoLine("", cephop.OSDName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
 	default:
@@ -330,7 +330,7 @@ func (r *OSDReplacement) finish(o *op.Op, v osdView) error {
 	if err := v.waitForData(o, "Ceph to fill "+cephop.OSDName(osd.ID), filled); err != nil {
 		return err
 	}
-	return removeRecord(o, osdRecordName(r.ID))
+	return removeRecord(o, op.OSDRecordName(r.ID))
 }
 
 // inButDownOSDs returns the OSDs that are down, but still marked in.

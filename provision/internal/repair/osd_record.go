@@ -40,8 +40,6 @@ type osdDevice struct {
 	Dev       string `json:"dev,omitempty"`
 }
 
-func osdRecordName(id int) string { return "osd-" + strconv.Itoa(id) }
-
 func (d osdDevice) String() string {
 	return "model " + cmp.Or(d.Model, "unknown") + ", serial number " + cmp.Or(d.Serial, "unknown")
 }

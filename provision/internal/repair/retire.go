@@ -131,7 +131,7 @@ func (r retirement) whyNotDestroyable(data copies.Cluster, moves bool) operation
 	case verdict.Damaged != "":
 		return operation.Because(dataDamaged, "%s; repair that first, see `ceph health detail`", verdict.Damaged)
 	case verdict.Lacking != "" && !moves:
-		return operation.Because(op.TooFewCopies, "%s; %s", verdict.Lacking, lackAdvice)
+		return operation.Because(op.TooFewCopies, "%s; %s", verdict.Lacking, lackAdvice(data.OSDMap, r.ids))
 	}
 	return nil
 }
@@ -144,7 +144,16 @@ func flagNames(flags []ceph.Hindrance) string {
 	return strings.Join(names, ", ")
 }
 
-const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
+// lackAdvice returns how the data gets enough copies on other OSDs than those that leave.
+func lackAdvice(m ceph.OSDMap, leaving []int) string {
+	const start = "start the OSDs that are down and still work (`ceph osd tree down`)"
+	held := slices.DeleteFunc(inButDownOSDs(m), func(id int) bool { return slices.Contains(leaving, id) || !m.HasNoout(id) })
+	if len(held) == 0 {
+		return start + ", or add an OSD, and wait for the recovery"
+	}
+	return start + ". Ceph makes no new copies of the data of " + cephop.OSDNames(held) + ", because noout is set, as during maintenance; " +
+		"if that data is lost, run `ceph osd out " + strings.Join(cephop.Numbers(held), " ") + "`"
+}
 
 // checkOthersRun returns an error if one of the OSDs that stay has failed since the command started. running lists the OSDs that run now.
 func (r retirement) checkOthersRun(running []int) error {
