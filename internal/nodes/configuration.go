@@ -44,6 +44,9 @@ func NodeInventory() map[string]Command {
 	}
 }
 
+// CephKeysFile is the file of CephInventory that has the secret keys.
+const CephKeysFile = "keyring"
+
 // CephInventory returns commands that describe Ceph. The key is the name of the file in which to save the output. "crushmap" and "monmap"
 // are binary maps for crushtool(8) and ceph-mon(8).
 func CephInventory() map[string]Command {
@@ -55,7 +58,7 @@ func CephInventory() map[string]Command {
 		"crush.json":    Query("ceph", "osd", "crush", "dump"),
 		"monmap":        Query("ceph", "mon", "getmap"),
 		"mons":          Query("ceph", "mon", "dump"),
-		"keyring":       Query("ceph", "auth", "export"),
+		CephKeysFile:    Query("ceph", "auth", "export"),
 		"versions.json": Query("ceph", "versions"),
 	}
 }

@@ -2,8 +2,6 @@ package repair
 
 import (
 	"cmp"
-	"maps"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +11,6 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
-	"github.com/quorate/quorate/provision/internal/cephop"
 	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/internal/setup"
 )
@@ -151,7 +148,7 @@ func (r *NodeRemoval) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) {
 		if v.Backup, err = saveConfiguration(o, r.Node, v); err != nil {
 			return err
 		}
-		r.addAdvice("the configuration from before the removal is in " + v.Backup + "; it contains keys, so remove it when all works")
+		r.addAdvice("the configuration from before the removal is in " + v.Backup + "; remove it when all works")
 		if err := removeRecord(o, "add-"+r.Node); err != nil {
 			return err
 		}
@@ -202,37 +199,6 @@ func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
 		return operation.Because(operation.LossUnknown, "%s", unknown)
 	}
 	return operation.Unaccepted(reasons, nil)
-}
-
-// backupDir is where the configuration is saved before a node is removed. `quorate backup` uses the same directory by default.
-const backupDir = "/var/backups/quorate"
-
-// saveConfiguration saves /etc/pve and the maps of Ceph on another member, and returns the place as NODE:DIRECTORY. The copy contains
-// secrets, so it is kept on a member, which has them anyway.
-func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
-	member := v.state.Reader
-	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
-	archive, err := o.Output(member, nodes.PackClusterFiles())
-	if err != nil && !nodes.ExitedWith(err, 1) { // tar exits with 1 if a file has changed while it was read
-		return "", err
-	}
-
-	files := map[string]string{"etc-pve.tar.gz": archive}
-	if v.ceph.commandNode != "" {
-		ceph := cephop.Shell{Op: o, Node: v.ceph.commandNode}
-		for name, command := range nodes.CephInventory() {
-			if files[name], err = ceph.Output(command); err != nil {
-				return "", err
-			}
-		}
-	}
-
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if err := o.Run(member, nodes.WriteFile(path.Join(dir, name), "0600", []byte(files[name]))); err != nil {
-			return "", err
-		}
-	}
-	return member + ":" + dir, nil
 }
 
 // powerOffTimeout is how long a server may need to shut down.

@@ -1,0 +1,154 @@
+package repair
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/internal/cephop"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// backupDir is where the configuration is saved before a node is removed. `quorate backup` uses the same directory by default.
+const backupDir = "/var/backups/quorate"
+
+const clusterArchive = "etc-pve.tar.gz"
+
+// saveConfiguration saves /etc/pve and the maps of Ceph on another member, and returns the place as NODE:DIRECTORY. The copy outlasts changes
+// of the cluster's secrets. So it is encrypted for the keys of the daily backup, or else it has no keys and passwords.
+func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
+	files, err := readConfiguration(o, v)
+	if err != nil {
+		return "", err
+	}
+	online := v.others
+	if v.online {
+		online = append(slices.Clone(online), node)
+	}
+	recipients, err := op.OnNodes(o, online, backupRecipients)
+	if err != nil {
+		return "", err
+	}
+
+	member := v.state.Reader
+	if len(recipients) > 0 {
+		files, err = encrypted(files, recipients)
+	} else {
+		o.Report.Progress(member, "the copy has no keys and passwords, because no online node has `quorate backup timer`")
+		delete(files, nodes.CephKeysFile)
+		files[clusterArchive], err = withoutSecrets(files[clusterArchive])
+	}
+	if err != nil {
+		return "", fmt.Errorf("save the configuration: %w", err)
+	}
+
+	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := o.Run(member, nodes.WriteFile(path.Join(dir, name), "0600", files[name])); err != nil {
+			return "", err
+		}
+	}
+	return member + ":" + dir, nil
+}
+
+// readConfiguration returns an archive of /etc/pve and the maps of Ceph, by the names of their files.
+func readConfiguration(o *op.Op, v nodeView) (map[string][]byte, error) {
+	archive, err := o.Output(v.state.Reader, nodes.PackClusterFiles())
+	if err != nil && !nodes.ExitedWith(err, 1) { // tar exits with 1 if a file has changed while it was read
+		return nil, err
+	}
+	files := map[string][]byte{clusterArchive: []byte(archive)}
+	if v.ceph.commandNode == "" {
+		return files, nil
+	}
+
+	for name, command := range nodes.CephInventory() {
+		text, err := cephop.Shell{Op: o, Node: v.ceph.commandNode}.Output(command)
+		if err != nil {
+			return nil, err
+		}
+		files[name] = []byte(text)
+	}
+	return files, nil
+}
+
+// backupRecipients returns the public keys in the service that `quorate backup timer` has written on a node, if there is one.
+func backupRecipients(o *op.Op, node string) (all []age.Recipient, err error) {
+	service, err := o.ReadFile(node, nodes.BackupServiceFile)
+	for line := range strings.Lines(service) {
+		if !strings.HasPrefix(line, "ExecStart=") {
+			continue
+		}
+		for word := range strings.FieldsSeq(line) {
+			if r, err := age.ParseX25519Recipient(strings.TrimPrefix(strings.Trim(word, `"`), "--for=")); err == nil {
+				all = append(all, r)
+			}
+		}
+	}
+	return all, err
+}
+
+// encrypted returns each file as NAME.age.
+func encrypted(files map[string][]byte, recipients []age.Recipient) (map[string][]byte, error) {
+	out := map[string][]byte{}
+	for name, data := range files {
+		var text bytes.Buffer
+		w, err := age.Encrypt(&text, recipients...)
+		if err != nil {
+			return nil, err
+		}
+		_, err = w.Write(data)
+		if err := errors.Join(err, w.Close()); err != nil {
+			return nil, err
+		}
+		out[name+".age"] = text.Bytes()
+	}
+	return out, nil
+}
+
+// withoutSecrets returns a compressed archive of /etc/pve without the files for which isSecret is true.
+func withoutSecrets(archive []byte) ([]byte, error) {
+	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
+	if err != nil {
+		return nil, err
+	}
+	var result bytes.Buffer
+	zipped := gzip.NewWriter(&result)
+	in, out := tar.NewReader(unzipped), tar.NewWriter(zipped)
+
+	for {
+		header, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			err = errors.Join(out.Close(), zipped.Close())
+			return result.Bytes(), err
+		}
+		if err != nil {
+			return nil, err
+		}
+		if isSecret(header.Name) {
+			continue
+		}
+		if err := out.WriteHeader(header); err != nil {
+			return nil, err
+		}
+		if _, err := io.Copy(out, in); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// isSecret returns whether a file of /etc/pve has keys or passwords. Proxmox VE keeps them in directories named priv, except for those that
+// the user www-data reads: the keys of certificates, and the keyring of ceph-crash.
+func isSecret(name string) bool {
+	return slices.Contains(strings.Split(name, "/"), "priv") || path.Ext(name) == ".key" || path.Ext(name) == ".keyring"
+}
