@@ -44,6 +44,7 @@ func newNodeAdd(parent *kingpin.CmdClause) subcommand {
 	r := nodeFlags(c)
 	f := newJobFlags(c)
 	rotateCA := rotateCAFlag(c)
+	accept := acceptRefusalsFlag(c)
 	f.ignore = ignoreFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		nics, err := parseNICs(*chosen)
@@ -56,6 +57,7 @@ func newNodeAdd(parent *kingpin.CmdClause) subcommand {
 
 		r.Address = *address
 		r.NICs = nics
+		r.Accept = splitList(*accept)
 		r.RotateCA = *rotateCA
 		return f.runReplacement(stdout, stderr, r)
 	}}

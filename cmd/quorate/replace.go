@@ -45,7 +45,7 @@ func (r *replacement) describe() (progress.Kind, string) {
 	case r.OSD != nil:
 		return progress.OSD, fmt.Sprint("osd replace ", r.OSD.ID) + listFlag("--disk", splitList(r.OSD.Disk)) + listFlag("--db-disk", splitList(r.OSD.DBDisk))
 	case r.Address != "":
-		return progress.Node, "node add " + r.Address
+		return progress.Node, "node add " + r.Address + listFlag("--accept", r.Accept)
 	}
 	return progress.Node, "node remove " + r.Node + listFlag("--accept", r.Accept)
 }
@@ -78,7 +78,9 @@ func (r *replacement) addNode(ctx context.Context, conn connection, session func
 		return exitUnreachable, err
 	}
 	defer conn.fleet.Close()
-	return session(conn).AddNode(ctx, r.nodeChange(conn.terminal), machine, r.NICs)
+	s := session(conn)
+	s.Accept = r.Accept
+	return s.AddNode(ctx, r.nodeChange(conn.terminal), machine, r.NICs)
 }
 
 // nodeChange returns the options for adding or removing the node. If the session asks the user to confirm that a dead node stays off, the

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/steps"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -159,6 +160,7 @@ func TestJoinNamesAllThatItRemoves(t *testing.T) {
 	}
 	w.Fake.RunCommand(1, "tee /etc/pve/status.cfg", "secret\n")
 
+	w.Change = func(e *steps.Env) { e.Accept = []string{"key-loss"} }
 	const removes = "pve2: the join removes its "
 	plansJoinEffects(t, w,
 		"pve2: exclude this node from storage tank (zfspool tank), which it does not have",

@@ -50,15 +50,20 @@ func TestApplyRefusesAReinstalledNodeAndNamesNodeAdd(t *testing.T) {
 
 func TestApplyDoesNotWaitForAJoinThatHasEnded(t *testing.T) {
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
-	all := w.Spec
-	w.Spec = smallFile(t, pvesim.V92, 2, oneOSD, "")
 	w.Target = []string{"network", "cluster-create", "join"}
 	apply(t, w)
-	w.Spec, w.Target = all, nil
-	output(t, w, 1, "pvesh create /cluster/config/nodes/pve3 --link0 10.0.10.13 --link1 10.0.20.13") // the first half of a join
-	w.Fake.Advance(time.Minute)
+
+	// A join that fails after its first request leaves the node in corosync.conf, and nothing else of it in the cluster.
+	powerOff(t, w, 3)
+	must(t, w.Fake.Reinstall(3))
+	output(t, w, 1, "rm -f /etc/pve/nodes/pve3/pve-ssl.pem")
+	w.Fake.Advance(5 * time.Minute)
+	w.Target = []string{"network"}
+	apply(t, w)
 
 	refused(t, w, plainApply, "no join runs", "--target join --repair-join")
+	expect(t, w, applyRepairJoin, operation.ExitOK)
+	expect(t, w, plainApply, operation.ExitOK)
 }
 
 func TestNodeAddBuildsTheBondsAndBridgesOfTheFile(t *testing.T) {

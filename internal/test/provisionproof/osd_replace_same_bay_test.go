@@ -62,8 +62,10 @@ func TestEachNodeGetsALargerDiskInTheSameBayByTheGuide(t *testing.T) {
 	}
 
 	expect(t, w, applyChecked, operation.ExitOK, "Nothing to change")
-	if outages := w.Fake.Outages(); len(outages) > 0 {
-		t.Errorf("outages: %v", outages)
+	for outage := range w.Fake.Outages() {
+		if outage.Kind != pvesim.NodeReset && outage.Kind != pvesim.GuestMoves { // the test switches the nodes off
+			t.Error(outage)
+		}
 	}
 }
 
@@ -100,7 +102,7 @@ func TestARepairDoesNotWaitForARecoveryThatNooutPrevents(t *testing.T) {
 		w := offInMaintenance(t, 4)
 		expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "mark osd.2 out")
 		w.Fake.Advance(time.Minute)
-		if health := output(t, w, 1, "ceph health detail --format json"); !strings.Contains(health, "HEALTH_OK") {
+		if health := output(t, w, 1, "pvesh get /nodes/pve1/ceph/status"); !strings.Contains(health, "HEALTH_OK") {
 			t.Error(health)
 		}
 	})
@@ -111,7 +113,9 @@ func TestARepairDoesNotWaitForARecoveryThatNooutPrevents(t *testing.T) {
 	t.Run("other nodes can take the copies", func(t *testing.T) {
 		w := offInMaintenance(t, 5)
 		began := w.Fake.Now()
-		o := start(t.Context(), t, w, replace(0, ""), nil)
-		t.Log(o.code, o.said, w.Fake.Now().Sub(began))
+		expect(t, w, replace(0, ""), operation.ExitOK, "osd.2 is still down")
+		if took := w.Fake.Now().Sub(began); took > 3*time.Minute {
+			t.Errorf("the command took %s", took)
+		}
 	})
 }

@@ -219,6 +219,7 @@ func (c *Cluster) Reinstall(i int) error {
 		c.makeAlone(n)
 		if listed {
 			n.listed, n.replaced, n.links, n.nodeID = true, true, links, id
+			c.live.private["nodes/"+n.name+"/pve-ssl.pem"] = "of the former installation\n"
 		}
 		c.ceph.loseDaemonsOf(n)
 		n.ifreload()

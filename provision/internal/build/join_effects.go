@@ -39,9 +39,12 @@ func WithJoinEffects(o *op.Op, changes []engine.Change, reinstalled bool) ([]eng
 			return nil, err
 		}
 
-		lost := slices.Concat(lostStorages, lostFiles)
-		if len(lost) > 0 {
+		lost := slices.Concat(lostStorages, lostFiles.notices(c.Node))
+		c = lostFiles.forbidKeyLoss(o.Env, c)
+		if len(lost) > 0 && c.Writes() {
 			c.Text += "; the node loses settings: read the next lines" // a terminal shows those lines dimmed
+		}
+		if len(lost) > 0 {
 			const advice = "copy what you still need before the join; afterwards the old /etc/pve is only in a database dump in /var/lib/pve-cluster/backup"
 			lost = append(lost, joinNotice(c.Node, "backup", advice))
 		}

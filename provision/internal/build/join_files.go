@@ -11,15 +11,23 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// lostConfiguration returns notices about what a node has in /etc/pve, and the cluster of member does not. It looks at all files, so it
-// also finds those of later releases and of other programs. Storages are left to storageMerge.
-func lostConfiguration(o *op.Op, member, node string) ([]engine.Change, error) {
+// acceptKeyLoss is the value of --accept for a join that deletes an encryption key of backups.
+const acceptKeyLoss = "key-loss"
+
+const backupKeys = "backup encryption keys"
+
+// joinLosses are the names of the entries and files that a join removes, by subject.
+type joinLosses map[string][]string
+
+// lostConfiguration returns what a node has in /etc/pve, and the cluster of member does not. It looks at all files, so it also finds those
+// of later releases and of other programs. Storages are left to storageMerge.
+func lostConfiguration(o *op.Op, member, node string) (joinLosses, error) {
 	files, err := nodes.ListClusterFiles(o.Ctx, o.Nodes.Shell(node))
 	if err != nil {
 		return nil, err
 	}
 
-	lost := map[string][]string{} // by subject
+	lost := joinLosses{}
 	for _, file := range files {
 		if file == "storage.cfg" || isGeneratedFile(file) {
 			continue
@@ -32,13 +40,31 @@ func lostConfiguration(o *op.Op, member, node string) ([]engine.Change, error) {
 			lost[subject] = append(lost[subject], names...)
 		}
 	}
+	return lost, nil
+}
 
-	var notices []engine.Change
+// notices returns a line of the plan for each subject.
+func (lost joinLosses) notices(node string) (notices []engine.Change) {
 	for _, subject := range slices.Sorted(maps.Keys(lost)) {
 		text := "the join removes its " + subject + ": " + strings.Join(lost[subject], ", ")
 		notices = append(notices, joinNotice(node, "lost/"+strings.ReplaceAll(subject, " ", "-"), text))
 	}
-	return notices, nil
+	return notices
+}
+
+// forbidKeyLoss returns the join c as a refusal if it deletes a key without which backups cannot be read, unless the user has accepted that.
+func (lost joinLosses) forbidKeyLoss(e *op.Env, c engine.Change) engine.Change {
+	var keys []string
+	for _, file := range lost[backupKeys] {
+		if path.Ext(file) == ".enc" { // the file of a master key has only its public half
+			keys = append(keys, file)
+		}
+	}
+	if len(keys) == 0 {
+		return c
+	}
+	return e.UnlessAccepted(c, acceptKeyLoss, "the join deletes %s, and encrypted backups cannot be restored without their key; "+
+		"first keep a copy outside this machine", strings.Join(keys, ", "))
 }
 
 // lostOfFile returns the names of the entries of a file that member does not have in the same form. A file without a parser is one entry.
@@ -96,7 +122,7 @@ func subjectOfFile(file string) string {
 		{"resource mappings", "mapping"},
 		{"HA settings", "ha"},
 		{"Ceph settings and keys", "ceph* priv/ceph*"},
-		{"backup encryption keys", "priv/storage/*.enc priv/storage/*.master.pem"},
+		{backupKeys, "priv/storage/*.enc priv/storage/*.master.pem"},
 		{"storage passwords", "priv/storage"},
 	} {
 		if matchesFile(file, strings.Fields(s.patterns)...) {

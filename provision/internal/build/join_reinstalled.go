@@ -48,6 +48,13 @@ func planOutsider(o *op.Op, m pve.Members, c engine.Change) ([]engine.Change, er
 	case wasMember && m.Quorate: // `node add` needs quorum
 		return []engine.Change{forbidReinstalled(o, c, "the node was a member")}, nil
 	case o.RepairJoin:
+		lost, err := lostConfiguration(o, m.Node, c.Node)
+		if err != nil {
+			return nil, err
+		}
+		if c = lost.forbidKeyLoss(o.Env, c); !c.Writes() {
+			return []engine.Change{c}, nil
+		}
 		return forbidIfHAWouldReset(o, m, c)
 	}
 	c.Text = "join the cluster"

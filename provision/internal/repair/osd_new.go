@@ -380,7 +380,7 @@ func (r *OSDReplacement) Next() []string {
 
 	down := slices.DeleteFunc(inButDownOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID })
 	if len(down) > 0 {
-		next = append(next, cephop.OSDNames(down)+" is still down, so some data has too few copies: repair or replace that too")
+		next = append(next, cephop.OSDNames(down)+" is still down, so some data has too few copies: start or replace that too")
 	}
 	return next
 }
