@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/cephop"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -103,8 +104,14 @@ func (d *departure) planOSDRemoval(o *op.Op, v nodeView) ([]engine.Change, error
 		changes = append(changes, engine.Change{
 			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
 			Do: o.Do(func(o *op.Op) error {
+				ceph := cephop.Shell{Op: o, Node: v.ceph.commandNode}
+				if slices.Contains(v.ceph.data.HostFlags[d.node], cephhealth.NoOut) { // as from a maintenance
+					if err := ceph.Change("osd", "unset-group", cephhealth.NoOut, d.node); err != nil {
+						return err
+					}
+				}
 				// Ceph refuses this command if the host still has an OSD.
-				return cephop.Shell{Op: o, Node: v.ceph.commandNode}.Change("osd", "crush", "rm", d.node)
+				return ceph.Change("osd", "crush", "rm", d.node)
 			}),
 		})
 	}
