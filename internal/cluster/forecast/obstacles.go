@@ -50,7 +50,9 @@ func Obstacles(s cluster.State) (all []cluster.Problem) {
 // repairBeforeRecovery returns what to do if OSDs are down and Ceph makes no new copies of their data, or else "". Waiting does not help then
 // if the OSDs have noout, or if no other host can take the copies, as in a cluster of three nodes.
 func repairBeforeRecovery(c *cluster.Ceph) string {
-	isMoving := func(state string) bool { return strings.Contains(state, "recover") || strings.Contains(state, "backfill") }
+	isMoving := func(state string) bool {
+		return strings.Contains(state, "recover") || strings.Contains(state, "backfill")
+	}
 	if c.Degraded == 0 || slices.ContainsFunc(c.States, isMoving) {
 		return ""
 	}

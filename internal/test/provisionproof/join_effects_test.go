@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
-	"github.com/quorate/quorate/provision/steps"
 	"github.com/quorate/quorate/provision/spec"
+	"github.com/quorate/quorate/provision/steps"
 )
 
 // Arguments of `pvesh create /storage --storage`.
