@@ -22,7 +22,7 @@ func newMaintenanceCommands(app *kingpin.Application) []subcommand {
 	enable := parent.Command("enable", "Move all guests away from a node. Puts the node into maintenance mode, moves the guests without HA too, and waits until no guest runs on the node.")
 	disable := parent.Command("disable", "End the maintenance mode of a node. Waits until the HA manager has moved the HA guests back.")
 	accept := acceptFlag(enable)
-	leave := enable.Flag("leave", "Guests that stay on the node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node shuts down.").PlaceHolder("GUEST,…").String()
+	leave := enable.Flag("leave", "Guests that stay on the node, with or without HA. They are shut down, and start again at the end of the maintenance.").PlaceHolder("GUEST,…").String()
 	return []subcommand{
 		newMaintenance(enable, enableMaintenanceOperation(), accept, leave),
 		newMaintenance(disable, disableMaintenanceOperation(), new(string), new(string)), // disable has neither --accept nor --leave

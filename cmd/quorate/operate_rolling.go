@@ -24,7 +24,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	c.GetFlag("timeout").Default("12h")
 	names := c.Flag("nodes", "Update only these nodes.").PlaceHolder("NODE,…").String()
 	reboot := c.Flag("reboot", "Reboot each node: auto (only for a new kernel), always, never.").Default(rolling.RebootAuto).Enum(rolling.RebootAuto, rolling.RebootAlways, rolling.RebootNever)
-	leave := c.Flag("leave", "Guests that stay on their node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node reboots.").PlaceHolder("GUEST,…").String()
+	leave := c.Flag("leave", "Guests that stay on their node, with or without HA. They are shut down before its reboot, and start again after it.").PlaceHolder("GUEST,…").String()
 	accept := acceptFlag(c)
 	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing.").Bool()
 	yes := yesFlag(c)

@@ -25,6 +25,20 @@ func (s State) HAGuests(node string) []pve.Guest {
 	return slices.DeleteFunc(s.Running(node), func(g pve.Guest) bool { return !started[g.SID()] })
 }
 
+// WithoutHA returns a copy of the state in which HA does not manage these guests.
+func (s State) WithoutHA(vmids []int) State {
+	if s.HA == nil || len(vmids) == 0 {
+		return s
+	}
+	ha := *s.HA
+	ha.Services = slices.DeleteFunc(slices.Clone(ha.Services), func(v pve.HAService) bool {
+		id, _ := pve.ParseGuestID(v.SID)
+		return slices.Contains(vmids, id.VMID)
+	})
+	s.HA = &ha
+	return s
+}
+
 // IsDisarmed reports whether HA is disarmed, or is being disarmed. s.HA must not be nil.
 func (s State) IsDisarmed() bool {
 	return s.HA.Arming == pve.HADisarmed || s.HA.Arming == pve.HADisarming

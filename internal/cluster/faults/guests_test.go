@@ -382,3 +382,26 @@ func TestATemplateIsNotMissingAfterABootWithoutPVEStatd(t *testing.T) {
 		t.Errorf("got %v", n.facts.Off)
 	}
 }
+
+// A maintenance lets HA ignore a guest that stays on its node, and shuts the guest down with a task.
+func TestAnHAGuestThatAMaintenanceStopsIsNoFault(t *testing.T) {
+	for _, stoppedByTask := range []bool{true, false} {
+		n := newNode(t)
+		n.mail.OnBoot = true
+		n.ha = &pve.HA{Services: []pve.HAService{
+			{SID: "vm:100", Known: true, Node: "pve1", State: pve.HAServiceStarted, Requested: pve.HARequestStarted},
+		}}
+		n.run(time.Minute)
+		n.ha = &pve.HA{Services: []pve.HAService{{SID: "vm:100", Requested: pve.HARequestIgnored}}}
+		n.run(20 * time.Second)
+
+		n.guests[0].Status = "stopped"
+		if stoppedByTask {
+			n.mail.Stopped = n.now
+		}
+		n.run(30 * time.Minute)
+		if should := n.facts.ShouldRun[pve.IDOfVM(100)]; should == stoppedByTask {
+			t.Errorf("stopped by a task: %t; should run: %t", stoppedByTask, should)
+		}
+	}
+}

@@ -244,7 +244,7 @@ func ClusterUnknown(s cluster.State, node string) string {
 
 // PlannedLoss returns the Loss of a node whose guests are migrated away first, as for maintenance. It leaves the disks, devices and HA
 // rules of the guests to the checks of a migration. But those checks do not know which target the HA manager will choose. So PlannedLoss
-// adds a reason for each HA guest that cannot move to that target.
+// adds a reason for each HA guest that cannot move to that target. For HA guests that stay on the node, pass State.WithoutHA.
 func PlannedLoss(s cluster.State, node string) Loss {
 	running := s.HAGuests(node)
 	s.Votes = votesAfterMoving(s, running)

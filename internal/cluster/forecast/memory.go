@@ -41,14 +41,19 @@ func freeMemoryByNode(s cluster.State) map[string]int64 {
 
 // Homeless distributes guests over the usable nodes other than except, and returns those for which no node has enough memory.
 func Homeless(s cluster.State, guests []pve.Guest, except string) []pve.Guest {
+	_, left := pve.Place(guests, roomBeside(s, except))
+	return left
+}
+
+// roomBeside returns the free memory in bytes of each usable node other than except.
+func roomBeside(s cluster.State, except string) map[string]int64 {
 	free := freeMemoryByNode(s)
 	for _, n := range s.Nodes {
 		if n.Name == except || !n.Usable() {
 			delete(free, n.Name)
 		}
 	}
-	_, left := pve.Place(guests, free)
-	return left
+	return free
 }
 
 // UnknownMemory says which value is missing to decide whether guests fit on nodes. It returns "" if none is.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -13,7 +14,7 @@ import (
 )
 
 // Disable ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests without HA do not move
-// back. If a reboot of the node has stopped guests that stayed there, Disable starts them.
+// back. Disable starts the guests that have stayed on the node, and lets HA manage them again.
 func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
 	what := "end the maintenance of " + m.Node
 	byPerson := c.Unguarded == nil // a rolling update calls Disable with the lock already taken
@@ -36,6 +37,9 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 
 	if d.list, err = ReadGuestList(ctx, c, m.Node); err != nil {
 		return nil, err
+	}
+	if !d.requested {
+		d.list.noticeOtherEnd()
 	}
 	if byPerson {
 		releaseFromRollingUpdate(ctx, c, s, m.Node)
@@ -123,7 +127,8 @@ func (d *disableRun) unsetNoout(ctx context.Context) (err error) {
 		err = d.list.unsetNoout(ctx, d.log)
 	}
 	if err != nil {
-		return operation.Unfinished(err, "the OSD flag noout can still be set for "+d.m.Node, operation.RunAgain)
+		state := append([]string{"the OSD flag noout can still be set for " + d.m.Node}, d.list.Describe(d.s)...)
+		return operation.Unfinished(err, strings.Join(state, ", "), operation.RunAgain)
 	}
 	return nil
 }
@@ -151,10 +156,13 @@ func (d *disableRun) completeEarlierRun(ctx context.Context) (err error) {
 	isArriving := func(service pve.HAService) bool { return service.Target == d.m.Node }
 	if !d.m.NoWait && slices.ContainsFunc(d.s.HA.Services, isArriving) {
 		if err := WaitReturn(ctx, d.c, movesLimit); err != nil {
-			return guestsNotBackError(err, d.m.Node)
+			return d.guestsNotBackError(ctx, err)
 		}
 	}
 
+	if err := d.list.returnToHA(ctx, nil, d.log); err != nil {
+		return err
+	}
 	if d.report.NotRunning, err = d.list.finish(ctx); err != nil {
 		return err
 	}
@@ -195,14 +203,14 @@ func (d *disableRun) end(ctx context.Context) (err error) {
 	}
 
 	if err := d.waitGuestsBack(ctx); err != nil {
-		return guestsNotBackError(err, d.m.Node)
+		return d.guestsNotBackError(ctx, err)
 	}
 	d.report.completed(d.c.Clock.Now().Sub(d.began))
 	return nil
 }
 
 // prepareGuests does what has to happen while the node is still in maintenance mode: it unlocks guests whose migration has failed,
-// starts the guests that a reboot has stopped, and saves which HA guests are going to return.
+// starts the guests that have stayed, and saves which HA guests are going to return.
 func (d *disableRun) prepareGuests(ctx context.Context) error {
 	if _, err := d.list.removeStaleLocks(ctx, d.s, d.log); err != nil {
 		return err
@@ -217,7 +225,7 @@ func (d *disableRun) prepareGuests(ctx context.Context) error {
 func (d *disableRun) reportSkippedSteps() {
 	d.report.Stay = append(d.report.Stay, d.list.Describe(d.s)...)
 	if len(d.list.Left)+len(d.list.Off) > 0 {
-		d.report.Stay = append(d.report.Stay, "with --no-wait, the guests that stayed on the node are not started")
+		d.report.Stay = append(d.report.Stay, "with --no-wait, the guests that stayed on the node are not started; run this command again without it")
 	}
 }
 
@@ -240,6 +248,11 @@ func (d *disableRun) waitGuestsBack(ctx context.Context) (err error) {
 		}
 	}
 	if err := waitReturn(ctx, d.c, movesLimit, watch, showProgress); err != nil {
+		return err
+	}
+
+	// This comes after the return of the others. An affinity rule could otherwise pull a guest to one that is still away.
+	if err := d.list.returnToHA(ctx, nil, d.log); err != nil {
 		return err
 	}
 
@@ -269,7 +282,16 @@ func (d *disableRun) locateAwayGuests(now cluster.State) (back []MovedGuest, not
 	return back, notBack
 }
 
-// guestsNotBackError adds the state and the next step to an error that occurs after the maintenance mode has ended.
-func guestsNotBackError(err error, node string) error {
-	return operation.Unfinished(err, node+" is no longer in maintenance mode", "run this command again to wait until its HA guests are back")
+// guestsNotBackError adds the state and the next step to an error that occurs after the maintenance mode has ended. It first tries to let
+// HA manage the left guests again, so that a guest that cannot return does not keep them without HA.
+func (d *disableRun) guestsNotBackError(ctx context.Context, err error) error {
+	if len(d.list.HAIgnored) > 0 && ctx.Err() == nil {
+		s, readErr := d.c.ReadState(ctx)
+		if n, _ := s.Node(d.m.Node); readErr == nil && n.HA != pve.HANodeMaintenance {
+			_ = d.list.returnToHA(ctx, nil, d.log) // after an error, the state below names the guests
+		}
+	}
+
+	state := append([]string{d.m.Node + " is no longer in maintenance mode"}, d.list.Describe(d.s)...)
+	return operation.Unfinished(err, strings.Join(state, ", "), "run this command again to wait until its HA guests are back")
 }

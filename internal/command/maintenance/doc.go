@@ -5,7 +5,8 @@
 // after an interrupt, and can check at the end that these guests run again.
 //
 // The words of this package:
-//   - A guest is left if it stays on the node because the user has named it with --leave.
+//   - A guest is left if it stays on the node because the user has named it with --leave. It is stopped for the work, and started
+//     afterwards. HA ignores it meanwhile.
 //   - A guest is stranded if it is off because its move has failed, and not because a person has stopped it.
 //   - An HA reset takes a guest out of the HA state "error": it requests "disabled", and then "started".
 //

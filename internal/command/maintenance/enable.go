@@ -13,7 +13,8 @@ import (
 )
 
 // Enable puts a node into maintenance mode, and waits until no guest runs on it. The HA manager moves the HA
-// guests. The others are migrated one after the other.
+// guests. The others are migrated one after the other. The guests in m.Leave stay, and are stopped last. A rolling update stops them
+// only before the reboot, because apt can need one of them, such as a router.
 func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
 	what := "put " + m.Node + " into maintenance mode"
 	byPerson := c.Unguarded == nil // a rolling update calls Enable with the lock already taken
@@ -70,8 +71,8 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	if err := e.setNoout(ctx); err != nil {
 		return nil, stillInMaintenanceError(ctx, c, e.m, err)
 	}
-	e.report.Stay = append(e.report.Stay, e.staying()...)
 	if m.NoWait {
+		e.report.Stay = append(e.report.Stay, e.notMoved()...)
 		return e.report, nil
 	}
 
@@ -85,12 +86,12 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 // An enableRun is one call of Enable.
 type enableRun struct {
 	c      *operation.Cluster
-	s      cluster.State // read once, at the start of the run
+	s      cluster.State // from the start of the run
 	m      Request
 	node   cluster.Node
 	log    *operation.EventLog
 	report *Report
-	// byPerson is false in a rolling update, which sets the flag noout itself.
+	// byPerson is false in a rolling update, which sets the flag noout and stops the left guests itself.
 	byPerson bool
 
 	rules     []pve.HARule
@@ -99,8 +100,8 @@ type enableRun struct {
 	leaving   []pve.Guest
 }
 
-// read reads the status and the rules of the HA manager, and the GuestList. Some guests in e.m.Leave cannot stay, because HA moves
-// them away in any case. read removes these from Leave.
+// read reads the status and the rules of the HA manager, and the GuestList. It also corrects e.m.Leave: a guest that HA is moving cannot
+// stay, and a guest that this maintenance has taken from HA does.
 func (e *enableRun) read(ctx context.Context) error {
 	manager, err := ReadHAManager(ctx, e.c, e.s.Reader)
 	if err != nil {
@@ -110,16 +111,30 @@ func (e *enableRun) read(ctx context.Context) error {
 	if e.rules, err = migrate.ReadHARules(ctx, e.c, e.s.Reader); err != nil {
 		return err
 	}
-	e.m.Leave = MayStay(e.rules, e.s, e.m.Leave)
 	e.list = &GuestList{c: e.c, node: e.m.Node}
 	if e.node.Name != "" { // only the name of an existing node is safe as part of a file path
-		e.list, err = ReadGuestList(ctx, e.c, e.m.Node)
+		if e.list, err = ReadGuestList(ctx, e.c, e.m.Node); err != nil {
+			return err
+		}
 	}
-	return err
+
+	isMovingAway := func(vmid int) bool {
+		service := operation.HAServiceOf(e.s.HA, vmid)
+		return service.Node == e.m.Node && service.State.Phase() == pve.HAMoving
+	}
+	e.m.Leave = slices.DeleteFunc(slices.Clone(e.m.Leave), isMovingAway)
+	if e.requested {
+		e.m.Leave = operation.Union(e.m.Leave, e.list.HAIgnored)
+	}
+	return nil
 }
 
-// cleanUp removes what earlier runs have left: outdated entries of the GuestList, and the locks of failed migrations.
+// cleanUp removes what earlier runs have left: outdated entries of the GuestList, HA states that no longer apply, and the locks
+// of failed migrations.
 func (e *enableRun) cleanUp(ctx context.Context) (err error) {
+	if !e.requested {
+		e.list.noticeOtherEnd()
+	}
 	if !e.requested && !e.list.EndedOffline { // the list is outdated: its maintenance was ended by other means
 		e.list.forget()
 	}
@@ -131,7 +146,15 @@ func (e *enableRun) cleanUp(ctx context.Context) (err error) {
 		return stillInMaintenanceError(ctx, e.c, e.m, err)
 	}
 	e.report.Changed = len(unlocked) > 0
-	return nil
+
+	if _, outdated := splitIDs(e.list.HAIgnored, e.m.Leave); outdated == nil {
+		return nil
+	}
+	if err := e.list.returnToHA(ctx, e.m.Leave, e.log); err != nil {
+		return err
+	}
+	e.s, err = e.c.ReadState(ctx)
+	return err
 }
 
 // plan finds the guests that have to move.
@@ -150,11 +173,14 @@ func (e *enableRun) isComplete() bool {
 // recheck handles a node that is already empty and in maintenance mode. It updates the GuestList, and checks that the moved guests run.
 func (e *enableRun) recheck(ctx context.Context) (err error) {
 	if e.node.Online {
-		if err := e.list.remember(ctx, e.s, e.m); err != nil {
+		if err := e.remember(ctx); err != nil {
 			return err
 		}
 	}
 	if err := e.setNoout(ctx); err != nil {
+		return err
+	}
+	if err := e.stopLeft(ctx); err != nil {
 		return err
 	}
 	e.report.NotRunning, err = e.list.checkMoved(ctx)
@@ -177,28 +203,47 @@ func (e *enableRun) setNoout(ctx context.Context) error {
 // reasons returns the reasons to refuse the maintenance. If the maintenance was already requested, it still refuses for a guest that
 // HA rules allow on no other node, because the wait for that guest would never end.
 func (e *enableRun) reasons(ctx context.Context) (operation.Reasons, error) {
-	reasons, err := maintenanceReasons(ctx, e.c, e.s, e.m, e.leaving, e.requested)
-	if err != nil || !e.requested || e.m.NoWait {
-		return reasons, err
+	if reasons := operation.OfflineReasons(e.s, e.m.Node); reasons != nil {
+		return reasons, nil
 	}
+	if !e.requested {
+		return maintenanceReasons(ctx, e.c, e.s, e.m, e.leaving)
+	}
+	if e.m.NoWait {
+		return nil, nil
+	}
+
+	var reasons operation.Reasons
+	stay := e.m.Leave
 	for _, g := range e.leaving {
 		if why := migrate.Pinned(e.rules, e.s, g); why != "" {
 			reasons = append(reasons, cannotMoveReason(g, why)...)
+			stay = operation.Union(stay, []int{g.VMID})
 		}
 	}
-	return reasons, nil
+	return append(reasons, LeaveReasons(e.s, e.m.Leave, stay)...), nil
+}
+
+// remember saves the guests of the node in the GuestList, and takes those that stay from HA.
+func (e *enableRun) remember(ctx context.Context) error {
+	if err := e.list.remember(ctx, e.s, e.m); err != nil {
+		return err
+	}
+	changed, err := e.list.takeFromHA(ctx, e.s, e.m.Leave, e.log)
+	e.report.Changed = e.report.Changed || changed
+	return err
 }
 
 // request saves the guests of the node in the GuestList, and then asks the HA manager for the maintenance mode.
 func (e *enableRun) request(ctx context.Context) error {
-	if err := e.list.remember(ctx, e.s, e.m); err != nil {
-		return err
+	if err := e.remember(ctx); err != nil {
+		return e.notRequestedError(err)
 	}
 	e.report.Changed = true
 	if !e.requested {
 		e.log.Change(e.m.Node, "put the node into maintenance mode")
 		if err := setMaintenance(ctx, e.c, e.s, e.m.Node, true); err != nil {
-			return err
+			return e.notRequestedError(err)
 		}
 	}
 	// Clear EndedOffline only after the maintenance is requested. If this run were interrupted while the maintenance is not requested
@@ -210,34 +255,55 @@ func (e *enableRun) request(ctx context.Context) error {
 	return nil
 }
 
-// staying returns the sentences about the guests that this run does not move.
-func (e *enableRun) staying() (sentences []string) {
+// notRequestedError adds the next step to an error that occurs before the maintenance is requested, if HA can be ignoring guests already.
+func (e *enableRun) notRequestedError(err error) error {
+	if len(e.list.HAIgnored) == 0 {
+		return err
+	}
+	return operation.Unfinished(err, "the requested HA state of "+guestNames(e.s, e.list.HAIgnored)+" can be ignored",
+		fmt.Sprintf("run this command again to continue, or restore that state with `quorate maintenance disable %s`", e.m.Node))
+}
+
+// stopLeft stops the guests that stay on the node, and names them in the report.
+func (e *enableRun) stopLeft(ctx context.Context) error {
+	if !e.byPerson || e.m.NoWait || !e.node.Online {
+		return nil
+	}
+	changed, notes, err := e.list.stopLeft(ctx, e.log)
+	e.report.Changed = e.report.Changed || changed
+	for _, id := range e.list.Stopped {
+		e.report.Stay = append(e.report.Stay, fmt.Sprintf("%s stays on %s, and is stopped until the maintenance ends", guestNames(e.s, []int{id}), e.m.Node))
+	}
+	e.report.Stay = append(e.report.Stay, notes...)
+	return err
+}
+
+// notMoved returns the sentences about the guests that a run with NoWait neither moves nor stops.
+func (e *enableRun) notMoved() (sentences []string) {
 	for _, g := range e.s.Running(e.m.Node) {
-		if !slices.Contains(e.m.Leave, g.VMID) {
-			continue
-		}
-		sentences = append(sentences, fmt.Sprintf("%s stays on %s and stops when the node shuts down", g, e.m.Node))
-		if e.s.UnderHA(g) {
-			sentences = append(sentences, fmt.Sprintf("%s does not shut down while HA runs %s: "+
-				"before a reboot, run `ha-manager set %s --state stopped`", e.m.Node, g, g.SID()))
+		if slices.Contains(e.m.Leave, g.VMID) {
+			sentences = append(sentences, fmt.Sprintf("%s stays on %s and stops when the node shuts down", g, e.m.Node))
 		}
 	}
 
 	withoutHA := slices.DeleteFunc(slices.Clone(e.leaving), e.s.UnderHA)
-	if e.m.NoWait && len(withoutHA) > 0 {
+	if len(withoutHA) > 0 {
 		sentences = append(sentences, fmt.Sprintf("not moved, because not under HA: %s; run this command without --no-wait to move them",
 			forecast.WithMemory(withoutHA)))
 	}
 	return sentences
 }
 
-// evacuate waits until the guests have left the node, and checks that they run.
+// evacuate waits until the guests have left the node, stops those that stay, and checks that the others run.
 func (e *enableRun) evacuate(ctx context.Context) (err error) {
 	if err := waitHAState(ctx, e.c, e.m.Node, pve.HANodeMaintenance, e.log); err != nil {
 		return err
 	}
 	if e.report.Moved, err = evacuate(ctx, e.c, e.s.Reader, e.m, e.leaving, e.log); err != nil {
 		return e.list.afterFailedMove(ctx, err, e.log)
+	}
+	if err := e.stopLeft(ctx); err != nil {
+		return err
 	}
 	e.report.NotRunning, err = e.list.checkMoved(ctx)
 	return err

@@ -49,10 +49,18 @@ func evacuate(
 			shownCount = gone
 		}
 
+		// If memory is short, the order decides whether all guests fit: first those of the HA manager, and then the largest.
+		isTight := !forecast.FitAnywhere(s, guests, m.Node)
+		if isTight {
+			slices.SortStableFunc(guests, func(a, b pve.Guest) int { return cmp.Compare(b.MemoryNeeded(), a.MemoryNeeded()) })
+		}
+
 		pending := busyServices(s, m)
+		waitsForHA := isTight && len(pending) > 0
 		for _, g := range guests {
 			switch {
 			case s.UnderHA(g): // the HA manager moves the guest
+			case waitsForHA:
 			case g.Lock.IsOfMigration(): // an interrupted run has started this migration
 				pending = append(pending, g.String()+" is locked for a migration")
 			default:

@@ -94,13 +94,13 @@ func TestMaintenanceThatFailsRemovesTheLockOfItsMigration(t *testing.T) {
 func TestMaintenanceNamesAGuestThatHasGoneOffWithItsNode(t *testing.T) {
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2", Leave: []int{200}}
-	if _, err := Enable(t.Context(), l.Cluster, m); err != nil {
+	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
 	}
 	l.setNodeDown(2, true)
 	l.setNodeDown(2, false)
 	l.Restart()
-	r, err := Enable(t.Context(), l.Cluster, m)
+	r, err := l.enableWithoutStop(m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestEndOfTheMaintenanceOfAnOfflineNodeRestoresWhatItCan(t *testing.T) {
 	}
 	list, err := ReadGuestList(t.Context(), l.Cluster, "pve2")
 	if err == nil {
-		err = list.PrepareReboot(t.Context(), l.State(), l.Cluster.Log("test"))
+		_, err = list.PrepareReboot(t.Context(), l.State(), l.Cluster.Log("test"))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestRebootDoesNotStartAnHAGuestThatIsOff(t *testing.T) {
 func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2", Leave: []int{200}, Force: true}
-	if _, err := Enable(t.Context(), l.Cluster, m); err != nil {
+	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
 	}
 	l.setNodeDown(2, true)
@@ -165,7 +165,7 @@ func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
 	l.setNodeDown(2, false)
 	l.Fake.Advance(3 * time.Minute)
 	l.Restart()
-	r, err := Enable(t.Context(), l.Cluster, m)
+	r, err := l.enableWithoutStop(m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +201,7 @@ func TestGuestThatWasUnlockedAndStartedStaysOffIfAPersonStopsIt(t *testing.T) {
 func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2", Leave: []int{200}}
-	if _, err := Enable(t.Context(), l.Cluster, m); err != nil {
+	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
 	}
 	l.setNodeDown(2, true)
@@ -210,7 +210,7 @@ func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
 	l.Fake.Advance(time.Minute)
 	l.WantRunning(200, true)
 	l.Restart()
-	if _, err := Enable(t.Context(), l.Cluster, m); err != nil {
+	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
 	}
 	l.Fake.KillGuest(200)
@@ -239,22 +239,6 @@ func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
 	l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve2/qemu/200/status/current", Status: 200, Body: newerThanTheList})
 	if _, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"}); err != nil || l.Reported("unlock") {
 		t.Errorf("%v; unlocked: %v", err, l.Reported("unlock"))
-	}
-}
-
-func TestRebootWaitsForAnHAGuestWhoseStatusIsUnknown(t *testing.T) {
-	for _, row := range []string{"", `{"id":"qemu/101","type":"qemu","vmid":101,"node":"pve2","status":"unknown"}`} {
-		l := newLab(t, pvesim.V92)
-		if err := l.Fake.SetHAState("vm:101", "stopped"); err != nil {
-			t.Fatal(err)
-		}
-		l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/resources", Times: 1, Status: 200, Body: `{"data":[` + row + `]}`})
-		list := &GuestList{c: l.Cluster, node: "pve2"}
-		list.HAStopped = []int{101, 999} // the second was removed
-		if err := list.waitHAStopped(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		l.WantRunning(101, false)
 	}
 }
 

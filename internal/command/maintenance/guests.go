@@ -30,8 +30,12 @@ type maintenanceGuests struct {
 	// reboot has stopped them.
 	Left   []int  `json:"left,omitempty"`
 	BootID string `json:"bootID,omitempty"`
-	// Off are the guests on the node that have to be started again, because a reboot or a failed migration has stopped them.
+	// Off are the guests on the node that have to be started again, because the maintenance, a reboot or a failed migration has
+	// stopped them.
 	Off []int `json:"off,omitempty"`
+	// Stopped are the guests of Off that the maintenance has stopped on purpose, or is stopping.
+	Stopped   []int `json:"stopped,omitempty"`
+	StoppedAt int64 `json:"stoppedAt,omitempty"` // when their stop began, as Unix time
 	// Volumes has the volumes that each guest of Moving had before its migration, by VMID, in the format of readVolumes.
 	Volumes map[int]string `json:"volumes,omitempty"`
 	// EndedOffline is true if the maintenance was ended while the node was offline. The guests in Left and Off still have to be started
@@ -71,6 +75,9 @@ func (l *GuestList) save(ctx context.Context) (err error) {
 	}
 	if len(l.Moving) == 0 {
 		l.Volumes = nil
+	}
+	if l.Stopped, _ = splitIDs(l.Stopped, l.Off); l.Stopped == nil {
+		l.StoppedAt = 0
 	}
 	if !l.EndedOffline {
 		l.EndedAt = 0
@@ -122,7 +129,8 @@ func (l *GuestList) noticeReboot(ctx context.Context) error {
 }
 
 // remember saves the guests that run on the node now: in Left if they stay, and otherwise in Moving. A guest that a person has stopped
-// since the last call is removed from Left, and one that runs again is removed from Off.
+// since the last call is removed from Left, and one that runs again is removed from Off. A left guest in Stopped stays in Off, because
+// it can be shutting down.
 func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) error {
 	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
 	if err != nil {
@@ -132,6 +140,9 @@ func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) er
 	if err != nil {
 		return err
 	}
+
+	stopping, _ := splitIDs(l.Stopped, m.Leave)
+	_, ids = splitIDs(ids, stopping)
 
 	var left, moving []int
 	for _, id := range ids {
@@ -175,11 +186,9 @@ func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests 
 	return l.save(ctx)
 }
 
-// checkMoved returns a sentence for each guest of Moving and Off that does not run. It leaves out the HA guests that PrepareReboot has
-// stopped on purpose.
+// checkMoved returns a sentence for each guest of Moving and Off that does not run. It leaves out the guests that were stopped on purpose.
 func (l *GuestList) checkMoved(ctx context.Context) ([]string, error) {
-	isStoppedOnPurpose := func(id int) bool { return slices.Contains(l.HAStopped, id) }
-	lost := slices.DeleteFunc(slices.Clone(l.Off), isStoppedOnPurpose)
+	_, lost := splitIDs(l.Off, slices.Concat(l.Stopped, l.HAStopped))
 	sentences, err := l.waitRunning(ctx, slices.Concat(l.Moving, lost))
 	if err != nil {
 		return nil, err
@@ -206,6 +215,9 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 		if err != nil || slices.ContainsFunc(tasks, isRunningStartAll) {
 			return false, "its task startall runs", err
 		}
+		if slices.ContainsFunc(tasks, l.isRunningStop) { // an interrupted run has begun it
+			return false, "a guest is still shutting down", nil
+		}
 
 		running, err := l.c.RunningOn(ctx, s.Reader, l.node)
 		off = nil
@@ -226,8 +238,14 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 		return err
 	}
 
-	log.Change(l.node, "start the guests that the reboot has stopped: "+strings.Join(names, ", "))
+	log.Change(l.node, "start the guests that have stayed on the node: "+strings.Join(names, ", "))
 	return l.startAll(ctx, l.node, off, log)
+}
+
+// isRunningStop reports whether a task is stopping a guest of Stopped.
+func (l *GuestList) isRunningStop(t pve.Task) bool {
+	vmid, _ := strconv.Atoi(string(t.ID))
+	return t.Runs() && t.Type.StopsGuest() && t.Node == l.node && slices.Contains(l.Stopped, vmid)
 }
 
 // startAll starts guests of a node in their configured start order. A start that fails is only a warning; an interrupt or the loss of
@@ -243,7 +261,7 @@ func (l *GuestList) startAll(ctx context.Context, node string, vmids []string, l
 	return err
 }
 
-// AfterReboot starts the guests that a reboot has stopped, and restores the settings that PrepareReboot has changed.
+// AfterReboot starts the guests that have stayed on the node, and restores the settings that PrepareReboot has changed.
 func (l *GuestList) AfterReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	if err := l.startStopped(ctx, log); err != nil {
 		return err

@@ -52,7 +52,7 @@ func TestMaintenanceNamesAGuestThatDoesNotRunOnItsNewNode(t *testing.T) {
 func TestTheEndOfAMaintenanceStartsOnlyWhatARebootHasStopped(t *testing.T) {
 	for command, starts := range map[string]bool{"systemctl reboot": true, "qm stop 200 --skiplock 1": false} {
 		l := newLab(t, pvesim.V92)
-		if _, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Leave: []int{200}}); err != nil {
+		if _, err := l.enableWithoutStop(Request{Node: "pve2", Leave: []int{200}}); err != nil {
 			t.Fatal(err)
 		}
 		l.Fake.RunCommand(2, command, "")

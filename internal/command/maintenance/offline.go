@@ -17,7 +17,7 @@ import (
 // cannot be restored. Both stay in the list for a later run.
 func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, requested bool, r *Report) error {
 	log := l.c.Log("maintenance")
-	r.Changed = requested || len(l.HAStopped) > 0
+	r.Changed = requested || len(l.HAStopped)+len(l.HAIgnored) > 0
 	if requested {
 		l.EndedOffline = slices.ContainsFunc(s.Guests, func(g pve.Guest) bool {
 			return !s.UnderHA(g) && l.staysOnNode(g.VMID)
@@ -33,6 +33,10 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 		if err := setMaintenance(ctx, l.c, s, l.node, false); err != nil {
 			return err
 		}
+	}
+
+	if err := l.returnToHA(ctx, nil, log); err != nil {
+		return err
 	}
 
 	r.offline = true

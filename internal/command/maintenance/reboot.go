@@ -15,10 +15,12 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// rebootSettings are the settings of guests that were changed for the reboot of their node, and that have to be restored.
+// rebootSettings are the settings of guests that were changed for the work on their node, and that have to be restored.
 type rebootSettings struct {
-	// HAStopped are the HA guests that stay on the node, and whose requested HA state was set to "stopped". In maintenance mode, the
-	// LRM would delay the reboot as long as one of them is started (PVE::HA::LRM, state maintenance).
+	// HAIgnored are the HA guests that stay on the node, and whose requested HA state was changed from "started" to "ignored".
+	HAIgnored []int `json:"haIgnored,omitempty"`
+	// HAStopped is only in the files of earlier releases. It has the HA guests that HA rules allow on no other node, and whose requested
+	// HA state was set to "stopped".
 	HAStopped []int `json:"haStopped,omitempty"`
 	// NoBoot are the guests whose "Start at boot" was switched off. They were off before the reboot, and the boot would have started
 	// them.
@@ -27,6 +29,9 @@ type rebootSettings struct {
 
 // Describe returns a sentence for each kind of setting that is still changed.
 func (r rebootSettings) Describe(s cluster.State) (state []string) {
+	if len(r.HAIgnored) > 0 {
+		state = append(state, "the requested HA state of "+guestNames(s, r.HAIgnored)+" is ignored")
+	}
 	if len(r.HAStopped) > 0 {
 		state = append(state, "the requested HA state of "+guestNames(s, r.HAStopped)+" is stopped")
 	}
@@ -61,12 +66,12 @@ func stoppedOnBootGuests(ctx context.Context, c *operation.Cluster, s cluster.St
 	return guests, nil
 }
 
-// PrepareReboot stops the HA guests that stay on the node. It also switches off "Start at boot" for the guests that are off, so that
-// the reboot does not start them. AfterReboot restores both.
-func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+// PrepareReboot stops the guests that stay on the node. It also switches off "Start at boot" for the guests that are off, so that
+// the reboot does not start them. AfterReboot restores both. notes has a sentence for each guest that was stopped by force.
+func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *operation.EventLog) (notes []string, err error) {
 	off, err := stoppedOnBootGuests(ctx, l.c, s, l.node)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// The guests in l.Off have to run again, so the boot may start them.
 	off = slices.DeleteFunc(off, func(g pve.Guest) bool { return slices.Contains(l.Off, g.VMID) })
@@ -74,69 +79,19 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 		l.NoBoot = operation.Union(l.NoBoot, []int{g.VMID})
 	}
 
-	var stop []pve.Guest
-	for _, g := range s.Guests {
-		service, _ := s.HA.Service(g.SID())
-		isStartedByHA := s.UnderHA(g) && service.Requested == pve.HARequestStarted
-		if g.Node == l.node && isStartedByHA && l.staysOnNode(g.VMID) {
-			stop = append(stop, g)
-			l.HAStopped = operation.Union(l.HAStopped, []int{g.VMID})
-		}
-	}
-
-	l.Off = operation.Union(l.Off, l.HAStopped)
 	if err := l.save(ctx); err != nil {
-		return err
+		return nil, err
 	}
 
 	for _, g := range off {
 		log.Change(l.node, fmt.Sprintf("switch off \"Start at boot\" of %s until after the reboot, because the guest is off", g))
 		if err := l.setOnBoot(ctx, g, false, log); err != nil {
-			return err
+			return nil, err
 		}
 	}
 
-	for _, g := range stop {
-		log.Change(l.node, fmt.Sprintf("stop %s, which HA rules allow on no other node", g))
-		if err := l.requestHAState(ctx, s, g, pve.HARequestStopped); err != nil {
-			return err
-		}
-	}
-	return l.waitHAStopped(ctx)
-}
-
-// waitHAStopped waits until HA has stopped the guests of HAStopped. The LRM delays the reboot until they are off, but it can stop them
-// only after the HA manager has passed the request on. If the reboot began at once, it could stop the manager before that.
-func (l *GuestList) waitHAStopped(ctx context.Context) error {
-	if len(l.HAStopped) == 0 {
-		return nil
-	}
-	stopped := func(_ context.Context, s cluster.State) (bool, string, error) {
-		var running []int
-		for _, vmid := range l.HAStopped {
-			if mayRunOn(s, vmid, l.node) {
-				running = append(running, vmid)
-			}
-		}
-		return running == nil, "not stopped yet: " + guestNames(s, running), nil
-	}
-	return l.c.WaitState(ctx, "HA to stop the guests that stay on "+l.node, operation.PollEvery, stallLimit, stopped)
-}
-
-// mayRunOn reports whether an HA guest may still run on a node. If the list of guests has no status for it, its HA state decides.
-func mayRunOn(s cluster.State, vmid int, node string) bool {
-	g, _ := s.Guest(vmid)
-	if g.IsOn() || g.IsOff() {
-		return g.Node == node && g.IsOn()
-	}
-
-	service := operation.HAServiceOf(s.HA, vmid)
-	if service.Known {
-		return service.Node == node && service.State != pve.HAServiceStopped
-	}
-
-	// The HA state is unknown too. If the guest is configured under HA, it can be on any node.
-	return g.Node == node || service.Requested != ""
+	_, notes, err = l.stopLeft(ctx, log)
+	return notes, err
 }
 
 // setOnBoot switches "Start at boot" of a guest on or off. If Proxmox VE refuses to switch it off, as it does for a locked guest, that
@@ -159,7 +114,7 @@ func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.G
 	return operation.RequestHAState(ctx, l.c.Nodes.API(s.Reader), g.SID(), state)
 }
 
-// restoreHAStates lets HA start the guests that PrepareReboot has stopped. The node can be offline.
+// restoreHAStates lets HA start the guests of HAStopped. The node can be offline.
 func (l *GuestList) restoreHAStates(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	for _, g := range s.Guests {
 		service, _ := s.HA.Service(g.SID())

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/maintenance"
-	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
@@ -106,6 +105,7 @@ func planNodes(
 ) (*Report, error) {
 	r := &Report{Cluster: c.Name, Planned: true}
 	continues := false
+	stay := u.Leave
 	for len(left) > 0 {
 		next, err := nextNode(ctx, c, s, left, saved)
 		if err != nil {
@@ -118,8 +118,36 @@ func planNodes(
 			return r, err
 		}
 		r.Nodes = append(r.Nodes, *v.NodeUpdate)
+		stay = operation.Union(stay, v.bound)
+	}
+
+	if !continues {
+		r.proposeLeave(ctx, c, u, s, stay)
 	}
 	return r, nil
+}
+
+// proposeLeave blocks each node with a guest that has to stay and is not in u.Leave. All of them get the same advice, with one list for
+// the whole update. stay are the guests that do not move, however much memory is free.
+func (r *Report) proposeLeave(ctx context.Context, c *operation.Cluster, u Update, s cluster.State, stay []int) {
+	var rebooting []string
+	for _, n := range r.Nodes {
+		if n.Reboot && !n.isUnread() {
+			rebooting = append(rebooting, n.Node)
+		}
+	}
+	stay = maintenance.ProposeLeave(ctx, c, s, rebooting, stay, u.Accept)
+	advice := maintenance.LeaveReasons(s, u.Leave, stay).Texts()
+
+	for i, n := range r.Nodes {
+		isMissing := func(g pve.Guest) bool {
+			return g.Node == n.Node && slices.Contains(stay, g.VMID) && !slices.Contains(u.Leave, g.VMID)
+		}
+		if slices.ContainsFunc(s.Guests, isMissing) {
+			r.Nodes[i].Reasons = append(n.Reasons, advice...)
+			r.Nodes[i].Blocks = true
+		}
+	}
 }
 
 // planNode fills in the plan of one node, and decides whether its reasons block the whole update.
@@ -153,14 +181,10 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 	}
 
 	if v.Reboot && n.Online {
-		rules, err := migrate.ReadHARules(ctx, v.c, s.Reader)
-		if err != nil {
-			return err
-		}
-		m := maintenance.Request{Node: v.Node, Leave: maintenance.MayStay(rules, s, v.update.Leave), Accept: v.update.Accept}
+		m := maintenance.Request{Node: v.Node, Leave: v.update.Leave, Accept: v.update.Accept}
 		v.noteReboot(s, m.Leave)
 		if !continues {
-			guests, err := v.guestReasons(ctx, s, m, first)
+			guests, err := v.guestReasons(ctx, s.WithoutHA(m.Leave), m, first)
 			if err != nil {
 				return err
 			}
@@ -205,7 +229,8 @@ func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenan
 		}
 	}
 
-	reasons, err := maintenance.MoveReasons(ctx, v.c, s, m, guests)
+	reasons, bound, err := maintenance.MoveReasons(ctx, v.c, s, m, guests)
+	v.bound = bound
 	return append(maintenance.MemoryReasons(s, m, guests), reasons...), err
 }
 
@@ -217,8 +242,8 @@ func (v *nodeRun) noteReboot(s cluster.State, stay []int) {
 			continue
 		}
 		v.Notes = append(v.Notes, fmt.Sprintf("%s is off during the reboot, and is started afterwards", g))
-		if g.Activity() == pve.Paused { // Proxmox VE stops a paused VM at once, without a shutdown
-			v.Notes = append(v.Notes, fmt.Sprintf("%s is paused, so it loses unsaved data unless you resume it before the reboot", g))
+		if g.Activity() == pve.Paused {
+			v.Notes = append(v.Notes, fmt.Sprintf("%s is paused; it is resumed for its shutdown, and runs after the reboot", g))
 		}
 	}
 

@@ -107,7 +107,7 @@ func TestAfterARebootTheSameGuestsRun(t *testing.T) {
 	l.addGuest(pvesim.Guest{VMID: 301, Node: 2, OnBoot: true, Stopped: true})
 	l.Fake.AddNodeAffinity("licence", map[string]int{"pve2": 1}, true, "vm:101")
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "waiting for pve2 to reboot", func() {
-		if v, _ := l.State().HA.Service("vm:101"); v.Requested != "stopped" {
+		if v, _ := l.State().HA.Service("vm:101"); v.Requested != "ignored" {
 			t.Errorf("vm:101 is requested to be %s, so the LRM of pve2 never ends", v.Requested)
 		}
 	})

@@ -61,6 +61,7 @@ func (v *nodeRun) enterMaintenance(ctx context.Context, s cluster.State) error {
 	begins := !others && !v.ownsMaintenance
 	if begins {
 		v.ownsMaintenance = true
+		v.leaves = slices.ContainsFunc(s.HAGuests(v.Node), func(g pve.Guest) bool { return slices.Contains(v.update.Leave, g.VMID) })
 		if err := v.saveOwnership(ctx); err != nil {
 			return err
 		}
@@ -77,6 +78,7 @@ func (v *nodeRun) enterMaintenance(ctx context.Context, s cluster.State) error {
 	// A refusal changes nothing, so the update has no maintenance to end.
 	if begins {
 		v.ownsMaintenance = false
+		v.leaves = false
 		return errors.Join(err, v.saveOwnership(ctx))
 	}
 	return err

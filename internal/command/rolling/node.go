@@ -38,6 +38,8 @@ type nodeRun struct {
 	rebooted      bool       // the interrupted run has installed the updates and rebooted the node
 	began         time.Time
 	notStarted    []string // guests that the reboot has stopped and that do not run, a sentence each
+	leaves        bool     // HA guests stay on the node, so HA can be ignoring them even before the maintenance mode begins
+	bound         []int    // in a plan: the guests that no other node can take
 }
 
 // run chooses the steps that the node needs, and carries them out.
@@ -47,6 +49,7 @@ func (v *nodeRun) run(ctx context.Context) error {
 		v.began = v.earlier.Began
 	}
 	v.ownsNoout = v.earlier != nil && v.earlier.Noout && v.Resumed
+	v.leaves = v.earlier != nil && v.earlier.Leaves && v.Resumed
 	if err := v.begin(ctx); err != nil {
 		return v.describeFailure(ctx, err)
 	}
@@ -121,6 +124,7 @@ func (v *nodeRun) result() NodeUpdate {
 // after an interrupt.
 func (v *nodeRun) save(ctx context.Context) error {
 	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.ownsNoout, Maintenance: new(v.ownsMaintenance)}
+	v.saved.Current.Leaves = v.leaves
 	return v.saved.save(ctx, v.c)
 }
 
@@ -133,6 +137,7 @@ func (v *nodeRun) saveOwnership(ctx context.Context) error {
 	}
 
 	n.Noout = v.ownsNoout
+	n.Leaves = v.leaves
 	n.Maintenance = new(v.ownsMaintenance)
 	return v.saved.save(ctx, v.c)
 }
@@ -236,11 +241,15 @@ func (v *nodeRun) refresh(ctx context.Context) (err error) {
 
 // reasons returns why the node cannot be updated now.
 func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reasons, error) {
-	if !v.update.willReboot(v.Node, v.Host, v.Resumed) { // no VM moves
+	accept := v.acceptedRisks()
+	if v.Resumed || v.update.willReboot(v.Node, v.Host, v.Resumed) {
+		s = s.WithoutHA(v.update.Leave)
+	} else { // no guest moves, so none needs room on another node
 		s.IgnoresRunningMachines = true
+		accept = append(accept, cluster.AcceptMemory, cluster.AcceptFailover)
 	}
 
-	reasons, err := v.c.LossReasons(ctx, s, v.Node, v.acceptedRisks()...)
+	reasons, err := v.c.LossReasons(ctx, s, v.Node, accept...)
 	if err != nil {
 		return nil, err
 	}
@@ -404,7 +413,9 @@ func (v *nodeRun) prepareReboot(ctx context.Context, s cluster.State) error {
 	if err != nil {
 		return err
 	}
-	return guests.PrepareReboot(ctx, s, v.log)
+	notes, err := guests.PrepareReboot(ctx, s, v.log)
+	v.Notes = append(v.Notes, notes...)
+	return err
 }
 
 // noteKernel adds a note to the result if, after its reboot, the node runs another kernel than the expected one.
@@ -534,6 +545,9 @@ func (v *nodeRun) describeLeftovers(ctx context.Context) (state, undo []string) 
 
 	if guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node); err == nil {
 		state = append(state, guests.Describe(s)...)
+		if len(guests.HAIgnored) > 0 && !mayBeInMaintenance {
+			undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
+		}
 	}
 	if state == nil {
 		state = []string{v.Node + " is online"}

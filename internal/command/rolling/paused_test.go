@@ -38,5 +38,5 @@ func TestThePlanNamesAPausedVMThatStaysOnItsNode(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	operatelab.WantWords(t, plan.Text(), "vm:150 (desk) is paused, so it loses unsaved data")
+	operatelab.WantWords(t, plan.Text(), "vm:150 (desk) is paused; it is resumed for its shutdown")
 }

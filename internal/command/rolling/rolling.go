@@ -26,7 +26,7 @@ const (
 type Update struct {
 	Nodes  []string // the nodes to update; empty for all
 	Reboot string   // RebootAuto, RebootAlways or RebootNever
-	Leave  []int    // VMIDs of guests that stay on their node and stop when it reboots, unless HA moves them
+	Leave  []int    // VMIDs of guests that stay on their node and are stopped for its reboot
 	Accept []string // names of the risks that the user accepts, see operation.Acceptable
 	// NoReboot are the nodes that had no reboot in the confirmed plan. They do not reboot, even if apt finds a new kernel later.
 	NoReboot []string

@@ -34,6 +34,8 @@ type savedNode struct {
 	NodeUpdate
 	Began time.Time `json:"began"`
 	Noout bool      `json:"noout"` // the update has set the OSD flag noout, and has to remove it
+	// Leaves is true if HA guests stay on the node. HA ignores them already before the maintenance mode begins.
+	Leaves bool `json:"leaves,omitempty"`
 	// Maintenance says whether the update has to end the maintenance mode of the node. Earlier releases did not save this field, so
 	// nil counts as true.
 	Maintenance *bool `json:"maintenance,omitempty"`
@@ -81,14 +83,15 @@ func (s *savedUpdate) ownsMaintenance(node string) bool {
 }
 
 // unfinishedNode returns the node that an earlier run has left in the middle of its update. A node counts only if that run has begun
-// its reboot, or has set noout. It returns "" if there is none, or if the update of that node began more than savedStateLifetime ago.
+// its reboot, has set noout, or leaves HA guests.
+// It returns "" if there is none, or if the update of that node began more than savedStateLifetime ago.
 func (s *savedUpdate) unfinishedNode(now time.Time) string {
 	n := s.Current
 	if n == nil {
 		return ""
 	}
 
-	needsFinishing := n.Reboot || n.Noout
+	needsFinishing := n.Reboot || n.Noout || n.Leaves
 	if needsFinishing && now.Sub(n.Began) < savedStateLifetime {
 		return n.Node
 	}

@@ -44,9 +44,12 @@ func (v *shutdownRun) readGuests(ctx context.Context) error {
 
 	v.decideBoots(ctx, unknownBoots)
 	v.tryBootGuests(ctx)
-	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) }) // the highest order first
+	slices.SortFunc(v.running, inStopOrder)
 	return errors.Join(listErr, readErr)
 }
+
+// inStopOrder sorts guests so that the highest startup order comes first.
+func inStopOrder(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) }
 
 // maxParallelReads is the number of guests whose configurations are read at the same time.
 const maxParallelReads = 8

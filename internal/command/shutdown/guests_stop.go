@@ -111,7 +111,7 @@ func (v *shutdownRun) readRemainingGuests(ctx context.Context) ([]Guest, error) 
 	now := v.Clock.Now()
 	return slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
 		s := v.stops[g.VMID]
-		return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= forceStopTime
+		return s != nil && s.hasFailed(now)
 	}), nil
 }
 
@@ -262,6 +262,11 @@ const (
 	stopAsk
 	stopKill
 )
+
+// hasFailed reports whether a guest that still runs should be off by now, because it was stopped by force.
+func (s guestStop) hasFailed(now time.Time) bool {
+	return !s.killed.IsZero() && now.Sub(s.killed) >= forceStopTime
+}
 
 // isOverdue reports whether the guest has to be stopped by force now to meet the time limit of the shutdown. A guest always gets
 // minGuestTime first, or its own timeout if that is shorter.

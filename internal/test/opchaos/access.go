@@ -106,6 +106,9 @@ func (c connection) request(e *pve.Error, params pve.Params) (reply []byte, afte
 	if e.Method != "GET" || err != nil {
 		w.trace(c.p, "%s: %s %s %v: %v", n.name, e.Method, e.Path, text, err)
 	}
+	if e.Method != "GET" {
+		w.wrote(c)
+	}
 	if losesReply {
 		e.Kind, e.Text = pve.Truncated, "unexpected EOF"
 		return nil, 0
@@ -173,6 +176,7 @@ func (c connection) Run(ctx context.Context, command nodes.Command) (nodes.Outpu
 		}
 		if !command.Reads() {
 			w.trace(c.p, "%s: %s %.300q: %v", n.name, line, command.Stdin, s.status)
+			w.wrote(c)
 		}
 	})
 	if errors.Is(err, errNoRoute) {

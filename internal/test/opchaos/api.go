@@ -222,8 +222,22 @@ func configNodes(q request) any {
 const (
 	nodeMemory  = 128 << 30
 	guestMemory = 1 << 30
+	largeMemory = 90 << 30 // of a large guest
 	storageSize = 1 << 40
 )
+
+func (g *guest) memory() int64 {
+	if g.large {
+		return largeMemory
+	}
+	return guestMemory
+}
+
+// usedMemory is what a node and its large guests use. The other guests do not matter.
+func (w *world) usedMemory(n *node) int64 {
+	large := count(w.guests, func(g *guest) bool { return g.large && g.running && g.node == n })
+	return min(nodeMemory/8+int64(large)*largeMemory, nodeMemory)
+}
 
 // Names of storages.
 const (
@@ -270,7 +284,7 @@ func clusterResources(q request) any {
 		row := object{"id": "node/" + n.name, "type": "node", "node": n.name, "status": "offline", "maxmem": nodeMemory, "maxcpu": 32}
 		switch {
 		case q.n.sees(n) && known(n):
-			row["status"], row["mem"], row["uptime"] = "online", nodeMemory/8, int((q.now - n.bootedAt).Seconds())
+			row["status"], row["mem"], row["uptime"] = "online", q.usedMemory(n), int((q.now - n.bootedAt).Seconds())
 		case q.n.sees(n):
 			row["status"] = "unknown"
 		}

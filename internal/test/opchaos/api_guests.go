@@ -47,9 +47,9 @@ func (g *guest) name() string { return fmt.Sprintf("guest%d", g.vmid) }
 
 func (g *guest) config() object {
 	disk := fmt.Sprintf("%s:vm-%d-disk-0,size=8G", g.storage, g.vmid)
-	c := object{"memory": guestMemory >> 20, "name": g.name(), "scsi0": disk}
+	c := object{"memory": g.memory() >> 20, "name": g.name(), "scsi0": disk}
 	if g.container {
-		c = object{"memory": guestMemory >> 20, "hostname": g.name(), "rootfs": disk}
+		c = object{"memory": g.memory() >> 20, "hostname": g.name(), "rootfs": disk}
 	}
 	var startup []string
 	if g.order > 0 {
@@ -77,7 +77,7 @@ func (g *guest) config() object {
 }
 
 func (q request) guestRow(g *guest) object {
-	row := object{"vmid": g.vmid, "name": g.name(), "status": g.status(), "maxmem": guestMemory}
+	row := object{"vmid": g.vmid, "name": g.name(), "status": g.status(), "maxmem": g.memory()}
 	if g.lock != "" {
 		row["lock"] = g.lock
 	}

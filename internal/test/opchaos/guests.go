@@ -258,6 +258,7 @@ func (w *world) migrateGuest(g *guest, to *node, timeout time.Duration, by actor
 			return errors.New("migration problems")
 		}
 		w.note("%s moves from %s to %s (%s)", g.sid(), from.name, to.name, by)
+		w.checkRoom(g, to, by)
 		g.node = to
 		t.cleanUp = nil
 		if restart { // the source runs `pct unlock` on the target (PVE::LXC::Migrate, final_cleanup)

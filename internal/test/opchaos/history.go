@@ -44,6 +44,7 @@ type history struct {
 	idle         idleTime      // since wantedSince
 	crashedAt    time.Duration // a node, or a process of quorate
 	restartedAt  time.Duration // pmxcfs
+	writes       int           // of operations, see wrote
 	crashes      int           // of nodes
 	upsNodeLost  bool          // it has crashed, was reset or has rebooted, on battery or during a shutdown; until the nodes are switched on
 	requestLost  bool          // the only command that has asked to go off was killed in its first seconds
@@ -161,13 +162,16 @@ func (w *world) processEnded(p *process) {
 }
 
 // operationEnded checks the result of a rolling update or a maintenance, at the moment in which it is made.
-func (w *world) operationEnded(p *process, command string, exit int, output string) {
+func (w *world) operationEnded(p *process, command string, leave []int, exit int, output string) {
 	if p.killed {
 		return
 	}
 	w.lastResult = output
 	if exit == 0 {
 		w.checkSuccess(command, func(g *guest) bool {
+			if command == "maintenance enable" && slices.Contains(leave, g.vmid) {
+				return false
+			}
 			return g.stoppedAt > w.person.typedAt && (command == opRolling || g.home == w.work.node)
 		})
 	}
@@ -194,6 +198,27 @@ func (w *world) checkRefusal(p *process) {
 	}
 	if n := find(w.nodes, func(n *node) bool { return n.updates == nil || w.ha.maintenance[n] }); n != nil {
 		w.violate(violation{check: "not checked first", code: obstacle, text: n.name + " was changed"})
+	}
+}
+
+// checkRoom checks that a migration brings no large guest to a node that runs one. A guest that returns to its first node does not count.
+func (w *world) checkRoom(g *guest, to *node, by actor) {
+	if g.large && g.running && to.id != g.home && w.usedMemory(to)+largeMemory > nodeMemory {
+		w.violate(violation{check: "no room", code: "by " + string(by), guest: g, text: g.sid() + " moves to " + to.name})
+	}
+}
+
+// wrote counts a write of an operation to the cluster, and kills its process if the plan says so. The writes that install its unit, and
+// those to the unit's own files, do not count.
+func (w *world) wrote(c connection) {
+	p := c.p
+	if c.local || p == w.person.terminal {
+		return
+	}
+	if w.writes++; w.writes == w.work.killedAt {
+		w.note("FAULT: %s is killed after write %d", p, w.writes)
+		w.crashedAt = w.now
+		p.kill()
 	}
 }
 

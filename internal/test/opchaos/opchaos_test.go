@@ -200,7 +200,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	startedAStoppedGuest := []uint64{8711981}
 	sample := slices.Concat(seedsFrom(1, 20), haveFoundFaults, lostTime, leftGuestsOff, loseTheUPSNode, startedAStoppedGuest)
 	const idle, upsNodeIsBack = "idle: " + string(idleForCrash), "off with mains on: the UPS node is back"
-	explore(t, sample, newPlan, all).checkSeeds(t, tally{
+	explore(t, sample, newPlanWithRoom, all).checkSeeds(t, tally{
 		known: map[string][]uint64{
 			idle:                                {10328, 12209, 1301420, 8701648},
 			upsNodeIsBack:                       {11138, 292, 8701813},
@@ -211,7 +211,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 
 	// A restart of pmxcfs changes the course of a sequence, so that it can miss the fault that it has found.
 	withoutRestarts := func(seed uint64) plan {
-		p := newPlan(seed)
+		p := newPlanWithRoom(seed)
 		p.events = slices.DeleteFunc(p.events, func(e event) bool { return e.action == pmxcfsRestarts })
 		return p
 	}
@@ -262,7 +262,7 @@ func TestTheStartEndsAnHAErrorWhenTheStorageWorks(t *testing.T) {
 
 // A rolling update stops vm:100 for a reboot, and then the power fails. The start after the shutdown restores the HA state "stopped".
 func TestAnUpdateStartsTheGuestThatItStoppedBeforeAPowerCut(t *testing.T) {
-	w := playPlan(t, newPlan(7200177))
+	w := playPlan(t, newPlanWithRoom(7200177))
 	story := w.story(len(w.diary))
 	_, afterStart, _ := strings.Cut(story, "runs again")
 	if !strings.Contains(afterStart, "let HA start vm:100") || len(w.guestsOff()) > 0 {

@@ -15,7 +15,8 @@ type person struct {
 	terminal *process // the last command
 	wantsOff bool     // from the command until the person switches the nodes on
 	typedAt  time.Duration
-	undone   bool // the shutdown was taken back
+	proposed string // the list for --leave from the last refusal
+	undone   bool   // the shutdown was taken back
 }
 
 // offLimit is how long a node may be off with the mains on. It is longer than a shutdown that can no longer be ended.
@@ -148,7 +149,7 @@ func (p *person) maintain(a *activity) {
 	w := p.w
 	n := w.nodes[p.node-1]
 	enabled := p.insist(a, opMaintenance, "enable", n.name)
-	if enabled && !p.knowsLeave && !w.wantsOff && w.ups.mains() && w.isSteady() {
+	if enabled && !w.wantsOff && w.ups.mains() && w.isSteady() {
 		w.halt(n, true, byPerson)
 	}
 	p.awaitCalm(a)
@@ -175,7 +176,9 @@ func (p *person) insist(a *activity, args ...string) (succeeded bool) {
 		p.awaitCalm(a)
 		output := command.output + p.w.lastResult
 		p.startNamedGuest(a, command.output)
-		p.knowsLeave = p.knowsLeave || strings.Contains(output, "--leave")
+		if found := leaveAdvice.FindStringSubmatch(command.output); found != nil {
+			p.proposed = found[1]
+		}
 		if adviceCommand.MatchString(output) {
 			advice = output
 		}
@@ -186,6 +189,9 @@ func (p *person) insist(a *activity, args ...string) (succeeded bool) {
 	p.follow(a, advice)
 	return false
 }
+
+// leaveAdvice matches the list that a refusal proposes.
+var leaveAdvice = regexp.MustCompile(`use --leave ([\d,]+)`)
 
 // startAdvice matches the advice after a migration that has left a guest off.
 var startAdvice = regexp.MustCompile("runs on no other node, then run `(?:qm|pct) start (\\d+)` on (\\w+)")
@@ -208,9 +214,13 @@ func (p *person) startNamedGuest(a *activity, message string) {
 // riskFlags accept local disks, and leave the guests that cannot move.
 func (p *person) riskFlags() []string {
 	flags := []string{"--accept", "local-disks"}
+	if p.proposed != "" {
+		return append(flags, "--leave", p.proposed)
+	}
+
 	var vmids []string
 	for _, g := range p.w.guests {
-		if g.passthrough || g.pinned {
+		if g.passthrough || g.pinned || g.large {
 			vmids = append(vmids, fmt.Sprint(g.vmid))
 		}
 	}

@@ -39,6 +39,7 @@ type guestShape struct {
 	home                       int // ID of its first node
 	container, ha, onBoot, off bool
 	passthrough, pinned        bool // a PCI device or an HA rule binds it to its node
+	large                      bool // it fills its node, so it fits on no other one
 	storage                    string
 	order                      int
 	up, down                   time.Duration // of its startup order
@@ -54,6 +55,7 @@ type work struct {
 	pause      time.Duration // until the next command
 	takesBack  bool          // after a failure, the person ends the operation instead of continuing it
 	knowsLeave bool          // the first command has --leave for the guests that cannot move
+	killedAt   int           // the process of Quorate that makes this write, counted from 1, is killed after it; 0 for none
 	obstacle   string        // that a rolling update has to find before its first change
 }
 
@@ -86,7 +88,29 @@ func between(r *rand.Rand, least, most time.Duration) time.Duration {
 	return (least + time.Duration(r.Int64N(int64(most-least)+1))).Truncate(time.Second)
 }
 
+// newPlan returns the plan of a seed. A third of the maintenances and updates have full nodes.
 func newPlan(seed uint64) plan {
+	p := newPlanWithRoom(seed)
+	r := rand.New(rand.NewPCG(seed, 5))
+	movesGuests := p.work.operation == opMaintenance || p.work.operation == opRolling
+	if !movesGuests || !oneIn(r, 3) {
+		return p
+	}
+
+	for home := 1; home <= p.shape.nodes; home++ {
+		g := newGuestShape(r, p.shape, true)
+		g.home = home
+		g.large = true
+		g.off = false
+		g.container = false
+		g.ha = g.ha || g.storage != localStorage && !g.passthrough && oneIn(r, 2)
+		p.shape.guests = append(p.shape.guests, g)
+	}
+	return p
+}
+
+// newPlanWithRoom returns the plan of a seed without the guests that fill the nodes.
+func newPlanWithRoom(seed uint64) plan {
 	p := plan{seed: seed}
 	p.work = newWork(rand.New(rand.NewPCG(seed, 1)))
 	p.shape = newShape(rand.New(rand.NewPCG(seed, 2)))
@@ -224,9 +248,9 @@ func (p plan) String() string {
 
 func (g guestShape) describe() string {
 	text := fmt.Sprintf("on pve%d, storage %s, order %d, down %s, needs %s to stop", g.home, g.storage, g.order, cmp.Or(g.down, stopallTimeout), g.stopTime)
-	for i, is := range []bool{g.container, g.ha, g.onBoot, g.off, g.passthrough, g.pinned} {
+	for i, is := range []bool{g.container, g.ha, g.onBoot, g.off, g.passthrough, g.pinned, g.large} {
 		if is {
-			text += ", " + []string{"container", "HA", "onboot", "off", "PCI device", "pinned"}[i]
+			text += ", " + []string{"container", "HA", "onboot", "off", "PCI device", "pinned", "large"}[i]
 		}
 	}
 	return text
