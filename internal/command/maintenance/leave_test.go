@@ -47,6 +47,7 @@ func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 		l := newLab(t, v)
 		l.Fake.SetConfig(101, "startup", "order=2,down=300")
 		l.Fake.SetConfig(200, "startup", "order=1")
+		l.Fake.SetConfig(101, "onboot", "1")
 		l.Fake.ShutDownAfter(101, 4*time.Minute)
 		l.OnEvent("shut down vm:200", func() { l.WantRunning(101, false) })
 
@@ -67,6 +68,7 @@ func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 
 		l.Fake.RunCommand(2, "systemctl reboot", "")
 		l.Fake.Advance(5 * time.Minute)
+		l.WantRunning(101, true) // the boot starts a guest that HA ignores
 		l.Restart()
 		l.disable(Request{Node: "pve2"})
 		l.wantBack()

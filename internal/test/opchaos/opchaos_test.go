@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -202,9 +203,8 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	const idle, upsNodeIsBack = "idle: " + string(idleForCrash), "off with mains on: the UPS node is back"
 	explore(t, sample, newPlanWithRoom, all).checkSeeds(t, tally{
 		known: map[string][]uint64{
-			idle:                                {10328, 12209, 1301420, 8701648},
-			upsNodeIsBack:                       {11138, 292, 8701813},
-			checkAbsence + ": " + crashInReboot: {8701061},
+			idle:          {10328, 12209, 1301420, 8701648},
+			upsNodeIsBack: {11138, 292, 8701813},
 		},
 		waits: []uint64{11138, 8701871, 292, 1300492, 1300720, 8700598, 8701813, 8710047},
 	})
@@ -260,12 +260,15 @@ func TestTheStartEndsAnHAErrorWhenTheStorageWorks(t *testing.T) {
 	explore(t, []uint64{941467}, newPlan, func(v violation) bool { return v.check != "idle" })
 }
 
-// A rolling update stops vm:100 for a reboot, and then the power fails. The start after the shutdown restores the HA state "stopped".
+// A rolling update stops vm:100 for a reboot, and the power fails while it stops the next guest. HA ignores vm:100 after the start too.
 func TestAnUpdateStartsTheGuestThatItStoppedBeforeAPowerCut(t *testing.T) {
-	w := playPlan(t, newPlanWithRoom(7200177))
+	p := newPlanWithRoom(7200177)
+	p.shape.guests[2].passthrough = true
+	p.events[0].at += 10 * time.Second
+	w := playPlan(t, p)
 	story := w.story(len(w.diary))
 	_, afterStart, _ := strings.Cut(story, "runs again")
-	if !strings.Contains(afterStart, "let HA start vm:100") || len(w.guestsOff()) > 0 {
+	if !strings.Contains(afterStart, "let HA manage vm:100") || len(w.guestsOff()) > 0 {
 		t.Errorf("the update does not start the guest:\n%s", story)
 	}
 	if !strings.Contains(afterStart, "! vm:100 (guest100) does not run on pve2, and waits for the end") || len(w.violations) > 0 {

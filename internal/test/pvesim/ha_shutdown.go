@@ -8,8 +8,14 @@ const guestShutdownTime = 12 * time.Second
 // stopAll begins the shutdown of a node, as pve-guests.service does: the task stopall shuts down each guest that HA does not manage.
 func (n *node) stopAll() {
 	all := n.startTask("stopall", "", "root@pam", 0, func(*task) {})
-	n.shutDownGuests(func(g *guestConf) bool { return n.view().find(haResources, g.sid()) == nil })
+	n.shutDownGuests(n.isWithoutHA)
 	n.c.endTask(all, "")
+}
+
+// isWithoutHA reports whether a guest is no HA resource, or one with the state ignored (service_is_ha_managed in PVE::HA::Config).
+func (n *node) isWithoutHA(g *guestConf) bool {
+	r := n.view().find(haResources, g.sid())
+	return r == nil || r.set["state"] == "ignored"
 }
 
 // shutDownGuests shuts down some of the guests that run on a node, each with a task. A real process ends with its machine.
@@ -37,7 +43,11 @@ func (n *node) followShutdownPolicy(reboot bool) bool {
 	if !n.quorate || n.halted["pve-ha-lrm"] || c.live.ha.disarm != "" || !c.live.ha.lrm[n.name].hasLock() || !n.runsHAGuests() {
 		return false
 	}
-	switch properties(n.own().options["ha"], "")["shutdown_policy"] {
+	policy := properties(n.own().options["ha"], "")["shutdown_policy"]
+	if c.live.ha.lrm[n.name].mode == "maintenance" { // the LRM ignores the policy, and waits until it has no active service
+		policy = "migrate"
+	}
+	switch policy {
 	case "migrate":
 		n.leaving = "maintenance"
 	case "freeze":

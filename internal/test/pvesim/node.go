@@ -221,7 +221,7 @@ func (n *node) powerOn() {
 
 	n.startTask("startall", "", "root@pam", time.Second, func(*task) {})
 	for _, g := range n.view().guests {
-		if g.node == n && g.conf["onboot"] == "1" && n.view().find(haResources, g.sid()) == nil {
+		if g.node == n && g.conf["onboot"] == "1" && n.isWithoutHA(g) {
 			n.startTask(g.taskPrefix()+"start", g.vmid, "root@pam", time.Second, func(*task) { c.startGuest(g, n) })
 		}
 	}
