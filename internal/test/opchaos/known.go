@@ -10,7 +10,7 @@ import (
 type knownViolation struct {
 	sort   string // "CHECK: CODE"
 	effect string // what the user suffers
-	seed   uint64 // that shows it
+	seed   uint64 // that shows it, on nodes that are not full
 	rate   rate   // it may only fall
 }
 
