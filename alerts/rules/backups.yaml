@@ -5,11 +5,6 @@ groups:
   - name: quorate-backups
     interval: 1m
     rules:
-      - record: quorate:backups_failed:total
-        expr: |-
-          pve_task_failed_total{type="vzdump", job=~"proxmox|ceph|quorate-ceph"}
-          * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"})
-
       # The guests with their names, for the text.
       - record: quorate:backup_failed:guest
         expr: |-
@@ -20,13 +15,8 @@ groups:
 
       # The fault that BackupFailed reports.
       - record: quorate:backup_failed
-        expr: |-
-          max by (cluster, instance, node) (
-            quorate_node_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
-            or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
-          )
+        expr: max by (cluster, instance, node) (quorate_node_backup_failed{job=~"proxmox|ceph|quorate-ceph"})
 
-      # An exporter of an earlier release only counts the failed tasks. Then each counts for a day.
       - alert: BackupFailed
         expr: max by (cluster, node) (quorate:backup_failed > 0 or (((last_over_time(quorate:backup_failed[2h]) or last_over_time(quorate:backup_failed:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 0s # the task has ended with an error
@@ -34,7 +24,7 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          description: '{{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query | sortByLabel "storage" | sortByLabel "id" -}} {{ len . }} {{ if eq (len .) 1 }}backup has{{ else }}backups have{{ end }} not succeeded since then: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ with $g.Labels.storage }} to {{ . }}{{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed{job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.node | query -}} Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}'
+          description: '{{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query | sortByLabel "storage" | sortByLabel "id" -}} {{ len . }} {{ if eq (len .) 1 }}backup has{{ else }}backups have{{ end }} not succeeded since then: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ with $g.Labels.storage }} to {{ . }}{{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- else }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
           summary: A backup on node {{ $labels.node }} failed {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }} {{- with sortByLabel "id" $all }} for {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -380,15 +380,7 @@ groups:
           group by (cluster) (
             (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0))
             and (corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} < corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"})
-            unless corosync_quorum_at_risk{job=~"proxmox|ceph|quorate-ceph"} == 0
-            and (
-              corosync_quorum_at_risk{job=~"proxmox|ceph|quorate-ceph"}
-              or
-              corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} - max without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"} * corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}) < corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"}
-              or
-              corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} - (corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} - sum without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"})) * corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"}
-              < corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"}
-            )
+            and corosync_quorum_at_risk{job=~"proxmox|ceph|quorate-ceph"} == 1
           )
           unless on (cluster)
           (
@@ -399,8 +391,7 @@ groups:
           or quorate:votes_read
 
       # Votes are missing, and the loss of a node or of the quorum device would end the quorum. A complete cluster that is too
-      # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing. For an exporter
-      # of an earlier release, which has no corosync_quorum_at_risk, the rule counts the votes.
+      # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing.
       # While one of three nodes reboots, quorum is at risk. A big server needs up to 10 minutes for that, and 5 minutes are
       # a reserve. If a node fails, NodeDown fires earlier.
       - alert: ClusterQuorumAtRisk

@@ -43,11 +43,6 @@ groups:
   - name: quorate-backups
     interval: 1m
     rules:
-      - record: quorate:backups_failed:total
-        expr: |
-          pve_task_failed_total{type="vzdump"}
-          * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total)
-
       # The guests with their names, for the text.
       - record: quorate:backup_failed:guest
         expr: |
@@ -56,13 +51,8 @@ groups:
             or on (cluster, id) quorate_guest_backup_failed
           )
 
-      # An exporter of an earlier release only counts the failed tasks. Then each counts for a day.
       - alert: BackupFailed
-        fault: |
-          max by (cluster, instance, node) (
-            quorate_node_backup_failed
-            or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
-          )
+        fault: max by (cluster, instance, node) (quorate_node_backup_failed)
         recorded_as: quorate:backup_failed
         steady: true
         hold: 7d
@@ -80,8 +70,7 @@ groups:
         description: >-
           {{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query | sortByLabel "storage" | sortByLabel "id" -}}
           $counted(backup has, backups have) not succeeded since then: $list($guest($g.Labels){{ with $g.Labels.storage }} to {{ . }}{{ end }}).
-          {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed" (or $labels.cluster "") $labels.node | query -}}
-          Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}
+          {{- else }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}
 
   # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. A node can be off, and Proxmox VE
   # removes old task logs. So a series :gone has the last value of one that has just ended, and counts for 30 days. It has few samples.

@@ -389,22 +389,13 @@ groups:
         expr: 0 * group by (cluster) (corosync_quorate == 1 unless up == 0)
 
       # Votes are missing, and the loss of a node or of the quorum device would end the quorum. A complete cluster that is too
-      # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing. For an exporter
-      # of an earlier release, which has no corosync_quorum_at_risk, the rule counts the votes.
+      # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing.
       - alert: ClusterQuorumAtRisk
         fault: |
           group by (cluster) (
             (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0))
             and (corosync_total_votes < corosync_configured_votes)
-            unless corosync_quorum_at_risk == 0
-            and (
-              corosync_quorum_at_risk
-              or
-              corosync_total_votes - max without (node, node_id) (corosync_member_votes * corosync_member_up) < corosync_quorum_votes
-              or
-              corosync_total_votes - (corosync_configured_votes - sum without (node, node_id) (corosync_member_votes)) * corosync_qdevice_cast_vote
-              < corosync_quorum_votes
-            )
+            and corosync_quorum_at_risk == 1
           )
           unless on (cluster)
           (

@@ -8,8 +8,6 @@ tests:
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x9 0x9'}
       - {series: 'quorate_node_backup_failed{job="proxmox",instance="pve1:9921",node="pve1"}', values: '0 1x5 0x2 stale'}
-      - {series: 'pve_task_failed_total{job="proxmox",instance="pve1:9921",type="vzdump"}', values: '0 1x8 stale'}
-      - {series: 'pve_vm_migrate_total{job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x9 stale'}
       - {series: 'quorate_guest_backup_failed{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",storage="pbs"}', values: '_ 1x5 stale'}
       - {series: 'quorate_guest_backup_failed{job="proxmox",instance="pve1:9921",node="pve1",id="lxc/101",storage="pbs"}', values: '_ 1x2 stale'}
       - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="db"}', values: '1x9'}
@@ -35,13 +33,11 @@ tests:
       - {eval_time: 7m, alertname: BackupFailed}
       - {eval_time: 12m, alertname: BackupFailed}
 
-  - name: a failure without known guests outlasts an upgrade, and ends with a backup
+  - name: a failure without known guests outlasts a restart of the exporter, and ends with a backup
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x9 0x2 1x9'}
-      - {series: 'pve_task_failed_total{job="proxmox",instance="pve1:9921",type="vzdump"}', values: '0x4 1x4 stale _ _ 0x9'}
-      - {series: 'pve_vm_migrate_total{job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x9 stale _ _ 0x9'}
-      - {series: 'quorate_node_backup_failed{job="proxmox",instance="pve1:9921",node="pve1"}', values: '_x14 1x2 0x4'}
+      - {series: 'quorate_node_backup_failed{job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x4 1x4 stale _x3 1x2 0x4'}
     alert_rule_test:
       # Only in the text: no guest is known.
       - eval_time: 11m
@@ -52,14 +48,14 @@ tests:
               summary: 'A backup on node pve1 failed'
               description: 'Some guests of pve1 may have no new backup.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
-      # Only in the text: the number of failed tasks.
+      # The exporter answers again, but has not read the backups yet.
       - eval_time: 13m
         alertname: BackupFailed
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, node: pve1}
             exp_annotations:
               summary: 'A backup on node pve1 failed'
-              description: 'Failed backup tasks in the last day: 1. Some guests of pve1 may have no new backup.'
+              description: 'Some guests of pve1 may have no new backup.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       # Only in the text: no guest is known.
       - eval_time: 15m

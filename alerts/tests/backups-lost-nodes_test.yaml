@@ -165,8 +165,7 @@ tests:
       - {series: 'corosync_quorate{job="proxmox", instance="pve1:9921"}', values: '1x90'}
       - {series: 'corosync_member_up{job="proxmox", instance="pve1:9921", node="pve1", node_id="1"}', values: '1x90'}
       - {series: 'pve_replication_failed_syncs{job="proxmox", instance="pve2:9921", id="100-0"}', values: '5x49 stale _x3 5x9 0x30'}
-      - {series: 'pve_task_failed_total{job="proxmox", instance="pve2:9921", type="vzdump"}', values: '0x5 1x43 stale _x3 0x40'}
-      - {series: 'pve_vm_migrate_total{job="proxmox", instance="pve2:9921", node="pve2"}', values: '0x49 stale _x3 0x40'}
+      - {series: 'quorate_node_backup_failed{job="proxmox", instance="pve2:9921", node="pve2"}', values: '0x5 1x43 stale _x3 1x40'}
     promql_expr_test:
       - expr: 'group by (alertname) (ALERTS{alertname=~"BackupFailed|ReplicationFailed", alertstate="firing"})'
         eval_time: 50m

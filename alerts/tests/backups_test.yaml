@@ -6,11 +6,8 @@ tests:
   - name: a failed backup is told until somebody is at work, with the name of the node
     interval: 5m
     input_series:
-      - {series: 'pve_task_failed_total{cluster="east",job="proxmox",instance="pve1:9221",type="vzdump"}', values: '0x4 1x800'}
-      - {series: 'pve_vm_migrate_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '7x800'}
-      - {series: 'pve_task_failed_total{cluster="east",job="proxmox",instance="pve2:9221",type="vzdump"}', values: '0x800'}
-      - {series: 'pve_task_failed_total{cluster="east",job="proxmox",instance="pve2:9221",type="qmstart"}', values: '0x4 5x800'}
-      - {series: 'pve_vm_migrate_total{cluster="east",job="proxmox",instance="pve2:9221",node="pve2"}', values: '2x800'}
+      - {series: 'quorate_node_backup_failed{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 1x800'}
+      - {series: 'quorate_node_backup_failed{cluster="east",job="proxmox",instance="pve2:9221",node="pve2"}', values: '0x800'}
     alert_rule_test:
       - {eval_time: 20m, alertname: BackupFailed, exp_alerts: []}
       - eval_time: 9h
@@ -19,20 +16,20 @@ tests:
           - exp_labels: {severity: warning, subject: backups, cluster: east, node: pve1}
             exp_annotations:
               summary: 'A backup on node pve1 failed (east)'
-              description: 'Failed backup tasks in the last day: 1. Some guests of pve1 may have no new backup.'
+              description: 'Some guests of pve1 may have no new backup.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
 
-  - name: an exporter that restarts, and other tasks that fail
-    interval: 15s
+  - name: a backup fails and is repeated; the exporter restarts, and its first scrape lacks the failed backups
+    interval: 5m
     input_series:
-      - {series: 'pve_task_failed_total{job="proxmox",instance="pve1:9221",type="vzdump"}', values: '2x4 0x80'}
-      - {series: 'pve_vm_migrate_total{job="proxmox",instance="pve1:9221",node="pve1"}', values: '2x4 0x80'}
-      - {series: 'pve_task_failed_total{job="proxmox",instance="pve2:9221",type="vzdump"}', values: '0x80'}
-      - {series: 'pve_task_failed_total{job="proxmox",instance="pve2:9221",type="qmstart"}', values: '0x4 5x80'}
-      - {series: 'pve_vm_migrate_total{job="proxmox",instance="pve2:9221",node="pve2"}', values: '2x80'}
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x12'}
+      - {series: 'pve_vm_migrate_total{job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x12'}
+      - {series: 'pve_task_failed_total{job="proxmox",instance="pve1:9221",type="vzdump"}', values: '0 0 1x5 0x4'}
+      - {series: 'quorate_node_backup_failed{job="proxmox",instance="pve1:9221",node="pve1"}', values: '0 0 1 0x4 stale 0x3'}
     alert_rule_test:
-      - {eval_time: 5m, alertname: BackupFailed, exp_alerts: []}
-      - {eval_time: 15m, alertname: BackupFailed, exp_alerts: []}
+      - {eval_time: 35m, alertname: BackupFailed, exp_alerts: []}
+      - {eval_time: 40m, alertname: BackupFailed, exp_alerts: []}
+      - {eval_time: 45m, alertname: BackupFailed, exp_alerts: []}
 
   - name: a guest in no job for a day is one alert of three exporters
     interval: 5m

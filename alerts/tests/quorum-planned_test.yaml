@@ -14,6 +14,7 @@ tests:
       - {series: 'corosync_token_lost_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x80'}
       - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x80'}
       - {series: 'corosync_total_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '2x80'}
+      - {series: 'corosync_quorum_at_risk{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'corosync_configured_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '3x80'}
       - {series: 'corosync_quorum_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '2x80'}
       - {series: 'corosync_member_votes{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x80'}
@@ -34,6 +35,7 @@ tests:
       - {series: 'corosync_token_lost_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x80'}
       - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x80'}
       - {series: 'corosync_total_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '2x80'}
+      - {series: 'corosync_quorum_at_risk{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'corosync_configured_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '3x80'}
       - {series: 'corosync_quorum_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '2x80'}
       - {series: 'corosync_member_votes{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x80'}

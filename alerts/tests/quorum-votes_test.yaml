@@ -23,6 +23,7 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x4 4x75'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x75'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_qdevice_cast_vote{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x80'}

@@ -164,6 +164,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x4 2x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -181,6 +182,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x4 2x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -232,6 +234,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x4 4x60'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x65'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x60'}
@@ -251,6 +254,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x4 4x60'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x65'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x60'}
@@ -270,6 +274,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x4 4x60'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x65'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x4 1x60'}
@@ -289,6 +294,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve4:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve4:9921", job="proxmox"}', values: '5x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve4:9921", job="proxmox"}', values: '5x4 4x60'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve4:9921", job="proxmox"}', values: '0x65'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve4:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve4:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve4:9921", job="proxmox"}', values: '0x4 1x60'}
@@ -339,6 +345,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x80'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x80'}
@@ -353,6 +360,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x80'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x80'}
@@ -375,6 +383,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x4 4x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -392,6 +401,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x4 4x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -409,6 +419,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x4 4x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -456,6 +467,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x4 2x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x120'}
@@ -470,6 +482,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x4 2x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x120'}
@@ -879,6 +892,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '5x4 3x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -898,6 +912,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '5x4 3x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -917,6 +932,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x120'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '5x4 3x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x4 1x120'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve3:9921", job="proxmox"}', values: '3x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x4 1x120'}
@@ -974,6 +990,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="b", instance="pve4:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_configured_votes{cluster="b", instance="pve4:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_total_votes{cluster="b", instance="pve4:9921", job="proxmox"}', values: '2x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="b", instance="pve4:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorum_votes{cluster="b", instance="pve4:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="b", instance="pve4:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="b", instance="pve4:9921", job="proxmox"}', values: '0x120'}
@@ -988,6 +1005,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="b", instance="pve5:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_configured_votes{cluster="b", instance="pve5:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_total_votes{cluster="b", instance="pve5:9921", job="proxmox"}', values: '2x120'}
+      - {series: 'corosync_quorum_at_risk{cluster="b", instance="pve5:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorum_votes{cluster="b", instance="pve5:9921", job="proxmox"}', values: '2x120'}
       - {series: 'corosync_ring_leader_node_id{cluster="b", instance="pve5:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="b", instance="pve5:9921", job="proxmox"}', values: '0x120'}
@@ -1041,6 +1059,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x80'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x80'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x80'}
@@ -1058,6 +1077,7 @@ tests:
       - {series: 'corosync_expected_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_configured_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_total_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '3x80'}
+      - {series: 'corosync_quorum_at_risk{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x80'}
       - {series: 'corosync_quorum_votes{cluster="a", instance="pve2:9921", job="proxmox"}', values: '2x80'}
       - {series: 'corosync_ring_leader_node_id{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x80'}
