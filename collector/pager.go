@@ -43,10 +43,6 @@ type PagerFile struct {
 	LostAt  time.Time `json:"lostAt,omitzero"` // when the relay started and could not read the file
 }
 
-// PagerAlertsParameter is a URL parameter of PagerMessagesPath. With it, the list also has the entries about single alerts, in which
-// PagerMessage.One is set.
-const PagerAlertsParameter = "alerts"
-
 // PagerMessagesPath is the HTTP path at which a pager's relay lists its PagerMessages as JSON. The relay listens on PagerPort.
 const (
 	PagerMessagesPath = "/sent"
@@ -98,7 +94,7 @@ type SentBoot struct {
 // PagerSpec returns the collector of the notifications that this node's pager has sent.
 func PagerSpec() Spec {
 	return Spec{
-		Name: "pager", Scope: Node, On: true,
+		Name: "pager", Scope: Node,
 		Help:     "Messages that the pager of this node has sent, and the state of its files. Without a pager, there are no metrics.",
 		Families: []*Family{pagerSent, pagerBootSent, pagerAlertSent, pagerAlertStart, pagerAlertSince, pagerFileUnsaved, pagerFileLost},
 		Has:      func(s Sources) bool { return s.Pager != nil },

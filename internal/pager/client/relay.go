@@ -29,7 +29,8 @@ func askRelay[T any](ctx context.Context, p Pager, r request) (answer T, err err
 // SentMessages returns the last messages that the relay has sent. The list is empty if no relay runs, or if the relay is too old to list
 // them.
 func (p Pager) SentMessages(ctx context.Context) ([]collector.PagerMessage, error) {
-	r := request{path: collector.PagerMessagesPath, query: url.Values{collector.PagerAlertsParameter: {"1"}}}
+	// During an upgrade, the relay can still be of 0.13.0. It lists single alerts only with this parameter.
+	r := request{path: collector.PagerMessagesPath, query: url.Values{"alerts": {"1"}}}
 	return relayList[collector.PagerMessage](ctx, p, r)
 }
 

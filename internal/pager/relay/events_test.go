@@ -51,7 +51,7 @@ func TestEachBootIsSentOnceAndWithoutAnEnd(t *testing.T) {
 		t.Errorf("titles %q, want %q", got, want)
 	}
 	var sent strings.Builder
-	if l.relay.writeSent(&sent, false); !strings.Contains(sent.String(), `"boot":{"to":"0","node":"pve1","number":"2"}`) {
+	if l.relay.writeSent(&sent); !strings.Contains(sent.String(), `"boot":{"to":"0","node":"pve1","number":"2"}`) {
 		t.Error(sent.String())
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
@@ -174,8 +173,7 @@ func (b *bodyBuilder) line(format string, args ...any) { fmt.Fprintf(b, format+"
 
 // advice writes the first step and the links of an alert.
 func (b *bodyBuilder) advice(a Alert) {
-	// Rules of an earlier version have no annotation first_step. The step then comes from the embedded runbook.
-	if step := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); step != "" {
+	if step := a.Annotations["first_step"]; step != "" {
 		b.line("First step: %s", plaintext.Line(step))
 	}
 	if a.page != "" {

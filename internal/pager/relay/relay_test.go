@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,7 +19,7 @@ import (
 
 const lost = `{"status":"firing","alerts":[
  {"status":"firing","labels":{"alertname":"ClusterQuorumLost","cluster":"home","severity":"critical"},
-  "annotations":{"summary":"Quorum lost","description":"No node sees a quorum.","runbook_url":"https://example.com/q"},
+  "annotations":{"summary":"Quorum lost","description":"No node sees a quorum.","first_step":"Start the nodes.","runbook_url":"https://example.com/q"},
   "startsAt":"2026-01-02T03:12:00Z","endsAt":"0001-01-01T00:00:00Z"}]}`
 
 func relay(t *testing.T, notify string) (*httptest.Server, *strings.Builder) {
@@ -68,7 +69,7 @@ func TestRelayTellsAPersonWhatToDo(t *testing.T) {
 	if m["title"] != "CRITICAL home: Quorum lost" {
 		t.Errorf("title %q", m["title"])
 	}
-	for _, want := range []string{"Seen since 03:12 (4 min).", "No node sees a quorum.", "\nFirst step: ", ".\nRunbook: https://example.com/q"} {
+	for _, want := range []string{"Seen since 03:12 (4 min).", "No node sees a quorum.", "\nFirst step: Start the nodes.\nRunbook: https://example.com/q"} {
 		if !strings.Contains(m["message"], want) {
 			t.Errorf("no %q in %q", want, m["message"])
 		}
@@ -172,7 +173,9 @@ func TestAnEndIsReportedOnce(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	var sent []collector.PagerMessage
-	if err := json.NewDecoder(resp.Body).Decode(&sent); err != nil || len(sent) != 1 || sent[0].Alert != "NodeDown" || sent[0].At.IsZero() {
+	err = json.NewDecoder(resp.Body).Decode(&sent)
+	sent = slices.DeleteFunc(sent, func(m collector.PagerMessage) bool { return m.One != nil }) // the entries about single alerts
+	if err != nil || len(sent) != 1 || sent[0].Alert != "NodeDown" || sent[0].At.IsZero() {
 		t.Errorf("sent: %+v (%v)", sent, err)
 	}
 }

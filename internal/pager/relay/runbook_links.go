@@ -46,7 +46,7 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 	for i, a := range all {
 		all[i].page = base + "/"
 
-		// The rules of an earlier release link to the source repository. Rebase turns such a link into one to the chosen exporter.
+		// A user's own rule can link to the source repository. Rebase turns such a link into one to the chosen exporter.
 		link := manual.Rebase(a.Annotations[runbookAnnotation], base)
 		if link == "" {
 			continue

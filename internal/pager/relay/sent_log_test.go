@@ -172,14 +172,12 @@ func TestABadLogOfSentAlertsDoesNotStopTheMessages(t *testing.T) {
 }
 
 // An exporter of an earlier version would export them as equal series, and fail.
-func TestSingleAlertsAreListedOnlyOnRequest(t *testing.T) {
+func TestTheRelayListsSingleAlerts(t *testing.T) {
 	l, a := newLabWithOpenAlert(t, "CephOSDFull")
-	for path, want := range map[string]int{"/sent": 0, "/sent?alerts=1": 3} { // for two receivers, and as firing
-		w := httptest.NewRecorder()
-		l.relay.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
-		if got := strings.Count(w.Body.String(), a.fingerprint()); got != want {
-			t.Errorf("%s has the alert %d times, want %d: %s", path, got, want, w.Body)
-		}
+	w := httptest.NewRecorder()
+	l.relay.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/sent", nil))
+	if got := strings.Count(w.Body.String(), a.fingerprint()); got != 3 { // for two receivers, and as firing
+		t.Errorf("the list has the alert %d times, want 3: %s", got, w.Body)
 	}
 }
 

@@ -21,7 +21,7 @@ func (l *resetLab) hearStart(a Alert, at time.Time) {
 
 func (l *resetLab) exportsRecordOf(a Alert) bool {
 	var sent strings.Builder
-	l.relay.writeSent(&sent, true)
+	l.relay.writeSent(&sent)
 	return strings.Contains(sent.String(), a.fingerprint()+`","to":"0"`)
 }
 

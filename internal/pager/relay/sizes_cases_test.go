@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
@@ -109,11 +110,15 @@ func casesOfSize(nodes, guests int) []sizeCase {
 func (in sizeCase) message(s cluster.State) Message {
 	in.cause(&s)
 	a := Alert{
-		Status:      "firing",
-		StartsAt:    s.At,
-		Labels:      map[string]string{"alertname": string(in.alert.Code), "severity": "critical"},
-		Annotations: map[string]string{"summary": in.summary, runbookAnnotation: "https://192.0.2.11:9921" + in.alert.Code.Runbook()},
-		page:        "https://192.0.2.11:9921/",
+		Status:   "firing",
+		StartsAt: s.At,
+		Labels:   map[string]string{"alertname": string(in.alert.Code), "severity": "critical"},
+		Annotations: map[string]string{
+			"summary":         in.summary,
+			"first_step":      runbooks.FirstStep(string(in.alert.Code)),
+			runbookAnnotation: "https://192.0.2.11:9921" + in.alert.Code.Runbook(),
+		},
+		page: "https://192.0.2.11:9921/",
 	}
 	return Message{Alerts: slices.Repeat([]Alert{a}, 1+in.others), story: verdict.StoryOf(s, in.alert)}
 }
