@@ -24,26 +24,6 @@ func wantNewer(t *testing.T, older, newer string) {
 	}
 }
 
-func TestTheVersionIsAnUpgradeOfEachPackageWithoutANumber(t *testing.T) {
-	needDpkg(t)
-	earlier := []string{
-		// The hash of a commit.
-		"0~e515c1a", "0~e4aa08b+dirty", "0~fffffff+dirty", "0~9999999",
-		// The time of a commit, the number of commits, and the hash.
-		"0~git20261227072538.971.8a97bdc", "0~git20261229212546.1612.687bd9d4", "0~git20991231235959.1.fffffff+dirty",
-		// A source archive.
-		"0~dev",
-		// The package that `quorate setup` makes of a program from `go build` or `go install`.
-		"0.0.0+20261229212546+687bd9d4ffff", "0.0.0+20261229212546+687bd9d4ffff+dirty",
-	}
-	version := command(t, "../.ci/version")
-
-	for _, older := range earlier {
-		wantNewer(t, older, Deb{Version: version}.packageVersion())
-		wantNewer(t, older, Deb{Version: version, Revision: "20260102030405.1.0000000"}.packageVersion())
-	}
-}
-
 func TestALaterVersionIsAnUpgradeOfEachRevision(t *testing.T) {
 	needDpkg(t)
 	versions := []string{"0.9.0", "0.9.1", "0.10.0", "1.0.0-rc1", "1.0.0"}
@@ -150,7 +130,7 @@ func TestTheChangelogHasAnEntryForTheVersion(t *testing.T) {
 	}
 }
 
-func TestThePackageReplacesTheProgramOfTheFirstRelease(t *testing.T) {
+func TestThePackageReplacesAProgramThatWasInstalledWithoutIt(t *testing.T) {
 	needDpkg(t)
 	for content, replaced := range map[string]bool{
 		"\x7fELF\x00path\tgithub.com/quorate/quorate/cmd/quorate\n": true,

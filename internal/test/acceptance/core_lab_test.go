@@ -18,7 +18,7 @@ import (
 )
 
 // TestLabTheCoreAlone follows the shortest way of chapter 4: a scrape job without labels, a copy of core.yaml, and no bundle. Each
-// incident must fire exactly one alert of its name. It must also fire that alert in a Prometheus that has the files of 0.10.0 or 0.11.0.
+// incident must fire exactly one alert of its name. It must also fire that alert in a Prometheus that has the files of the last release.
 func TestLabTheCoreAlone(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	t.Parallel()
@@ -36,32 +36,26 @@ func TestLabTheCoreAlone(t *testing.T) {
 		checkPanelsWithoutRules(t, w, state)
 		fmt.Fprintln(&times, time.Now().Unix(), state)
 	}
-	released := monitorWithTheReleasedCores(t, w)
+	released := monitorWithTheReleasedCore(t, w)
 	incident := func(name, labels string, fault ...string) {
 		t.Helper()
 		alert := incidents.Named(name).Alert
 		everFired := fmt.Sprintf("max_over_time(%s[1h])", ourAlert(alert))
 		w.wantNoSeries(t, everFired)
-		for _, r := range released {
-			r.wantNoSeries(t, everFired)
-		}
+		released.wantNoSeries(t, everFired)
 		if err := l.Inject(t.Context(), fault[0], fault[1:]...); err != nil {
 			t.Fatal(err)
 		}
 
 		firing := fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", %s}`, alert, labels)
 		w.awaitSeries(t, firing)
-		for _, r := range released {
-			r.awaitSeries(t, firing)
-		}
+		released.awaitSeries(t, firing)
 		reached(name)
 	}
 
 	monitorWithTheCore(t, w)
 	w.awaitSeries(t, "absent(ALERTS)")
-	for _, r := range released {
-		r.awaitSeries(t, `count(pve_cluster_quorum == 1) == 3 unless on () ALERTS`)
-	}
+	released.awaitSeries(t, `count(pve_cluster_quorum == 1) == 3 unless on () ALERTS`)
 	reached("healthy")
 
 	incident(incidents.MigrationStuck, `vmid="111"`, incidents.MigrationStuck)
@@ -107,16 +101,11 @@ func monitorWithTheCore(t *testing.T, w *workstation) {
 	w.run(t, "quorate check --prometheus http://localhost:9090")
 }
 
-// monitorWithTheReleasedCores starts a Prometheus each with the core.yaml of 0.10.0 and of 0.11.0, and with that release's job for
-// the nodes. Nothing upgrades a user's copy of these. The queries of each returned workstation go to its Prometheus.
-func monitorWithTheReleasedCores(t *testing.T, w *workstation) []*workstation {
-	released := []*workstation{
-		startCorePrometheus(t, w, "v10", "localhost:9091", checkOut(t, "55a90ee8"), "README.md"),
-		startCorePrometheus(t, w, "v11", "localhost:9092", checkOut(t, "0241b854"), "docs/04-prometheus.md"),
-	}
-	for _, r := range released {
-		r.awaitSeries(t, `count(up == 1) == 3`)
-	}
+// monitorWithTheReleasedCore starts a Prometheus with the core.yaml of the last release, and with that release's job for the nodes.
+// Nothing upgrades a user's copy of these. The queries of the returned workstation go to this Prometheus.
+func monitorWithTheReleasedCore(t *testing.T, w *workstation) *workstation {
+	released := startCorePrometheus(t, w, "released", "localhost:9091", checkOut(t, lastCommit), "docs/04-prometheus.md")
+	released.awaitSeries(t, `count(up == 1) == 3`)
 	return released
 }
 

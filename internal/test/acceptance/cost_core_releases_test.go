@@ -17,9 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// plainCoreCommit is that of 0.11.0, whose core has no subquery. The current one must cost no more.
-const plainCoreCommit = "0241b854"
-
 // coreWithAToken measures the cores on the series of the real exporter, for a simulated cluster with 100 OSDs.
 func (b *bench) coreWithAToken(t *testing.T) {
 	const osds = 100
@@ -74,14 +71,14 @@ func scrapeOnce(t *testing.T, urls ...string) *steadyState {
 	return s
 }
 
-// compareCores sends the cores of 0.11.0, the last release and the checkout as queries, in turn, to one Prometheus that does nothing else.
+// compareCores sends the cores of the last release and the checkout as queries, in turn, to one Prometheus that does nothing else.
 func (b *bench) compareCores(t *testing.T, state *steadyState, what string) {
 	current, err := os.ReadFile("../../../alerts/core.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var cores [][]*pagerRule
-	for _, text := range [][]byte{coreOf(t, plainCoreCommit), coreOf(t, lastCommit), current} {
+	for _, text := range [][]byte{coreOf(t, lastCommit), current} {
 		cores = append(cores, parseRuleFiles(t, map[string][]byte{"core.yaml": text}))
 	}
 
@@ -104,7 +101,7 @@ func (b *bench) compareCores(t *testing.T, state *steadyState, what string) {
 		}
 	}
 
-	costRow{what, "%.0f ms", cpuMS[1], cpuMS[2]}.printAtMost(cpuMS[0])
+	costRow{what, "%.0f ms", cpuMS[0], cpuMS[1]}.printAtMost(cpuMS[0])
 	if b.profile {
 		printProfile(t, costs)
 	}

@@ -46,12 +46,9 @@ func thisPagersFiles(t *testing.T, config install.Config, index int) []install.F
 	return files
 }
 
-// lastCommit is the commit of lastRelease.
-const lastCommit = "86a48b5a"
-
 func lastRelease(t *testing.T) release {
 	dir := buildRelease(t, lastCommit)
-	r := release{name: "0.12.0", program: dir + "/quorate"}
+	r := release{name: lastVersion, program: dir + "/quorate"}
 
 	r.serveCluster = func(t *testing.T, size clusterSize) []install.File {
 		return printedFiles(t, dir, "-test.run=TestServe", fmt.Sprint("-nodes=", size.nodes), fmt.Sprint("-guests=", size.guests))

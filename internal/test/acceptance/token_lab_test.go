@@ -14,7 +14,7 @@ import (
 )
 
 // TestLabTheCoreWithAToken follows the README on a machine beside a cluster with real corosync and Ceph. The three main alerts must also
-// fire in a Prometheus that has the files of 0.11.0.
+// fire in a Prometheus that has the files of the last release.
 func TestLabTheCoreWithAToken(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	t.Parallel()
@@ -25,7 +25,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 	startExporterWithAToken(t, w)
 	both := []*workstation{
 		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "README.md"),
-		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, "0241b854"), "README.md"),
+		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, lastCommit), "README.md"),
 	}
 	for _, p := range both {
 		p.awaitSeries(t, `count(ceph_osd_up == 1) == 3 and on () quorate_remote_up == 1 unless on () ALERTS`)

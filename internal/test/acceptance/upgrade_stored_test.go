@@ -10,7 +10,7 @@ import (
 // storedData is what a release has stored before its upgrade, besides the data of the pagers.
 type storedData struct {
 	archivedFiles string   // the checksums of the files in a backup, as the release extracts them
-	faultsSince   []string // for each node, the sample that says since when its exporter remembers faults; "" if the release has none
+	faultsSince   []string // for each node, the sample that says since when its exporter remembers faults
 }
 
 // storeData makes a backup with the installed release, and notes what its exporters remember.
@@ -40,7 +40,7 @@ func (c bootedCluster) checkStoredData(t *testing.T, stored storedData) {
 
 	for i, b := range c.machines {
 		got, want := b.faultsKnownSince(t), stored.faultsSince[i]
-		if got == "" || want != "" && got != want {
+		if got == "" || got != want {
 			t.Errorf("%s reports %q, want %q", lab.NodeName(i+1), got, want)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"os/exec"
 	"path"
 	"regexp"
 	"strings"
@@ -187,20 +186,12 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 	},
 		`failed job name: the rules do not read the job "storage".* => give the targets one of these job labels: mine-ceph`)
 
-	run("TLS, login, old rules, dead Alertmanager", func(s *site) {
+	run("TLS, login, rules of another version, dead Alertmanager", func(s *site) {
 		secured := s.serve(true, needsLogin)
 		s.jobs[0].Static[0].Targets = []string{secured, s.serve(false, needsLogin)}
 		s.jobs[1].Static[0].Targets = s.jobs[0].Static[0].Targets
 		s.jobs[1].Scheme = "https"
-		const old = "8a97bdc:alerts/rules/"
-		names, err := exec.Command("git", "ls-tree", "--full-tree", "--name-only", old).Output()
-		if err != nil {
-			s.Skip("needs the history of the repository")
-		}
-		clear(s.rules)
-		for _, name := range strings.Fields(string(names)) {
-			s.rules[name] = must(exec.Command("git", "show", old+name).Output())
-		}
+		s.rules["quorum.yaml"] = bytes.ReplaceAll(s.rules["quorum.yaml"], []byte("corosync_total_votes"), []byte("corosync_votes"))
 		s.routing = ""
 	},
 		"failed targets: down: .*set `scheme: https`",
