@@ -51,10 +51,10 @@ else ifeq ($(IS_ROOT),)
 	$(call STAGES,short test-simulated)
 else
 	@.ci/deps lab
-	$(call STAGES,core-tests core-rules main-labs)
+	$(call STAGES,core-tests core-rules lab-main-job)
 endif
 
-test-all: needs-root ## run this before you push: lint, `make test`, the slow tests, the race detector and the labs
+test-all: needs-root ## run what CI runs: lint, `make test`, the slow tests, the race detector and the labs
 	@.ci/deps headers lab
 	$(call STAGES,$(ALL_STAGES))
 

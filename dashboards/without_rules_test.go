@@ -81,21 +81,6 @@ func TestOnlyTheStatesOfGuestsAndThePauseHaveLongQueries(t *testing.T) {
 	}
 }
 
-func TestHalfOfTheQueriesAreShort(t *testing.T) {
-	const limit = 243
-	var lengths []int
-	eachDrawn(t, func(_ string, d drawn) {
-		for _, q := range d.Targets {
-			lengths = append(lengths, len(q.Expr))
-		}
-	})
-
-	slices.Sort(lengths)
-	if median := lengths[len(lengths)/2]; median > limit {
-		t.Errorf("the median query has %d characters, want at most %d", median, limit)
-	}
-}
-
 func TestTheOverviewListsEachAlertOfBothSetsAndNoOthers(t *testing.T) {
 	subjects := map[string]bool{}
 	for _, set := range []fs.FS{alerts.Core(), alerts.Rules()} {

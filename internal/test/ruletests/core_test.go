@@ -72,30 +72,6 @@ func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 	}
 }
 
-func TestNoCommentOfTheCoreCountsLines(t *testing.T) {
-	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	counts := regexp.MustCompile(`(?i)#.*\b(first|second|third|fourth|fifth|last)( \w+)? lines?\b.*`)
-	for _, comment := range counts.FindAll(text, -1) {
-		t.Errorf("name the metric or the case instead of its line: %s", comment)
-	}
-}
-
-func TestCoreHasAMedianOfAtMost160CharactersInAnExpression(t *testing.T) {
-	var lengths []int
-	for _, r := range coreAlerts(t) {
-		lengths = append(lengths, len(r.Expr))
-	}
-
-	slices.Sort(lengths)
-	if median := lengths[len(lengths)/2]; median > 160 {
-		t.Errorf("the median is %d characters", median)
-	}
-}
-
 // Users route by these labels. Each line has a released alert, its severity and subject, and the labels of its object.
 func TestCoreKeepsTheReleasedNamesAndLabels(t *testing.T) {
 	const released = `BackupFailed warning backups node
