@@ -31,7 +31,7 @@ var (
 // BootSpec returns the collector of what the node's journal shows.
 func BootSpec() Spec {
 	return Spec{
-		Name: "boot", Scope: Node, On: true,
+		Name: "boot", Scope: Node,
 		Help:     "From the journal of this node: the reason for its boot, near resets by the watchdog, failed services, and guests killed for lack of memory.",
 		Families: []*Family{bootTime, bootNumber, watchdogNearMiss, guestKilled, serviceFailed},
 		Has:      func(s Sources) bool { return s.Boot != nil },

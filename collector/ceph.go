@@ -18,7 +18,7 @@ import (
 // so that published rules and dashboards work.
 func CephSpec() Spec {
 	return Spec{
-		Name: "ceph", Scope: Cluster, On: true, Cgo: true,
+		Name: "ceph", Scope: Cluster, Cgo: true,
 		Help:     "Health, monitors, managers, OSDs, PGs and pools of Ceph, with the metric names of Ceph's manager module.",
 		Families: slices.Concat(cephHealthFamilies, cephDaemonFamilies, cephOSDFamilies(), cephPGFamilies(), cephPoolFamilies()),
 		Has:      func(s Sources) bool { return s.Ceph != nil },

@@ -14,7 +14,7 @@ type CertificateState struct {
 // CertificateSpec describes the collector for the exporter's own certificate.
 func CertificateSpec() Spec {
 	return Spec{
-		Name: "certificate", Scope: Node, On: true,
+		Name: "certificate", Scope: Node,
 		Help:     "Renewal of the certificate of `quorate setup --secure`.",
 		Families: []*Family{certificateNotRenewed},
 		Has:      func(s Sources) bool { return s.Certificate != nil },

@@ -32,7 +32,6 @@ type Spec struct {
 	Name     string // in the flag --collector.NAME and in the label collector
 	Help     string
 	Scope    Scope
-	On       bool // whether the collector is on by default
 	Cgo      bool // needs C libraries, which a static build cannot load
 	Families []*Family
 	Has      func(Sources) bool // reports whether this machine has the source; nil means always

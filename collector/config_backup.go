@@ -10,7 +10,7 @@ var backupTime = NewGauge("quorate_backup_timestamp_seconds",
 // BackupSpec returns the collector of the time of the last `quorate backup`.
 func BackupSpec() Spec {
 	return Spec{
-		Name: "backup", Scope: Cluster, On: true,
+		Name: "backup", Scope: Cluster,
 		Help:     "Time of the last backup of the cluster's configuration.",
 		Families: []*Family{backupTime},
 		Has:      func(s Sources) bool { return s.Backup != nil },

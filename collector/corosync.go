@@ -110,7 +110,7 @@ var corosyncTotem = newFields(nil, []field[corosync.Totem]{
 // CorosyncSpec returns the collector of the local corosync.
 func CorosyncSpec() Spec {
 	return Spec{
-		Name: "corosync", Scope: Node, On: true, Cgo: true,
+		Name: "corosync", Scope: Node, Cgo: true,
 		Help: "Quorum, membership, links and token statistics of the local corosync.",
 		Families: slices.Concat([]*Family{clusterQuorum}, corosyncVotes.families, []*Family{corosyncMemberUp, corosyncMemberVotes, corosyncMemberDevice},
 			corosyncForecast.families, []*Family{quorumAtRisk, qdeviceLost}, corosyncRing.families, corosyncLinks.families, corosyncTotem.families),

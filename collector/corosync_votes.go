@@ -82,7 +82,7 @@ func (f Facts) votes(members map[string]bool) *votequorum.Votes {
 	for m, votes := range f.Each(corosyncMemberVotes.Name) {
 		name := m.Label("node")
 		n := votequorum.Node{Name: name, Votes: int(votes), Online: members[name], Device: v.Device}
-		if device, known := fromDevice[name]; known { // earlier releases lack this metric, so the default is v.Device
+		if device, known := fromDevice[name]; known { // the metric is absent for a member that is down
 			n.Device = int(device)
 		}
 		if m.Label("node_id") == tieBreaker {

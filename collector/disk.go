@@ -81,7 +81,7 @@ func DiskSpec() Spec {
 	}
 
 	return Spec{
-		Name: "disk", Scope: Node, On: true,
+		Name: "disk", Scope: Node,
 		Help:     "Health, wear and temperature of this node's disks, read every 5 minutes with smartctl. The names `smartctl_*` are those of smartctl_exporter.",
 		Families: families,
 		Has:      func(s Sources) bool { return s.Disks != nil },

@@ -34,7 +34,7 @@ var (
 // needs the results of other collectors too.
 func ForecastSpec() Spec {
 	return Spec{
-		Name: "forecast", Scope: Cluster, On: true,
+		Name: "forecast", Scope: Cluster,
 		Help: "Which HA guests start on other nodes if their node fails, see [Forecast and risks](../guides/forecast.md). The forecast is only in a " +
 			"scrape that also has the collectors `corosync`, `ha` and `pve`. With only a token, the collector `pve` exports it. The collector also has the results of the last [drills](../guides/operate.md#last-results).",
 		Families: []*Family{guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded,

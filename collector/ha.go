@@ -79,7 +79,7 @@ func HASpec() Spec {
 	// The buckets are dense where failovers usually end: after about 140 s, or 200 s if the HA master was on the lost node.
 	durations := newDurationHistogram(haFailoverDuration, 60, 90, 120, 150, 180, 210, 240, 300, 420, 600, 900, 1800, 3600)
 	return Spec{
-		Name: "ha", Scope: Cluster, On: true,
+		Name: "ha", Scope: Cluster,
 		Help: "High availability in Proxmox VE: states of nodes and guests, activity of the HA manager, fencing and failovers.",
 		Families: slices.Concat([]*Family{haState, haRequestedState, haServiceNode}, haServiceNumbers.families, []*Family{
 			haManagerInfo, haManagerUpdate, haLRMState, haLRMUpdate, haArmed, haDisarmed, haQuorate,

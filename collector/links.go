@@ -23,7 +23,7 @@ var (
 // LinksSpec returns the collector of the probes on the corosync links.
 func LinksSpec() Spec {
 	return Spec{
-		Name: "links", Scope: Node, On: true,
+		Name: "links", Scope: Node,
 		Help:     "Round-trip time and packet loss to each peer on each corosync link, measured by probes between the exporters or by ICMP.",
 		Families: []*Family{linkProbeRTT, linkProbeLost, linkProbeSent},
 		Has:      func(s Sources) bool { return s.Links != nil },

@@ -38,7 +38,7 @@ var (
 // PoolsSpec returns the collector of the node's ZFS pools, LVM thin pools and md arrays.
 func PoolsSpec() Spec {
 	return Spec{
-		Name: "pools", Scope: Node, On: true,
+		Name: "pools", Scope: Node,
 		Help: "ZFS pools, LVM thin pools and md arrays of this node, read every 15 s, and its root file system.",
 		Families: []*Family{
 			rootFailed, poolsReadAt, zfsPoolState, zfsPoolErrors, thinPoolMetadata, thinPoolFailed, localPoolFull, mdArrayState, rootUsedRatio,

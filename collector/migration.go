@@ -86,7 +86,7 @@ func MigrationSpec() Spec {
 	pauses := newDurationHistogram(migrationPause, .05, .1, .25, .5, .75, 1, 1.5, 2, 3, 5, 10, 30, 60)
 
 	return Spec{
-		Name: "migration", Scope: Node, On: true,
+		Name: "migration", Scope: Node,
 		Help: "Live migrations of this node's VMs, as reported by QEMU: progress, results and pauses of the guests. Also VMs that QEMU has stopped.",
 		Families: slices.Concat([]*Family{migrationActive, migrationIncoming, migrationStatus}, migrationGauges.families, []*Family{
 			migrationConverging, migrationResults, migrationDuration, migrationDowntime, migrationPause, migrationTransferred,

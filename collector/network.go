@@ -77,7 +77,7 @@ type NetworkState struct {
 // NetworkSpec returns the collector of the node's ports and of Ceph's networks.
 func NetworkSpec() Spec {
 	return Spec{
-		Name: "network", Scope: Node, On: true,
+		Name: "network", Scope: Node,
 		Help: "The physical ports below the addresses of corosync, Ceph and migrations, and probes on the networks of Ceph, see " +
 			"[Ports and the networks of Ceph](network.md). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{

@@ -47,7 +47,7 @@ type RemoteQuorum interface {
 // PVESpec returns the collector of the cluster's nodes, guests and storages.
 func PVESpec() Spec {
 	return Spec{
-		Name: "pve", Scope: Cluster, On: true,
+		Name: "pve", Scope: Cluster,
 		Help:     "Nodes, guests and storages of Proxmox VE, with the metric names of prometheus-pve-exporter.",
 		Families: pveClusterFamilies(),
 		Has:      func(s Sources) bool { return s.PVE != nil },
@@ -117,7 +117,7 @@ type PVENodeSource struct {
 // PVENodeSpec returns the collector of this node's onboot settings, replication jobs and subscription.
 func PVENodeSpec() Spec {
 	return Spec{
-		Name: "pve-node", Scope: Node, On: true,
+		Name: "pve-node", Scope: Node,
 		Help:     "Guests that start when this node boots, storage replication and subscription, with the metric names of prometheus-pve-exporter.",
 		Families: pveNodeFamilies(),
 		Has:      func(s Sources) bool { return s.PVENode != nil },

@@ -24,7 +24,7 @@ var (
 // SchedulesSpec returns the collector of the backups that the node's guests should have.
 func SchedulesSpec() Spec {
 	return Spec{
-		Name: "schedules", Scope: Node, On: true,
+		Name: "schedules", Scope: Node,
 		Help:     "The backups that the guests of this node should have, from the schedules of the backup jobs. Read every minute from `/etc/pve`.",
 		Families: []*Family{guestBackupJobs, guestBackupElsewhere, guestBackupDue, guestBackupSince, guestCreated},
 		Has:      func(s Sources) bool { return s.Schedules != nil },

@@ -39,9 +39,7 @@ type Options struct {
 	Statuses map[string][]func() source.Status // by collector: functions that return the status of its sources
 	Timeout  time.Duration                     // time limit for each collector
 	Log      *slog.Logger
-
-	Pause time.Duration    // how long the last successful result of a collector is reused; at least 100 ms
-	Now   func() time.Time // the clock; default time.Now
+	Now      func() time.Time // the clock; default time.Now
 }
 
 // An Exporter runs collectors. It is safe for concurrent use.
@@ -83,7 +81,6 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 			Spec:    s,
 			collect: collect,
 			timeout: o.Timeout,
-			pause:   max(o.Pause, minInterval),
 			now:     o.Now,
 			changes: changes(o.Log.With("collector", s.Name)),
 		})
@@ -333,7 +330,6 @@ type runner struct {
 	Spec
 	collect Collector
 	timeout time.Duration
-	pause   time.Duration
 	now     func() time.Time
 	changes *source.ChangeLog
 	recent  atomic.Pointer[result] // the last result without an error
@@ -354,7 +350,7 @@ const (
 )
 
 func (r *runner) run(ctx context.Context) *result {
-	if recent := r.recent.Load(); recent != nil && r.now().Sub(recent.ended) < r.pause {
+	if recent := r.recent.Load(); recent != nil && r.now().Sub(recent.ended) < minInterval {
 		return recent
 	}
 	r.recent.Store(nil) // let the old result be freed while the new one is built

@@ -43,7 +43,7 @@ func SensorsSpec() Spec {
 	}
 
 	return Spec{
-		Name: "hwmon", Scope: Node, On: true,
+		Name: "hwmon", Scope: Node,
 		Help:     "Temperatures, fans and power consumption of this node, with the names of node_exporter. Sensors in disks are in the collector `disk`.",
 		Families: families,
 		Has:      func(s Sources) bool { return s.Sensors != nil },

@@ -66,7 +66,7 @@ func TasksSpec() Spec {
 	durations, downtimes := newMigrationHistograms()
 
 	return Spec{
-		Name: "tasks", Scope: Node, On: true,
+		Name: "tasks", Scope: Node,
 		Help: "Finished tasks of this node: migrations, backups, starts of guests, replication.",
 		Families: []*Family{
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,

@@ -17,7 +17,7 @@ var rebootPending = NewGauge(metricname.RebootPending,
 // UpdatesSpec returns the collector of this node's pending package updates and reboot.
 func UpdatesSpec() Spec {
 	return Spec{
-		Name: "updates", Scope: Node, On: true,
+		Name: "updates", Scope: Node,
 		Help:     "Packages of this node with an update.",
 		Families: []*Family{updatesPending, rebootPending},
 		Has:      func(s Sources) bool { return s.Updates != nil },

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/dashboards/provisioning"
 )
 
 var update = flag.Bool("update", false, "write the generated files instead of comparing them")
@@ -35,7 +38,7 @@ func TestDashboardsAreGenerated(t *testing.T) {
 			}
 		}
 	}
-	have, err := fs.ReadDir(Files(), ".")
+	have, err := fs.ReadDir(dashboardjson.Files(), ".")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,11 +82,11 @@ func TestDashboardsHaveStableUIDs(t *testing.T) {
 
 func TestProvisioningIsInTheProgram(t *testing.T) {
 	for _, name := range []string{"datasources/quorate.yaml", "dashboards/quorate.yaml"} {
-		if _, err := fs.Stat(Provisioning(), name); err != nil {
+		if _, err := fs.Stat(provisioning.Files(), name); err != nil {
 			t.Error(err)
 		}
 	}
-	files, err := fs.Glob(Files(), "*.json")
+	files, err := fs.Glob(dashboardjson.Files(), "*.json")
 	if err != nil || len(files) != len(All()) {
 		t.Errorf("the program has dashboards %q (%v), want %d", files, err, len(All()))
 	}

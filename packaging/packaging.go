@@ -1,5 +1,5 @@
 // Package packaging contains the files that quorate installs: the Debian package, the systemd unit, and the example configurations of
-// Prometheus and Alertmanager. It also writes the bundle.
+// Prometheus and Alertmanager.
 package packaging
 
 import (

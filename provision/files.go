@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/textfile"
-	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -42,7 +42,7 @@ func (OSFiles) Read(path string) ([]byte, error) {
 
 // Write replaces a file atomically.
 func (OSFiles) Write(path string, data []byte, mode uint32) error {
-	return packaging.ReplaceFile(path, data, fs.FileMode(mode))
+	return atomicfile.Write(path, data, fs.FileMode(mode))
 }
 
 // Remove removes a file, which need not exist.

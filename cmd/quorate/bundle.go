@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
 func newBundleCommand(app *kingpin.Application) subcommand {
@@ -42,7 +42,7 @@ func hasComposeFile(dir string) bool {
 
 // writeBundleFiles writes the generated files of a bundle and its settings into dir. force also overwrites files that the user has
 // changed, and compose adds a compose.yaml.
-func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, force, compose bool) (content bundle.Content, r packaging.Report, err error) {
+func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, force, compose bool) (content bundle.Content, r bundle.Report, err error) {
 	if content, err = bundle.Render(settings); err != nil {
 		return content, r, err
 	}
@@ -60,7 +60,7 @@ func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, fo
 	if err != nil {
 		return content, r, err
 	}
-	if r, err = packaging.WriteBundleFiles(dir, files, force); err != nil {
+	if r, err = bundle.WriteFiles(dir, files, force); err != nil {
 		return content, r, err
 	}
 	return content, r, settings.Write(dir)
@@ -115,7 +115,7 @@ func createComposeConfigs(stdout io.Writer, dir string, hasNodes bool) error {
 	switch {
 	case !hasNodes: // there is nothing to scrape yet
 	case errors.Is(err, fs.ErrNotExist):
-		if err := packaging.ReplaceFile(config, []byte(bundle.ComposePrometheus), 0o644); err != nil {
+		if err := atomicfile.Write(config, []byte(bundle.ComposePrometheus), 0o644); err != nil {
 			return err
 		}
 	case err != nil:
@@ -124,7 +124,7 @@ func createComposeConfigs(stdout io.Writer, dir string, hasNodes bool) error {
 		printText(stdout, "%s: to scrape these nodes, replace its jobs for Quorate with `scrape_config_files: [%s]`\n", config, bundle.ScrapeFile)
 	}
 
-	created, err := packaging.BeginBundle(dir, []packaging.Part{{Files: packaging.Examples(), Pattern: "*/*.yml"}})
+	created, err := bundle.WriteExamples(dir)
 	if err != nil {
 		return err
 	}

@@ -72,8 +72,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 // addCollectorFlags adds the flags that say which collectors run.
 func addCollectorFlags(c *kingpin.CmdClause, p *exporter.Program) {
 	for _, spec := range collector.Specs() {
-		isInBuild := clib.Supported || !spec.Cgo
-		onByDefault := spec.On && isInBuild
+		onByDefault := clib.Supported || !spec.Cgo
 		state := "off"
 		if onByDefault {
 			state = "on"

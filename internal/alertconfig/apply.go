@@ -12,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/rulegen"
-	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/internal/text/glob"
 )
 
 // OwnFile is the name of the rule file with the user's rules.
@@ -52,7 +52,7 @@ func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[st
 
 func shippedFiles(names rulegen.Names) (map[string][]byte, error) {
 	if names.IsDefault() {
-		return packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+		return glob.Read(alerts.Rules(), "*.yaml")
 	}
 	return rulegen.Generate(rulegen.Settings{Names: names})
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
-	"github.com/quorate/quorate/packaging"
 )
 
 var (
@@ -57,7 +57,7 @@ func CheckLabel(name, value string) error {
 // rulesUseLabel reports whether the shipped rules use a label. It applies labelUse only to the lines that contain the name, because that
 // regular expression is slow on the whole text.
 func rulesUseLabel(name string) (bool, error) {
-	files, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	files, err := glob.Read(alerts.Rules(), "*.yaml")
 	for _, text := range files {
 		for line := range strings.Lines(string(rulegen.WithoutComments(text))) {
 			if !strings.Contains(line, name) {

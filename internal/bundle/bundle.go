@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/bundle/mimir"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/internal/text/textfile"
-	"github.com/quorate/quorate/packaging"
 )
 
 // Content is the part of a bundle that depends on the settings.
@@ -37,7 +37,7 @@ func Render(s Settings) (c Content, err error) {
 
 	c.Jobs = s.Jobs()
 	c.MountedAt = s.MountedAt
-	if c.Dashboards, err = packaging.ReadParts(packaging.Part{Files: dashboardjson.Files(), Pattern: "*.json"}); err != nil {
+	if c.Dashboards, err = glob.Read(dashboardjson.Files(), "*.json"); err != nil {
 		return c, err
 	}
 

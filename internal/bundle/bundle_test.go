@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -127,7 +128,7 @@ func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
 	}
 	files, err := content.Files(false)
 	if err == nil {
-		_, err = packaging.WriteBundleFiles(dir+"/quorate", files, false)
+		_, err = WriteFiles(dir+"/quorate", files, false)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -154,7 +155,7 @@ func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
 }
 
 func TestMergeNeverScrapesOrEvaluatesTwice(t *testing.T) {
-	examples, err := packaging.ReadParts(packaging.Part{Files: packaging.Examples(), Pattern: packaging.Prometheus})
+	examples, err := glob.Read(packaging.Examples(), packaging.Prometheus)
 	if err != nil {
 		t.Fatal(err)
 	}

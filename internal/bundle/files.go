@@ -3,6 +3,7 @@ package bundle
 import (
 	"bytes"
 	"cmp"
+	"io/fs"
 	"maps"
 	"path"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/quorate/quorate/dashboards/provisioning"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -61,19 +63,44 @@ func useContainerPaths(jobs []Job, dir, mountedAt string) (outside []string) {
 	return outside
 }
 
+// exampleConfigs matches prometheus.yml and alertmanager.yml in packaging.Examples.
+const exampleConfigs = "*/*.yml"
+
+// A part is a directory of the bundle with the embedded files that match a pattern.
+type part struct {
+	dir     string
+	files   fs.FS
+	pattern string
+}
+
+// readParts returns the files of parts by their slash-separated paths.
+func readParts(parts []part) (map[string][]byte, error) {
+	all := map[string][]byte{}
+	for _, p := range parts {
+		files, err := glob.Read(p.files, p.pattern)
+		if err != nil {
+			return nil, err
+		}
+		for name, text := range files {
+			all[path.Join(p.dir, name)] = text
+		}
+	}
+	return all, nil
+}
+
 // Files returns the files of the bundle by their slash-separated paths, except those that the user may edit. If compose is set, the result
 // includes compose.yaml.
 func (c Content) Files(compose bool) (map[string][]byte, error) {
-	parts := []packaging.Part{
-		{Dir: "provisioning/dashboards", Files: provisioning.Files(), Pattern: "dashboards/*.yaml"},
-		{Dir: "provisioning/datasources", Files: provisioning.Files(), Pattern: "datasources/*.yaml"},
-		{Dir: "examples", Files: packaging.Examples(), Pattern: "*/*.yml"},
+	parts := []part{
+		{"provisioning/dashboards", provisioning.Files(), "dashboards/*.yaml"},
+		{"provisioning/datasources", provisioning.Files(), "datasources/*.yaml"},
+		{"examples", packaging.Examples(), exampleConfigs},
 	}
 	if compose {
-		parts = append(parts, packaging.Part{Files: packaging.Examples(), Pattern: "compose/compose.yaml"})
+		parts = append(parts, part{".", packaging.Examples(), "compose/compose.yaml"})
 	}
 
-	files, err := packaging.ReadParts(parts...)
+	files, err := readParts(parts)
 	if err != nil {
 		return nil, err
 	}

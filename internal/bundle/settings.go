@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/internal/manual"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
-	"github.com/quorate/quorate/packaging"
 )
 
 // SettingsFile is the file of a bundle that keeps its Settings for the next run.
@@ -169,7 +168,7 @@ func validTarget(target string) bool {
 // IsNew reports whether dir has no bundle yet. A bundle of an early release has no SettingsFile, and is recognised by its file of
 // checksums.
 func IsNew(dir string) bool {
-	for _, name := range []string{SettingsFile, packaging.Sums} {
+	for _, name := range []string{SettingsFile, Sums} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
 			return false
 		}

@@ -12,10 +12,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/internal/text/yamlfile"
-	"github.com/quorate/quorate/packaging"
 )
 
 const (
@@ -185,7 +185,7 @@ func (s Settings) Write(dir string) error {
 	if err != nil {
 		return err
 	}
-	return packaging.ReplaceFile(filepath.Join(dir, SettingsFile), yamlfile.EscapeHidden(text), 0o644)
+	return atomicfile.Write(filepath.Join(dir, SettingsFile), yamlfile.EscapeHidden(text), 0o644)
 }
 
 // protectValues puts the values below n in quotes that ReadSettings would otherwise change. It returns an error for a

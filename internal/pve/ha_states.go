@@ -125,7 +125,7 @@ func (r HARequest) IsUnlisted() bool { return r != "" && haRequests[r] == unknow
 // HARequestedStates returns all states that a user can request, sorted.
 func HARequestedStates() []string { return sortedWords(haRequests) }
 
-// The states of a node in the HA manager. They have no type of their own, because they are plain strings in the exported Go API.
+// The states of a node in the HA manager.
 const (
 	HANodeOnline      = "online"
 	HANodeMaintenance = "maintenance"

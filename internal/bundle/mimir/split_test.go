@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/internal/text/glob"
 )
 
 // maxGroups is the default of -ruler.max-rule-groups-per-tenant.
@@ -150,7 +150,7 @@ func recordsRead(g alerts.Group) (names []string) {
 
 func TestSplitFilesHaveTheSplitGroups(t *testing.T) {
 	whole := load(t, alerts.Rules())
-	texts, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	texts, err := glob.Read(alerts.Rules(), "*.yaml")
 	if err == nil {
 		texts, err = SplitFiles(texts)
 	}

@@ -73,8 +73,8 @@ func shouldRun(s *cluster.State, g pve.Guest) bool {
 	return isLost || hasAlert
 }
 
-// readReasons reads why a node has booted, and which of its guests the kernel has killed. It ignores errors: older exporters lack this
-// collector, and the health does not depend on it.
+// readReasons reads why a node has booted, and which of its guests the kernel has killed. It ignores errors: that collector can be
+// off, and the health does not depend on it.
 func (n *nodeReport) readReasons(ctx context.Context, exporter nodes.Exporter) {
 	out, err := exporter.Read(ctx, "boot")
 	facts, _ := parseCollector(out.Stdout, err)

@@ -12,8 +12,8 @@ import (
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/internal/text/metricname"
-	"github.com/quorate/quorate/packaging"
 )
 
 // readByCommands returns the metrics that `quorate history`, the relay, the status page or a runbook needs. They must be listed here,
@@ -50,7 +50,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 	}
 
 	// All shipped rules count, also those that are switched off, because commands read their metrics too.
-	shipped, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	shipped, err := glob.Read(alerts.Rules(), "*.yaml")
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/dashboards"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -23,7 +23,7 @@ func TestPanelsInTheLibrariesOfGrafana(t *testing.T) {
 	if err := os.CopyFS(work, os.DirFS("testdata/grafana")); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.CopyFS(filepath.Join(work, "dashboards"), dashboards.Files()); err != nil {
+	if err := os.CopyFS(filepath.Join(work, "dashboards"), dashboardjson.Files()); err != nil {
 		t.Fatal(err)
 	}
 	files := writePanelData(t, cmp.Or(*panelDataDir, work))

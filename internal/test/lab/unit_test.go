@@ -17,6 +17,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/dashboards"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/dashboards/provisioning"
 )
 
 func TestCorosyncConfIsWhatProxmoxWrites(t *testing.T) {
@@ -432,7 +434,7 @@ func TestNamesOfLabsDiffer(t *testing.T) {
 
 func TestDemoWritesAFolderForGrafana(t *testing.T) {
 	dir := t.TempDir()
-	o := DemoOptions{Dashboards: dashboards.Files(), Provisioning: dashboards.Provisioning(), Options: Options{Pace: 15}}
+	o := DemoOptions{Dashboards: dashboardjson.Files(), Provisioning: provisioning.Files(), Options: Options{Pace: 15}}
 	if err := writeGrafana(dir, o, "127.0.0.1:19920", "127.0.0.1:19921", "127.0.0.1:19922"); err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ package glob
 import (
 	"errors"
 	"io/fs"
+	"path"
 	"syscall"
 )
 
@@ -18,6 +19,22 @@ func Files(fsys fs.FS, pattern string) ([]string, error) {
 		return nil, recorder.err
 	}
 	return names, nil
+}
+
+// Read returns the content of the files that match, by their names without the folders.
+func Read(fsys fs.FS, pattern string) (map[string][]byte, error) {
+	names, err := Files(fsys, pattern)
+	if err != nil {
+		return nil, err
+	}
+
+	files := map[string][]byte{}
+	for _, name := range names {
+		if files[path.Base(name)], err = fs.ReadFile(fsys, name); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
 }
 
 // An errorRecorder is a file system that keeps the first error of ReadDir or Stat, because fs.Glob ignores these errors. A path that does

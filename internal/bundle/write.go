@@ -1,4 +1,4 @@
-package packaging
+package bundle
 
 import (
 	"bytes"
@@ -8,46 +8,20 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/glob"
+	"github.com/quorate/quorate/packaging"
 )
 
 // Sums is the name of the file in a bundle with the checksums of its files, in the format of sha256sum. A file that still matches its
 // checksum may be replaced or removed. A file that does not match was changed by the user.
 const Sums = "SHA256SUMS"
 
-// A Part is a directory of the bundle. All files of Files that match Pattern are in it.
-type Part struct {
-	Dir     string // slash-separated, below the bundle's directory
-	Files   fs.FS
-	Pattern string // for fs.Glob; the files are written directly into Dir, without their folders
-}
-
-// ReadParts returns the files of parts by their slash-separated paths.
-func ReadParts(parts ...Part) (map[string][]byte, error) {
-	all := map[string][]byte{}
-	for _, p := range parts {
-		names, err := glob.Files(p.Files, p.Pattern)
-		if err != nil {
-			return nil, err
-		}
-		for _, name := range names {
-			text, err := fs.ReadFile(p.Files, name)
-			if err != nil {
-				return nil, err
-			}
-			all[path.Join(p.Dir, path.Base(name))] = text
-		}
-	}
-	return all, nil
-}
-
-// A Report lists what WriteBundle has done with each file, as sorted paths with slashes.
+// A Report lists what WriteFiles has done with each file, as sorted paths with slashes.
 type Report struct {
 	New, Updated, Same []string
 	Removed            []string // no longer in the bundle, and not changed by the user
@@ -65,18 +39,9 @@ func (e *ChangedError) Error() string {
 		"(move your changes to files of your own, or overwrite them with --force)", e.Dir, strings.Join(e.Files, ", "))
 }
 
-// WriteBundle writes the files of parts to dir, and removes those of an older bundle. If the user has changed a file that it would
-// overwrite, it changes nothing and returns a *ChangedError, unless force is set.
-func WriteBundle(dir string, parts []Part, force bool) (Report, error) {
-	want, err := ReadParts(parts...)
-	if err != nil {
-		return Report{}, err
-	}
-	return WriteBundleFiles(dir, want, force)
-}
-
-// WriteBundleFiles is WriteBundle for files by their slash-separated paths.
-func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, error) {
+// WriteFiles writes files, given by their slash-separated paths, to dir, and removes those of an older bundle. If the user has changed a
+// file that it would overwrite, it changes nothing and returns a *ChangedError, unless force is set.
+func WriteFiles(dir string, want map[string][]byte, force bool) (Report, error) {
 	before, err := readSums(filepath.Join(dir, Sums))
 	if err != nil {
 		return Report{}, err
@@ -109,9 +74,9 @@ func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, e
 	return report, writeBundleFile(dir, Sums, sums.Bytes())
 }
 
-// BeginBundle writes files for the user to edit, and returns the names of the new ones. It does not change files that exist.
-func BeginBundle(dir string, parts []Part) (out []string, err error) {
-	files, err := ReadParts(parts...)
+// WriteExamples writes the configurations for the user to edit, and returns the names of the new ones. It does not change files that exist.
+func WriteExamples(dir string) (out []string, err error) {
+	files, err := glob.Read(packaging.Examples(), exampleConfigs)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +149,7 @@ func writeBundleFile(dir, name string, text []byte) error {
 	if err := makeReadableDir(filepath.Dir(file)); err != nil {
 		return err
 	}
-	return ReplaceFile(file, text, 0o644)
+	return atomicfile.Write(file, text, 0o644)
 }
 
 // makeReadableDir creates missing directories with the mode 0755, whatever the umask is. Prometheus and Alertmanager silently skip a
@@ -201,9 +166,4 @@ func makeReadableDir(dir string) error {
 		return err
 	}
 	return os.Chmod(dir, 0o755)
-}
-
-// ReplaceFile writes a file. Other programs see either the old or the complete new file.
-func ReplaceFile(path string, data []byte, mode fs.FileMode) error {
-	return atomicfile.Write(path, data, mode)
 }

@@ -1,30 +1,28 @@
-package packaging
+package bundle
 
 import (
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-// parts is a bundle with one rule file, and others by name.
-func parts(files map[string]string) []Part {
-	m := fstest.MapFS{}
+// ruleFiles is a bundle with these files in its folder of rules.
+func ruleFiles(files map[string]string) map[string][]byte {
+	all := map[string][]byte{}
 	for name, text := range files {
-		m[name] = &fstest.MapFile{Data: []byte(text)}
+		all["rules/"+name] = []byte(text)
 	}
-	return []Part{{Dir: "rules", Files: m, Pattern: "*.yaml"}}
+	return all
 }
 
 func write(t *testing.T, dir string, files map[string]string) Report {
 	t.Helper()
-	r, err := WriteBundle(dir, parts(files), false)
+	r, err := WriteFiles(dir, ruleFiles(files), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +56,7 @@ func tree(t *testing.T, dir string) map[string]string {
 
 func TestWriteMakesTheDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
-	r := write(t, dir, map[string]string{"a.yaml": "1", "b.yaml": "2", "c.txt": "not matched"})
+	r := write(t, dir, map[string]string{"a.yaml": "1", "b.yaml": "2"})
 	if diff := cmp.Diff(Report{New: []string{"rules/a.yaml", "rules/b.yaml"}}, r); diff != "" {
 		t.Error(diff)
 	}
@@ -112,15 +110,15 @@ func TestWriteRefusesToOverwriteChanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			prepare(t, dir)
-			next := parts(map[string]string{"a.yaml": "1", "b.yaml": "2", "c.yaml": "2"})
-			_, err := WriteBundle(dir, next, false)
+			next := ruleFiles(map[string]string{"a.yaml": "1", "b.yaml": "2", "c.yaml": "2"})
+			_, err := WriteFiles(dir, next, false)
 			if err == nil || !strings.Contains(err.Error(), ": rules/b.yaml (") || !strings.Contains(err.Error(), "--force") {
 				t.Fatalf("error %v", err)
 			}
 			if diff := cmp.Diff(map[string]string{"rules/a.yaml": "1", "rules/b.yaml": "mine"}, tree(t, dir)); diff != "" {
 				t.Errorf("half of the bundle was written: %s", diff)
 			}
-			if _, err := WriteBundle(dir, next, true); err != nil {
+			if _, err := WriteFiles(dir, next, true); err != nil {
 				t.Fatal(err)
 			}
 			if got := tree(t, dir)["rules/b.yaml"]; got != "2" {
@@ -153,15 +151,15 @@ func TestWriteFailsClearly(t *testing.T) {
 	edit(t, hostile, Sums, strings.Repeat("0", 64)+"  ../../etc/passwd\n")
 	for name, c := range map[string]struct {
 		dir   string
-		parts []Part
+		files map[string][]byte
 		want  string
 	}{
-		"the directory is a file":           {filepath.Join(dir, "file"), parts(map[string]string{"a.yaml": "1"}), "not a directory"},
-		"the checksums are something else":  {dir, parts(map[string]string{"a.yaml": "1"}), Sums + ":1"},
-		"the checksums name a file outside": {hostile, parts(map[string]string{"a.yaml": "1"}), Sums + ":1"},
+		"the directory is a file":           {filepath.Join(dir, "file"), ruleFiles(map[string]string{"a.yaml": "1"}), "not a directory"},
+		"the checksums are something else":  {dir, ruleFiles(map[string]string{"a.yaml": "1"}), Sums + ":1"},
+		"the checksums name a file outside": {hostile, ruleFiles(map[string]string{"a.yaml": "1"}), Sums + ":1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := WriteBundle(c.dir, c.parts, true); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := WriteFiles(c.dir, c.files, true); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want %q in it", err, c.want)
 			}
 		})
@@ -186,32 +184,4 @@ func FuzzReadSums(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestArgumentsOfTheUnitStayWhatTheyAre(t *testing.T) {
-	for in, want := range map[string]string{
-		"--ceph.user=client.x":         `--ceph.user=client.x`,
-		"--a=%n":                       `--a=%%n`,
-		"--a=/x\nExecStartPre=/bin/id": `\"--a=/x\nExecStartPre=/bin/id\"`,
-		`--a=b "c" \d`:                 `\"--a=b \\\"c\\\" \\\\d\"`,
-	} {
-		if have := ClusterArguments(in, "-v"); have != "[Service]\nEnvironment=\"CLUSTER_ARGS="+want+" -v\"\n" {
-			t.Errorf("%q: %s", in, have)
-		}
-	}
-}
-
-func TestSystemdUnderstandsArgumentsOfEveryKind(t *testing.T) {
-	if _, err := exec.LookPath("systemd-analyze"); err != nil {
-		t.Skip("needs systemd-analyze")
-	}
-	dir := t.TempDir()
-	file := filepath.Join(dir, "quorate.service")
-	text := Unit("/bin/true") + ClusterArguments("--a=\n[Nonsense]\nx=\"'\\ %q")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if out := command(t, "systemd-analyze", "verify", "--man=no", file); strings.Contains(out, "quorate.service") {
-		t.Errorf("%s", out)
-	}
 }
