@@ -35,6 +35,7 @@ type Judgement struct {
 type Verdict struct {
 	Impacts   []Impact
 	Refusal   operation.Reasons // none if the change may be made
+	Advice    string            // how to avoid the impacts; it becomes a part of the note
 	Temporary bool              // the refusal can end by itself, as when Ceph recovers
 }
 
@@ -88,6 +89,9 @@ func (p *Plan) judge(ctx context.Context, steps []Step, opt Options) {
 		}
 
 		c.Impacts = append(c.Impacts, v.Impacts...)
+		if v.Advice != "" {
+			c.Note = strings.TrimPrefix(c.Note+"; "+v.Advice, "; ")
+		}
 		if len(v.Refusal) > 0 {
 			*c = c.Refused(v.Refusal)
 		}

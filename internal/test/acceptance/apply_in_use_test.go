@@ -26,11 +26,13 @@ func TestLabApplyKeepsAPoolWritable(t *testing.T) {
 		r.applyPart([]string{"ceph-pools"}, nil, operation.ExitError, "would need 3 racks with OSDs, but Ceph would have 0")
 		r.applyPart(nil, []string{"pve1"}, operation.ExitError, "would need 3 racks with OSDs, but Ceph would have 1")
 		r.wantPool(0, 2)
+		r.waitForWrites()
 	})
 
 	r.stage("the whole change to racks", func() {
 		r.applyPart(nil, nil, operation.ExitOK, "5 changes made")
 		r.wantPool(1, 2)
+		r.waitForWrites()
 	})
 
 	r.stage("a lower min_size in an emergency", func() {
@@ -49,10 +51,7 @@ func TestLabApplyKeepsAPoolWritable(t *testing.T) {
 		r.applyPart([]string{"ceph-pools"}, nil, operation.ExitError, refusal)
 		r.applyPart(nil, nil, operation.ExitError, refusal)
 		r.wantPool(1, 1)
-		if out, err := r.l.Command(t.Context(), 1, "timeout", "120", "rados", "-c", r.l.CephConf(), "-p", "data", "create", "--namespace", "probe", "x").
-			CombinedOutput(); err != nil {
-			t.Fatalf("a write with one OSD: %v\n%s", err, out)
-		}
+		r.waitForWrites()
 		r.revive(second)
 		r.revive(third)
 	})
@@ -60,12 +59,7 @@ func TestLabApplyKeepsAPoolWritable(t *testing.T) {
 	r.stage("the old min_size after the recovery", func() {
 		r.applyPart([]string{"ceph-pools"}, nil, operation.ExitOK, "1 change made")
 		r.wantPool(1, 2)
-		polling.Eventually(t, func() error { // the change is quick, so wait for writes after it
-			if s := askCeph[poolsUse](t, r.l, "df"); s.objects("data") < r.written+100 {
-				return fmt.Errorf("the pool has %d objects", s.objects("data"))
-			}
-			return nil
-		})
+		r.waitForWrites()
 	})
 }
 
@@ -84,6 +78,17 @@ func (u poolsUse) objects(pool string) int {
 		}
 	}
 	return 0
+}
+
+// waitForWrites returns when the client has written more objects. It writes one after the other, so a single write that hangs stops it.
+func (r *repairLab) waitForWrites() {
+	before := askCeph[poolsUse](r.t, r.l, "df").objects("data")
+	polling.Eventually(r.t, func() error {
+		if now := askCeph[poolsUse](r.t, r.l, "df").objects("data"); now < max(before, r.written)+200 {
+			return fmt.Errorf("the pool has %d objects, and had %d", now, before)
+		}
+		return nil
+	})
 }
 
 // editFile replaces texts in the cluster file, each as an old and a new one.

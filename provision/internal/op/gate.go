@@ -108,12 +108,14 @@ func (g *gate) judgeCutOff(c engine.Change, v *engine.Verdict) error {
 	}
 	for _, guest := range g.running() {
 		if guest.Node == node {
-			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest,
-				"can hang or lose its network for some minutes if the new network does not work; `quorate maintenance enable %s` moves it away first", node))
+			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang or lose its network for some minutes if the new network does not work"))
 		}
 	}
 	if len(s.Nodes) < 2 {
 		return nil
+	}
+	if len(v.Impacts) > 0 {
+		v.Advice = fmt.Sprintf("to move its guests away first, run `quorate maintenance enable %s`, and apply with --nodes %[1]s", node)
 	}
 	if parts := slices.Sorted(maps.Keys(s.Unread)); len(parts) > 0 {
 		return s.Unread[parts[0]]
