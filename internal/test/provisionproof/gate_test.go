@@ -298,3 +298,52 @@ func TestAFailedReadLetsNoHarmfulChangePass(t *testing.T) {
 		}
 	}
 }
+
+func TestACardGetsOnlyABridgeThatItsNodeHas(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]")
+	refused(t, w, applyYes(""), "pve1 has no active bridge vmbr1")
+
+	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]", "osds: [", "bridges: {vmbr1: {}}, osds: [")
+	refused(t, w, applyYes("--target guests"), "pve1 has no active bridge vmbr1")
+	expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) can lose its connections, because net0 changes at once")
+}
+
+func TestANodeIsNotCutOffWhileCephNeedsIt(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
+	expect(t, w, showPlan, operation.ExitOK, "vm:200 (mail) can hang or lose its network")
+
+	// An OSD fails while the first node changes.
+	failed := false
+	o := start(t.Context(), t, w, applyYes(""), func(what string, reads bool) error {
+		if !reads && !failed && strings.Contains(what, "/nodes/pve1/network") {
+			failed = true
+			must(t, w.Fake.CrashOSD(2, false))
+			w.Fake.Advance(30 * time.Second)
+		}
+		return nil
+	})
+	changedSecond := slices.ContainsFunc(w.Writes(), func(s string) bool { return strings.Contains(s, "/nodes/pve2/network/bond1") })
+	if changedSecond || o.code != operation.ExitPartial || !strings.Contains(o.said, "Ceph cannot lose the OSDs of pve2") {
+		t.Errorf("pve2 was changed: %t; exit code %d:\n%s", changedSecond, o.code, o.said)
+	}
+	refused(t, w, applyYes("--target network --nodes pve2"), "Ceph cannot lose the OSDs of pve2", "--accept PGsWouldGoOffline")
+}
+
+func TestTheNetworkOfANodeInMaintenanceChangesWithoutAFlag(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
+	expect(t, w, showPlan, operation.ExitOK, "run `quorate maintenance enable pve1`, and apply with --nodes pve1")
+
+	w.Fake.SetMaintenance(1, true)
+	output(t, w, 1, "ceph osd set-group noout pve1")
+	w.Fake.Advance(3 * time.Minute)
+	expect(t, w, applyYes("--nodes pve1"), operation.ExitOK, "4 changes made")
+}
+
+func TestAPartialRunChangesNoNetworkWhileCorosyncLacksALinkOfTheFile(t *testing.T) {
+	w := busyWorld(t, pvesim.V92, "corosyncLink: 1, ", "")
+	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
+	refused(t, w, applyYes("--target network"), "it relies on step join")
+}
