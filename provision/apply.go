@@ -102,12 +102,8 @@ func (s *Session) finish(ctx context.Context, res *engine.Result) (int, error) {
 	}
 
 	var report *Report
-	switch {
-	case !s.appliesWholeFile(): // a partial run is not verified, because the rest of the cluster may still differ from the file
-	case res.Changed > 0:
-		report = new(verifyChanged(ctx, s.env(s.nodes())))
-	default:
-		report = new(Verify(ctx, s.env(s.nodes()), nil))
+	if s.appliesWholeFile() { // a partial run is not verified, because the rest of the cluster may still differ from the file
+		report = new(verifyApplied(ctx, s.env(s.nodes()), res))
 	}
 	if err := s.writeResult(res, report); err != nil {
 		return operation.ExitError, err

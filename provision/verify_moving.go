@@ -10,22 +10,30 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
 )
 
 // peeringLimit is how long a change of OSDs or pools may leave placement groups inactive.
 const peeringLimit = 2 * time.Minute
 
-// verifyChanged is Verify for a cluster that apply has just changed. After new OSDs were created, placement groups peer for some seconds,
-// and then move data for hours. Neither is a fault, so verifyChanged waits for the peering and accepts moving data.
-func verifyChanged(ctx context.Context, e *steps.Env) (r Report) {
-	p := wait.Poll{Clock: e.Clock, What: "placement groups to peer", Limit: peeringLimit, Show: e.ShowWait}
-	_ = p.Until(ctx, func(ctx context.Context) (bool, string, error) { // after a timeout, the last report shows the fault
-		var ceph *cluster.Ceph
-		r, ceph = verify(ctx, e, nil, true)
-		return r.OK() || !isPeering(ceph), "", nil
-	})
-	return r
+// verifyApplied is Verify for a cluster after a run of apply. After new OSDs were created, placement groups peer for some seconds, and then
+// move data for hours. Neither is a fault, so after a change verifyApplied waits for the peering and accepts moving data.
+func verifyApplied(ctx context.Context, e *steps.Env, res *engine.Result) Report {
+	changed := res.Changed > 0
+	v := verifyHealth(ctx, e, nil, changed)
+	isSettled := func() bool { return !changed || v.report.OK() || !isPeering(v.state.Ceph) }
+
+	if !isSettled() {
+		p := wait.Poll{Clock: e.Clock, What: "placement groups to peer", Limit: peeringLimit, Show: e.ShowWait}
+		_ = p.Until(ctx, func(ctx context.Context) (bool, string, error) { // after a timeout, the last report shows the fault
+			v = verifyHealth(ctx, e, nil, changed)
+			return isSettled(), "", nil
+		})
+	}
+
+	v.checkApplied(res.Plan)
+	return v.report
 }
 
 // isPeering returns whether all OSDs are up and placement groups are peering, or were a moment ago. The health checks of Ceph clear some

@@ -30,6 +30,7 @@ type connectionFlags struct {
 	host                             *string       // --host; nil for a command that needs a cluster file
 	machines                         *spec.Cluster // set by `provision init`: connect to these new machines, and read no cluster file
 	fileText                         []byte        // the content of the cluster file, if the connection uses one
+	tokenFile, caFile                string        // replace the login and the CA of the cluster file, unless they are ""
 }
 
 // newConnectionFlags adds the flags of a command that needs a cluster file. formats are the values of --output, the first being the
@@ -48,6 +49,12 @@ func newConnectionFlags(c *kingpin.CmdClause, formats ...string) *connectionFlag
 		f.format = outputFlag(c, formats...)
 	}
 	return f
+}
+
+// addTokenFlags adds the flags with which a command that only reads can use another login than that of the cluster file.
+func (f *connectionFlags) addTokenFlags(c *kingpin.CmdClause) {
+	c.Flag("token-file", "Log in with the API token in this file (USER@REALM!ID=SECRET), and use no SSH. Replaces the logins of the cluster file.").PlaceHolder("FILE").StringVar(&f.tokenFile)
+	c.Flag("ca-file", "Verify the certificates of the API with this copy of /etc/pve/pve-root-ca.pem.").PlaceHolder("FILE").StringVar(&f.caFile)
 }
 
 func outputFlag(c *kingpin.CmdClause, formats ...string) *string {
@@ -131,6 +138,16 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		if c, code, err = f.cluster(ctx, terminal, redact, &how); err != nil {
 			return code, err
 		}
+	}
+
+	if f.tokenFile != "" {
+		if how.Via == nodes.ViaSSH {
+			return exitSyntax, errors.New("--token-file uses no SSH: remove --transport ssh")
+		}
+		c.UseToken(spec.SecretFile(f.tokenFile))
+	}
+	if f.caFile != "" {
+		c.UseCA(f.caFile)
 	}
 
 	fleet, err := provision.Connect(ctx, c, terminal, redact, how)

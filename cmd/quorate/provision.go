@@ -46,11 +46,14 @@ func specFlag(c *kingpin.CmdClause) *string {
 }
 
 func newProvisionVerify(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("verify", "Check the cluster against the cluster file. Also checks that the cluster is healthy. Read-only.")
+	c := parent.Command("verify", "Check the cluster against the cluster file. The plan must be empty, and the cluster healthy. Also lists what only the cluster has. Read-only.")
 	f := newProvisionFlags(c, "text", "json", "junit")
 	accept := c.Flag("accept", "Ignore these health checks of Ceph (separated by commas).").PlaceHolder("CODE,…").String()
+	strict := c.Flag("strict", "Also fail if the cluster has guests, disks or other objects that the file lacks.").Bool()
+	f.addTokenFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
+			s.Strict = *strict
 			return s.Verify(ctx, splitList(*accept))
 		})
 	}}
@@ -77,6 +80,7 @@ func newProvisionPlan(parent *kingpin.CmdClause) subcommand {
 	prune := pruneFlag(c)
 	accept := acceptRefusalsFlag(c)
 	detailed := c.Flag("detailed-exitcode", "Return exit code 2 if there are changes.").Bool()
+	f.addTokenFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			s.Prune = *prune

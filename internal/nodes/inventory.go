@@ -277,7 +277,7 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	case !slices.ContainsFunc(i.Ceph.Pools.Or(nil), pve.Pool.Erasure):
 		i.Ceph.DataChunks = known(map[string]int{}, i.Ceph.Pools.Err())
 	case from.Shell != nil:
-		i.Ceph.DataChunks = known(readDataChunks(ctx, from.Shell))
+		i.Ceph.DataChunks = known(ReadDataChunks(ctx, from.Shell))
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// readDataChunks returns the number of data chunks (k) of each erasure-coded pool, by its name. The API of Proxmox VE does not show it.
-func readDataChunks(ctx context.Context, shell Shell) (map[string]int, error) {
+// ReadDataChunks returns the number of data chunks (k) of each erasure-coded pool, by its name. The API of Proxmox VE does not show it.
+func ReadDataChunks(ctx context.Context, shell Shell) (map[string]int, error) {
 	osdMap, err := askCeph[struct {
 		Profiles map[string]map[string]string `json:"erasure_code_profiles"`
 		Pools    []struct {

@@ -85,7 +85,7 @@ func readCephLayout(ctx context.Context, t Target) CephLayout {
 	}
 	if t.Shell != nil {
 		l.Rules = known(ReadCrushRules(ctx, t.Shell))
-		l.Stores = known(readOSDMetadata(ctx, t.Shell))
+		l.Stores = known(ReadOSDMetadata(ctx, t.Shell))
 		l.readOSDMap(ctx, t.Shell)
 	}
 	return l
@@ -108,7 +108,8 @@ func ReadCrushRules(ctx context.Context, shell Shell) (crush.Rules, error) {
 	return rules, nil
 }
 
-func readOSDMetadata(ctx context.Context, shell Shell) (map[int]OSDMetadata, error) {
+// ReadOSDMetadata reads the metadata of all OSDs on a node with Ceph, by their IDs.
+func ReadOSDMetadata(ctx context.Context, shell Shell) (map[int]OSDMetadata, error) {
 	all, err := askCeph[[]OSDMetadata](ctx, shell, "osd", "metadata")
 	byID := map[int]OSDMetadata{}
 	for _, m := range all {

@@ -29,15 +29,38 @@ func (c *Client) HiddenPaths(ctx context.Context) ([]HiddenPath, error) {
 	if err != nil {
 		return nil, err
 	}
-	acl, err := Read[[]proxmox.ACL](ctx, c, "/access/acl")
+	view, err := ReadTokenView(ctx, c, token)
+	return view.Hidden, err
+}
+
+// A TokenView says which objects the lists of the API leave out for a token.
+type TokenView struct {
+	Lacks  []string // the missing privileges, such as "VM.Audit on /vms"
+	Hidden []HiddenPath
+}
+
+// ReadTokenView reads the rights of the token with which api logs in. token is its USER@REALM!NAME.
+func ReadTokenView(ctx context.Context, api API, token string) (view TokenView, err error) {
+	acl, err := Read[[]proxmox.ACL](ctx, api, "/access/acl")
 	if err != nil {
-		return nil, err
+		return view, err
 	}
-	held, err := Read[proxmox.Permissions](ctx, c, "/access/permissions")
+	held, err := Read[proxmox.Permissions](ctx, api, "/access/permissions")
 	if err != nil {
-		return nil, err
+		return view, err
 	}
 
+	forBridges := Right{Privilege: "SDN.Audit", Path: "/sdn"} // PVE::API2::Network lists no bridge without it
+	for _, r := range append(Rights(), forBridges) {
+		if !hasPrivilege(held, r.Path, r.Privilege) {
+			view.Lacks = append(view.Lacks, r.Privilege+" on "+r.Path)
+		}
+	}
+	view.Hidden = hiddenPaths(acl, held, token)
+	return view, nil
+}
+
+func hiddenPaths(acl []proxmox.ACL, held proxmox.Permissions, token string) []HiddenPath {
 	entries := map[string][]proxmox.ACL{}
 	for _, entry := range acl {
 		if mayApplyTo(entry, token) && lacksPrivilege(entry, held) {
@@ -50,7 +73,7 @@ func (c *Client) HiddenPaths(ctx context.Context) ([]HiddenPath, error) {
 		all = append(all, HiddenPath{Path: path, Repair: repairsFor(causes, token)})
 	}
 	slices.SortFunc(all, func(a, b HiddenPath) int { return cmp.Compare(a.Path, b.Path) })
-	return all, nil
+	return all
 }
 
 // mayApplyTo reports whether an entry is for a token, for its user, or for a group. The members of the group need not be known, because

@@ -18,6 +18,7 @@ const (
 	Update    Action = "update"
 	Noop      Action = "noop"      // changes nothing; the line is only information
 	Forbidden Action = "forbidden" // apply refuses this change; the note has the reason
+	Unread    Action = "unread"    // an API token cannot read this, so it may differ
 )
 
 // A Risk says how much a change can disturb a cluster that is in use.
@@ -65,6 +66,9 @@ type Change struct {
 	// NewGuest is the guest that Do creates, such as vm:100. No later change of the run can harm it.
 	NewGuest string `json:"-"`
 
+	// Differs is true for a Noop that states a difference from the cluster file, which apply does not change.
+	Differs bool `json:"-"`
+
 	// ErasesDisk is true if Do erases a disk that has data. The risk High has other causes too.
 	ErasesDisk bool `json:"-"`
 
@@ -84,6 +88,9 @@ func (c Change) String() string {
 	if c.Action == Forbidden {
 		text = "cannot " + text + ": " + c.Note
 		note = ""
+	}
+	if c.Action == Unread {
+		text = "not read: " + text
 	}
 	if c.Node != "" {
 		text = c.Node + ": " + text

@@ -6,14 +6,15 @@ import (
 	"io"
 	"strings"
 
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // WriteText writes the plan for people.
 func (p *Plan) WriteText(w io.Writer, color bool) error {
-	marks := map[Action]string{Create: "+", Update: "~", Noop: " ", Forbidden: "!"}
+	marks := map[Action]string{Create: "+", Update: "~", Noop: " ", Forbidden: "!", Unread: "?"}
 	const green, yellow, dim, red, reset = "\x1b[32m", "\x1b[33m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
-	colors := map[Action]string{Create: green, Update: yellow, Noop: dim, Forbidden: red}
+	colors := map[Action]string{Create: green, Update: yellow, Noop: dim, Forbidden: red, Unread: yellow}
 
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s\n", plaintext.Line(p.Cluster))
@@ -51,8 +52,19 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 	return err
 }
 
-// Summary returns the last line of the plan: how many changes it has, and whether it can be applied.
+// Summary returns the last lines of the plan: how many changes it has, whether it can be applied, and what it leaves open.
 func (p *Plan) Summary() string {
+	line := p.summaryOfWrites()
+	if n := len(Of(p.Differences(), Noop)); n > 0 {
+		line += "\n" + human.Count(n, "difference") + " that apply does not change"
+	}
+	if n := len(p.Changes(Unread)); n > 0 {
+		line += "\n" + human.Count(n, "part") + " not read, which may differ: see the lines with ?"
+	}
+	return line
+}
+
+func (p *Plan) summaryOfWrites() string {
 	risky := 0
 	for _, c := range p.Changes(Create, Update) {
 		if c.isRisky() {
@@ -63,6 +75,8 @@ func (p *Plan) Summary() string {
 	switch {
 	case p.Blocked() != nil:
 		return line + ". The plan cannot be applied: see the lines with ! and ?"
+	case p.Writes() == 0 && len(p.Changes(Unread)) > 0:
+		return "Nothing to change in what was read."
 	case p.Writes() == 0:
 		return "Nothing to change."
 	case risky > 0:

@@ -28,6 +28,7 @@ type Cluster struct {
 	defaults  map[string]string   // values that are not in the file, as text by path
 	notes     []string            // parts of an existing cluster that the file cannot describe
 	invisible []string            // see InvisibleText
+	allGiven  bool                // see WithAllGiven
 }
 
 // Metadata is the name of the cluster.
@@ -98,7 +99,7 @@ type APIAccess struct {
 	// Password of the user. Not needed with --transport ssh.
 	Password Secret `yaml:"password"`
 	// API token in the form USER@REALM!ID=SECRET. It is used if no password is given. A token with the role
-	// PVEAuditor is enough for verify and import. It cannot create a cluster, join nodes or create OSDs.
+	// PVEAuditor is enough for plan, verify and import. It cannot create a cluster, join nodes or create OSDs.
 	Token Secret `yaml:"token"`
 	// How to check the certificates of the API.
 	TLS TLS `yaml:"tls"`
@@ -108,9 +109,9 @@ type APIAccess struct {
 type TLS struct {
 	// ca: the certificate is signed by the CA in caFile. fingerprint: the certificate has the fingerprint given
 	// for the node. trust-on-first-use: Quorate reads the certificate over SSH at the first connection and
-	// saves it. Default: trust-on-first-use.
+	// saves it. Default: ca if caFile is given, else trust-on-first-use.
 	Pin string `yaml:"pin" default:"trust-on-first-use" enum:"ca,fingerprint,trust-on-first-use"`
-	// For pin: ca, a copy of /etc/pve/pve-root-ca.pem.
+	// A copy of /etc/pve/pve-root-ca.pem.
 	CAFile string `yaml:"caFile"`
 }
 

@@ -15,6 +15,10 @@ import (
 // field.
 func (c *Cluster) addDerivedDefaults() {
 	s := &c.Spec
+	if tls := &s.Access.API.TLS; tls.CAFile != "" && !c.inFile("spec.access.api.tls.pin") {
+		tls.Pin = nodes.PinCA
+	}
+
 	if ceph := &s.Ceph; c.inFile("spec.ceph") {
 		setIfZero(&ceph.Release, NewestCeph(cmp.Or(s.PVE.Major, 9)).Name)
 		if len(ceph.Monitors) == 0 {

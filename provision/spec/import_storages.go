@@ -14,7 +14,7 @@ import (
 // storages describes the storages, except those of the installer.
 func (i *importer) storages() {
 	for _, f := range i.inventory.Storages.Or(nil) {
-		if isOfInstaller(f) {
+		if IsOfInstaller(f) {
 			i.omitChangesOfLocal(f)
 			continue
 		}
@@ -100,8 +100,8 @@ func (i *importer) omitChangesOfLocal(f pve.Storage) {
 	}
 }
 
-// isOfInstaller returns whether each new installation with the same file system has a storage.
-func isOfInstaller(f pve.Storage) bool {
+// IsOfInstaller returns whether each new installation with the same file system has a storage.
+func IsOfInstaller(f pve.Storage) bool {
 	switch f.ID {
 	case "local-lvm":
 		return f.Location() == "pve/data"
@@ -168,4 +168,10 @@ func toPrune(p pve.Properties) (out Prune) {
 		*field, _ = strconv.Atoi(p[key])
 	}
 	return out
+}
+
+// CanDescribeStorage returns whether the cluster file c can have an entry for a storage.
+func (c *Cluster) CanDescribeStorage(f pve.Storage) bool {
+	_, isSupported := storageTypes[f.Type]
+	return isSupported && !(&importer{c: c}).isExternalCeph(f)
 }

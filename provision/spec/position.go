@@ -37,10 +37,17 @@ func (c *Cluster) inFile(path string) bool {
 // false for a default value. Steps use defaults only for new objects, so an existing object keeps the settings that the file does not
 // mention.
 func (c *Cluster) Given(path string, value any) bool {
-	if c.inFile(path) {
+	if c.allGiven || c.inFile(path) {
 		return true
 	}
 	text, hasDefault := c.defaults[path]
 	isDefault := hasDefault && text == fmt.Sprint(value)
 	return !reflect.ValueOf(value).IsZero() && !isDefault
+}
+
+// WithAllGiven returns a copy of c in which the defaults count as given too.
+func (c *Cluster) WithAllGiven() *Cluster {
+	all := *c
+	all.allGiven = true
+	return &all
 }

@@ -217,7 +217,7 @@ func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer closer.Close()
-		r := provision.Verify(t.Context(), e, nil)
+		r := provision.Verify(t.Context(), e, provision.VerifyOptions{})
 		i := slices.IndexFunc(r.Checks, func(c ui.Check) bool { return c.Name == "exporters" })
 		if i < 0 {
 			t.Fatalf("no such check in %+v", r.Checks)

@@ -146,7 +146,7 @@ func report(t *testing.T, w *World) provision.Report {
 	if err := e.Connect(t.Context(), false); err != nil {
 		t.Logf("connect: %v", err)
 	}
-	return provision.Verify(t.Context(), e, nil)
+	return provision.Verify(t.Context(), e, provision.VerifyOptions{})
 }
 
 func TestVerifyTellsWhatIsWrong(t *testing.T) {

@@ -100,27 +100,18 @@ func decimalStrings(numbers []int) []string {
 	return out
 }
 
-// JobsOff lists the backup jobs of the cluster file that are missing, disabled, or without a next run.
-func JobsOff(o *op.Op) ([]string, error) {
+// JobsWithoutNextRun lists the enabled backup jobs of the cluster file whose schedule never comes again.
+func JobsWithoutNextRun(o *op.Op) ([]string, error) {
 	have, err := op.From(o, "", pve.BackupJobs().ByName)
 	if err != nil {
 		return nil, err
 	}
 
 	var problems []string
-	for i, j := range o.Want().Backup.Jobs {
+	for _, j := range o.Want().Backup.Jobs {
 		is, exists := have[j.ID]
-		switch {
-		case !j.Enabled: // the cluster file disables the job
-		case !exists:
-			problems = append(problems, j.ID+" does not exist")
-		case is.Enabled.Known && !is.Enabled.V:
-			// A job that was disabled by hand is a problem only if the cluster file says `enabled: true`, and not if that is just the
-			// default.
-			if isGiven(o.Env, j.Enabled, "spec.backup.jobs[%d].enabled", i) {
-				problems = append(problems, j.ID+" is disabled")
-			}
-		case !is.NextRun.Known:
+		isDisabled := is.Enabled.Known && !is.Enabled.V
+		if exists && !isDisabled && !is.NextRun.Known {
 			problems = append(problems, j.ID+" has no next run time")
 		}
 	}

@@ -127,6 +127,7 @@ func checkInstalledCeph(e *op.Env, node, installed string, member bool, choice c
 		return nil // no monitor reports its version; the step ceph-mons reports monitors that are down
 	default: // an upgrade of Ceph has begun
 		c.Action = engine.Noop
+		c.Differs = true
 		c.Text = "the packages are of Ceph " + has + ", but the monitors run " + choice.release
 		c.Note = "new daemons on this node run " + has + "; finish the upgrade of Ceph"
 	}

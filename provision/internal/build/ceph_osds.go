@@ -69,42 +69,52 @@ func onlyFirstErasures(plan nodePlanner) nodePlanner {
 	}
 }
 
-// findOSDs reads the disks of a node and the OSDs on them. The disks include partitions only if the cluster file can mean one.
+// findOSDs reads the disks of a node and the OSDs on them.
 func findOSDs(o *op.Op, n spec.Node) (nodedisk.FoundOSDs, error) {
-	disks, err := op.Read[[]pve.Disk](o, n.Name, "/nodes/"+n.Name+"/disks/list")
+	disks, err := disksOf(o, n)
 	if err != nil {
 		return nodedisk.FoundOSDs{}, err
-	}
-
-	if slices.ContainsFunc(n.ChooseDisks(disks), func(c spec.DiskChoice) bool { return c.Match == nil && c.Missing != "" }) {
-		if disks, err = nodedisk.AddPartitions(o, n.Name, disks); err != nil {
-			return nodedisk.FoundOSDs{}, err
-		}
 	}
 	return nodedisk.FindOSDs(o, n.Name, disks)
 }
 
+// disksOf reads the disks of a node. They include partitions only if the cluster file can mean one.
+func disksOf(o *op.Op, n spec.Node) ([]pve.Disk, error) {
+	disks, err := op.Read[[]pve.Disk](o, n.Name, "/nodes/"+n.Name+"/disks/list")
+	if err != nil {
+		return nil, err
+	}
+
+	if slices.ContainsFunc(n.ChooseDisks(disks), func(c spec.DiskChoice) bool { return c.Match == nil && c.Missing != "" }) {
+		return nodedisk.AddPartitions(o, n.Name, disks)
+	}
+	return disks, nil
+}
+
+// unreadDisks names what the API does not show about the disks of a node.
+const unreadDisks = "the contents of the disks: encryption, separate DBs, logical volumes and data of other clusters"
+
 func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 	n, _ := o.Spec.Node(node)
 	have, err := findOSDs(o, n)
-	if err != nil {
+	if err := o.SkipUnreadable(err, unreadDisks); err != nil || have.Node == "" {
 		return nil, err
 	}
 
 	changes, err := nodedisk.PlanActivation(o, have)
-	if err != nil {
+	if err := o.SkipUnreadable(err, unreadDisks); err != nil {
 		return nil, err
 	}
 
 	if slices.ContainsFunc(n.ChooseDisks(have.Disks), lacksOSDs) {
-		if err := probeUnlessBusy(o, &have.Inventory); err != nil {
+		if err := o.SkipUnreadable(probeUnlessBusy(o, &have.Inventory), unreadDisks); err != nil {
 			return nil, err
 		}
 	}
 
 	for _, choice := range n.ChooseDisks(have.Disks) {
 		ofEntry, err := planEntry(o, have, choice)
-		if err != nil {
+		if err := o.SkipUnreadable(err, unreadDisks); err != nil {
 			return nil, err
 		}
 		changes = append(changes, ofEntry...)
@@ -118,7 +128,10 @@ func planEntry(o *op.Op, have nodedisk.FoundOSDs, choice spec.DiskChoice) ([]eng
 	named := engine.Change{Node: have.Node, Text: "create an OSD on " + want.String(), Path: "osd/" + want.String(), To: "an OSD"}
 	if spec.LogicalVolume(want.Dev) != "" && !have.HasOSDOnVolume(want.Dev) {
 		c, err := refuseVolume(o, named, want.Dev, want)
-		return []engine.Change{c}, err
+		if err != nil {
+			return nil, err
+		}
+		return []engine.Change{c}, nil
 	}
 
 	var changes []engine.Change
@@ -135,7 +148,11 @@ func planEntry(o *op.Op, have nodedisk.FoundOSDs, choice spec.DiskChoice) ([]eng
 			continue
 		}
 		c, err := planOSD(o, have.Node, d, want)
-		if err != nil {
+		if err != nil { // a token may be unable to examine the disk, but the OSD is missing in any case
+			c = named
+			c.Action = engine.Create
+		}
+		if err := o.SkipUnreadable(err, unreadDisks); err != nil {
 			return nil, err
 		}
 		changes = append(changes, c)

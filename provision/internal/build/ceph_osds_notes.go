@@ -27,7 +27,8 @@ func noteDifferences(o *op.Op, have nodedisk.FoundOSDs, d pve.Disk, want spec.OS
 		if slices.Contains(d.OSDs(), int64(osd.ID)) && osd.Class != "" && osd.Class != want.DeviceClass {
 			name := cephop.OSDName(osd.ID)
 			notes = append(notes, engine.Change{
-				Node: have.Node, Path: name, Action: engine.Noop, Text: fmt.Sprintf("%s has the device class %s and not %s", name, osd.Class, want.DeviceClass),
+				Node: have.Node, Path: name, Action: engine.Noop, Differs: true,
+				Text: fmt.Sprintf("%s has the device class %s and not %s", name, osd.Class, want.DeviceClass),
 				Note: fmt.Sprintf("`ceph osd crush rm-device-class %s && ceph osd crush set-device-class %s %[1]s` changes it, and can move data", name, want.DeviceClass),
 			})
 		}
@@ -56,7 +57,7 @@ func noteMissingSettings(have nodedisk.FoundOSDs, d pve.Disk, want spec.OSD) []e
 	}
 
 	return []engine.Change{{
-		Node: have.Node, Path: "osd" + d.Dev, Action: engine.Noop, Text: d.Dev + " " + strings.Join(differences, ", and "),
+		Node: have.Node, Path: "osd" + d.Dev, Action: engine.Noop, Differs: true, Text: d.Dev + " " + strings.Join(differences, ", and "),
 		Note: "apply does not change an existing OSD; remove it by hand and apply again, or correct the file",
 	}}
 }

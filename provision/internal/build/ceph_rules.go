@@ -40,7 +40,7 @@ func newRulePlanner(o *op.Op, pools []pve.Pool) (*rulePlanner, error) {
 	if err == nil {
 		r.existing, err = nodes.ReadCrushRules(o.Ctx, o.Nodes.Shell(node))
 	}
-	return r, err
+	return r, o.SkipUnreadable(err, "failureDomain and deviceClass of the pools")
 }
 
 func placementOf(p spec.Pool) crush.Placement {
@@ -106,6 +106,7 @@ func (r *rulePlanner) planChange(p spec.Pool, is pve.Pool, at string) []engine.C
 	c := engine.Change{Path: "pool/" + p.Name + "/crush_rule", From: is.Rule}
 	if p.Erasure != nil || placementOf(p) == crush.DefaultPlacement() {
 		c.Action = engine.Noop
+		c.Differs = true
 		c.Text = fmt.Sprintf("pool %s keeps its CRUSH rule %s, which does not have %s", p.Name, is.Rule, want)
 		c.Note = "change the rule by hand, or correct the file"
 		return []engine.Change{c}

@@ -187,30 +187,3 @@ func sshKeyText(line string) string {
 	}
 	return strings.TrimSpace(ssh.FingerprintSHA256(key) + " " + comment)
 }
-
-// CloudInitFaults lists the VMs whose drive or settings for cloud-init differ from the cluster file.
-func CloudInitFaults(o *op.Op) ([]string, error) {
-	have, err := readGuests(o)
-	if err != nil {
-		return nil, err
-	}
-
-	var problems []string
-	for i, g := range o.Want().Guests {
-		if g.CloudInit == nil {
-			continue
-		}
-
-		is, exists := have[g.VMID]
-		differences := cloudInitDifferences(o.Env, g, is.vm, fmt.Sprintf("spec.guests[%d]", i))
-		switch {
-		case !exists:
-			problems = append(problems, guestText(g)+" does not exist")
-		case is.vm.CloudInitBus() == "":
-			problems = append(problems, guestText(g)+" has no cloud-init drive")
-		case len(differences) > 0:
-			problems = append(problems, guestText(g)+" differs (apply would "+strings.Join(differences, ", ")+")")
-		}
-	}
-	return problems, nil
-}

@@ -110,26 +110,3 @@ func planDisks(e *op.Env, g spec.Guest, is guest) []engine.Change {
 	}
 	return out
 }
-
-// MisplacedDisks lists the disks of the cluster file that are missing or on another storage.
-func MisplacedDisks(o *op.Op) ([]string, error) {
-	have, err := readGuests(o)
-	if err != nil {
-		return nil, err
-	}
-
-	var problems []string
-	for _, g := range o.Want().Guests {
-		is, exists := have[g.VMID]
-		if !exists {
-			problems = append(problems, guestText(g)+" does not exist")
-			continue
-		}
-		for _, d := range g.Disks {
-			if storage := pve.ParseDrive(is.vm.Rest[d.Bus]).Storage(); storage != d.Storage {
-				problems = append(problems, fmt.Sprintf("disk %s of %s is on %q", d.Bus, guestText(g), storage))
-			}
-		}
-	}
-	return problems, nil
-}

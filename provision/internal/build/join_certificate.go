@@ -96,7 +96,7 @@ func memberWithoutCertificate(o *op.Op, member string) (string, error) {
 // is the member whose certificate is checked, and reader is the member on which the check runs.
 func planRenewal(o *op.Op, reader, name string) ([]engine.Change, error) {
 	if old, err := nodes.HasCertificateOfOldCA(o.Ctx, o.Nodes.Shell(reader), name); err != nil || !old {
-		return nil, err
+		return nil, o.SkipUnreadable(err, "whether the certificates of the nodes are from the current CA")
 	}
 	return []engine.Change{{
 		Node: name, Text: "renew the certificate of the API", Note: "it is not from the current CA of the cluster",

@@ -42,12 +42,13 @@ func hasWiring(n spec.Node) bool { return len(n.Bonds)+len(n.Bridges) > 0 }
 
 // planNetwork plans the changes of the interfaces of a node, and their activation as the last change.
 func planNetwork(o *op.Op, node string) ([]engine.Change, error) {
+	const pending = "whether the configuration that was compared is active"
 	unfinished, err := planUnfinished(o, node)
-	if err != nil || unfinished != nil {
+	if err := o.SkipUnreadable(err, pending); err != nil || unfinished != nil {
 		return unfinished, err
 	}
 	leftover, err := planBootRestore(o, node)
-	if err != nil {
+	if err := o.SkipUnreadable(err, pending); err != nil {
 		return nil, err
 	}
 	all, err := op.From(o, node, pve.Interfaces(node).ByName)
@@ -66,7 +67,7 @@ func planNetwork(o *op.Op, node string) ([]engine.Change, error) {
 	}
 
 	activation, err := p.planActivation(o)
-	if err != nil {
+	if err := o.SkipUnreadable(err, "whether apply can activate the changes"); err != nil {
 		return nil, err
 	}
 	return append(slices.Concat(leftover, p.changes), activation), nil

@@ -58,7 +58,7 @@ func planQDevice(o *op.Op) ([]engine.Change, error) {
 			"and run `ssh-copy-id -i /root/.ssh/id_rsa root@%s` on %[1]s", m.Node, want)
 		return []engine.Change{op.Forbidden(c, why)}, nil
 	}
-	return []engine.Change{c}, err
+	return []engine.Change{c}, o.SkipUnreadable(err, "whether root can log in to the quorum device")
 }
 
 // QDeviceHost returns the address of the quorum device, or "". corosync-qdevice reports HOST:PORT, without brackets around IPv6.

@@ -24,12 +24,17 @@ type Op struct {
 	Ctx    context.Context
 	Report operation.Reporter // the zero value during a plan
 	Member string             // the member with quorum that gets requests whose node is ""; the first such request sets it
+
+	unread *unreadList // nil outside of a plan
 }
 
 // Plan returns the Plan function of a step.
 func (e *Env) Plan(f func(*Op) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
 	return func(ctx context.Context) ([]engine.Change, error) {
-		return f(&Op{Env: e, Ctx: ctx})
+		o := &Op{Env: e, Ctx: ctx, unread: &unreadList{}}
+		changes, err := f(o)
+		err = o.SkipUnreadable(err, "all settings of this step")
+		return append(changes, o.unread.changes()...), err
 	}
 }
 
@@ -48,7 +53,7 @@ func (e *Env) Do(f func(*Op) error) func(context.Context, operation.Reporter) er
 // OnNodes calls f for several nodes at the same time, each with its own Op. It joins the results in the order of the nodes.
 func OnNodes[T any](o *Op, names []string, f func(o *Op, node string) ([]T, error)) ([]T, error) {
 	parts, err := parallel.Map(names, func(node string) ([]T, error) {
-		return f(&Op{Env: o.Env, Ctx: o.Ctx, Report: o.Report}, node)
+		return f(&Op{Env: o.Env, Ctx: o.Ctx, Report: o.Report, unread: o.unread}, node)
 	})
 	if err != nil {
 		return nil, err
