@@ -62,3 +62,11 @@ func Home(path string) string {
 	}
 	return path
 }
+
+// withTilde reverses Home, for a path in a cluster file that other people use too.
+func withTilde(path string) string {
+	if name, ok := strings.CutPrefix(path, Home("~/")+"/"); ok {
+		return "~/" + name
+	}
+	return path
+}

@@ -28,6 +28,7 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	found.ReadLayout(ctx, targets)
 	c := spec.FromInventory(found)
 	c.Spec.Access = s.Spec.Spec.Access
+	c.Spec.Access.SSH.KnownHosts = withTilde(c.Spec.Access.SSH.KnownHosts)
 	for i := range c.Spec.Nodes {
 		n := &c.Spec.Nodes[i]
 		known, ok := s.Spec.Node(n.Name)

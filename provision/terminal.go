@@ -76,18 +76,25 @@ func (t *Terminal) readLine() (string, error) {
 // and accepts them.
 func (t *Terminal) HostKeys(accept bool) func([]nodes.HostKey) error {
 	return func(keys []nodes.HostKey) error {
+		what := "SSH host keys"
+		check := "To check a key, run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`"
+		if nodes.AreCertificates(keys) {
+			what = "certificates"
+			check = "To check a certificate, run `pvenode cert info`"
+		}
+
 		if accept {
-			fmt.Fprintf(t.Out, "First connection to these machines. Their SSH host keys are accepted and saved:\n%s\n", nodes.KeyTable(keys))
+			fmt.Fprintf(t.Out, "First connection to these machines. Their %s are accepted and saved:\n%s\n", what, nodes.KeyTable(keys))
 			return nil
 		}
 		if !ui.IsTerminal(t.In) {
 			return &nodes.UnknownHostsError{Keys: keys}
 		}
-		fmt.Fprintf(t.Out, "First connection to these machines. Their SSH host keys are not known yet:\n%s\n"+
-			"To check a key, run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the machine. The fingerprints must be equal.\n", nodes.KeyTable(keys))
+		fmt.Fprintf(t.Out, "First connection to these machines. Their %s are not known yet:\n%s\n"+
+			"%s on the console of the machine. The fingerprints must be equal.\n", what, nodes.KeyTable(keys), check)
 		yes, err := t.Confirm("Are all keys correct?")
 		if err == nil && !yes {
-			err = errors.New("the SSH host keys were not confirmed: nothing was changed")
+			err = fmt.Errorf("the %s were not confirmed: nothing was changed", what)
 		}
 		return err
 	}

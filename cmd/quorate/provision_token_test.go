@@ -50,9 +50,9 @@ func TestALivingClusterIsReadWithATokenThatMayOnlyRead(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "name: homelab-cluster") {
 		t.Errorf("import: exit %d\n%s\n%s", code, out, more)
 	}
-	code, _, refused := quorateProvision("plan", "-f", file, "--ignore-preflight=all")
-	if code != exitUnreachable || !strings.Contains(refused, "the API token reader@pve!quorate does not have this right") || !strings.Contains(refused, "spec.access.api.password") {
-		t.Errorf("plan, which wants to see tokens: exit %d, %s", code, refused)
+	code, plan, warnings := quorateProvision("plan", "-f", file, "--detailed-exitcode")
+	if code != 0 || !strings.Contains(plan, "? not read: all settings of this step (the API token lacks the right)") {
+		t.Errorf("plan: exit %d\n%s\n%s", code, plan, warnings)
 	}
 	for _, c := range w.Fake.Calls()[before:] {
 		if c.Method != "SSH" && (c.Method != "GET" || c.Identity != "reader@pve!quorate") {

@@ -193,7 +193,7 @@ func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509
 	if err != nil {
 		return nil, &LostError{Node: a.host.Name, What: "read the certificate of " + a.host.API, Err: withoutAddress(err)}
 	}
-	key := HostKey{Node: a.host.Name, Addr: a.host.API, Type: "certificate", Fingerprint: pve.FormatFingerprint(sha256.Sum256(cert.Raw))}
+	key := HostKey{Node: a.host.Name, Addr: a.host.API, Type: certificateType, Fingerprint: pve.FormatFingerprint(sha256.Sum256(cert.Raw))}
 	if err := a.fleet.cfg.Confirm([]HostKey{key}); err != nil {
 		return nil, fmt.Errorf("%s: the certificate of the API cannot be read over SSH (%w), and was not confirmed: %w", a.host.Name, sshErr, err)
 	}

@@ -35,7 +35,17 @@ type HostKey struct {
 // An UnknownHostsError means that nobody has confirmed the host keys of some machines.
 type UnknownHostsError struct{ Keys []HostKey }
 
+// AreCertificates returns whether keys are certificates of the API, and not SSH host keys.
+func AreCertificates(keys []HostKey) bool { return len(keys) > 0 && keys[0].Type == certificateType }
+
+const certificateType = "certificate"
+
 func (e *UnknownHostsError) Error() string {
+	if AreCertificates(e.Keys) {
+		return fmt.Sprintf("the certificates of these machines are not known yet:\n%s\nCopy /etc/pve/pve-root-ca.pem from a node, and name it in "+
+			"spec.access.api.tls.caFile.\nOr compare the fingerprints with `pvenode cert info` on the nodes, and run the same command again with "+
+			"--accept-new-host-keys", KeyTable(e.Keys))
+	}
 	return fmt.Sprintf("the SSH host keys of these machines are not known yet:\n%s\nTo check a key, run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the machine.\n"+
 		"If the keys are correct, run the same command again with --accept-new-host-keys", KeyTable(e.Keys))
 }

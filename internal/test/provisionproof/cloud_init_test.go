@@ -71,7 +71,7 @@ func TestCloudInitOfAnExistingVMFollowsTheFile(t *testing.T) {
 	apply(t, w)
 	wantSettings(t, w, "ipconfig0: ip=dhcp,ip6=auto")
 
-	for key, fault := range map[string]string{"scsi29": "vm:100 (web) has no cloud-init drive", "sshkeys": "vm:100 (web) differs (apply would add SSH key"} {
+	for key, fault := range map[string]string{"scsi29": "vm:100 (web) (add the cloud-init drive", "sshkeys": "vm:100 (web) (add SSH key"} {
 		w.Fake.SetConfig(100, key, "")
 		expect(t, w, verifyFile, operation.ExitVerify, fault)
 		apply(t, w)

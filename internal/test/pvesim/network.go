@@ -38,6 +38,9 @@ func networkList(q *call) any {
 	all, _ := q.n.readNetwork()
 	rows := bag{}
 	for _, f := range all {
+		if f.isBridge() && q.id.name() != rootUser && !q.may("/sdn/zones/localnetwork/"+f.name, "SDN.Audit", "SDN.Use") {
+			continue // PVE::API2::Network leaves the bridge out
+		}
 		if want := q.str("type"); want == "" || want == f.set["type"] || want == "any_bridge" && f.isBridge() {
 			rows = append(rows, with(f.row(), obj{"iface": f.name}))
 		}
