@@ -48,7 +48,7 @@ func hiddenFromToken(ctx context.Context, e *steps.Env) (hidden []string, err er
 	// The rights come first, because the search for a node with quorum needs them.
 	var view pve.TokenView
 	for _, node := range e.Names() {
-		if view, err = pve.ReadTokenView(ctx, e.Nodes.API(node), id); err == nil {
+		if view, err = pve.ReadTokenView(ctx, e.Nodes.API(node), id); !nodes.Passing(err) {
 			break
 		}
 	}

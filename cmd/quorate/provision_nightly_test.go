@@ -33,7 +33,7 @@ func newNightlyCheck(t *testing.T) nightlyCheck {
 	token, err := w.Fake.AddToken("monitor@pve", "quorate", false)
 	n.must(err)
 	n.write("token", token+"\n")
-	n.write("ca.pem", string(w.Fake.CAPEM()))
+	n.write("ca.pem", w.Fake.EtcPVE(1)["pve-root-ca.pem"])
 	n.must(os.Symlink(os.Args[0], filepath.Join(n.dir, "quorate")))
 	return n
 }

@@ -77,7 +77,9 @@ func byEditing(file, old, changed string) handChange {
 	}
 }
 
-func inNetwork(old, changed string) handChange { return byEditing("/etc/network/interfaces", old, changed) }
+func inNetwork(old, changed string) handChange {
+	return byEditing("/etc/network/interfaces", old, changed)
+}
 
 // inVM replaces a text in a setting of the VM.
 func inVM(key, old, changed string) handChange {
@@ -167,7 +169,7 @@ func driftsOfCeph() []drift {
 		{"ceph.config[][]", byCommands("ceph config set osd osd_scrub_begin_hour 5", "ceph config set osd osd_scrub_begin_hour 2"), "from 5 to 2", ""},
 		{pool + "name", builtOtherwise("name: objects", "name: others"), "create pool others", ""},
 		{pool + "size", bySetting(vms, "size", "2", "3"), "size of pool vms from 2 to 3", ""},
-		{pool + "size", bySetting("/nodes/pve1/ceph/pool/archive-metadata", "size", "3", "4"), "archive-metadata has size 3 and not 4", ""},
+		{pool + "size", bySetting("/nodes/pve1/ceph/pool/archive-metadata", "size", "3", "4 --min_size 3"), "archive-metadata has size 3 and not 4", ""},
 		{pool + "minSize", bySetting(vms, "min_size", "1", "2"), "min_size of pool vms from 1 to 2", ""},
 		{pool + "pgNum", bySetting(vms, "pg_num", "32", "64"), "from 32 to 64", ""},
 		{pool + "autoscale", bySetting(vms, "pg_autoscale_mode", "off", "warn"), "from off to warn", ""},
@@ -228,6 +230,7 @@ func driftsOfGuests() []drift {
 		{vm + "net[].model", inVM("net1", "e1000", "virtio"), "virtio", ""},
 		{vm + "net[].vlan", inVM("net1", "tag=7", "tag=8"), "tag=8", ""},
 		{vm + "net[].mac", inVM("net1", ":01", ":02"), "00:02", ""},
+		{vm + "tags[]", inVM("tags", "no-alert", "other"), "no-alert", ""},
 		{vm + "onBoot", inVM("onboot", "1", "0"), "onboot", ""},
 		{vm + "agent", inVM("agent", "1", "0"), "agent", ""},
 		{vm + "ha.state", bySetting(resource, "state", "disabled", "stopped"), "disabled → stopped", ""},
@@ -253,6 +256,7 @@ func driftsOfBackups() []drift {
 		{job + "exclude[]", bySetting(nightly, "exclude", "102", "101"), "exclude 102", ""},
 		{job + "enabled", bySetting(nightly, "enabled", "1", "0"), "enabled", ""},
 		{job + "notify", bySetting(nightly, "mailnotification", "failure", "always"), "failure → always", ""},
+		{job + "node", bySetting("/cluster/backup/weekly", "node", "pve1", "pve2"), "pve1 → pve2", ""},
 		{job + "vmids[]", bySetting("/cluster/backup/weekly", "vmid", "102", "100"), "vmid 102", ""},
 	}
 

@@ -2,6 +2,7 @@ package provisionproof
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,7 +23,7 @@ func runAsRoot(t *testing.T, w *World, node int, command, stdin string) {
 func sourcesAre(t *testing.T, w *World, result ui.Result, found string) {
 	t.Helper()
 	checks := report(t, w).Checks
-	if c := checks[len(checks)-1]; c.Name != "exporter-sources" || c.Result != result || !strings.HasPrefix(c.Found, found) {
+	if c := checks[slices.IndexFunc(checks, func(c ui.Check) bool { return c.Name == "exporter-sources" })]; c.Result != result || !strings.HasPrefix(c.Found, found) {
 		t.Errorf("the check is %+v, want %s: %s", c, result, found)
 	}
 }

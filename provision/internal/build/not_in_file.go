@@ -252,9 +252,20 @@ func (f *extraFinder) guests() error {
 			at := fmt.Sprintf("spec.guests[%d]", i)
 			addSettings(f, guestText(g), is.vm, func(e *op.Env, v *pve.VM) { editVM(e, v, g, at, false) })
 			f.devices(g, is.vm)
+			f.tags(g, is.vm)
 		}
 	}
 	return nil
+}
+
+// tags lists the tags of a VM of the file.
+func (f *extraFinder) tags(g spec.Guest, vm pve.VM) {
+	for _, tag := range vm.Tags {
+		inFile := slices.ContainsFunc(g.Tags, func(want string) bool { return strings.EqualFold(want, tag) })
+		if !inFile && tag != spec.OwnTag {
+			f.add(true, "%s: tag %s", guestText(g), tag)
+		}
+	}
 }
 
 // devices lists the disks and network cards of a VM of the file.
@@ -349,6 +360,9 @@ func (f *extraFinder) jobs() error {
 
 		want := f.Want().Backup.Jobs[i]
 		addSettings(f, "backup job "+id, is, func(e *op.Env, b *pve.BackupJob) { editJob(e, b, want, fmt.Sprintf("spec.backup.jobs[%d]", i)) })
+		if want.Node == "" && is.Node != "" {
+			f.add(true, "backup job %s: node %s", id, is.Node)
+		}
 		if want.All && len(want.Exclude) == 0 && len(is.Exclude) > 0 {
 			f.add(true, "backup job %s: exclude %s", id, strings.Join(is.Exclude, ","))
 		}
