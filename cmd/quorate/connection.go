@@ -29,6 +29,7 @@ type connectionFlags struct {
 	wait                             *bool         // --wait for another run; nil for a command that changes nothing
 	host                             *string       // --host; nil for a command that needs a cluster file
 	machines                         *spec.Cluster // set by `provision init`: connect to these new machines, and read no cluster file
+	isFileNamed                      bool          // -f was given
 	fileText                         []byte        // the content of the cluster file, if the connection uses one
 	tokenFile, caFile                string        // replace the login and the CA of the cluster file, unless they are ""
 }
@@ -45,6 +46,7 @@ func newConnectionFlags(c *kingpin.CmdClause, formats ...string) *connectionFlag
 		noColor:        c.Flag("no-color", "Do not use colors. The environment variable NO_COLOR does the same.").Bool(),
 		verbose:        c.Flag("verbose", "Also show tasks and their progress.").Short('v').Bool(),
 	}
+	c.GetFlag("file").IsSetByUser(&f.isFileNamed)
 	if len(formats) > 0 {
 		f.format = outputFlag(c, formats...)
 	}
@@ -185,6 +187,11 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 	needsFile := f.host == nil
 	if needsFile || *f.file != defaultFile || describesCluster(*f.file) {
 		f.fileText = text
+		if err == nil && !needsFile && !f.isFileNamed {
+			if err := checkFileIsOfThisNode(ctx, c, localMembers); err != nil {
+				return nil, exitSyntax, err
+			}
+		}
 		return c, exitFailed, err
 	}
 

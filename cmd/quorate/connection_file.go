@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 
+	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -26,6 +29,30 @@ func describesCluster(name string) bool {
 	}
 	text, err := os.ReadFile(name)
 	return err != nil || !bytes.Equal(text, template)
+}
+
+// checkFileIsOfThisNode fails if this machine is a node of another cluster than the one in a file that the user has not named. A command
+// such as `quorate shutdown` could mean either. Two clusters can have the same name, so the addresses count too.
+func checkFileIsOfThisNode(ctx context.Context, file *spec.Cluster, read runner.MembersReader) error {
+	own, isNode := runner.ThisNode(ctx, read)
+	isStandalone := own.Name == "" && !own.NameOnly
+	if !isNode || isStandalone {
+		return nil
+	}
+
+	isThisNode := func(n spec.Node) bool { return n.Name == own.Node }
+	isMember := func(n spec.Node) bool {
+		return slices.ContainsFunc(own.Nodes, func(m pve.Member) bool { return m.IP == n.Management.String() })
+	}
+	switch {
+	case own.NameOnly && slices.ContainsFunc(file.Spec.Nodes, isThisNode): // without pve-cluster, only the name of the node is known
+		return nil
+	case own.Name == file.Metadata.Name && slices.ContainsFunc(file.Spec.Nodes, isMember):
+		return nil
+	}
+	return fmt.Errorf("%s in this directory describes cluster %s, with %s at %s, but this node belongs to another cluster\n"+
+		"for the cluster in the file, add -f %[1]s; for the cluster of this node, run the command in another directory",
+		defaultFile, file.Metadata.Name, file.Spec.Nodes[0].Name, file.Spec.Nodes[0].Management)
 }
 
 // useLoginOfNode replaces the logins in a cluster file with the login of root on this node. noSecret is the error that says why the

@@ -35,7 +35,7 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 			reasons = append(reasons, sshReasons(ctx, c, n.Node)...)
 		}
 		if w.nodeReasons != nil {
-			reasons = append(reasons, w.nodeReasons(ctx, c, n.Node)...)
+			reasons = append(reasons, w.nodeReasons(ctx, c, n)...)
 		}
 
 		if w.orderly {
@@ -113,8 +113,8 @@ func nftReasons(ctx context.Context, c *operation.Cluster, node string) operatio
 }
 
 // isolateReasons returns the reasons to refuse WayIsolate, which blocks the corosync traffic of a node.
-func isolateReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
-	return slices.Concat(nftReasons(ctx, c, node), qdevicePortReasons(ctx, c, node))
+func isolateReasons(ctx context.Context, c *operation.Cluster, n NodeDown) operation.Reasons {
+	return slices.Concat(nftReasons(ctx, c, n.Node), qdevicePortReasons(ctx, c, n.Node))
 }
 
 // qdevicePortReasons refuses WayIsolate if the quorum device uses a port other than the default. The drill's firewall rules block only the
@@ -134,12 +134,12 @@ func qdevicePortReasons(ctx context.Context, c *operation.Cluster, node string) 
 
 // disconnectReasons refuses WayDisconnect if the node cannot load the firewall rules that block all its networks, or if those rules could
 // cut off other nodes too.
-func disconnectReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
-	if reasons := nftReasons(ctx, c, node); reasons != nil {
+func disconnectReasons(ctx context.Context, c *operation.Cluster, n NodeDown) operation.Reasons {
+	if reasons := nftReasons(ctx, c, n.Node); reasons != nil {
 		return reasons
 	}
-	if err := c.Run(ctx, node, nodes.CheckDisconnect()); err != nil {
-		return operation.Because(operation.NoNFT, "%s cannot load the firewall rules of the drill; use --way isolate instead (%v)", node, err)
+	if err := c.Run(ctx, n.Node, nodes.CheckDisconnect()); err != nil {
+		return operation.Because(operation.NoNFT, "%s cannot load the firewall rules of the drill; use --way isolate instead (%v)", n.Node, err)
 	}
-	return transitReasons(ctx, c, node)
+	return transitReasons(ctx, c, n.Node, n.Accept)
 }

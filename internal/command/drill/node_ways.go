@@ -20,7 +20,7 @@ type way struct {
 	// phases turns the phases of a crash into those that this method causes. It is nil if they are the same.
 	phases func(d *nodeDrill, crash []Phase) []Phase
 	// nodeReasons runs the additional checks that this method needs, and returns the reasons to refuse the drill. It can be nil.
-	nodeReasons func(ctx context.Context, c *operation.Cluster, node string) operation.Reasons
+	nodeReasons func(ctx context.Context, c *operation.Cluster, n NodeDown) operation.Reasons
 
 	returns       bool // the node comes back by itself
 	byHand        bool // a person causes the failure, at an unknown time

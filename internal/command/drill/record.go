@@ -47,7 +47,7 @@ func (d *drill) runAndRecord(ctx context.Context, run func() (*DrillReport, erro
 	}
 
 	result := pve.DrillFailed
-	if r.OK() {
+	if r.Passed() {
 		result = pve.DrillPassed
 	}
 	if _, err := store(result); err != nil {

@@ -38,7 +38,7 @@ type DrillReport struct {
 	Over   []string           `json:"overBudget,omitempty"`
 	Failed []string           `json:"failed,omitempty"`
 	Left   []string           `json:"left,omitempty"` // next steps for a person; they do not fail the drill
-	// NotChecked lists the usual checks that could not be made. They do not fail the drill.
+	// NotChecked lists the usual checks that could not be made. The drill can pass without them, but is not OK.
 	NotChecked []string `json:"notChecked,omitempty"`
 
 	end  operation.Seconds // time from the failure until the last observation
@@ -60,13 +60,16 @@ type Service struct {
 // guest returns the display name of the guest, such as "vm:100 (mail)".
 func (s Service) guest() string { return cluster.Guest{ID: s.SID, Name: s.name}.String() }
 
-// OK reports whether the drill passed and stayed within its budget.
-func (r *DrillReport) OK() bool { return len(r.Over) == 0 && len(r.Failed) == 0 }
+// Passed reports whether each check that was made has passed, and the drill stayed within its budget.
+func (r *DrillReport) Passed() bool { return len(r.Over) == 0 && len(r.Failed) == 0 }
+
+// OK reports whether the drill has made all its checks, and passed. It decides the exit code.
+func (r *DrillReport) OK() bool { return r.Passed() && len(r.NotChecked) == 0 }
 
 // PassedWithoutWrites reports whether the drill has passed without measuring writes, so that it is unknown whether writes paused or were
 // lost.
 func (r *DrillReport) PassedWithoutWrites() bool {
-	return r.OK() && r.Writes != nil && r.Writes.NotMeasured != ""
+	return r.Passed() && r.Writes != nil && r.Writes.NotMeasured != ""
 }
 
 // after returns the time from the failure until a phase was first seen, or nil if the phase did not happen.

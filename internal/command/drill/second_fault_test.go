@@ -100,6 +100,7 @@ func TestProcessThatWaitsForTheTestVMIsEnded(t *testing.T) {
 func TestNodeOfAMeshIsNotDisconnected(t *testing.T) {
 	for file, line := range map[string]string{
 		"/etc/network/interfaces.d/mesh": "bridge-stp on",
+		"/etc/network/interfaces.d/ovs":  "up ovs-vsctl set Bridge ${IFACE} rstp_enable=true",
 		"/etc/frr/frr.conf":              "router openfabric",
 	} {
 		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
@@ -107,6 +108,17 @@ func TestNodeOfAMeshIsNotDisconnected(t *testing.T) {
 		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayDisconnect}))
 		if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), line) || w.Reported("block all networks") {
 			t.Errorf("with %q: %v", line, err)
+		}
+	}
+}
+
+func TestNodeThatForwardsPacketsIsNotDisconnected(t *testing.T) {
+	for _, file := range []string{"/proc/sys/net/ipv4/conf/ens19/forwarding", "/proc/sys/net/ipv6/conf/all/forwarding"} {
+		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+		w.Fake.SetFile(3, file, "1\n")
+		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayDisconnect}))
+		if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), "--accept forwarding") || w.Reported("block all networks") {
+			t.Errorf("with %s: %v", file, err)
 		}
 	}
 }

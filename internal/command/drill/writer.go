@@ -42,6 +42,12 @@ type unavailableError struct{ why string }
 
 func (e *unavailableError) Error() string { return e.why }
 
+// These clusters have no writes to RBD that a drill could disturb, so it lacks no check there.
+var (
+	errNoCeph       = &unavailableError{"the cluster has no Ceph"}
+	errNoRBDStorage = &unavailableError{"the cluster has no storage of type rbd on its own Ceph"}
+)
+
 // measureWrites starts the writer for a drill in which the given OSDs will fail. The writer runs on another node if possible. It can
 // run on the node of the drill only if nodeStays is true, which means that this node stays up.
 //
@@ -69,7 +75,9 @@ func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, 
 	}
 
 	d.report.Writes = &Writes{NotMeasured: unavailable.why}
-	d.report.NotChecked = append(d.report.NotChecked, "whether writes pause or get lost: "+unavailable.why)
+	if !errors.Is(err, errNoCeph) && !errors.Is(err, errNoRBDStorage) {
+		d.report.NotChecked = append(d.report.NotChecked, "whether writes pause or get lost: "+unavailable.why)
+	}
 	d.log.Progress("", "this drill does not measure writes: "+unavailable.why)
 	return nil
 }
@@ -77,7 +85,7 @@ func (d *drill) measureWrites(ctx context.Context, s cluster.State, osds []int, 
 // rbdPools returns the pools of the enabled RBD storages on the cluster's own Ceph, sorted by storage.
 func rbdPools(ctx context.Context, c *operation.Cluster, s cluster.State) (pools []rbdwriter.Pool, err error) {
 	if !s.Ceph.Runs() {
-		return nil, &unavailableError{"the cluster has no Ceph"}
+		return nil, errNoCeph
 	}
 	all, err := pve.Storages().List(ctx, c.Nodes.API(s.Reader))
 	if err != nil {
@@ -90,7 +98,7 @@ func rbdPools(ctx context.Context, c *operation.Cluster, s cluster.State) (pools
 		}
 	}
 	if pools == nil {
-		return nil, &unavailableError{"the cluster has no storage of type rbd on its own Ceph"}
+		return nil, errNoRBDStorage
 	}
 	slices.SortFunc(pools, func(a, b rbdwriter.Pool) int { return cmp.Compare(a.Storage, b.Storage) })
 	return pools, nil

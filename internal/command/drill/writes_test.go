@@ -118,8 +118,8 @@ func TestDrillWithoutAWriter(t *testing.T) {
 		t.Errorf("with a budget: %v", err)
 	}
 	r, err := OSDDown(t.Context(), w.Cluster, 4, nil)
-	if err != nil || !r.OK() {
-		t.Fatalf("%v, %+v", err, r)
+	if err != nil || !r.Passed() || r.OK() {
+		t.Fatalf("want a drill that passes, and is not OK: %v, %+v", err, r)
 	}
 	const why = "not measured: python3 on pve1 ended with exit code 127"
 	json, html, junit := formats(t, r)
