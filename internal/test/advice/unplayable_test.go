@@ -1,0 +1,11 @@
+package advice
+
+// unplayable lists the advice that no test on the simulator can follow, each with the cause.
+var unplayable = []struct{ says, why string }{
+	{"Separate a Node Without Reinstalling", "a chapter of Proxmox VE's manual, which needs a real pmxcfs"},
+	{"check there first whether the data fits on other OSDs", "it replaces the command, which is not run again"},
+	{"create the new ones with --osds-per-device", "it replaces the command, which is not run again"},
+	{"an OSD with this ID runs on the node", "vgremove needs a real kernel"},
+	{"the partition has %s of another Ceph cluster", "vgremove needs a real kernel"},
+	{"a rule with this name does something else", "the simulator cannot rename a CRUSH rule"},
+}
