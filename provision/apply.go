@@ -22,6 +22,9 @@ import (
 // and changes nothing if the current plan differs from the saved one.
 func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err error) {
 	dir, err := engine.OpenRunDir(cmp.Or(s.RecordDir, s.StateDir), s.Spec.Metadata.Name, s.Clock.Now(), s.Redact)
+	if errors.Is(err, engine.ErrLocked) {
+		return operation.ExitPreflight, err
+	}
 	if err != nil {
 		return operation.ExitError, err
 	}
@@ -38,7 +41,9 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	if err != nil {
 		return s.fail(err, false)
 	}
-	dir.KeepPlan(p)
+	if err := dir.KeepPlan(p); err != nil {
+		return s.fail(fmt.Errorf("%w (nothing was changed)", err), false)
+	}
 	s.Options.Shown = p
 
 	if s.hasRunner() {

@@ -125,7 +125,12 @@ func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 		}
 	}
 	a.learnCount.Add(1)
-	return a.fleet.cfg.Certificates.add(certs...)
+
+	// The certificates are trusted also if they cannot be saved. That is a fault of this machine, and must not look like one of the node.
+	if err := a.fleet.cfg.Certificates.add(certs...); err != nil && a.fleet.cfg.Log != nil {
+		a.fleet.cfg.Log.Warn("cannot save the certificates on this machine; the next command reads them again", "node", a.host.Name, "err", err)
+	}
+	return nil
 }
 
 // readCertificates returns the CA of a node, and the certificates that its API can present. The CA alone is not always enough: a failed

@@ -9,7 +9,7 @@ import (
 // A Reporter sends the progress of a change as events. Its methods are safe for concurrent use.
 type Reporter struct {
 	Send func(ui.Event)
-	Keep func(name string, data []byte) // saves a backup copy of data before it is changed
+	Keep func(name string, data []byte) error // saves a backup copy of data before it is changed
 }
 
 // Task reports a task of Proxmox VE that runs.

@@ -24,7 +24,7 @@ type RunDir struct {
 	events *os.File
 
 	mu  sync.Mutex
-	err error // the first error of writing the record; Close returns it
+	err error // the first error of writing an event; Close returns it
 }
 
 // OpenRunDir creates base/cluster/TIME, and locks base/cluster. It fails with ErrLocked if another run has the lock.
@@ -85,17 +85,21 @@ func (d *RunDir) noteError(what string, err error) {
 }
 
 // Keep writes data without secrets to a new file of the run.
-func (d *RunDir) Keep(name string, data []byte) { d.write(name, d.redact.Clean(string(data))) }
+func (d *RunDir) Keep(name string, data []byte) error {
+	return d.write(name, d.redact.Clean(string(data)))
+}
 
 // KeepPlan writes a plan without secrets to plan.json.
-func (d *RunDir) KeepPlan(p *Plan) {
+func (d *RunDir) KeepPlan(p *Plan) error {
 	var text strings.Builder
-	d.noteError("keep the plan", ui.WriteJSON(&text, p.Redacted(d.redact)))
-	d.write("plan.json", text.String())
+	if err := ui.WriteJSON(&text, p.Redacted(d.redact)); err != nil {
+		return err
+	}
+	return d.write("plan.json", text.String())
 }
 
 // write creates a new file in the directory. It never overwrites one: if the name is in use, the file gets a number.
-func (d *RunDir) write(name, text string) {
+func (d *RunDir) write(name, text string) error {
 	name = strings.ReplaceAll(strings.TrimLeft(name, "."), "/", "_")
 	_, err := createUnique(filepath.Join(d.Path, name), ".", func(path string) error {
 		f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
@@ -105,10 +109,13 @@ func (d *RunDir) write(name, text string) {
 		_, err = f.WriteString(text)
 		return errors.Join(err, f.Close())
 	})
-	d.noteError("keep "+name, err)
+	if err != nil {
+		return fmt.Errorf("cannot save the record of the run on this machine: %w; free space there, or use --state-dir", err)
+	}
+	return nil
 }
 
-// Close releases the lock. Its error includes the first error of writing the record.
+// Close releases the lock. Its error includes the first error of writing an event.
 func (d *RunDir) Close() error {
 	return errors.Join(d.err, d.events.Close(), d.lock.Close())
 }

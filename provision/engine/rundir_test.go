@@ -33,8 +33,7 @@ func TestSecretsDoNotReachEventsAndKeptFiles(t *testing.T) {
 		p.Print(e)
 		write(e)
 	}
-	dir.Keep("conf", []byte("secret hunter2-long"))
-	if err := dir.Close(); err != nil {
+	if err := errors.Join(dir.Keep("conf", []byte("secret hunter2-long")), dir.Close()); err != nil {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(filepath.Join(dir.Path, "*"))
@@ -91,9 +90,7 @@ func TestKeptFilesStayInTheRunDirectoryAndAreNotOverwritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.Keep("../../etc/passwd", []byte("first"))
-	d.Keep("../../etc/passwd", []byte("second"))
-	if err := d.Close(); err != nil {
+	if err := errors.Join(d.Keep("../../etc/passwd", []byte("first")), d.Keep("../../etc/passwd", []byte("second")), d.Close()); err != nil {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(filepath.Join(d.Path, "*passwd*"))

@@ -154,7 +154,7 @@ func (p *readProof) step(i int, d *deck) engine.Step {
 
 func (p *readProof) allSteps() {
 	ctx := p.t.Context()
-	report := operation.Reporter{Send: func(ui.Event) {}, Keep: func(string, []byte) {}}
+	report := operation.Reporter{Send: func(ui.Event) {}, Keep: func(string, []byte) error { return nil }}
 	for i, s := range p.steps(p.w.env(p.fleet)) {
 		if s.Unused {
 			continue

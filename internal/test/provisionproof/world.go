@@ -193,7 +193,7 @@ func (w *World) Apply(ctx context.Context, tell func(ui.Event)) (run Run, err er
 
 func (w *World) options(tell func(ui.Event)) engine.Options {
 	o := w.Options
-	o.Cluster, o.Clock, o.OnEvent, o.Keep = w.Spec.Metadata.Name, w, tell, func(string, []byte) {}
+	o.Cluster, o.Clock, o.OnEvent, o.Keep = w.Spec.Metadata.Name, w, tell, func(string, []byte) error { return nil }
 	if tell == nil {
 		o.OnEvent = func(ui.Event) {}
 	}

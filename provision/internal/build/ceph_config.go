@@ -55,7 +55,9 @@ func planCephOption(e *op.Env, have []pve.CephSetting, section, option, want str
 	c.Text = "set the Ceph option " + option + " of " + section + " " + fromTo(c.From, want)
 	c.Do = e.Do(func(o *op.Op) error {
 		if c.Action == engine.Update {
-			o.Keep("ceph-config-"+section+"-"+option, c.From)
+			if err := o.Keep("ceph-config-"+section+"-"+option, c.From); err != nil {
+				return err
+			}
 		}
 		_, err := cephop.Run(o, nodes.Change("ceph", "config", "set", section, option, want))
 		return err

@@ -55,7 +55,9 @@ func planHosts(o *op.Op, node string) ([]engine.Change, error) {
 		Node: node, Text: "change /etc/hosts: " + strings.Join(parts, "; "), Path: "/etc/hosts", Action: engine.Update,
 		From: strings.Join(removed, "\n"), To: strings.Join(added, "\n"),
 		Do: o.Do(func(o *op.Op) error {
-			o.Keep(node+"-hosts", is.Data)
+			if err := o.Keep(node+"-hosts", is.Data); err != nil {
+				return err
+			}
 			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": is.Digest})
 		}),
 	}}, nil

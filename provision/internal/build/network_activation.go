@@ -53,7 +53,9 @@ func (p *networkPlan) arm(o *op.Op) (err error) {
 		return err
 	}
 
-	o.Keep(p.node+"-interfaces", p.old)
+	if err := o.Keep(p.node+"-interfaces", p.old); err != nil {
+		return err
+	}
 	p.timer, err = nodes.ArmDeadMan(o.Ctx, o.Nodes.Shell(p.node))
 	return err
 }

@@ -35,7 +35,9 @@ func planWatchdog(o *op.Op, node string) ([]engine.Change, error) {
 		Node: node, Text: "change the watchdog module " + fromTo(is, want), Path: "watchdog", From: is, To: want,
 		Action: engine.Update, Risk: engine.Low, Note: "takes effect at the next boot",
 		Do: o.Do(func(o *op.Op) error {
-			o.Keep(node+"-pve-ha-manager", text)
+			if err := o.Keep(node+"-pve-ha-manager", text); err != nil {
+				return err
+			}
 			return o.Run(node, nodes.WriteFile(nodes.WatchdogFile, "0644", []byte(withWatchdog(text, want))))
 		}),
 	}}, nil

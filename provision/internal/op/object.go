@@ -32,7 +32,9 @@ func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 	c.Do = e.Do(func(o *Op) (err error) {
 		if exists {
 			nodeAndPath := strings.TrimPrefix(c.Node+"-"+c.Path, "-")
-			o.Keep(strings.ReplaceAll(nodeAndPath, "/", "-"), c.From)
+			if err := o.Keep(strings.ReplaceAll(nodeAndPath, "/", "-"), c.From); err != nil {
+				return err
+			}
 			return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Update(ctx, api, name, edit) })
 		}
 		var more pve.Params

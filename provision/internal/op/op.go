@@ -71,8 +71,8 @@ func (o *Op) Secret(s spec.Secret, what string) (string, error) {
 	return value, nil
 }
 
-// Keep saves the old state of an object in the record of the run. A change calls it before it writes.
-func (o *Op) Keep(name, data string) { o.Report.Keep(name, []byte(data)) }
+// Keep saves the old state of an object in the record of the run. A change calls it before it writes, and stops after an error.
+func (o *Op) Keep(name, data string) error { return o.Report.Keep(name, []byte(data)) }
 
 // Advise adds to an error what the user can do. It returns nil if err is nil.
 func Advise(err error, node, format string, args ...any) error {

@@ -243,7 +243,9 @@ func (r *NodeRemoval) planHostNames(o *op.Op, v nodeView) ([]engine.Change, erro
 			return nil, err
 		}
 		return []engine.Change{o.Remove(node, "/etc/hosts", r.Node+" from /etc/hosts", func(o *op.Op) error {
-			o.Keep(node+"-hosts", hosts.Data)
+			if err := o.Keep(node+"-hosts", hosts.Data); err != nil {
+				return err
+			}
 			return o.Send(node, "POST", path, pve.Params{"data": text, "digest": hosts.Digest})
 		})}, nil
 	})
