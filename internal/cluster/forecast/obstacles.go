@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
@@ -60,7 +61,7 @@ func repairBeforeRecovery(c *cluster.Ceph) string {
 	var down []string
 	for _, osd := range c.OSDs {
 		if !osd.Up {
-			down = append(down, fmt.Sprintf("osd.%d", osd.ID))
+			down = append(down, pve.OSDID(osd.ID).String())
 		}
 	}
 	if len(down) == 0 {
