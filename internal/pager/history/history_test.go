@@ -57,12 +57,18 @@ func (n *night) serve(t *testing.T, flags ...string) string {
 	if out, err := exec.Command("promtool", "tsdb", "create-blocks-from", "openmetrics", file, filepath.Join(dir, "data")).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	config := filepath.Join(dir, "prometheus.yml")
+	return serveData(t, filepath.Join(dir, "data"), flags...)
+}
+
+// serveData starts Prometheus on a directory with its data, and returns its URL.
+func serveData(t *testing.T, data string, flags ...string) string {
+	t.Helper()
+	config := filepath.Join(t.TempDir(), "prometheus.yml")
 	if err := os.WriteFile(config, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	address := fmt.Sprintf("127.0.0.1:%d", testkit.Port(t))
-	cmd := exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--storage.tsdb.retention.time=100y", "--web.listen-address="+address)
+	cmd := exec.Command("prometheus", "--config.file="+config, "--storage.tsdb.path="+data, "--storage.tsdb.retention.time=100y", "--web.listen-address="+address)
 	cmd.Args = append(cmd.Args, flags...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
