@@ -202,8 +202,12 @@ func (d *disableRun) end(ctx context.Context) (err error) {
 		return nil
 	}
 
+	left := operation.Union(d.list.Left, d.list.Off)
 	if err := d.waitGuestsBack(ctx); err != nil {
 		return d.guestsNotBackError(ctx, err)
+	}
+	if left != nil && d.report.OK() {
+		d.report.Stay = append(d.report.Stay, "the guests that have stayed on the node run: "+guestNames(d.s, left))
 	}
 	d.report.completed(d.c.Clock.Now().Sub(d.began))
 	return nil

@@ -70,7 +70,7 @@ func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 		l.Fake.Advance(5 * time.Minute)
 		l.WantRunning(101, true) // the boot starts a guest that HA ignores
 		l.Restart()
-		l.disable(Request{Node: "pve2"})
+		operatelab.WantWords(t, l.disable(Request{Node: "pve2"}).Text(), "stayed on the node run: vm:101 (web), vm:200 (build)")
 		l.wantBack()
 	}
 }

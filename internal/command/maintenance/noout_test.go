@@ -50,7 +50,6 @@ func TestCephKeepsTheOSDsOfANodeInMaintenanceIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	operatelab.WantWords(t, r.Text(), "noout for pve2")
-	t.Log(r.Text())
 
 	l.LoseNode(2)
 	l.Fake.Advance(30 * time.Minute)
@@ -90,4 +89,14 @@ func TestTheFlagNooutOfOneMaintenanceDoesNotRefuseAnother(t *testing.T) {
 	l.enable(Request{Node: "pve1", Accept: []string{cluster.AcceptNodes}})
 	l.disable(Request{Node: "pve2"})
 	l.wantFlags("noout for pve1")
+}
+
+func TestOSDsOutsideTheBucketOfTheirHostGetTheFlagThemselves(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.Fake.Inject(pvesim.Rule{Command: "set-group noout pve2", Status: 22, Reason: "Error EINVAL: unable to parse osd id or crush node"})
+	l.enable(Request{Node: "pve2"})
+	l.wantFlags("noout for osd.2", "noout for osd.3")
+	l.disable(Request{Node: "pve2"})
+	l.wantFlags()
+	l.WantNoSavedState()
 }

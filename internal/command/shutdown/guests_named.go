@@ -9,7 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
 )
+
+// stopGuestsLimit is the time for all guests of StopGuests together.
+const stopGuestsLimit = 4 * time.Hour
 
 // StopGuests shuts some guests of one node down as a shutdown of the cluster does: one group of the startup order after the other, each
 // guest with its own timeout, and by force after that. HA must not manage these guests. The result names those that were stopped by
@@ -20,24 +24,29 @@ func StopGuests(ctx context.Context, c *operation.Cluster, node string, vmids []
 	defer v.close()
 
 	answered := c.Clock.Now()
-	for {
+	stopNext := func(ctx context.Context) (bool, string, error) {
 		left, err := v.readNamedGuests(ctx, node, vmids)
 		switch {
-		case err == nil && len(left) == 0:
-			return v.report.Forced, nil
-		case err == nil:
-			answered = c.Clock.Now()
-			if err := v.stopNextNamed(ctx, left); err != nil {
-				return v.report.Forced, err
-			}
-		case ctx.Err() != nil || c.Clock.Now().Sub(answered) >= guestTimeout:
-			return v.report.Forced, fmt.Errorf("cannot read the guests of %s: %w", node, err)
+		case err != nil && c.Clock.Now().Sub(answered) < guestTimeout:
+			return false, err.Error(), nil
+		case err != nil:
+			return false, "", fmt.Errorf("cannot read the guests of %s: %w", node, err)
+		case len(left) == 0:
+			return true, "", nil
 		}
-
-		if err := c.Clock.Sleep(ctx, pollInterval); err != nil {
-			return v.report.Forced, v.whileWaiting(ctx, err)
-		}
+		answered = c.Clock.Now()
+		return false, human.Count(len(left), "guest") + " left", v.stopNextNamed(ctx, left)
 	}
+
+	poll := wait.Poll{
+		Clock: c.Clock,
+		What:  "guests to shut down on " + node,
+		Every: pollInterval,
+		Limit: stopGuestsLimit,
+		Show:  log.ShowWait(node),
+	}
+	err = poll.Until(ctx, stopNext)
+	return v.report.Forced, err
 }
 
 // readNamedGuests returns those of the guests that still run on a node, in the order in which they stop.
@@ -82,7 +91,7 @@ func (v *shutdownRun) stopNextNamed(ctx context.Context, left []Guest) error {
 		}
 	}
 
-	v.waitFor(progress.Wait{For: human.ShortList(names) + " to shut down", Until: until})
+	v.publishWait(progress.Wait{For: human.ShortList(names) + " to shut down", Until: until})
 	v.runStopCalls(ctx, due, calls)
 	return nil
 }
