@@ -119,7 +119,7 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 		}
 		changes = append(changes, ofEntry...)
 	}
-	return changes, forbidDuringReplacement(o, node, changes)
+	return changes, o.SkipUnreadable(forbidDuringReplacement(o, node, changes), "whether the replacement of an OSD has begun")
 }
 
 // planEntry plans the OSDs of one entry of the cluster file.
