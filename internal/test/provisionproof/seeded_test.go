@@ -106,7 +106,8 @@ func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 		{name: "only the plan names a deletion", call: retention, plan: "vm:100 loses backups\nct:201 gets no backup",
 			want: []string{"guest 200 is no longer backed up", "the next job deletes backups of guest 100"}},
 		{name: "a flag allows something else", call: "PUT /cluster/ceph/flags/pause value=1", plan: "vm:100, vm:200 and ct:201 hang",
-			accepted: map[string]string{"memory": "pve2 has too little memory"}, want: []string{".mgr has inactive PGs", "vms has inactive PGs"}},
+			accepted: map[string]string{"memory": "pve2 has too little memory"},
+			want:     []string{".mgr has inactive PGs", ".mgr has inactive PGs, and that does not end", "vms has inactive PGs", "vms has inactive PGs, and that does not end"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := &seededPlay{t: t, plan: tt.plan, accepted: tt.accepted}
