@@ -65,7 +65,7 @@ release-check: needs-root ## run all tests that CI does not run, in three parts:
 bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/06-limits.md)
 	@.ci/deps headers lab
 	@QUORATE_LAB=required QUORATE_BENCH=1 QUORATE_QUICK='$(QUICK)' QUORATE_PVE_EXPORTER='$(PVE_EXPORTER)' \
-	  $(TIED) $(SELECT) -C internal/test/acceptance -vet=off -timeout 80m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
+	  $(TIED) $(SELECT) -C internal/test/acceptance -vet=off -timeout 120m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
 
 clean: ## remove bin/
 	rm -rf bin

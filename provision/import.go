@@ -13,7 +13,8 @@ import (
 // Import reads a running cluster and returns a cluster file that describes it. s.Spec says how to connect to the nodes; its access section,
 // endpoints and keys are copied to the result.
 func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
-	want := nodes.Want{VMs: nodes.AllVMs, Parallel: s.Options.Parallel}
+	defer s.readOnce()()
+	want := nodes.Want{VMs: nodes.AllVMs, VMFiles: s.BySSH}
 	targets := nodes.Targets(s.Spec.NodeNames(), s.nodes())
 	found := nodes.TakeInventory(ctx, targets, want)
 	for _, n := range found.Nodes {

@@ -14,18 +14,9 @@ import (
 
 // Check reads the machines and runs all preflight checks.
 func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
-	mayLackStorage := func(d spec.Disk) bool {
-		storage, inFile := s.Spec.Storage(d.Storage)
-		return !inFile || len(storage.Nodes) > 0
-	}
-	needsConfig := func(vmid int) bool {
-		return slices.ContainsFunc(s.Spec.Spec.Guests, func(g spec.Guest) bool {
-			return g.VMID == vmid && (g.HA != nil || slices.ContainsFunc(g.Disks, mayLackStorage))
-		})
-	}
-
+	inFile := s.Spec.VMIDs()
 	set := nodes.ReadOnly(s.nodes())
-	want := nodes.Want{VMs: needsConfig, Storages: s.Spec.OtherStorages(), Parallel: s.Options.Parallel, Now: s.Clock.Now}
+	want := nodes.Want{VMs: func(vmid int) bool { return inFile[vmid] }, VMFiles: s.BySSH, Storages: s.Spec.OtherStorages(), Now: s.Clock.Now}
 	targets := nodes.Targets(s.Spec.NodeNames(), set)
 	found := nodes.TakeInventory(ctx, targets, want)
 	if needsLayout(s.Spec) {

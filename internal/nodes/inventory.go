@@ -99,11 +99,17 @@ type CephFound struct {
 	Reader           string                   // the node from which the values were read; "" without Ceph
 	Global           Known[map[string]string] // the section [global] of ceph.conf
 	Mons, Mgrs, MDSs Known[[]pve.CephDaemon]
+	OSDAddresses     Known[[]pve.CephAddresses] // of the OSDs that are up
 	Pools            Known[[]pve.Pool]
 	Config           Known[[]pve.CephSetting]
 	Filesystems      Known[[]pve.Filesystem]
 	// DataChunks has k of each erasure-coded pool, by its name. It is read over SSH, and only if there is such a pool.
 	DataChunks Known[map[string]int]
+}
+
+// Addresses returns where the monitors and OSDs listen, as far as that is known.
+func (c CephFound) Addresses() []pve.CephAddresses {
+	return slices.Concat(pve.MonitorAddresses(c.Mons.Or(nil)), c.OSDAddresses.Or(nil))
 }
 
 // Node returns the machine with this name, and whether the inventory has it.
@@ -135,27 +141,24 @@ func Targets(names []string, nodes Set) []Target {
 	return out
 }
 
-// Want has the options of TakeInventory: what it reads in addition to the basic facts, and how many requests run in parallel.
+// Want has the options of TakeInventory: what it reads in addition to the basic facts.
 type Want struct {
-	// VMs selects the VMs whose configuration is read, with one request each; nil selects none.
+	// VMs selects the VMs whose configuration is read; nil selects none.
 	VMs func(vmid int) bool
+	// VMFiles is VMReader.FromFiles.
+	VMFiles bool
 	// Storages are the IDs of storages whose pool, volume group or directory is looked for on each node, over SSH.
 	Storages []string
 	// Probes are the network measurements to make. Each runs over SSH on the node that its From names.
 	Probes []Probe
-	// Parallel is the number of nodes that are read at the same time; 0 means 4.
-	Parallel int
 	// Now is the clock with which the clocks of the nodes are compared. If it is nil, System.Skew stays unknown.
 	Now func() time.Time
 }
 
-// limit returns how many nodes or guests are read at the same time.
-func (w Want) limit() int { return cmp.Or(w.Parallel, 4) }
-
 // TakeInventory reads the facts of each node. Then it asks one of the nodes for the values of the whole cluster.
 func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
 	var i Inventory
-	i.Nodes, _ = parallel.MapLimit(targets, want.limit(), func(t Target) (Machine, error) {
+	i.Nodes, _ = parallel.Map(targets, func(t Target) (Machine, error) {
 		return readMachine(ctx, t, want), nil // each fact carries its own error
 	})
 	reader, ok := pickReader(ctx, targets, i.Nodes)
@@ -168,7 +171,7 @@ func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
 	i.readCeph(ctx, reader, targets)
 	i.readLocations(ctx, targets, want)
 	if want.VMs != nil {
-		i.readVMs(ctx, reader, want)
+		i.readVMs(ctx, VMReader{Targets: targets, Member: reader, FromFiles: want.VMFiles}, want)
 	}
 	return i
 }
@@ -206,29 +209,40 @@ func (i *Inventory) read(ctx context.Context, t Target) {
 		i.Totem = Is(pve.Totem{})
 		i.QDevice = Is(pve.Settings{})
 	} else {
-		i.Ring = known(pve.ReadRing(ctx, api))
-		i.Totem = known(pve.ReadTotem(ctx, api))
-		i.QDevice = known(pve.ReadQDevice(ctx, api))
+		readTogether(
+			func() { i.Ring = known(pve.ReadRing(ctx, api)) },
+			func() { i.Totem = known(pve.ReadTotem(ctx, api)) },
+			func() { i.QDevice = known(pve.ReadQDevice(ctx, api)) },
+		)
 	}
 
-	i.Options = knownFirst(pve.ClusterOptions().List(ctx, api))
-	i.Storages = known(pve.Storages().List(ctx, api))
-	i.Replication = known(pve.ReplicationConfigs().List(ctx, api))
+	readTogether(
+		func() { i.Options = knownFirst(pve.ClusterOptions().List(ctx, api)) },
+		func() { i.Storages = known(pve.Storages().List(ctx, api)) },
+		func() { i.Replication = known(pve.ReplicationConfigs().List(ctx, api)) },
+		func() { i.HAResources = known(pve.HAResources().List(ctx, api)) },
+		func() { i.HAGroups = readHAGroups(ctx, api) },
+		func() { i.HARules = readHARules(ctx, api, m.Version.Or(pve.Version{})) },
+		func() { i.Guests = known(pve.ReadGuests(ctx, api)) },
+		func() { i.BackupJobs = known(pve.BackupJobs().List(ctx, api)) },
+		func() { i.Users = known(pve.Read[[]pve.User](ctx, api, "/access/users?full=1")) },
+	)
+}
 
-	i.HAResources = known(pve.HAResources().List(ctx, api))
-	i.HAGroups = known(pve.HAGroups().List(ctx, api))
+func readHAGroups(ctx context.Context, api pve.API) Known[[]pve.HAGroup] {
+	groups, err := pve.HAGroups().List(ctx, api)
 	// Proxmox VE 9 answers with this error once it has replaced the groups by rules.
-	if pve.Says(i.HAGroups.Err(), "migrated to rules") {
-		i.HAGroups = Is([]pve.HAGroup{})
+	if pve.Says(err, "migrated to rules") {
+		return Is([]pve.HAGroup{})
 	}
-	i.HARules = Is([]pve.HARule{})
-	if major, _ := m.Version.Or(pve.Version{}).Numbers(); major != 8 {
-		i.HARules = known(pve.HARules().List(ctx, api))
-	}
+	return known(groups, err)
+}
 
-	i.Guests = known(pve.ReadGuests(ctx, api))
-	i.BackupJobs = known(pve.BackupJobs().List(ctx, api))
-	i.Users = known(pve.Read[[]pve.User](ctx, api, "/access/users?full=1"))
+func readHARules(ctx context.Context, api pve.API, v pve.Version) Known[[]pve.HARule] {
+	if major, _ := v.Numbers(); major == 8 {
+		return Is([]pve.HARule{})
+	}
+	return known(pve.HARules().List(ctx, api))
 }
 
 // readCeph sets i.Ceph. Not every node needs to have Ceph, so it looks for one that has: it tries the node reader first, and then the other
@@ -250,28 +264,31 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 
 	if from.API == nil {
 		i.Ceph = CephFound{
-			Global:      Is(map[string]string{}),
-			Mons:        Is([]pve.CephDaemon{}),
-			Mgrs:        Is([]pve.CephDaemon{}),
-			MDSs:        Is([]pve.CephDaemon{}),
-			Pools:       Is([]pve.Pool{}),
-			Config:      Is([]pve.CephSetting{}),
-			Filesystems: Is([]pve.Filesystem{}),
-			DataChunks:  Is(map[string]int{}),
+			Global:       Is(map[string]string{}),
+			Mons:         Is([]pve.CephDaemon{}),
+			Mgrs:         Is([]pve.CephDaemon{}),
+			MDSs:         Is([]pve.CephDaemon{}),
+			OSDAddresses: Is([]pve.CephAddresses{}),
+			Pools:        Is([]pve.Pool{}),
+			Config:       Is([]pve.CephSetting{}),
+			Filesystems:  Is([]pve.Filesystem{}),
+			DataChunks:   Is(map[string]int{}),
 		}
 		return
 	}
 
-	i.Ceph = CephFound{
-		Reader:      from.Name,
-		Global:      known(pve.ReadCephConf(ctx, from.API, from.Name)),
-		Mons:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mon")),
-		Mgrs:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mgr")),
-		MDSs:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mds")),
-		Pools:       known(pve.ReadCeph[[]pve.Pool](ctx, from.API, from.Name, "pool")),
-		Config:      known(pve.ReadCeph[[]pve.CephSetting](ctx, from.API, from.Name, "cfg/db")),
-		Filesystems: known(pve.ReadCeph[[]pve.Filesystem](ctx, from.API, from.Name, "fs")),
-	}
+	c, api, node := &i.Ceph, from.API, from.Name
+	c.Reader = node
+	readTogether(
+		func() { c.Global = known(pve.ReadCephConf(ctx, api, node)) },
+		func() { c.Mons = known(pve.ReadCephDaemons(ctx, api, node, "mon")) },
+		func() { c.OSDAddresses = known(pve.ReadOSDAddresses(ctx, api, node)) },
+		func() { c.Mgrs = known(pve.ReadCephDaemons(ctx, api, node, "mgr")) },
+		func() { c.MDSs = known(pve.ReadCephDaemons(ctx, api, node, "mds")) },
+		func() { c.Pools = known(pve.ReadCeph[[]pve.Pool](ctx, api, node, "pool")) },
+		func() { c.Config = known(pve.ReadCeph[[]pve.CephSetting](ctx, api, node, "cfg/db")) },
+		func() { c.Filesystems = known(pve.ReadCeph[[]pve.Filesystem](ctx, api, node, "fs")) },
+	)
 
 	switch {
 	case !slices.ContainsFunc(i.Ceph.Pools.Or(nil), pve.Pool.Erasure):
@@ -282,20 +299,14 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 }
 
 // readVMs reads the configurations of the VMs that want.VMs selects.
-func (i *Inventory) readVMs(ctx context.Context, t Target, want Want) {
+func (i *Inventory) readVMs(ctx context.Context, r VMReader, want Want) {
 	var vms []pve.Guest
 	for _, g := range i.Guests.Or(nil) {
 		if g.Kind == "qemu" && want.VMs(g.VMID) {
 			vms = append(vms, g)
 		}
 	}
-	configs, _ := parallel.MapLimit(vms, want.limit(), func(g pve.Guest) (Known[pve.VM], error) {
-		return knownFirst(pve.VMConfig(g.Node, g.VMID).List(ctx, t.API)), nil // Known carries the error
-	})
-	i.VMs = map[int]Known[pve.VM]{}
-	for n, g := range vms {
-		i.VMs[g.VMID] = configs[n]
-	}
+	i.VMs = r.Read(ctx, vms)
 }
 
 // A Machine has the facts about one node, which need not be in a cluster yet.
@@ -335,14 +346,23 @@ func readMachine(ctx context.Context, t Target, want Want) Machine {
 		m.OwnStorages = Unknown[[]pve.Storage](why)
 		return m
 	}
-	m.Hardware = known(ReadHardware(ctx, t.API, t.Name))
-	m.Network = known[pve.Network](pve.Interfaces(t.Name).ByName(ctx, t.API))
-	m.Disks = known(pve.Read[[]pve.Disk](ctx, t.API, pve.NodePath(t.Name, "disks/list?include-partitions=1")))
-	m.Hosts = known(pve.Read[Hosts](ctx, t.API, pve.NodePath(t.Name, "hosts")))
-	m.Repositories = known(pve.Read[Repositories](ctx, t.API, pve.NodePath(t.Name, "apt/repositories")))
-	m.Guests = known(pve.ReadNodeGuests(ctx, t.API, t.Name))
-	m.Running = known(pve.RunningTasks(ctx, t.API, t.Name))
-	m.OwnStorages = readOwnStorages(ctx, t.API, m.Members)
+
+	api, node := t.API, t.Name
+	readTogether(
+		func() {
+			m.Disks = known(pve.Read[[]pve.Disk](ctx, api, pve.NodePath(node, "disks/list?include-partitions=1")))
+		},
+		func() { m.Guests = known(pve.ReadNodeGuests(ctx, api, node)) },
+		func() { m.Hardware = known(ReadHardware(ctx, api, node)) },
+		func() { m.Network = known[pve.Network](pve.Interfaces(node).ByName(ctx, api)) },
+		func() { m.Hosts = known(pve.Read[Hosts](ctx, api, pve.NodePath(node, "hosts"))) },
+		func() {
+			m.Repositories = known(pve.Read[Repositories](ctx, api, pve.NodePath(node, "apt/repositories")))
+		},
+		func() { m.OwnStorages = readOwnStorages(ctx, api, m.Members) },
+	)
+	// The tasks come last. If a task has begun to change a disk or a guest, checks accept that state only while they see the task.
+	m.Running = known(pve.RunningTasks(ctx, api, node))
 	if t.Shell != nil {
 		m.Host = readSystem(ctx, t, m.Network, want)
 	}

@@ -28,7 +28,7 @@ func (i *Inventory) readLocations(ctx context.Context, targets []Target, want Wa
 		return
 	}
 
-	found, _ := parallel.MapLimit(targets, want.limit(), func(t Target) (map[string]Known[bool], error) {
+	found, _ := parallel.Map(targets, func(t Target) (map[string]Known[bool], error) {
 		if m, _ := i.Node(t.Name); t.Shell == nil || m.Version.Err() != nil {
 			return nil, nil
 		}

@@ -28,7 +28,7 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 			online = append(online, n.Name)
 		}
 	}
-	machines, unread := parallel.MapLimit(online, Want{}.limit(), func(node string) (Machine, error) {
+	machines, unread := parallel.MapLimit(online, readsPerNode, func(node string) (Machine, error) {
 		m := Machine{Name: node}
 		m.Host.Addresses = ReadAddresses(ctx, set.Shell(node))
 		if m.Host.Addresses.Err() == nil {

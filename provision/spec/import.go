@@ -78,6 +78,7 @@ func (i *importer) omitUnreadParts() {
 		{"the datacenter options", f.Options.Err()},
 		{"ceph.conf", f.Ceph.Global.Err()},
 		{"the daemons of Ceph", cmp.Or(f.Ceph.Mons.Err(), f.Ceph.Mgrs.Err(), f.Ceph.MDSs.Err())},
+		{"the addresses of the OSDs", f.Ceph.OSDAddresses.Err()},
 		{"the pools and file systems of Ceph", cmp.Or(f.Ceph.Pools.Err(), f.Ceph.Filesystems.Err())},
 		{"the options of Ceph", f.Ceph.Config.Err()},
 		{"the racks, and the device classes of the OSDs", f.Layout.Tree.Err()},

@@ -33,53 +33,6 @@ func (i *importer) networks() {
 	}
 }
 
-// cephNetworks describes the public and the cluster network of Ceph.
-func (i *importer) cephNetworks() {
-	if len(i.inventory.Ceph.Global.Or(nil)) == 0 {
-		return
-	}
-
-	monitors := nodeAddresses{}
-	for _, d := range i.inventory.Ceph.Mons.Or(nil) {
-		monitors[d.Host] = d.Address()
-	}
-
-	public := i.cephSubnets("public_network")
-	cluster := i.cephSubnets("cluster_network")
-	if len(public) == 0 { // without public_network, the monitors use the management addresses
-		public = []netip.Prefix{i.c.Spec.Networks["mgmt"].CIDR}
-		if public[0].IsSingleIP() { // the nodes have no common subnet, but Ceph needs one that contains all monitors
-			public[0] = smallestNetwork(public[0].Addr(), monitors)
-		}
-	}
-
-	if len(cluster) == 0 || cluster[0] == public[0] {
-		i.editNetwork("storage", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public+cluster" })
-		return
-	}
-	i.editNetwork("ceph-public", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public" })
-	i.editNetwork("ceph-cluster", cluster[0], i.addressesIn(cluster, nil), func(n *Network) { n.Ceph = "cluster" })
-}
-
-// cephSubnets returns the subnets in an option of Ceph, such as public_network. As in Ceph itself, a value in ceph.conf takes precedence
-// over one in the monitors' configuration database.
-func (i *importer) cephSubnets(option string) []netip.Prefix {
-	value := i.inventory.Ceph.Global.Or(nil)[option]
-	for _, s := range i.inventory.Ceph.Config.Or(nil) {
-		appliesToMonitors := s.Who() == "global" || s.Who() == "mon"
-		if s.Name == option && appliesToMonitors {
-			value = cmp.Or(value, string(s.Value))
-		}
-	}
-	subnets := pve.ParseNetworks(value)
-	if len(subnets) > 1 {
-		for _, p := range subnets[1:] {
-			i.omit("subnet %s in %s of Ceph: the file has only the first one", p, option)
-		}
-	}
-	return subnets
-}
-
 // links describes the networks of the corosync links.
 func (i *importer) links() {
 	totem := i.inventory.Totem.Or(pve.Totem{})

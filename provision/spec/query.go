@@ -50,6 +50,15 @@ func (c *Cluster) NodeNames() []string {
 	return names
 }
 
+// VMIDs returns the set of the VMIDs of all guests.
+func (c *Cluster) VMIDs() map[int]bool {
+	all := map[int]bool{}
+	for _, g := range c.Spec.Guests {
+		all[g.VMID] = true
+	}
+	return all
+}
+
 // CephNodes returns the nodes that run Ceph daemons.
 func (c *Cluster) CephNodes() []string {
 	ceph := c.Spec.Ceph

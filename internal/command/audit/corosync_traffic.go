@@ -53,6 +53,13 @@ func (h host) busyPorts(file *spec.Cluster) map[string]string {
 			}
 		}
 	}
+
+	// While Ceph moves to another network, the file has only one of the two.
+	for _, a := range h.ofCeph {
+		for _, port := range h.portsOf(a) {
+			busy[port] = "Ceph"
+		}
+	}
 	return busy
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -20,6 +21,7 @@ type host struct {
 	network   pve.Network // nil if it was not read
 	hostsFile string
 	links     map[int]string // the node's address for each corosync link, by link number
+	ofCeph    []netip.Addr   // where its monitors and OSDs listen
 	err       error          // why network or the fields below could not be read
 
 	units                map[string]nodes.Unit
@@ -44,6 +46,11 @@ func readHosts(ctx context.Context, set nodes.Set, inventory nodes.Inventory) []
 	all, _ := parallel.Map(inventory.Nodes, func(m nodes.Machine) (host, error) {
 		h := host{name: m.Name, network: m.Network.Or(nil), hostsFile: m.Hosts.Or(nodes.Hosts{}).Data}
 		h.links = inventory.Ring.Or(nil)[m.Name].Rings
+		for _, d := range inventory.Ceph.Addresses() {
+			if d.Node == m.Name {
+				h.ofCeph = slices.Concat(h.ofCeph, d.Public, d.Cluster)
+			}
+		}
 		h.err = errors.Join(m.Network.Err(), h.read(ctx, set.Shell(m.Name)))
 		return h, nil
 	})

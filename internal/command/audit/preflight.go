@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -25,6 +26,9 @@ func (r *Report) importCluster(inventory nodes.Inventory) *spec.Cluster {
 			r.notRead("the configuration of corosync and Ceph: %v", err)
 			return nil
 		}
+	}
+	if err := cmp.Or(inventory.Ceph.Mons.Err(), inventory.Ceph.OSDAddresses.Err()); err != nil {
+		r.notRead("the addresses of Ceph's daemons: %v", err)
 	}
 	return spec.FromInventory(inventory)
 }

@@ -42,6 +42,7 @@ func TestLabCost(t *testing.T) {
 	together(t, subtests{"vms": b.idleVMs, "scrape": b.scrapes})
 	t.Run("pve", b.dropIn)
 	t.Run("token", b.token)
+	t.Run("provision", b.provisioning)
 	t.Run("node", b.pagerNode)
 	t.Run("core-30", b.coreRules(smallSize()))
 	t.Run("core-500", b.coreRules(mediumSize()))

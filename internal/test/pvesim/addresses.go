@@ -189,6 +189,9 @@ func (c *Cluster) SetNetwork(network Network) error {
 			setIf(c.ceph.conf, "public_network", network.CephPublic)
 			setIf(c.ceph.conf, "cluster_network", network.CephCluster)
 		}
+		for i := range network.Nodes {
+			c.node(i + 1).bindOSDs()
+		}
 	})
 }
 

@@ -154,6 +154,9 @@ func (c *Cluster) SetCephNetwork(cidr string) error {
 			refuseIf(len(found) == 0, 500, "%s has no address in %s", mon.n.name, cidr)
 			s.daemons["mon"][i].addr = found[0]
 		}
+		for _, o := range s.osds {
+			o.bind()
+		}
 		s.confMons = slices.Clone(s.daemons["mon"])
 	})
 }

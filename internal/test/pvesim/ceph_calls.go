@@ -21,7 +21,7 @@ func cephCalls() map[string]handler {
 	for path, read := range map[string]func(*call, *cephState) any{
 		n + "osd": cephOSDs, n + "mon": cephDaemons("mon"), n + "mgr": cephDaemons("mgr"), n + "mds": cephDaemons("mds"), n + "fs": cephFilesystems,
 		n + "pool": cephPools, n + "pool/{name}/status": cephPoolStatus, n + "rules": cephRules, n + "cfg/db": cephConfig, "/cluster/ceph/flags": cephFlags,
-		n + "crush": cephCrush,
+		n + "crush": cephCrush, "/cluster/ceph/metadata": cephMetadata,
 	} {
 		all["GET "+path] = func(q *call) any {
 			s := q.needCeph()

@@ -87,8 +87,7 @@ func (n *node) addOSD(r osdRequest) *cephOSD {
 
 	s.created++
 	o := &cephOSD{id: d.osd, n: n, bytes: cmp.Or(r.bytes, d.Bytes), class: cmp.Or(r.class, d.Type), in: true, since: now.Add(2 * time.Second)}
-	o.publicAddr = n.osdAddress("public_network")
-	o.clusterAddr = n.osdAddress("cluster_network", "public_network")
+	o.bind()
 	o.uuid = fmt.Sprintf("00000001-0000-4000-8000-%012x", s.created)
 	o.encrypted = r.encrypted
 	o.metadata = metadataOf(n, d, r.db, r.dbBytes)

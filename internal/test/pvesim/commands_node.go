@@ -371,6 +371,9 @@ func startUnits(s *shell) {
 				o.countStart(s.c.now)
 				s.performOSD(o.id, "start")
 			}
+			if o.stopped || slices.Contains(s.words, "restart") {
+				o.bind()
+			}
 			o.since, o.stopped = s.c.now.Add(2*time.Second), false
 			continue
 		}

@@ -2,13 +2,14 @@ package build
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/cephop"
 	"github.com/quorate/quorate/provision/internal/op"
-	"github.com/quorate/quorate/provision/spec"
 )
 
 // CephInit returns the step that creates /etc/pve/ceph.conf. It does not change an existing file, because new networks in that file would
@@ -23,30 +24,26 @@ func CephInit(e *op.Env) engine.Step {
 	}
 }
 
-// cephConfNode returns the node through which ceph.conf is read and created.
-func cephConfNode(o *op.Op) (string, error) {
-	node, _, err := cephop.Node(o)
-	if err != nil || node != "" {
-		return node, err
-	}
-	m, err := o.Cluster()
-	return m.Node, err
-}
-
-// planCephConf plans the creation of ceph.conf. If it exists with other networks than the cluster file has, the change is forbidden.
+// planCephConf plans the creation of ceph.conf. If it exists, it compares the networks of the cluster file with it and with the daemons.
 func planCephConf(o *op.Op) ([]engine.Change, error) {
-	node, err := cephConfNode(o)
+	node, monitors, err := cephop.Node(o)
 	if err != nil {
 		return nil, err
+	}
+	if node == "" {
+		m, err := o.Cluster()
+		if err != nil {
+			return nil, err
+		}
+		node = m.Node
 	}
 	conf, err := op.OfNode(o, node, pve.ReadCephConf)
 	if err != nil {
 		return nil, err
 	}
 
-	public, cluster := o.Spec.CephNetworks()
-	want := networkText(public, cluster)
 	if len(conf) == 0 {
+		want := networkText(o.Spec.CephNetworks())
 		return []engine.Change{{
 			Text: "create ceph.conf (" + want + ")", Path: "ceph.conf", To: want, Action: engine.Create, Risk: engine.Low,
 			Summary: "create ceph.conf",
@@ -54,24 +51,16 @@ func planCephConf(o *op.Op) ([]engine.Change, error) {
 		}}, nil
 	}
 
-	havePublic := spec.ParseNetwork(conf["public_network"])
-	haveCluster := spec.ParseNetwork(conf["cluster_network"])
-	if !haveCluster.IsValid() {
-		haveCluster = havePublic
+	changes := compareCephConf(o.Spec, conf)
+	if len(monitors) == 0 {
+		return changes, nil
 	}
-	if !public.IsValid() || !havePublic.IsValid() {
-		return nil, nil // nothing to compare
+	osds, err := op.OfNode(o, node, pve.ReadOSDAddresses)
+	if err != nil {
+		return nil, err
 	}
-	clusterMatches := !cluster.IsValid() || haveCluster == cluster
-	if havePublic == public && clusterMatches {
-		return nil, nil
-	}
-
-	is := networkText(havePublic, haveCluster)
-	return []engine.Change{{
-		Path: "ceph.conf/networks", From: is, To: want, Action: engine.Forbidden, Text: "change the networks of Ceph " + fromTo(is, want),
-		Note: "each daemon must be changed by hand; follow the documentation of Ceph, or correct the file",
-	}}, nil
+	daemons := slices.Concat(pve.MonitorAddresses(slices.Collect(maps.Values(monitors))), osds)
+	return slices.Concat(changes, noteStrayDaemons(o.Spec, daemons)), nil
 }
 
 // networkText describes the networks of Ceph in a plan.

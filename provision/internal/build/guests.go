@@ -40,49 +40,6 @@ func planGuests(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// A guest is an existing guest with a VMID of the cluster file.
-type guest struct {
-	node, kind string // kind is qemu or lxc
-	vm         pve.VM
-}
-
-// readGuests returns the existing guests that have a VMID of the cluster file.
-func readGuests(o *op.Op) (map[int]guest, error) {
-	all, err := op.From(o, "", pve.ReadGuests)
-	if err != nil {
-		return nil, err
-	}
-
-	out := map[int]guest{}
-	for _, g := range all {
-		if !slices.ContainsFunc(o.Want().Guests, func(want spec.Guest) bool { return want.VMID == g.VMID }) {
-			continue
-		}
-		is := guest{node: g.Node, kind: g.Kind}
-		if g.Kind == "qemu" {
-			if is, err = readVM(o, g); err != nil {
-				return nil, err
-			}
-		}
-		out[g.VMID] = is
-	}
-	return out, nil
-}
-
-// readVM reads the configuration of a VM. If that fails, a migration may have ended since the list of guests was read. So readVM looks up
-// the node of the VM again, and retries there if it has changed.
-func readVM(o *op.Op, g pve.Guest) (guest, error) {
-	config, err := op.From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
-	if err != nil {
-		now, _ := op.From(o, "", pve.ReadGuests) // if this fails too, the first error is returned
-		if i := slices.IndexFunc(now, func(n pve.Guest) bool { return n.VMID == g.VMID && n.Node != g.Node }); i >= 0 {
-			g = now[i]
-			config, err = op.From(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
-		}
-	}
-	return guest{node: g.Node, kind: g.Kind, vm: config[""]}, err
-}
-
 // planGuest plans the changes of the guest g. `is` is the existing guest with its VMID, or the zero value. at is the path of g in the
 // cluster file.
 func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {

@@ -1,0 +1,84 @@
+package build
+
+import (
+	"cmp"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/internal/op"
+)
+
+// A guest is an existing guest with a VMID of the cluster file.
+type guest struct {
+	node, kind string // kind is qemu or lxc
+	vm         pve.VM
+}
+
+// readGuests returns the existing guests that have a VMID of the cluster file.
+func readGuests(o *op.Op) (map[int]guest, error) {
+	all, err := op.From(o, "", pve.ReadGuests)
+	if err != nil {
+		return nil, err
+	}
+
+	out := map[int]guest{}
+	inFile := o.Spec.VMIDs()
+	var vms []pve.Guest
+	for _, g := range all {
+		switch {
+		case !inFile[g.VMID]:
+		case g.Kind == pve.KindVM:
+			vms = append(vms, g)
+		default:
+			out[g.VMID] = guest{node: g.Node, kind: g.Kind}
+		}
+	}
+
+	failed, err := readVMs(o, vms, out)
+	if err == nil {
+		return out, nil
+	}
+
+	// A migration may have ended since the list of guests was read.
+	moved := movedVMs(o, failed)
+	if len(moved) < len(failed) {
+		return nil, err
+	}
+	if _, err := readVMs(o, moved, out); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// readVMs adds the VMs to out. It returns the nodes of those that it could not read, by VMID, and the first of their errors.
+func readVMs(o *op.Op, vms []pve.Guest, out map[int]guest) (failed map[int]string, first error) {
+	reader := nodes.VMReader{
+		Targets:   nodes.Targets(o.Names(), o.Nodes),
+		Member:    nodes.Targets([]string{o.Member}, o.Nodes)[0],
+		FromFiles: o.BySSH,
+	}
+	configs := reader.Read(o.Ctx, vms)
+
+	failed = map[int]string{}
+	for _, g := range vms {
+		vm, ok := configs[g.VMID].Get()
+		if !ok {
+			failed[g.VMID] = g.Node
+			first = cmp.Or(first, configs[g.VMID].Err())
+			continue
+		}
+		out[g.VMID] = guest{node: g.Node, kind: g.Kind, vm: vm}
+	}
+	return failed, first
+}
+
+// movedVMs returns those VMs that are on another node now. was has their former nodes, by VMID.
+func movedVMs(o *op.Op, was map[int]string) (moved []pve.Guest) {
+	now, _ := op.From(o, "", pve.ReadGuests) // if this fails too, the caller returns the first error
+	for _, g := range now {
+		if node, ok := was[g.VMID]; ok && node != g.Node {
+			moved = append(moved, g)
+		}
+	}
+	return moved
+}
