@@ -26,6 +26,12 @@ const secretPlaceholder = "not made yet"
 func pagerConfig(o *op.Op) (c install.Config, err error) {
 	m := o.Want().Monitoring
 	c = install.Config{Cluster: o.Name(), Exporter: cmp.Or(m.Exporter.Port, nodes.ExporterPort)}
+
+	// The nodes are read first. A check with an API token ends there, so its machine needs no file with the addresses for alerts.
+	security, err := readSecurity(o)
+	if err != nil {
+		return c, err
+	}
 	if c.Program, err = installedProgram(o); err != nil {
 		return c, err
 	}
@@ -39,10 +45,6 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		return c, err
 	}
 
-	security, err := readSecurity(o)
-	if err != nil {
-		return c, err
-	}
 	if security.on {
 		// The step "exporter", which runs earlier, creates missing secrets. Until then, placeholders make the plan list the same files as
 		// it will with the real secrets.
