@@ -38,6 +38,7 @@ func TestApplyRefusesAReinstalledNodeAndNamesNodeAdd(t *testing.T) {
 			began := w.Fake.Now()
 			refused(t, w, applyChecked, "pve3: cannot join the cluster", advice)
 			refused(t, w, applyRepairJoin, advice)
+			expect(t, w, showPlan, operation.ExitError, "vm:200 is on pve3, which is in no cluster")
 			if waited := w.Fake.Now().Sub(began); waited > time.Minute {
 				t.Errorf("the refusals came after %s", waited)
 			}

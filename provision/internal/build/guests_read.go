@@ -2,6 +2,8 @@ package build
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
@@ -42,7 +44,7 @@ func readGuests(o *op.Op) (map[int]guest, error) {
 	// A migration may have ended since the list of guests was read.
 	moved := movedVMs(o, failed)
 	if len(moved) < len(failed) {
-		return nil, err
+		return nil, explainOutsider(o, vms, failed, err)
 	}
 	if _, err := readVMs(o, moved, out); err != nil {
 		return nil, err
@@ -81,4 +83,17 @@ func movedVMs(o *op.Op, was map[int]string) (moved []pve.Guest) {
 		}
 	}
 	return moved
+}
+
+// explainOutsider returns err, the error of the first VM that could not be read. If the node of that VM has left the cluster, as after a
+// new installation, it says so instead. failed has the nodes of these VMs, by VMID.
+func explainOutsider(o *op.Op, vms []pve.Guest, failed map[int]string, err error) error {
+	g := vms[slices.IndexFunc(vms, func(g pve.Guest) bool { return failed[g.VMID] != "" })]
+	if nodes.Unreachable(err) || g.Node == o.Member {
+		return err
+	}
+	if outside, _ := isOutside(o, g.Node); !outside {
+		return err
+	}
+	return fmt.Errorf("%s is on %s, which is in no cluster; the step join says what to do", g, g.Node)
 }
