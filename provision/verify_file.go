@@ -71,17 +71,18 @@ func (v *verifier) listNotInFile(ctx context.Context, strict bool) {
 		}
 	}
 
+	// What was found fails the check in any case, also if another part was not read.
+	if err != nil && (!strict || missing > 0) {
+		v.report.NotRead = append(v.report.NotRead, "what only the cluster has: "+err.Error())
+	}
 	if !strict {
-		if err != nil {
-			v.report.NotRead = append(v.report.NotRead, "what only the cluster has: "+err.Error())
-		}
 		return
 	}
 	v.add(checkComplete, "the file has all that it can describe", func() (bool, string, error) {
 		if missing == 0 {
 			return true, "nothing is missing", err
 		}
-		return false, human.Count(missing, "item") + " only in the cluster", err
+		return false, human.Count(missing, "item") + " only in the cluster", nil
 	})
 }
 

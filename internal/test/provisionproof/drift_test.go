@@ -310,7 +310,7 @@ func auditorToken(t *testing.T, w *World) string {
 }
 
 // verifyAs runs verify with a token, or as root if token is "".
-func verifyAs(t *testing.T, w *World, token string) (code int, r provision.Report) {
+func verifyAs(t *testing.T, w *World, token string, options ...func(*provision.Session)) (code int, r provision.Report) {
 	t.Helper()
 	s, out, _ := newSession(t, w, provision.FormatJSON)
 	defer s.Nodes.(*Nodes).Close()
@@ -331,6 +331,9 @@ func verifyAs(t *testing.T, w *World, token string) (code int, r provision.Repor
 		must(t, err)
 		defer fleet.Close()
 		s.Nodes = fleet
+	}
+	for _, option := range options {
+		option(s)
 	}
 
 	code, err := s.Verify(t.Context(), nil)

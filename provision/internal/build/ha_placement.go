@@ -84,6 +84,9 @@ func planHARules(e *op.Env, have map[string]pve.HARule) []engine.Change {
 			}
 			c.Effect = &engine.Effect{HARule: edited(is, edit)}
 			out = append(out, op.Object(e, pve.HARules(), c, g.Name, have, edit, nil)...)
+			if is.Disabled.V {
+				out = append(out, difference(c.Path+"/disable", "enable it under Datacenter > HA", "HA rule %s is disabled", g.Name))
+			}
 		}
 	}
 	return out

@@ -2,6 +2,7 @@ package build
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -29,15 +30,15 @@ func (e Extra) String() string {
 	return e.Text
 }
 
-// NotInFile lists what the cluster has and its file lacks. apply changes none of it, unless --prune is set.
+// NotInFile lists what the cluster has and its file lacks. apply changes none of it, unless --prune is set. If a part
+// cannot be read, it returns the other parts with the error.
 func NotInFile(o *op.Op) ([]Extra, error) {
 	f := &extraFinder{Op: o, exact: &op.Env{Spec: o.Spec.WithAllGiven(), Flags: op.Flags{Prune: true}}}
-	for _, find := range []func() error{f.nodes, f.ceph, f.storages, f.guests, f.haResources, f.haPlacement, f.jobs} {
-		if err := find(); err != nil {
-			return f.found, err
-		}
+	if err := f.nodes(); err != nil { // without the members, nothing else can be read
+		return nil, err
 	}
-	return f.found, nil
+	err := errors.Join(f.ports(), f.ceph(), f.storages(), f.guests(), f.haResources(), f.haPlacement(), f.jobs())
+	return f.found, err
 }
 
 // An extraFinder collects the result of NotInFile.
@@ -54,14 +55,27 @@ func (f *extraFinder) add(isSupported bool, format string, args ...any) {
 }
 
 // addSettings lists the settings that an object would not have if it were created from the file, and that apply keeps. edit is the
-// function with which its step changes the object.
-func addSettings[T any](f *extraFinder, name string, is T, edit func(*op.Env, *T)) {
+// function with which its step changes the object. unset removes the settings that have no default, and that edit therefore keeps
+// if the file omits them; it can be nil.
+func addSettings[T any](f *extraFinder, name string, is T, edit func(*op.Env, *T), unset func(*T)) {
 	applied, _ := pve.Edit(is, func(v *T) { edit(f.Env, v) })
-	_, kept := pve.Edit(applied, func(v *T) { edit(f.exact, v) })
+	_, kept := pve.Edit(applied, func(v *T) {
+		if unset != nil {
+			unset(v)
+		}
+		edit(f.exact, v)
+	})
 	for _, d := range kept {
 		if d.From != "" {
 			f.add(true, "%s: %s %s", name, d.Field, d.From)
 		}
+	}
+}
+
+// unsetRetention removes the limits that a cluster file can have. keep-all stays, because it means the same as no limit.
+func unsetRetention(p pve.Properties) {
+	for key := range new(spec.Prune).Properties() {
+		delete(p, key)
 	}
 }
 
@@ -72,6 +86,33 @@ func (f *extraFinder) nodes() error {
 			f.add(true, "node %s", n.Name)
 		}
 	}
+	return err
+}
+
+// ports lists the ports of the file's bonds and bridges. A file has only one port for a bridge.
+func (f *extraFinder) ports() error {
+	found, err := op.OnNodes(f.Op, nodesWithNICs(f.Env), func(o *op.Op, node string) (found []Extra, err error) {
+		all, err := op.From(o, node, pve.Interfaces(node).ByName)
+		if err != nil {
+			return nil, err
+		}
+		n, _ := o.Spec.Node(node)
+		p := networkPlan{file: o.Spec.Wiring(n), all: all}
+
+		for _, name := range p.file.Names() {
+			var inFile []string
+			for _, port := range p.file[name].Members() {
+				inFile = append(inFile, p.nameOnNode(port))
+			}
+			for _, port := range all[name].Members() {
+				if len(inFile) > 0 && !slices.Contains(inFile, port) {
+					found = append(found, Extra{Text: name + " on " + node + ": port " + port, Unsupported: all[name].Kind != "bond"})
+				}
+			}
+		}
+		return found, nil
+	})
+	f.found = append(f.found, found...)
 	return err
 }
 
@@ -95,10 +136,7 @@ func (f *extraFinder) ceph() error {
 		}
 	}
 
-	if err := f.osds(node); err != nil {
-		return err
-	}
-	return f.pools(node)
+	return errors.Join(f.osds(node), f.pools(node))
 }
 
 // osds lists the OSDs on disks that no entry of the file selects. reader is a node with Ceph.
@@ -175,7 +213,9 @@ func (f *extraFinder) pools(reader string) error {
 	slices.SortFunc(pools, func(a, b pve.Pool) int { return cmp.Compare(a.Name, b.Name) })
 	for _, p := range pools {
 		if !slices.Contains(covered, p.Name) {
-			f.add(p.Type != "erasure" || strings.HasSuffix(p.Name, "-data"), "pool %s", p.Name)
+			isOfCeph := strings.HasPrefix(p.Name, ".") // such as .rgw.root and .nfs
+			hasUsualName := p.Type != "erasure" || strings.HasSuffix(p.Name, "-data")
+			f.add(hasUsualName && !isOfCeph, "pool %s", p.Name)
 		}
 	}
 
@@ -203,7 +243,7 @@ func (f *extraFinder) storages() error {
 		i := slices.IndexFunc(f.Want().Storage, func(s spec.Storage) bool { return s.ID == id })
 		if i < 0 {
 			if !spec.IsOfInstaller(is) {
-				f.add(f.Spec.CanDescribeStorage(is), "storage %s of type %s", id, is.Type)
+				f.add(f.Spec.CanDescribeStorage(is) && !is.Disabled.V, "storage %s of type %s", id, is.Type)
 			}
 			continue
 		}
@@ -214,13 +254,19 @@ func (f *extraFinder) storages() error {
 		}
 		// Proxmox VE keeps the names of removed nodes in the list.
 		is.Nodes = slices.DeleteFunc(slices.Clone(is.Nodes), func(node string) bool { return !slices.Contains(f.Names(), node) })
-		addSettings(f, "storage "+id, is, func(e *op.Env, s *pve.Storage) { editStorage(e, s, want, fmt.Sprintf("spec.storage[%d]", i)) })
+		edit := func(e *op.Env, s *pve.Storage) { editStorage(e, s, want, fmt.Sprintf("spec.storage[%d]", i)) }
+		addSettings(f, "storage "+id, is, edit, func(s *pve.Storage) {
+			unsetRetention(s.Prune)
+			setIf(len(s.Nodes) < len(f.Names()), &s.Nodes, nil)
+			setIf(s.Type == spec.StoragePBS, &s.Namespace, "")
+			setIf(s.Type == spec.StorageNFS, &s.Options, "")
+		})
 
 		if len(want.Nodes) > 0 && len(want.Nodes) < len(f.Names()) && len(have[id].Nodes) == 0 {
 			f.add(true, "storage %s: on all nodes", id)
 		}
 		if is.Disabled.V {
-			f.add(false, "storage %s: disabled", id)
+			f.add(true, "storage %s: disabled; enable it, or remove it from the file", id)
 		}
 	}
 	return err
@@ -250,7 +296,7 @@ func (f *extraFinder) guests() error {
 	for i, g := range f.Want().Guests {
 		if is := have[g.VMID]; is.kind == pve.KindVM {
 			at := fmt.Sprintf("spec.guests[%d]", i)
-			addSettings(f, guestText(g), is.vm, func(e *op.Env, v *pve.VM) { editVM(e, v, g, at, false) })
+			addSettings(f, guestText(g), is.vm, func(e *op.Env, v *pve.VM) { editVM(e, v, g, at, false) }, nil)
 			f.devices(g, is.vm)
 			f.tags(g, is.vm)
 		}
@@ -305,7 +351,8 @@ func (f *extraFinder) haResources() error {
 		}
 		delete(have, sid(g))
 		at := fmt.Sprintf("spec.guests[%d].ha", i)
-		addSettings(f, "HA resource "+guestText(g), is, func(e *op.Env, r *pve.HAResource) { editHAResource(e, r, g, at, major >= 9) })
+		edit := func(e *op.Env, r *pve.HAResource) { editHAResource(e, r, g, at, major >= 9) }
+		addSettings(f, "HA resource "+guestText(g), is, edit, func(r *pve.HAResource) { setIf(major < 9, &r.Group, "") })
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(have)) {
@@ -322,30 +369,48 @@ func (f *extraFinder) haPlacement() error {
 	if err != nil {
 		return err
 	}
-	inFile := func(name string) bool {
-		return slices.ContainsFunc(f.Want().HA.Groups, func(g spec.HAGroup) bool { return g.Name == name })
-	}
 
 	if major < 9 {
 		groups, err := op.From(f.Op, "", pve.HAGroups().ByName)
 		for _, name := range slices.Sorted(maps.Keys(groups)) {
-			if !inFile(name) {
+			want, inFile := f.Spec.Group(name)
+			if !inFile {
 				f.add(true, "HA group %s", name)
+				continue
 			}
+			f.haNodes("HA group "+name, groups[name].Nodes, want)
 		}
 		return err
 	}
 
 	rules, err := op.From(f.Op, "", pve.HARules().ByName)
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
-		switch r := rules[name]; {
-		case !inFile(name):
+		r := rules[name]
+		want, inFile := f.Spec.Group(name)
+		if !inFile {
 			f.add(r.Type == nodeAffinity && !r.Avoids() && !r.Disabled.V, "HA rule %s", name)
-		case r.Disabled.V:
-			f.add(false, "HA rule %s: disabled", name)
+			continue
+		}
+
+		f.haNodes("HA rule "+name, r.Nodes, want)
+		for _, g := range f.Want().Guests { // haResources lists the other guests
+			if g.HA != nil && g.HA.Group == "" && slices.Contains(r.Resources, sid(g)) {
+				f.add(true, "HA rule %s: resource %s", name, guestText(g))
+			}
 		}
 	}
 	return err
+}
+
+// haNodes lists the nodes of an HA group or rule of the file. Proxmox VE also keeps the names of removed nodes there.
+func (f *extraFinder) haNodes(name string, have pve.Weights, want spec.HAGroup) {
+	for _, node := range f.Names() {
+		_, inCluster := have[node]
+		_, inFile := want.Nodes[node]
+		if inCluster && !inFile {
+			f.add(true, "%s: node %s", name, node)
+		}
+	}
 }
 
 func (f *extraFinder) jobs() error {
@@ -359,13 +424,13 @@ func (f *extraFinder) jobs() error {
 		}
 
 		want := f.Want().Backup.Jobs[i]
-		addSettings(f, "backup job "+id, is, func(e *op.Env, b *pve.BackupJob) { editJob(e, b, want, fmt.Sprintf("spec.backup.jobs[%d]", i)) })
-		if want.Node == "" && is.Node != "" {
-			f.add(true, "backup job %s: node %s", id, is.Node)
-		}
-		if want.All && len(want.Exclude) == 0 && len(is.Exclude) > 0 {
-			f.add(true, "backup job %s: exclude %s", id, strings.Join(is.Exclude, ","))
-		}
+		edit := func(e *op.Env, b *pve.BackupJob) { editJob(e, b, want, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
+		addSettings(f, "backup job "+id, is, edit, func(b *pve.BackupJob) {
+			unsetRetention(b.Prune)
+			b.Node = ""
+			b.Exclude = nil
+			b.Notify = ""
+		})
 	}
 	return err
 }
