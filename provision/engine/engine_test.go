@@ -220,6 +220,27 @@ func TestTemporaryFailureIsRetried(t *testing.T) {
 	}
 }
 
+func TestAFailureThatLastsEndsWithItsAdviceAfterTheLastAttempt(t *testing.T) {
+	errOwn := errors.New("own")
+	attempts := 0
+	change := Change{Node: "n1", Path: "x", Action: Create, Do: func(context.Context, operation.Reporter) error {
+		attempts++
+		return &operation.Advice{Err: errOwn, Do: "try later"}
+	}}
+	s := Step{Name: "a", Plan: func(context.Context) ([]Change, error) { return []Change{change}, nil }}
+	opt := options()
+	opt.Again = func(err error) bool { return errors.Is(err, errOwn) }
+	opt.Attempts = 3
+
+	res, err := Apply(t.Context(), []Step{s}, nil, opt)
+	if !errors.Is(err, errOwn) || attempts != 3 {
+		t.Fatalf("%v after %d attempts, want 3", err, attempts)
+	}
+	if hint := res.Failed[0].Hint; hint != "try later" {
+		t.Errorf("the hint is %q", hint)
+	}
+}
+
 func TestChangeWithoutEffectIsAnError(t *testing.T) {
 	s := &thing{id: "a", want: []string{"n1/x"}, deaf: map[string]bool{"x": true}}
 	if _, err := Apply(t.Context(), steps(s), nil, options()); err == nil || !strings.Contains(err.Error(), "still differs") {
