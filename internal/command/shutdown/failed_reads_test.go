@@ -58,7 +58,7 @@ func TestStartDoesNotFinishANodeWhoseStateItCannotRead(t *testing.T) {
 	l.command(1, "tee "+stateFile, `{"began":"2026-01-01T00:00:40Z","nodes":["pve1","pve2","pve3"]}`)
 	l.command(3, "tee "+nodeStateFile, `{"began":"2026-01-01T00:00:40Z","guests":[{"vmid":400,"kind":"qemu","node":"pve3"}]}`)
 	l.Fake.Inject(pvesim.Rule{Command: "cat " + nodeStateFile, Node: 3, Times: 4, Status: 1, Reason: "Input/output error"})
-	if r, err := Undo(t.Context(), l.Cluster); err != nil || !l.runs(400) {
+	if r, err := Start(t.Context(), l.Cluster, StartOptions{}); err != nil || !l.runs(400) {
 		t.Errorf("%v; vm:400 runs: %v\n%s", err, l.runs(400), r.Text())
 	}
 }

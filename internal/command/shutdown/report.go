@@ -216,7 +216,7 @@ func (r *ShutdownReport) limit(down int) time.Duration {
 	return limit
 }
 
-// A StartReport is the result of Undo.
+// A StartReport is the result of Start.
 type StartReport struct {
 	Cluster  string             `json:"cluster"`
 	Started  bool               `json:"started"` // false if there was no shutdown, or if another node has finished the start

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
-// A Shutdown switches the whole cluster off. Undo starts it again.
+// A Shutdown switches the whole cluster off. Start starts it again.
 type Shutdown struct {
 	Within  time.Duration // time limit until all nodes are off; 0 for no limit
 	Here    string        // the node that runs the command, and goes off last; "" if the command runs outside the cluster

@@ -133,7 +133,7 @@ func TestShutdownAndStart(t *testing.T) {
 				t.Errorf("%+v", start)
 			}
 			l.asBefore()
-			again, err := Undo(t.Context(), l.Cluster) // the other nodes
+			again, err := Start(t.Context(), l.Cluster, StartOptions{}) // the other nodes
 			if err != nil || again.Started {
 				t.Errorf("%+v, %v", again, err)
 			}
@@ -195,7 +195,7 @@ func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
 								t.Fatal(err)
 							}
 						}
-						if _, err := Undo(t.Context(), l.Cluster); err != nil {
+						if _, err := Start(t.Context(), l.Cluster, StartOptions{}); err != nil {
 							t.Errorf("killed after write %d, taken back: %v", k, err)
 						}
 					default:
@@ -236,7 +236,7 @@ func TestPowerReturnsDuringShutdown(t *testing.T) {
 	if _, running := l.Fake.GuestNode(100); !running {
 		t.Error("vm:100 was stopped after the power had come back")
 	}
-	r, err := Undo(t.Context(), l.Cluster)
+	r, err := Start(t.Context(), l.Cluster, StartOptions{})
 	if err != nil || r.Guests != 4 {
 		t.Errorf("%+v, %v", r, err)
 	}
@@ -256,7 +256,7 @@ func TestStartReportsWhatIsMissing(t *testing.T) {
 		}
 	}
 	l.Restart()
-	r, err := Undo(t.Context(), l.Cluster)
+	r, err := Start(t.Context(), l.Cluster, StartOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -273,7 +273,7 @@ func TestStartReportsWhatIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Fake.Advance(time.Minute)
-	if r, err = Undo(t.Context(), l.Cluster); err != nil || !r.OK() {
+	if r, err = Start(t.Context(), l.Cluster, StartOptions{}); err != nil || !r.OK() {
 		t.Errorf("pve2 is back: %+v, %v", r, err)
 	}
 	if _, running := l.Fake.GuestNode(200); !running {

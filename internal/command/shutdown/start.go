@@ -44,11 +44,6 @@ type StartOptions struct {
 	ByUPS       bool   // the power has returned: cancel a shutdown only if the UPS alone has asked for it
 }
 
-// Undo is Start without options.
-func Undo(ctx context.Context, c *operation.Cluster) (*StartReport, error) {
-	return Start(ctx, c, StartOptions{})
-}
-
 // Start ends a shutdown that is running, and starts everything that it has stopped. It waits for quorum.
 func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *StartReport, err error) {
 	began := c.Clock.Now()

@@ -92,7 +92,7 @@ func (l *lab) timedStart(each func(time.Duration)) (*StartReport, time.Duration)
 			each(l.Fake.Now().Sub(began))
 		}
 	}}
-	r, err := Undo(l.T.Context(), l.Cluster)
+	r, err := Start(l.T.Context(), l.Cluster, StartOptions{})
 	if err != nil {
 		l.T.Fatal(err)
 	}
@@ -264,7 +264,7 @@ func TestGuestsStartAlthoughTheMonitorsDoNotAnswer(t *testing.T) {
 	began := l.Fake.Now()
 	var routerAfter time.Duration
 	l.OnEvent("start vm:990", func() { routerAfter = l.Fake.Now().Sub(began) })
-	_, err := Undo(t.Context(), l.Cluster)
+	_, err := Start(t.Context(), l.Cluster, StartOptions{})
 	if err == nil || !strings.Contains(err.Error(), "HA stays disarmed until Ceph works") || l.Reported("start vm:100") || l.Reported("remove the OSD") {
 		t.Fatalf("%v; guests in Ceph were started: %v", err, l.Reported("start vm:100"))
 	}
@@ -306,7 +306,7 @@ func TestUndoKeepsANooutThatWasSetDuringAnInterrupt(t *testing.T) {
 	l.Restart()
 	l.SetOSDFlags(noout)
 
-	r, err := Undo(t.Context(), l.Cluster)
+	r, err := Start(t.Context(), l.Cluster, StartOptions{})
 	if got := l.Fake.CephFlags(); err != nil || !r.Started || !slices.Equal(got, []string{noout}) {
 		t.Errorf("%v, %+v, the flags are %v", err, r, got)
 	}

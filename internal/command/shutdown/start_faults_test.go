@@ -109,7 +109,7 @@ func TestHAIsNotArmedWhileABackupLocksItsGuest(t *testing.T) {
 	l.endShutdownAt("shut down vm:101")
 	l.Fake.SetLock(110, "backup")
 	backup := l.Fake.AddTask(1, "vzdump", "110", "root@pam", "", 0, 0)
-	if _, err := Undo(t.Context(), l.Cluster); err == nil || !strings.Contains(err.Error(), "until the backup of ct:110 (mail) has ended") {
+	if _, err := Start(t.Context(), l.Cluster, StartOptions{}); err == nil || !strings.Contains(err.Error(), "until the backup of ct:110 (mail) has ended") {
 		t.Fatal(err)
 	}
 	if err := l.Fake.FinishTask(backup, ""); err != nil {

@@ -21,7 +21,7 @@ func (l *lab) pendingWithArmedHA() (repair func()) {
 	for _, sid := range []string{"vm:100", "vm:101", "ct:110"} {
 		l.requestHA(sid, "started")
 	}
-	if _, err := Undo(l.T.Context(), l.Cluster); err == nil || !strings.Contains(err.Error(), "HA cannot start vm:100") {
+	if _, err := Start(l.T.Context(), l.Cluster, StartOptions{}); err == nil || !strings.Contains(err.Error(), "HA cannot start vm:100") {
 		l.T.Fatalf("the start is not pending: %v", err)
 	}
 	return func() {
@@ -78,7 +78,7 @@ func interruptedHAReset(t *testing.T) *lab {
 			cancel()
 		}
 	}}
-	_, err := Undo(ctx, l.Cluster)
+	_, err := Start(ctx, l.Cluster, StartOptions{})
 	if s, _ := l.State().HA.Service("vm:100"); err == nil || s.Requested != "disabled" {
 		t.Fatalf("the reset was not interrupted: the request is %q; %v", s.Requested, err)
 	}

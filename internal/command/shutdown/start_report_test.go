@@ -12,7 +12,7 @@ func TestAnInterruptedStartDoesNotSayThatTheClusterIsOn(t *testing.T) {
 	l.switchOff()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if r, err := Undo(ctx, l.Cluster); err == nil || r.Text() != "" {
+	if r, err := Start(ctx, l.Cluster, StartOptions{}); err == nil || r.Text() != "" {
 		t.Errorf("--undo: error %v, report %q", err, r.Text())
 	}
 	if r, err := Resume(ctx, l.Cluster, "pve1"); err == nil || r.Text() != "" {

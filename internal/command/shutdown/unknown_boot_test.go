@@ -82,7 +82,7 @@ func (l *lab) startWithoutSSH() {
 	l.switchOff()
 	l.powerOn(1, 2, 3)
 	l.Cluster.Nodes = withoutSSH{l.Cluster.Nodes, "pve2"}
-	r, err := Undo(l.T.Context(), l.Cluster)
+	r, err := Start(l.T.Context(), l.Cluster, StartOptions{})
 	if err != nil || !l.runs(200) {
 		l.T.Fatalf("%v; vm:200 runs: %v", err, l.runs(200))
 	}
@@ -99,7 +99,7 @@ func TestRepairOfSSHIsNoReboot(t *testing.T) {
 		if repaired {
 			l.Cluster.Nodes = l.Cluster.Nodes.(withoutSSH).Set
 		}
-		r, err := Undo(t.Context(), l.Cluster)
+		r, err := Start(t.Context(), l.Cluster, StartOptions{})
 		if err != nil || l.runs(200) || !strings.Contains(r.Text(), "vm:200 (build) does not run on pve2") {
 			t.Errorf("repaired %v: %v; vm:200 runs: %v\n%s", repaired, err, l.runs(200), r.Text())
 		}
