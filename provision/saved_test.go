@@ -25,6 +25,22 @@ func TestASecretIsReadInEachEncodingAndIsNotCleaned(t *testing.T) {
 	}
 }
 
+func TestASecretInAnotherEncodingIsRefusedWithItsRepair(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "secret")
+	for data, want := range map[string]string{
+		"p\x00w\x00":                    "save the file as UTF-8",
+		"\xff\xfe\x00\x00p\x00\x00\x00": "save the file as UTF-8",
+		"pw\x1a":                        "U+001A: remove it",
+	} {
+		if err := os.WriteFile(path, []byte(data), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := spec.SecretFile(path).Resolve(t.Context(), &Terminal{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q gives %q, %v", data, got, err)
+		}
+	}
+}
+
 func TestAPlanIsReadInEachEncoding(t *testing.T) {
 	plan := (&engine.Plan{Cluster: "büro"}).Redacted(nil)
 	var text strings.Builder

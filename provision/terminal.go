@@ -126,8 +126,9 @@ func (*Terminal) File(_ context.Context, path string) (string, error) {
 		return "", err
 	}
 	for line := range strings.Lines(textfile.Decode(data)) {
-		if strings.Contains(line, "\x00") {
-			return "", fmt.Errorf("%s:1: the line %s", path, textfile.Damage("\x00"))
+		// A secret can have any character, but these come from the encoding: a NUL byte, and the Ctrl-Z that ends a file of DOS.
+		if i := strings.IndexAny(line, "\x00\x1a"); i >= 0 {
+			return "", fmt.Errorf("%s:1: the line %s", path, textfile.Damage(line[i:i+1]))
 		}
 		return line, nil
 	}
