@@ -8,6 +8,9 @@ import (
 
 func TestStoredSecretsOpenWholeAndStillSign(t *testing.T) {
 	text := stored.Read(t, "8a97bdc/quorate-secure.json")
+	if SecretsFile != "/etc/pve/priv/quorate-secure.json" {
+		t.Errorf("no release has stored the secrets in %s", SecretsFile)
+	}
 	secrets, err := ParseSecrets(string(text))
 	if err != nil {
 		t.Fatal(err)

@@ -32,4 +32,7 @@ func TestTheStoredFilesOfAnOperationOpenWhole(t *testing.T) {
 		t.Fatal(records, err)
 	}
 	stored.WantWhole(t, text, records[0])
+	if file := records[0].Kind.File(); file != "priv/quorate-operation-rolling-update.json" {
+		t.Errorf("no release has stored the record in %s", file)
+	}
 }
