@@ -20,7 +20,7 @@ func TestTheLinkOfAMessageLeadsToANodeThatRuns(t *testing.T) {
 		{"the node of the pager is cut off", "up up down", "pve1", at(1), at(2)},
 		{"its exporter is down, and the lost node still answers", "down up up", "pve3", at(1), at(2)},
 		{"no exporter answers", "down down down", "pve3", at(1), at(1)},
-		{"rules of an earlier release", "up up down", "pve3", manual.SourceURL + "runbooks/NodeDown.md", at(1)},
+		{"a rule of the user that links to the source", "up up down", "pve3", manual.SourceURL + "runbooks/NodeDown.md", at(1)},
 		{"a link of the user", "down up up", "pve3", "https://wiki.example/runbooks/NodeDown", "https://wiki.example/runbooks/NodeDown"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -171,7 +171,6 @@ func TestABadLogOfSentAlertsDoesNotStopTheMessages(t *testing.T) {
 	}
 }
 
-// An exporter of an earlier version would export them as equal series, and fail.
 func TestTheRelayListsSingleAlerts(t *testing.T) {
 	l, a := newLabWithOpenAlert(t, "CephOSDFull")
 	w := httptest.NewRecorder()

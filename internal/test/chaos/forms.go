@@ -125,7 +125,6 @@ func otherForms() []form {
 			`Too many disks of tank have failed`,
 			`({X}% of the space|At least {X}% of the metadata) is used`,
 			`{X} (backup has|backups have) not succeeded since then: {G}( to (nas|rbd)(, {G})?)*( and {X} more)?`,
-			`Failed backup tasks in the last day: {X}`,
 			`Some guests of {N} may have no new backup`,
 			`The pager on {N} had this alert at {T}, and restarted before it was sent`,
 			`The alert has not fired again`,
