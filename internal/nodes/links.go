@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // A Link is a network interface in the kernel of a node. The API lists only those of /etc/network/interfaces. So it lacks the links of
@@ -147,4 +148,13 @@ func (all Links) Guests(bridge string) (vmids []int) {
 	}
 	slices.Sort(vmids)
 	return slices.Compact(vmids)
+}
+
+// IsOnlyForGuests reports whether a VLAN is as Proxmox VE makes it for guests with a tag: a port of a bridge such as vmbr0v30, which has
+// no address, and no other ports than guests and VLANs. SDN connects such a bridge to that of its VNet.
+func (all Links) IsOnlyForGuests(vlan Link) bool {
+	if !strings.HasSuffix(vlan.Master, "v"+strconv.Itoa(vlan.Tag)) || len(all.Named(vlan.Master).Addresses) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(all, func(l Link) bool { return l.Master == vlan.Master && l.Tag == 0 && !guestLink.MatchString(l.Name) })
 }

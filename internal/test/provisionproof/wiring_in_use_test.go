@@ -146,6 +146,17 @@ func TestAChangeThatBreaksTheVLANsOfGuestsIsRefused(t *testing.T) {
 	}
 }
 
+func TestTheVLANOfAnIncludedFileIsNotAdvisedAway(t *testing.T) {
+	w := wiredWorld(t, "", onTheBridge, onABond+"}")
+	included := map[string]string{"/etc/network/interfaces.d/ceph": "auto eno1.20;iface eno1.20 inet static;address 10.0.20.@/24"}
+	must(t, w.Fake.SetNetwork(layout{interfaces: installerBridge + includeFiles, files: included}.network()))
+
+	o := expect(t, w, applyNetwork, operation.ExitError, "the VLAN eno1.20 is not in /etc/network/interfaces")
+	if strings.Contains(o.said, "ip link delete") {
+		t.Error(o.said)
+	}
+}
+
 func TestABridgeWithGuestsKeepsItsVLANAwareness(t *testing.T) {
 	w := wiredCluster(t, onTheBridge, "bridges: {vmbr0: {vlanAware: true}}, "+onACard+"}", "bridge=vmbr0,tag=30")
 	w.Spec = wiredFile(t, onTheBridge, "bridges: {vmbr0: {vlanAware: false}}, "+onACard+"}")

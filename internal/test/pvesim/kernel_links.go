@@ -183,6 +183,9 @@ func showLinks(s *shell) string {
 		addresses, _ := link(a.link)["addr_info"].([]obj)
 		link(a.link)["addr_info"] = append(addresses, obj{"local": ip, "prefixlen": a.prefix.Bits()})
 		link(a.link)["mtu"] = a.mtu
+		if m := vlanDotRE.FindStringSubmatch(a.link); m != nil { // also of an included file
+			addVLAN(a.link, m[1], numberOr(m[2], 0))
+		}
 	}
 
 	for name, v := range s.guestVLANs {

@@ -95,7 +95,12 @@ func (p *networkPlan) checkGuests(o *op.Op, c engine.Change) (engine.Change, err
 
 	var broken, deletions []string
 	for _, vlan := range p.unlistedVLANs() {
-		if p.breaks(vlan) {
+		switch {
+		case !p.breaks(vlan):
+		case !p.links.IsOnlyForGuests(vlan):
+			refuse("the VLAN %s is not in %s, so it would not follow the change; if an included file or SDN has made it, %s",
+				vlan.Name, nodes.InterfacesFile, byHand)
+		default:
 			broken = append(broken, vlan.Name)
 			deletions = append(deletions, "ip link delete "+vlan.Name)
 			blame(p.links.Guests(vlan.Master), "its VLAN "+vlan.Name+" does not follow the change")
