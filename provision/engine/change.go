@@ -52,6 +52,10 @@ type Change struct {
 	// Effect says what the change can do to a cluster that is in use. It is nil if the change is harmless.
 	Effect *Effect `json:"-"`
 
+	// IsStaged is true if the change takes effect only with the next one that is not staged, and is undone if that fails. Do must undo
+	// the staged changes if the run is stopped.
+	IsStaged bool `json:"-"`
+
 	// Afterwards is what the user must do on the node after the run, as an imperative. The last lines of apply repeat it.
 	Afterwards string `json:"-"`
 
