@@ -23,11 +23,19 @@ const (
 	RestoreDropIn = "/etc/systemd/system/pvenetcommit.service.d/quorate.conf"
 
 	copyBackup = "cp --preserve " + interfacesBackup + " " + InterfacesFile
+
+	// RestoreNetworkByHand is the command for a person, if the restore of a DeadMan has failed.
+	RestoreNetworkByHand = "rm -f " + PendingInterfacesFile + "; " + copyBackup + " && ifreload -a"
 )
 
+// Neither unit orders pvenetcommit.service before networking.service, so the drop-in does that. systemd keeps a drop-in that it has read
+// until its next reload, so the command first checks that the file is still there.
 const restoreDropInText = "# Written by `quorate provision apply`, and removed when its change of the network is tested or undone.\n" +
+	"[Unit]\n" +
+	"Before=networking.service\n" +
 	"[Service]\n" +
-	"ExecStartPre=-/bin/sh -c '" + copyBackup + "; rm -f " + PendingInterfacesFile + " " + RestoreDropIn + "'\n"
+	"ExecStartPre=-/bin/sh -c 'test -e " + RestoreDropIn + " && rm -f " + PendingInterfacesFile + " && " + copyBackup +
+	" && sync " + InterfacesFile + " && rm -f " + RestoreDropIn + "'\n"
 
 // A DeadMan undoes a change of the network of a node unless Release is called: it removes the pending configuration, and restores the old
 // one. A timer does that, or the next boot if that comes first. Proxmox VE has no such rollback.
@@ -98,8 +106,8 @@ func (d *DeadMan) RestoreNow(ctx context.Context) error {
 	return err
 }
 
-// ErrRestored means that a node has undone a change of its network by itself.
-var ErrRestored = errors.New("the node has restored its old network, because it was not reachable")
+// ErrRestored means that a node has begun to undo a change of its network by itself.
+var ErrRestored = errors.New("the node was not reachable with its new network, so its timer has fired")
 
 // Release stops the timer, so that the new configuration stays. The error is ErrRestored if the timer has fired already.
 func (d *DeadMan) Release(ctx context.Context) error {

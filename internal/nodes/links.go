@@ -22,6 +22,9 @@ type Link struct {
 	MTU       int
 	HasLink   bool
 	Addresses []netip.Prefix // as in ReadAddresses
+
+	BondMode    string
+	IsVLANAware bool // of a bridge
 }
 
 // Links are all links of a node.
@@ -81,19 +84,35 @@ func parseLinks(out string) (Links, error) {
 			Name: row.Name, AltNames: row.AltNames, Master: row.Master, MTU: row.MTU,
 			HasLink: slices.Contains(row.Flags, "LOWER_UP"), Addresses: row.usableAddresses(),
 		}
-		if row.Info.Kind == "vlan" {
-			var vlan struct {
-				ID int `json:"id"`
-			}
-			if err := json.Unmarshal(row.Info.Data, &vlan); err != nil {
-				return nil, err
-			}
-			l.Device = row.Device
-			l.Tag = vlan.ID
+		if err := l.setDetails(row); err != nil {
+			return nil, err
 		}
 		all = append(all, l)
 	}
 	return all, nil
+}
+
+// setDetails adds what only a VLAN, a bond or a bridge has. Other kinds use the same keys for other things.
+func (l *Link) setDetails(row ipLink) error {
+	if !slices.Contains([]string{"vlan", "bond", "bridge"}, row.Info.Kind) || row.Info.Data == nil {
+		return nil
+	}
+	var details struct {
+		Tag       int    `json:"id"`
+		Mode      string `json:"mode"`
+		Filtering int    `json:"vlan_filtering"`
+	}
+	if err := json.Unmarshal(row.Info.Data, &details); err != nil {
+		return err
+	}
+
+	l.Tag = details.Tag
+	l.BondMode = details.Mode
+	l.IsVLANAware = details.Filtering != 0
+	if l.Tag > 0 {
+		l.Device = row.Device
+	}
+	return nil
 }
 
 // HasName reports whether a name is that of the link, or one of its alternative names.

@@ -167,7 +167,8 @@ func (p *readProof) allSteps() {
 			if c.Action == engine.Forbidden {
 				p.t.Fatalf("%s: %s", s.Name, c)
 			}
-			if !c.Writes() {
+			// The changes of the network of a node share its timer, so they are one part, which ends with the activation.
+			if !c.Writes() || s.Name == "network" && strings.HasPrefix(c.Path, "interface/") {
 				continue
 			}
 			p.prove(s.Name+", "+c.String(), func(t *tape) ([]engine.Change, error) {
@@ -177,6 +178,13 @@ func (p *readProof) allSteps() {
 					p.t.Fatalf("%s: the plan differs from its recording: %v", s.Name, err)
 				}
 				d.tape = t
+				for _, staged := range again[:j] {
+					if s.Name == "network" && staged.Node == c.Node && staged.Writes() {
+						if err := staged.Do(ctx, report); err != nil {
+							return nil, err
+						}
+					}
+				}
 				return nil, again[j].Do(ctx, report)
 			})
 		}
@@ -255,8 +263,8 @@ func restartFailures(u use) (failures []error) {
 func judge(recorded, played *tape, want, got []engine.Change, err error) string {
 	wanted := recorded.writes()
 	writes := played.writes()
-	if n := len(writes) - 1; err != nil && n >= 0 && writes[n].what == "DELETE /nodes/"+writes[n].node+"/network" {
-		writes = writes[:n] // discards the incomplete network configuration
+	if n := len(writes) - 1; err != nil && n >= 0 && undoesNetwork(writes[n]) {
+		writes = writes[:n]
 	}
 	if len(writes) > len(wanted) || !slices.Equal(writes, wanted[:len(writes)]) {
 		return fmt.Sprintf("the writes are %v, want %v with the same data", writes, wanted)
@@ -280,6 +288,11 @@ func judge(recorded, played *tape, want, got []engine.Change, err error) string 
 		return fmt.Sprintf("the plan is %q, want %q", describe(got), describe(want))
 	}
 	return ""
+}
+
+// undoesNetwork returns whether a write discards an incomplete network configuration, or restores the old one.
+func undoesNetwork(write use) bool {
+	return write.what == "DELETE /nodes/"+write.node+"/network" || write.what == "systemctl start quorate-network-restore.service"
 }
 
 // readAgain returns whether the value of the failed read was read later, or is not needed.

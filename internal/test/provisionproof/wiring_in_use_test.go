@@ -122,6 +122,27 @@ func TestAMoveWaitsForTheOtherNodesButANewBridgeDoesNot(t *testing.T) {
 	expect(t, w, applyNetwork, operation.ExitOK)
 }
 
+func TestAGuestThatGetsAVLANAfterThePlanStopsTheChange(t *testing.T) {
+	w := wiredCluster(t, onTheBridge, onACard+"}", "bridge=vmbr0")
+	before := sections(t, w, 1)
+	w.Spec = wiredFile(t, onTheBridge, onABond+"}")
+
+	// A plan asks for the timer before it reads the pending file. The first change does not.
+	last := ""
+	o := start(t.Context(), t, w, onFirstNode, func(what string, _ bool) error {
+		if strings.HasPrefix(what, "pve1 cat "+nodes.PendingInterfacesFile) && !strings.Contains(last, nodes.RestoreArmed().String()) {
+			w.Fake.SetConfig(100, "net0", "virtio=02:00:00:00:01:00,bridge=vmbr0,tag=30")
+		}
+		if strings.HasPrefix(what, "pve1 ") {
+			last = what
+		}
+		return nil
+	})
+	o.must(t, operation.ExitError, "the kernel has eno1.30")
+	wantNothingLeft(t, w, before)
+	wantGuestsConnected(t, w)
+}
+
 func TestAChangeThatBreaksTheVLANsOfGuestsIsRefused(t *testing.T) {
 	for name, node := range map[string]string{
 		"a bond":                "bonds: {bond0: {ports: [eno1, eno2]}}, " + managementOnBond + "}",

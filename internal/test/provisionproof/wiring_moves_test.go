@@ -33,7 +33,7 @@ func TestAMoveIsUndoneIfTheSwitchIsNotReady(t *testing.T) {
 		says string
 	}{
 		{"it forwards, but does not answer LACP", pvesim.SwitchPort{NoLACP: true}, "port eno1 in bond0 of pve1 gets no LACP answer"},
-		{"it drops the VLAN", pvesim.SwitchPort{DropsTagged: true}, "restored its old network"},
+		{"it drops the VLAN", pvesim.SwitchPort{DropsTagged: true}, "its timer has fired"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
@@ -41,7 +41,7 @@ func TestAMoveIsUndoneIfTheSwitchIsNotReady(t *testing.T) {
 			w.Fake.SetSwitchPort(1, "eno1", tt.port)
 			w.Fake.SetSwitchPort(1, "eno2", tt.port)
 
-			expect(t, w, applyNetwork, operation.ExitPartial, tt.says, advice)
+			expect(t, w, applyNetwork, operation.ExitPartial, tt.says, advice, " 0 changes made")
 			activations := slices.DeleteFunc(w.Writes(), func(write string) bool { return !strings.HasSuffix(write, "/network") || write[:3] != "PUT" })
 			isElsewhere := func(write string) bool { return strings.Contains(write, "pve2") || strings.Contains(write, "pve3") }
 			if len(activations) != 1 || slices.ContainsFunc(w.Writes(), isElsewhere) {
@@ -82,10 +82,57 @@ func TestARestoreThatHasBegunIsNoSuccess(t *testing.T) {
 			w.Fake.SetFile(1, interfacesFile, old)
 		}
 		return nil
-	}).must(t, operation.ExitPartial, "restored its old network", "the tagged VLAN 10")
+	}).must(t, operation.ExitPartial, "its timer has fired", "the tagged VLAN 10")
 	if slices.ContainsFunc(w.Writes(), func(write string) bool { return strings.Contains(write, "pve2") }) {
 		t.Errorf("pve2 was changed: %v", w.Writes())
 	}
+}
+
+// A restore whose ifreload fails leaves the old file, and the new network in the kernel.
+func TestARestoreThatHasFailedIsNotCalledTheOldNetwork(t *testing.T) {
+	const (
+		isLACP  = "bonds: {bond0: {ports: [eno1, eno2], mode: 802.3ad}}, " + managementOnBond + "}"
+		restore = "pve1 systemctl start quorate-network-restore"
+	)
+	for name, tt := range map[string]struct{ from, left string }{
+		"a new bond":          {onACard + "}", "bond0, eno1, eno2"},
+		"another mode of one": {onABond + "}", "bond0;"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := wiredWorld(t, "", onTheBridge, tt.from)
+			apply(t, w)
+			old, _, _ := w.Fake.FileOf(1, interfacesFile)
+			w.Spec = wiredFile(t, onTheBridge, isLACP)
+			w.Fake.SetSwitchPort(1, "eno1", pvesim.SwitchPort{NoLACP: true})
+			w.Fake.SetSwitchPort(1, "eno2", pvesim.SwitchPort{NoLACP: true})
+
+			result := start(t.Context(), t, w, applyNetwork, func(what string, _ bool) error {
+				if strings.HasPrefix(what, restore) {
+					w.Fake.SetFile(1, interfacesFile, old)
+				}
+				return nil
+			})
+			result.must(t, operation.ExitPartial, "pve1 has failed to restore "+tt.left, nodes.RestoreNetworkByHand)
+			if strings.Contains(result.said, "has its old network") {
+				t.Error(result.said)
+			}
+		})
+	}
+}
+
+func TestARestoreThatCannotBeReadIsNotCalledTheOldNetwork(t *testing.T) {
+	w := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
+	w.Fake.SetSwitchPort(1, "eno1", pvesim.SwitchPort{NoLACP: true})
+	w.Fake.SetSwitchPort(1, "eno2", pvesim.SwitchPort{NoLACP: true})
+
+	hasBegun := false
+	start(t.Context(), t, w, applyNetwork, func(what string, _ bool) error {
+		hasBegun = hasBegun || strings.HasPrefix(what, "pve1 systemctl start quorate-network-restore")
+		if hasBegun && strings.HasPrefix(what, "pve1 ip ") {
+			return errors.New("it has failed")
+		}
+		return nil
+	}).must(t, operation.ExitPartial, "it is not known whether pve1 has restored its old network")
 }
 
 // wantNothingLeft checks that pve1 has these sections, and that neither a timer nor a boot is going to change them.
@@ -180,7 +227,7 @@ func TestCtrlCInTheMiddleOfAMoveLeavesNothingStaged(t *testing.T) {
 		}
 		return nil
 	})
-	result.must(t, operation.ExitInterrupted, "pve1 has its old network, and no pending change")
+	result.must(t, operation.ExitInterrupted, "pve1 has its old network, and no pending change", " 0 changes made")
 	wantNothingLeft(t, w, before)
 }
 

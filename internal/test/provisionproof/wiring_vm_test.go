@@ -21,7 +21,10 @@ import (
 //go:embed testdata/switch.sh
 var switchScript string
 
-const interfacesFile = "/etc/network/interfaces"
+const (
+	interfacesFile = "/etc/network/interfaces"
+	awaitRestore   = "while systemctl is-active --quiet quorate-network-restore.timer; do sleep 2; done"
+)
 
 // realPorts gives pve1 of a World the network of a virtual machine. The simulator writes the file, and the machine's ifupdown2 activates
 // it. The timer, the pings and the state of the bonds are those of the machine.
@@ -49,16 +52,21 @@ func (r *realPorts) Shell(node string) nodes.Shell {
 }
 
 func (r *realPorts) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
-	if strings.HasPrefix(c.String(), "systemctl start quorate-network-restore") && r.beforeRestore != nil {
-		r.beforeRestore()
+	script := c.String()
+	if strings.HasPrefix(script, "systemctl start quorate-network-restore") {
+		script += " && " + awaitRestore // the simulated time is much faster than that of the machine
+		if r.beforeRestore != nil {
+			r.beforeRestore()
+		}
 	}
 
-	isReal := regexp.MustCompile(`^(cp --preserve|sync|ping|ip neighbor|ip -json -details|cat /proc/net/bonding)|quorate-network-restore|pvenetcommit`)
+	isReal := regexp.MustCompile(`^(cp --preserve|sync|ping|ip neighbor|ip -json -details|cat /proc/net/bonding|cat ` + interfacesFile + `$)` +
+		`|quorate-network-restore|pvenetcommit`)
 	if !isReal.MatchString(c.String()) {
 		return r.Set.Shell("pve1").Run(ctx, c)
 	}
 
-	result, err := r.machine.Try(ctx, c.String(), string(c.Stdin))
+	result, err := r.machine.Try(ctx, script, string(c.Stdin))
 	if err == nil && result.Code != 0 {
 		err = &nodes.CommandError{Command: c.String(), Code: result.Code, Stderr: result.Stderr}
 	}
@@ -122,7 +130,8 @@ func TestVMBondsAndBridges(t *testing.T) {
 	t.Log("a move onto LACP without a partner is undone")
 	installers := m.Run(t, "cat "+interfacesFile)
 	r.beforeRestore = func() { m.Record(t, "../../nodes/testdata/bond-without-partner.txt", "cat /proc/net/bonding/bond0") }
-	expect(t, w, r.apply, operation.ExitPartial, "port eno1 in bond0 of pve1 gets no LACP answer", "one LACP group for eno1 and eno2")
+	expect(t, w, r.apply, operation.ExitPartial,
+		"port eno1 in bond0 of pve1 gets no LACP answer", "pve1 has its old network", "one LACP group for eno1 and eno2")
 	r.wantRestored(t, installers)
 	m.Run(t, "test ! -e /sys/class/net/bond0")
 	r.ping(t, "ping -I vmbr0 10.0.10.12")
@@ -198,7 +207,7 @@ END`)
 	network.Nodes[0] = layout{interfaces: installerBridge}.node(1)
 	must(t, w.Fake.SetNetwork(network))
 	w.Spec = wiredFile(t, strings.Replace(onTheBridge, "}", ", mtu: 9000}", 1), onACard+"}")
-	t.Log(expect(t, w, r.apply, operation.ExitPartial, "packets of 9000 bytes do not reach pve2").said)
+	t.Log(expect(t, w, r.apply, operation.ExitPartial, "packets of 9000 bytes do not reach pve2", "pve1 has its old network").said)
 	r.wantRestored(t, installers)
 	if mtus := strings.Fields(m.Run(t, "cat /sys/class/net/{eno1,vmbr0}/mtu")); !slices.Equal(mtus, []string{"1500", "1500"}) {
 		t.Errorf("after the restore, eno1 and vmbr0 have the MTUs %v", mtus)
@@ -216,9 +225,13 @@ END`)
 	m.Run(t, "cat >/etc/systemd/system/pvenetcommit.service <<'END'\n"+commitUnit+"END\nsystemctl enable pvenetcommit.service; sync")
 	_, err := nodes.ArmDeadMan(t.Context(), r)
 	must(t, err)
-	m.Run(t, "echo 'auto lo' >"+nodes.PendingInterfacesFile+"; sync "+nodes.PendingInterfacesFile)
+	m.Run(t, "echo 'auto lo' | tee "+interfacesFile+" "+nodes.PendingInterfacesFile+"; sync")
 	m.CutPower(t)
 	r.wantRestored(t, tested)
+
+	t.Log("the restore is not repeated if the unit restarts")
+	m.Run(t, "echo '# by hand' >>"+interfacesFile+"; systemctl restart pvenetcommit.service")
+	r.wantRestored(t, tested+"# by hand\n")
 }
 
 // commitUnit activates a pending file at the boot, at the same point as the unit of Proxmox VE.
@@ -228,6 +241,7 @@ After=local-fs.target
 Before=sysinit.target
 [Service]
 Type=oneshot
+RemainAfterExit=yes
 ExecStart=-/bin/mv /etc/network/interfaces.new /etc/network/interfaces
 [Install]
 WantedBy=sysinit.target
@@ -236,7 +250,7 @@ WantedBy=sysinit.target
 // wantRestored waits for the end of a restore. The machine must then have this file, and nothing that changes it later.
 func (r *realPorts) wantRestored(t *testing.T, want string) {
 	t.Helper()
-	r.machine.Run(t, "while systemctl is-active --quiet quorate-network-restore.timer; do sleep 2; done")
+	r.machine.Run(t, awaitRestore)
 	if restored := r.machine.Run(t, "cat "+interfacesFile); restored != want {
 		t.Fatalf("the node has restored\n%s", restored)
 	}

@@ -39,6 +39,7 @@ func commands() []command {
 		{`tee (-a )?(\S+)`, teeFile},
 		{`cp --preserve (\S+) (\S+)`, do(func(s *shell) { s.writeFile(s.args[2], "0644", s.needFile(s.args[1])) })},
 		{`cmp -s (\S+) (\S+)`, func(s *shell) string { return s.end("", bit(s.needFile(s.args[1]) != s.needFile(s.args[2])), "") }},
+		{`test -e (\S+)`, func(s *shell) string { return s.end("", bit(testFile(s) == "no\n"), "") }},
 		{`sync (.+)`, func(*shell) string { return "" }},
 		{`mv -f (\S+) (\S+)`, do(moveFile)},
 		{`ln -sf (\S+) (\S+)`, do(func(s *shell) { s.writeFile(s.args[2], "link", s.args[1]) })},

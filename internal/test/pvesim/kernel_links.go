@@ -167,8 +167,10 @@ func showLinks(s *shell) string {
 		switch kind := f.set["type"]; kind {
 		case "vlan":
 			addVLAN(name, f.set["vlan-raw-device"], numberOr(f.set["vlan-id"], 0))
-		case "bridge", "bond":
-			link(name)["linkinfo"] = obj{"info_kind": kind}
+		case "bridge":
+			link(name)["linkinfo"] = obj{"info_kind": kind, "info_data": obj{"vlan_filtering": bit(f.set["bridge_vlan_aware"] != "")}}
+		case "bond":
+			link(name)["linkinfo"] = obj{"info_kind": kind, "info_data": obj{"mode": f.set["bond_mode"]}}
 		}
 		for _, port := range f.ports() {
 			link(port)["master"] = name

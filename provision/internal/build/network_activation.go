@@ -2,8 +2,6 @@ package build
 
 import (
 	"errors"
-	"fmt"
-	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/engine"
@@ -13,12 +11,10 @@ import (
 // The changes of a node are made whole or not at all. Proxmox VE stages each one in a file, and the last change activates that file. From
 // the first write until the tests of the new network have passed, a timer on the node is ready to undo all of it.
 
-// restoreTimeout is how long apply waits for a restore that it has started.
-const restoreTimeout = 30 * time.Second
-
 // stage adds a change of an interface. Proxmox VE only stages it, until the network is activated.
 func (p *networkPlan) stage(c engine.Change) {
 	write := c.Do
+	c.IsStaged = true
 	c.Do = p.Do(func(o *op.Op) error {
 		if p.timer == nil {
 			if err := p.arm(o); err != nil {
@@ -28,7 +24,7 @@ func (p *networkPlan) stage(c engine.Change) {
 
 		err := write(o.Ctx, o.Report)
 		if err == nil {
-			err = p.Interrupted() // the engine would stop before the next change, and leave this one staged
+			err = p.Interrupted()
 		}
 		return p.undo(o, err, "")
 	})
@@ -44,6 +40,14 @@ func (p *networkPlan) arm(o *op.Op) (err error) {
 	}
 	if pending != "" {
 		return errors.New(pendingRefusal(pending))
+	}
+	if p.links, err = nodes.ReadLinks(o.Ctx, o.Nodes.Shell(p.node)); err != nil {
+		return err
+	}
+	if c, err := p.checkGuests(o, engine.Change{}); err != nil {
+		return err
+	} else if c.Action == engine.Forbidden {
+		return errors.New(c.Note)
 	}
 
 	if p.old, err = o.Output(p.node, nodes.ReadFile(nodes.InterfacesFile)); err != nil {
@@ -63,8 +67,7 @@ func (p *networkPlan) arm(o *op.Op) (err error) {
 // activate activates the staged network configuration, tests it, and stops the timer.
 func (p *networkPlan) activate(o *op.Op) error {
 	if err := p.timer.Renew(o.Ctx); err != nil {
-		// If the timer has fired between two writes, the later ones are staged alone.
-		return p.leaveToTimer(errors.Join(err, p.dropStaged(o)), "")
+		return p.undo(o, err, "")
 	}
 
 	if err := o.Start(p.node, "PUT", "/nodes/"+p.node+"/network", nil); err != nil {
@@ -85,7 +88,7 @@ func (p *networkPlan) activate(o *op.Op) error {
 		err = p.checkNotRestored(o)
 	}
 	if errors.Is(err, nodes.ErrRestored) {
-		return op.Advise(err, p.node, "%s", p.switchAdvice())
+		return p.checkRestore(o, err, p.switchAdvice())
 	}
 	return op.Advise(err, p.node, "unless its timer was stopped, the node restores its old network within %s", nodes.DeadManTime)
 }
@@ -97,43 +100,4 @@ func (p *networkPlan) checkNotRestored(o *op.Op) error {
 		return nodes.ErrRestored
 	}
 	return err
-}
-
-func (p *networkPlan) dropStaged(o *op.Op) error {
-	return o.Nodes.API(p.node).Do(o.Ctx, "DELETE", "/nodes/"+p.node+"/network", nil, nil)
-}
-
-// undo restores the old network after an error. It returns the error with the state of the node and the advice, or nil if err is nil.
-func (p *networkPlan) undo(o *op.Op, err error, advice string) error {
-	if err == nil {
-		return nil
-	}
-	if o.Ctx.Err() != nil {
-		return p.leaveToTimer(err, advice)
-	}
-
-	failed := p.timer.RestoreNow(o.Ctx)
-	if op.CommandFailed(failed) { // the timer has fired already, and a write can have come after that
-		failed = p.dropStaged(o)
-	}
-	if failed == nil {
-		failed = waitForRestore(o, p.node, restoreTimeout)
-	}
-	if failed != nil {
-		return p.leaveToTimer(err, advice)
-	}
-	return op.Advise(err, p.node, "%s", thenAdvice(p.node+" has its old network, and no pending change", advice))
-}
-
-// leaveToTimer returns an error that says what the timer is going to do.
-func (p *networkPlan) leaveToTimer(err error, advice string) error {
-	state := fmt.Sprintf("%s restores its old network within %s, or at its next boot", p.node, nodes.DeadManTime)
-	return op.Advise(err, p.node, "%s", thenAdvice(state, advice))
-}
-
-func thenAdvice(state, advice string) string {
-	if advice == "" {
-		return state
-	}
-	return state + "; " + advice
 }

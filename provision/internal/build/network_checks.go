@@ -262,6 +262,8 @@ func (p *networkPlan) sendLargePackets(o *op.Op, network string, mtu int) (mtuRe
 			continue
 		}
 		switch passes := nodes.MTUPasses(o.Ctx, o.Nodes.Shell(p.node), probe); {
+		case nodes.Unreachable(passes.Err()), op.CommandFailed(passes.Err()): // ping has not run, so no firewall is the cause
+			return mtuResult{}, passes.Err()
 		case passes.Err() != nil:
 			result.untested = passes.Err()
 		case passes.Or(false):

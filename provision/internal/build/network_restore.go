@@ -3,7 +3,6 @@ package build
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -25,7 +24,7 @@ func resumeNetwork(o *op.Op) error {
 	for _, n := range nodesWithNICs(o.Env) {
 		restoring, err := isRestoring(o, n)
 		if err == nil && restoring {
-			err = waitForRestore(o, n, timerTimeout)
+			err = waitForRestore(o, n)
 		}
 		if err != nil {
 			return err
@@ -34,8 +33,8 @@ func resumeNetwork(o *op.Op) error {
 	return nil
 }
 
-func waitForRestore(o *op.Op, node string, limit time.Duration) error {
-	return o.Wait(node+" to restore its old network", limit, func(o *op.Op) (bool, string, error) {
+func waitForRestore(o *op.Op, node string) error {
+	return o.Wait(node+" to restore its old network", timerTimeout, func(o *op.Op) (bool, string, error) {
 		restoring, err := isRestoring(o, node)
 		return !restoring, "a change of the network was not finished", err
 	})
@@ -50,7 +49,7 @@ func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string))
 		if restoring, err := isRestoring(o, n); err != nil || !restoring {
 			continue
 		}
-		if err := waitForRestore(o, n, timerTimeout); err != nil {
+		if err := waitForRestore(o, n); err != nil {
 			return err
 		}
 	}
@@ -68,7 +67,7 @@ func planUnfinished(o *op.Op, node string) ([]engine.Change, error) {
 		return []engine.Change{{
 			Node: node, Path: "dead-man-switch", Action: engine.Update, Text: "wait until the node has restored its old network",
 			Note: fmt.Sprintf("a change of the network was not finished; plan again in %s to see what is left", nodes.DeadManTime),
-			Do:   o.Do(func(o *op.Op) error { return waitForRestore(o, node, timerTimeout) }),
+			Do:   o.Do(func(o *op.Op) error { return waitForRestore(o, node) }),
 		}}, nil
 	}
 
