@@ -48,9 +48,11 @@ func TestLabANodeIsOffByTheGuide(t *testing.T) {
 	site.awaitSeries(t, `count(ceph_osd_up == 0) == 2 and on () pve_up{id="node/pve2"} == 0`)
 	pve1.log(t, "pve2 is off")
 
-	for end := time.Now().Add(work); time.Now().Before(end); time.Sleep(time.Minute) {
+	end := time.Now().Add(work)
+	testkit.Poll{Every: time.Minute, Limit: 2 * work}.Until(t, "the end of the work", func() bool {
 		box.wantEmpty(t)
-	}
+		return time.Now().After(end)
+	})
 	box.wantEmpty(t)
 	site.awaitSeries(t, `min(min_over_time(ceph_osd_in[1h])) == 1 and max(max_over_time(ceph_pg_remapped[1h])) == 0`)
 	for _, alert := range []string{"NodeNotBack", "ClusterQuorumAtRisk", "CephMonDown", "CephOSDDown", "CephPGsDegraded", "CephHealthWarning"} {

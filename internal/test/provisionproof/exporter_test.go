@@ -159,10 +159,11 @@ func TestTheExporterFromAPackage(t *testing.T) {
 
 func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
 	testkit.SlowProvisioning(t)
-	// A package needs a program for Linux that loads a library of corosync. The real one is too large to pack quickly.
-	data, err := os.ReadFile(testkit.Program(t, "dpkg-deb", "dpkg"))
+	// A package needs a Go program for Linux that was built with purego. The real one is too large to pack quickly, so gofmt gets that
+	// dependency in place of two lines of the same length.
+	data, err := os.ReadFile(testkit.Program(t, "gofmt", "golang-go"))
 	must(t, err)
-	data = bytes.ReplaceAll(data, []byte("liblzma.so.5"), []byte("libcmap.so.4"))
+	data = bytes.ReplaceAll(data, []byte("build\t-buildmode=exe\nbuild\t-compiler=gc\n"), []byte("dep\tgithub.com/ebitengine/purego\tv0.0.0\n"))
 	program := steps.Program{Path: packaging.PackagedProgram, OS: "linux", Arch: "amd64", Cgo: true, Data: data}
 	_, deb, err := program.Package()
 	must(t, err)
