@@ -152,14 +152,18 @@ func TestAChangeThatBreaksTheVLANsOfGuestsIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := wiredCluster(t, onTheBridge, onACard+"}", "bridge=vmbr0,tag=30")
 			w.Spec = wiredFile(t, onTheBridge, node)
-			refused(t, w, applyFile, "the kernel has eno1.30", "quorate maintenance enable pve1", "ip link delete eno1.30")
+			refused(t, w, applyFile, "the kernel has eno1.30", "quorate maintenance enable pve1", "ip link delete eno1.30",
+				"--nodes pve1 --target network")
 
 			// The VLAN stays without its guest.
 			w.Fake.KillGuest(100)
 			refused(t, w, applyFile, "the kernel has eno1.30")
 
 			output(t, w, 1, "ip link delete eno1.30")
-			expect(t, w, onFirstNode, operation.ExitOK)
+			expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+				s.Options.Nodes = []string{"pve1"}
+				return applyNetwork(ctx, s)
+			}, operation.ExitOK)
 			w.Fake.StartGuest(100)
 			w.Fake.Advance(time.Minute)
 			wantGuestsConnected(t, w)

@@ -84,7 +84,7 @@ func (p *networkPlan) checkGuests(o *op.Op, c engine.Change) (engine.Change, err
 		reasons = append(reasons, operation.UnlessAccepted(p.Accept, acceptGuestVLANs, acceptGuestVLANs, format, args...)...)
 	}
 	moveAway := fmt.Sprintf("move the guests away with `quorate maintenance enable %s`", p.node)
-	applyHere := "apply with --nodes " + p.node
+	applyHere := "apply with --nodes " + p.node + " --target network" // other steps could start the guests again
 
 	causes := map[int]string{} // by VMID
 	blame := func(vmids []int, cause string) {
