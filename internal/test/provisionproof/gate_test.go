@@ -334,12 +334,12 @@ func TestANodeIsNotCutOffWhileCephNeedsIt(t *testing.T) {
 func TestTheNetworkOfANodeInMaintenanceChangesWithoutAFlag(t *testing.T) {
 	w := busyWorld(t, pvesim.V92)
 	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
-	expect(t, w, showPlan, operation.ExitOK, "run `quorate maintenance enable pve1`, and apply with --nodes pve1")
+	expect(t, w, showPlan, operation.ExitOK, "run `quorate maintenance enable pve1`, and apply with --nodes pve1 --target network")
 
 	w.Fake.SetMaintenance(1, true)
 	output(t, w, 1, "ceph osd set-group noout pve1")
 	w.Fake.Advance(3 * time.Minute)
-	expect(t, w, applyYes("--nodes pve1"), operation.ExitOK, "4 changes made")
+	expect(t, w, applyYes("--nodes pve1 --target network"), operation.ExitOK, "4 changes made")
 }
 
 func TestAPartialRunChangesNoNetworkWhileCorosyncLacksALinkOfTheFile(t *testing.T) {

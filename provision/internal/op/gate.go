@@ -66,6 +66,12 @@ func (g *gate) read() (err error) {
 		return err
 	}
 	g.state.Guests = slices.DeleteFunc(g.state.Guests, func(guest pve.Guest) bool { return slices.Contains(g.NewGuests, guest.SID()) })
+	for i, guest := range g.state.Guests {
+		// If pvestatd hangs, as on a lost NFS server, the guests of its node have no status. They usually still run.
+		if n, _ := g.state.Node(guest.Node); n.Silent && !guest.IsOff() {
+			g.state.Guests[i].Status = pve.StatusRunning
+		}
+	}
 	if len(g.running()) > 0 || g.state.Unread[cluster.PartCeph] != nil {
 		return nil
 	}
@@ -115,7 +121,7 @@ func (g *gate) judgeCutOff(c engine.Change, v *engine.Verdict) error {
 		return nil
 	}
 	if len(v.Impacts) > 0 {
-		v.Advice = fmt.Sprintf("to move its guests away first, run `quorate maintenance enable %s`, and apply with --nodes %[1]s", node)
+		v.Advice = fmt.Sprintf("to move its guests away first, run `quorate maintenance enable %s`, and apply with --nodes %[1]s --target network", node)
 	}
 	if parts := slices.Sorted(maps.Keys(s.Unread)); len(parts) > 0 {
 		return s.Unread[parts[0]]
@@ -170,7 +176,7 @@ func (g *gate) unlessUnreadAccepted(err error) error {
 func isLasting(r operation.Reason) bool {
 	return slices.Contains([]cluster.Code{
 		cluster.HarmfulOSDFlag, NoPlaceForCopies, OSDsWouldBeFull, TooFewCopies, cluster.StorageMissing, cluster.BridgeMissing,
-		cluster.NotEnoughMemory, backupsWouldBeDeleted, backupsWouldEnd,
+		cluster.NotEnoughMemory, operation.OtherCPU, backupsWouldBeDeleted, backupsWouldEnd,
 	}, r.Code)
 }
 

@@ -33,12 +33,12 @@ func (g *gate) judgeCeph(c engine.Change, v *engine.Verdict) error {
 	switch {
 	case !g.state.Ceph.Runs():
 	case e.Rack != "" && g.inUse:
-		return g.judgeLayout(v, func(l crush.Layout) crush.Layout { return l.WithRack(c.Node, e.Rack) })
+		return g.judgeLayout(c, v, func(l crush.Layout) crush.Layout { return l.WithRack(c.Node, e.Rack) })
 	case e.Pool == nil:
 	case e.Pool.Size > 0:
-		return g.judgeLayout(v, func(l crush.Layout) crush.Layout { return l.WithSize(e.Pool.Now.Name, e.Pool.Now.Size, e.Pool.Size) })
+		return g.judgeLayout(c, v, func(l crush.Layout) crush.Layout { return l.WithSize(e.Pool.Now.Name, e.Pool.Now.Size, e.Pool.Size) })
 	case e.Pool.Placement != crush.Placement{}:
-		return g.judgeLayout(v, func(l crush.Layout) crush.Layout { return l.WithPlacement(e.Pool.Now.Name, e.Pool.Placement) })
+		return g.judgeLayout(c, v, func(l crush.Layout) crush.Layout { return l.WithPlacement(e.Pool.Now.Name, e.Pool.Placement) })
 	case e.Pool.MinSize > 0 && g.inUse:
 		return g.judgeMinSize(*e.Pool, v)
 	}
@@ -73,9 +73,9 @@ func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Verdict) error {
 
 // judgeLayout refuses a change after which the rule of a pool finds no place for a copy, or the OSDs have no room. Ceph accepts such a
 // change, and can even report HEALTH_OK while no write ends.
-func (g *gate) judgeLayout(v *engine.Verdict, edit func(crush.Layout) crush.Layout) error {
+func (g *gate) judgeLayout(c engine.Change, v *engine.Verdict, edit func(crush.Layout) crush.Layout) error {
 	// The places and the room of new OSDs are unknown until they exist. The gate is asked again then, before this change.
-	if slices.ContainsFunc(g.Planned, func(c engine.Change) bool { return c.Step == "ceph-osds" }) {
+	if slices.ContainsFunc(g.Planned, func(other engine.Change) bool { return other.Step == "ceph-osds" }) {
 		return nil
 	}
 	ceph := g.state.Ceph
@@ -92,7 +92,7 @@ func (g *gate) judgeLayout(v *engine.Verdict, edit func(crush.Layout) crush.Layo
 	short := forecast.NewShortages(&before, &g.layout)
 	for _, s := range short {
 		v.Refusal.Add(NoPlaceForCopies, "pool %s would need %d %s with OSDs, but Ceph would have %d, so writes can hang; %s",
-			s.Pool, s.Copies, domainsText(s.Part), s.Places, placesAdvice(s.Part))
+			s.Pool, s.Copies, domainsText(s.Part), s.Places, placesAdvice(c, s.Part))
 		if err := g.addHanging(s.Pool, v); err != nil {
 			return err
 		}
@@ -116,8 +116,12 @@ func domainsText(p crush.Part) string {
 	return fmt.Sprintf("%ss of the class %s", p.Domain, p.Class)
 }
 
-func placesAdvice(p crush.Part) string {
-	if p.Domain == "rack" {
+func placesAdvice(c engine.Change, p crush.Part) string {
+	switch {
+	case c.Effect.Rack != "": // the nodes move one after the other, so racks can be missing only in between
+		return "give the nodes enough different racks in the file; if they have them, move single nodes with --nodes, " +
+			"if necessary first into a rack with a new name"
+	case p.Domain == "rack":
 		return "give the nodes enough different racks in the file, and run without --target and --nodes"
 	}
 	return "first add OSDs, or correct the file"

@@ -19,8 +19,13 @@ func (g *gate) readNeeds() error {
 	return g.checks.ReadStarts(g.Ctx, &g.state, g.state.Guests, g.state.NodeNames())
 }
 
-// startObstacles returns why a guest cannot start on a node after the changes so far. readNeeds must have succeeded.
-func (g *gate) startObstacles(guest pve.Guest, node string) []forecast.Issue {
+// startObstacles returns why a guest cannot start on its own node after the changes so far. readNeeds must have succeeded.
+func (g *gate) startObstacles(guest pve.Guest) []forecast.Issue {
+	return forecast.StartOn(g.stateForStart(guest.Node), guest, guest.Node).Obstacles
+}
+
+// stateForStart returns the state with the storages, and the bridges of a node, after the changes so far. readNeeds must have succeeded.
+func (g *gate) stateForStart(node string) cluster.State {
 	failover := *g.state.Failover
 	failover.Storages = maps.Clone(failover.Storages)
 	maps.Copy(failover.Storages, g.storages)
@@ -32,7 +37,7 @@ func (g *gate) startObstacles(guest pve.Guest, node string) []forecast.Issue {
 
 	s := g.state
 	s.Failover = &failover
-	return forecast.StartOn(s, guest, node).Obstacles
+	return s
 }
 
 // judgeStorage refuses to take a storage away from a guest that needs it. The guest would keep running, but not start again.
@@ -51,12 +56,12 @@ func (g *gate) judgeStorage(c engine.Change, v *engine.Verdict) error {
 
 	before := map[int][]forecast.Issue{}
 	for _, guest := range g.state.Guests {
-		before[guest.VMID] = g.startObstacles(guest, guest.Node)
+		before[guest.VMID] = g.startObstacles(guest)
 	}
 	g.storages[change.To.ID] = change.To
 
 	for _, guest := range g.state.Guests {
-		for _, issue := range g.startObstacles(guest, guest.Node) {
+		for _, issue := range g.startObstacles(guest) {
 			if !slices.ContainsFunc(before[guest.VMID], func(old forecast.Issue) bool { return old.Text == issue.Text }) {
 				v.Impacts = append(v.Impacts, impact(engine.CannotStart, guest, "cannot start again: %s", issue.Text))
 				break

@@ -62,7 +62,7 @@ func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
 		g.ha = &h
 	}
 
-	before := g.ha.relocations(g.state)
+	before := g.ha.relocations(g.stateAfterJoins())
 	switch {
 	case e.HAResource != nil:
 		g.addStartOrStop(*e.HAResource, v)
@@ -73,7 +73,7 @@ func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
 		g.ha.rules[e.HARule.Name] = *e.HARule
 	}
 
-	for _, move := range g.ha.relocations(g.state) {
+	for _, move := range g.ha.relocations(g.stateAfterJoins()) {
 		isOld := func(old forecast.Relocation) bool {
 			return old.Guest.VMID == move.Guest.VMID && slices.Equal(old.Targets, move.Targets)
 		}
@@ -87,15 +87,28 @@ func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
 	return nil
 }
 
+// stateAfterJoins returns the state with the nodes that the plan joins, because a rule can prefer them.
+func (g *gate) stateAfterJoins() cluster.State {
+	s := g.state
+	s.Nodes = slices.Clone(s.Nodes)
+	for _, c := range g.Planned {
+		if _, isMember := s.Node(c.Node); c.Step == "join" && c.Node != "" && !isMember {
+			s.Nodes = append(s.Nodes, cluster.Node{Name: c.Node, Online: true})
+		}
+	}
+	return s
+}
+
 // addStartOrStop names the guest of an HA resource if its new requested state starts or stops it.
 func (g *gate) addStartOrStop(r pve.HAResource, v *engine.Verdict) {
 	guest, exists := g.state.GuestByID(r.SID)
 	old, isManaged := g.ha.resources[r.SID]
+	isOff := !guest.IsOn() || isManaged && old.Request().KeepsOff()
 	switch {
 	case !exists, isManaged && old.Request() == r.Request():
-	case guest.IsOn() && r.Request().KeepsOff():
+	case !isOff && r.Request().KeepsOff():
 		v.Impacts = append(v.Impacts, impact(engine.Stops, guest, "stops"))
-	case !guest.IsOn() && r.Request() == pve.HARequestStarted:
+	case isOff && r.Request() == pve.HARequestStarted:
 		v.Impacts = append(v.Impacts, impact(engine.Starts, guest, "is off, and starts"))
 		// From here on it counts as running, because a rule can move it after its start.
 		g.state.Guests[slices.Index(g.state.Guests, guest)].Status = pve.StatusRunning
@@ -119,8 +132,21 @@ func (g *gate) judgeMove(move forecast.Relocation, v *engine.Verdict) error {
 		return err
 	}
 	for _, node := range move.Targets {
-		for _, issue := range g.startObstacles(guest, node) {
+		if _, isMember := g.state.Node(node); !isMember { // it is checked after its join, when the gate is asked again
+			continue
+		}
+		start, err := operation.StartOn(g.stateForStart(node), guest, node)
+		if err != nil {
+			return err
+		}
+
+		for _, issue := range start.Obstacles {
 			v.Refusal.Add(issue.Code, "%s could not run on %s: %s; %s", guest, node, issue.Text, issue.Fix)
+		}
+		if guest.MovesLive() && start.LosesCPUFeatures != "" {
+			v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, operation.AcceptCPU, operation.OtherCPU,
+				"%s has the CPU type host, and can crash on %s, whose CPU has no %s; stop the VM first, or prefer another node",
+				guest, node, start.LosesCPUFeatures)...)
 		}
 	}
 	return nil
