@@ -308,7 +308,7 @@ func TestTheAdviceAgainstChangingAClusterInUseWorks(t *testing.T) {
 		w.Fake.AddBackups("nas", 100, 10)
 		w.Spec = busyFile(t, "all: true", "all: true, prune: {daily: 7}")
 		var run command = applyYes("")
-		advice.Follow(t, "it deletes backups that are kept today", attempt(t, w, &run), accept(&run))
+		advice.Follow(t, "it keeps fewer backups than today", attempt(t, w, &run), accept(&run))
 	})
 	t.Run("data that moves", func(t *testing.T) {
 		w := smallCluster(t, 3, oneOSD)

@@ -3,6 +3,7 @@ package build
 import (
 	"fmt"
 	"strings"
+	"unicode"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
@@ -37,12 +38,20 @@ func planBackupJobs(o *op.Op) ([]engine.Change, error) {
 				", which this file cannot describe; use another id, or remove the pool from the job by hand"))
 			continue
 		}
+		if _, exists := have[j.ID]; !exists && !isIDOfNewJob(j.ID) {
+			c.Text = "create " + c.Text
+			changes = append(changes, op.Forbidden(c, "the id of a new job must have two or more characters, and begin with a letter; correct it in the file"))
+			continue
+		}
 		edit := func(b *pve.BackupJob) { editJob(o.Env, b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
 		c.Effect = &engine.Effect{Job: edited(have[j.ID], edit)}
 		changes = append(changes, op.Object(o.Env, pve.BackupJobs(), c, j.ID, have, edit, nil)...)
 	}
 	return changes, nil
 }
+
+// isIDOfNewJob returns whether Proxmox VE creates a job with an ID of the cluster file. Old jobs have IDs that can begin with a digit.
+func isIDOfNewJob(id string) bool { return len(id) > 1 && unicode.IsLetter(rune(id[0])) }
 
 // editJob sets those fields of the backup job b that the cluster file has in j. at is the path of j in that file.
 func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {
