@@ -3,11 +3,13 @@ package provision
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/shellquote"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -30,6 +32,12 @@ func (s *Session) readingEnv() *steps.Env {
 	e.TokenOnly = s.hasOnlyToken()
 	e.AllowWipe = true // a plan that is only shown includes the erasure of disks
 	return e
+}
+
+// gateOfToken checks nothing, and says so at each change. The real gate needs SSH, and Proxmox VE hides backups from the role PVEAuditor.
+func gateOfToken(_ context.Context, q engine.Question) (engine.Judgement, error) {
+	unchecked := engine.Verdict{Advice: "with a token, its effect on guests and backups is not checked; a plan as root names them"}
+	return engine.Judgement{Verdicts: slices.Repeat([]engine.Verdict{unchecked}, len(q.Changes))}, nil
 }
 
 // hiddenFromToken describes the guests and storages that the ACL hides from the API token. It returns an error if the token lacks a

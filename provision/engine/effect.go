@@ -76,7 +76,15 @@ type Impact struct {
 	Backups []string   `json:"backups,omitempty"` // for LosesBackups: the volumes
 }
 
-// isAmong returns whether a list has an impact of the same kind on the same guest.
+// isAmong returns whether a list has an impact of the same kind on the same guest, and names each backup that is lost.
 func (i Impact) isAmong(all []Impact) bool {
-	return slices.ContainsFunc(all, func(other Impact) bool { return other.Kind == i.Kind && other.Guest == i.Guest })
+	found := false
+	var named []string
+	for _, other := range all {
+		if other.Kind == i.Kind && other.Guest == i.Guest {
+			found = true
+			named = append(named, other.Backups...)
+		}
+	}
+	return found && !slices.ContainsFunc(i.Backups, func(volume string) bool { return !slices.Contains(named, volume) })
 }

@@ -90,8 +90,8 @@ func sumOfJSON(v any) string {
 	return fmt.Sprintf("%x", sha256.Sum256(data))
 }
 
-// Matches returns whether p makes exactly the changes of a saved plan, and affects no guest that it did not name. Titles, texts and notes
-// are not compared, because another version of quorate can describe the same change in other words.
+// Matches returns whether p makes exactly the changes of a saved plan, and affects no guest or backup that it did not name. Titles, texts
+// and notes are not compared, because another version of quorate can describe the same change in other words.
 func (p *Plan) Matches(saved *Plan) bool {
 	incomplete := slices.ContainsFunc(saved.Steps, func(s StepPlan) bool { return s.Unknown != "" })
 	if incomplete || p.Cluster != saved.Cluster {
