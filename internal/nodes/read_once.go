@@ -45,8 +45,8 @@ func (r *replyStore) do(ctx context.Context, c call, send sender) error {
 		r.forget(c, err)
 		return err
 	}
-	if json.Unmarshal(reply, c.out) != nil {
-		return send(ctx, c.out) // only the transport has the error for a wrong reply
+	if string(reply) == "null" || json.Unmarshal(reply, c.out) != nil {
+		return send(ctx, c.out) // only the transport has the error for a wrong or missing reply
 	}
 	return nil
 }
