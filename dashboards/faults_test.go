@@ -104,8 +104,21 @@ func TestGuestsStayOffBetweenTwoRareScrapes(t *testing.T) {
 func TestANodeThatWasShutDownIsNeitherOnlineNorDown(t *testing.T) {
 	inputs := append(lostNode(), input{`quorate_node_failed{cluster="a",node="pve3"}`, "0"})
 	for _, uid := range []string{uidQuorum, uidGuests} {
-		withoutRules(t, inputs, wantTile(t, uid, "Nodes online", "a", 1), wantTile(t, uid, "Nodes down", "a", -1)) // "1 shut down"
+		withoutRules(t, inputs, wantTile(t, uid, "Nodes online", "a", 1), wantTile(t, uid, "Nodes down", "a", -1)) // "some shut down"
 	}
+}
+
+func TestANodeThatIsOffOnPurposeHidesNoFailedNode(t *testing.T) {
+	const pve2, maintenance = `pve_up{cluster="a",id="node/pve2"}`, `pve_ha_state{cluster="a",id="node/pve2",state="maintenance"}`
+	shutDown := []input{{pve2, "0"}, {`quorate_node_failed{cluster="a",node="pve2"}`, "0"}}
+	online := []input{{pve2, "1"}, {maintenance, "1"}, {`corosync_quorate{cluster="a"}`, "1"}}
+	unplugged := []input{{pve2, "0"}, {maintenance, "1"}, {`corosync_quorate{cluster="a"}`, "1"}, {`quorate_node_down{cluster="a",node="pve2"}`, "1"}}
+	healthy := constant(map[string]string{`up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1", `pve_up{cluster="a",id="node/pve1"}`: "1"})
+
+	withoutRules(t, append(lostNode(), shutDown...), wantTile(t, uidCluster, "Nodes down", "a", 1))
+	withoutRules(t, append(lostNode(), unplugged...), wantTile(t, uidCluster, "Nodes down", "a", 1))
+	withoutRules(t, append(unplugged, healthy...), wantTile(t, uidCluster, "Nodes down", "a", -1))
+	withoutRules(t, append(online, healthy...), wantTile(t, uidCluster, "Nodes down", "a", 0))
 }
 
 func TestAGuestOfASilentNodeCountsAsRunningIfItHasAProcess(t *testing.T) {

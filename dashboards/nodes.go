@@ -1,7 +1,5 @@
 package dashboards
 
-import "strconv"
-
 // nodeUp is 0 for a node that corosync or Proxmox VE shows as offline, and else 1. Without quorum, it has no value. The majority of the
 // exporters counts, because a node with a forced quorum takes all others for offline.
 const nodeUp = `min by (cluster, node) (avg by (cluster, node, id) (
@@ -12,11 +10,10 @@ const nodeUp = `min by (cluster, node) (avg by (cluster, node, id) (
 // nodeCount is the total for a tile that reads nodeUp.
 const nodeCount = `count by (cluster) (` + nodeUp + `)`
 
-// unlessPlanned drops the nodes that were shut down, or were switched off in maintenance mode while they had no guests.
-const unlessPlanned = `
-unless max by (cluster, node) (quorate_node_failed` + withQuorum + `) == 0
-unless on (cluster, node) (label_replace(pve_ha_state{state="maintenance"} == 1, "node", "$1", "id", "node/(.+)")
-  and on (cluster, instance) corosync_quorate == 1 unless on (cluster, node) quorate_guest_lost_info)`
+// offOnPurpose has the nodes that were shut down (0), or were switched off in maintenance mode while they had no guests (2).
+const offOnPurpose = `max by (cluster, node) (quorate_node_failed` + withQuorum + `
+or 2 * label_replace(pve_ha_state{state="maintenance"} == 1, "node", "$1", "id", "node/(.+)")
+and on (cluster, instance) corosync_quorate == 1 and on (cluster, node) quorate_node_down unless on (cluster, node) quorate_guest_lost_info) != 1`
 
 // nodeStates has the state of each node that matches a regular expression, as a number that nodeWords translates. The first line that has
 // the node wins. The last one is for a cluster without quorum.
@@ -50,17 +47,13 @@ func nodesOnlineTile() Panel {
 		of(nodeCount).runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown")
 }
 
-// nodesDownTile counts the nodes that failed. If there is none, it counts those that are off on purpose, as a negative number.
+// nodesDownTile counts the nodes that failed. It is -1 if none has, but some are off on purpose. Each of those subtracts a little from the
+// sum, and each failed node adds more than all of them subtract, so that floor gives both results.
 func nodesDownTile() Panel {
-	const mostNodes = 20
-	var shutDown []Word
-	for n := 1; n < mostNodes; n++ {
-		shutDown = append(shutDown, Word{Value: -n, Text: strconv.Itoa(n) + " shut down", Colour: blue})
-	}
-
-	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. If none has, those that were shut down, or were empty and in maintenance.",
-		`sum by (cluster) (1 - `+nodeUp+unlessPlanned+`) > 0
-or sum by (cluster) (`+nodeUp+` - 1)`).of(nodeCount).steps(fromOne(red, "NodeDown")).words(shutDown...)
+	return tile("Nodes down", "Nodes that failed or lost contact with the cluster. Blue if none has, but a node was shut down, or is off, empty and in maintenance.",
+		`floor(sum by (cluster) (0 * (`+offOnPurpose+`) - 1e-5
+or 1.01 * (1 - `+nodeUp+`)))`).
+		of(nodeCount).steps(fromOne(red, "NodeDown")).words(Word{Value: -1, Text: "some shut down", Colour: blue})
 }
 
 // nodeLoad returns a metric of Proxmox VE for the nodes that match a regular expression, divided by the metric size unless that is empty.
