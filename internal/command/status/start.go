@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
@@ -29,15 +28,12 @@ func readStart(ctx context.Context, c *operation.Cluster, r *Report) {
 		}
 	}
 
-	r.readOptional(ctx, "whether the cluster starts", func(ctx context.Context) error {
-		awaits, err := parallel.Map(answering, func(node string) (bool, error) { return shutdown.AwaitsStart(ctx, c.Nodes.Shell(node)) })
-		i := slices.Index(awaits, true)
-		if i < 0 {
-			return err
+	r.readOptional(ctx, "whether the cluster starts", func(ctx context.Context) (err error) {
+		start.Node, err = shutdown.StartingNode(ctx, c.Nodes, answering)
+		if start.Node != "" {
+			r.Operations = progress.ShowStart(r.Operations, start)
 		}
-		start.Node = answering[i]
-		r.Operations = progress.ShowStart(r.Operations, start)
-		return nil
+		return err
 	})
 }
 

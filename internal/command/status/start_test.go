@@ -106,3 +106,26 @@ func TestTheStartReplacesOnlyTheRecordOfItsShutdown(t *testing.T) {
 		t.Errorf("the operations are %+v", all)
 	}
 }
+
+func TestANodeThatBootsWhileAShutdownIsHeldIsNoStart(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	_, shutdownErr := shutdown.Run(t.Context(), l.Cluster, shutdown.Shutdown{Here: "pve1"})
+	l.Fake.Advance(30 * time.Minute)
+	if err := errors.Join(shutdownErr, l.Fake.SetNodeDown(1, false), l.Fake.SetNodeDown(2, false)); err != nil {
+		t.Fatal(err)
+	}
+	l.Fake.Advance(2 * time.Minute)
+	l.Restart()
+
+	// pve1 has no request, because a boot removes it.
+	for phase, want := range map[string]bool{"": false, "held": false, "done": true} {
+		l.Fake.SetFile(2, "/run/quorate-shutdown/request.json", `{"request":{"at":"2027-01-01T00:00:00Z","off":true,"phase":"`+phase+`"}}`+"\n")
+		r, err := Read(t.Context(), l.Cluster)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if starts := slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.State == progress.Starting }); starts != want {
+			t.Errorf("pve2 has a request to go off in the phase %q, and the status is\n%s", phase, r.Text())
+		}
+	}
+}
