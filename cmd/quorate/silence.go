@@ -185,8 +185,11 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 				return writeCompactJSON(stdout, added)
 			}
 			printText(stdout, "Added the silence %s\n", added.Describe(time.Now()))
-			if added.Absence {
+			switch {
+			case added.Absence:
 				printAbsence(stdout, r.Selector)
+			case selection.IsWholeNode() && *f.alertmanager != "":
+				printText(stdout, "This Alertmanager may serve several clusters. To also cover the warnings about the node's absence, use --label cluster=NAME.\n")
 			}
 			if !added.BeginsAfter(time.Now()) {
 				printSilencedAlerts(ctx, stdout, chain, added)

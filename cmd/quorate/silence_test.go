@@ -163,6 +163,7 @@ func TestASilenceForANodeCoversOnlyTheWarningsOfItsAbsence(t *testing.T) {
 
 	for flags, want := range map[string][]string{
 		"--node pve3 --label cluster=pve":  covered,
+		"--node pve3":                      covered[:1], // it is not known to which cluster the node belongs
 		"--node pve3 --alert NodeNotBack":  covered[:1],
 		"--node pve3 --label subject=ceph": nil,
 	} {
@@ -177,6 +178,15 @@ func TestASilenceForANodeCoversOnlyTheWarningsOfItsAbsence(t *testing.T) {
 		if all := a.list(t); len(all) > 0 {
 			t.Fatalf("%s: after its end, the list is %+v", flags, all)
 		}
+	}
+}
+
+func TestASilenceForANodeNeedsNoLabelWithOneCluster(t *testing.T) {
+	a := startAlertmanager(t)
+	a.fire(t, "alertname=CephPGsDegraded severity=warning subject=ceph")
+	a.fire(t, "alertname=Watchdog cluster=kubernetes")
+	if out := a.silence(t, 0, "add", "--node", "pve3"); !strings.Contains(out, "  CephPGsDegraded: ") {
+		t.Error(out)
 	}
 }
 
