@@ -42,7 +42,7 @@ func checkFileIsOfThisNode(ctx context.Context, file *spec.Cluster, read runner.
 
 	isThisNode := func(n spec.Node) bool { return n.Name == own.Node }
 	isMember := func(n spec.Node) bool {
-		return slices.ContainsFunc(own.Nodes, func(m pve.Member) bool { return m.IP == n.Management.String() })
+		return slices.ContainsFunc(own.Nodes, func(m pve.Member) bool { return hasAddress(n, m.IP) })
 	}
 	switch {
 	case own.NameOnly && slices.ContainsFunc(file.Spec.Nodes, isThisNode): // without pve-cluster, only the name of the node is known
@@ -53,6 +53,17 @@ func checkFileIsOfThisNode(ctx context.Context, file *spec.Cluster, read runner.
 	return fmt.Errorf("%s in this directory describes cluster %s, with %s at %s, but this node belongs to another cluster\n"+
 		"for the cluster in the file, add -f %[1]s; for the cluster of this node, run the command in another directory",
 		defaultFile, file.Metadata.Name, file.Spec.Nodes[0].Name, file.Spec.Nodes[0].Management)
+}
+
+// hasAddress reports whether the file gives a node this address. Proxmox VE lists a member with the address of its host name, which can be
+// in any of its networks.
+func hasAddress(n spec.Node, address string) bool {
+	for _, nic := range n.NICs {
+		if nic.Address.String() == address {
+			return true
+		}
+	}
+	return n.Management.String() == address
 }
 
 // useLoginOfNode replaces the logins in a cluster file with the login of root on this node. noSecret is the error that says why the

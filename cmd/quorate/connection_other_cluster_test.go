@@ -13,12 +13,14 @@ import (
 func TestAFileOfAnotherClusterIsNotUsedUnasked(t *testing.T) {
 	file := &spec.Cluster{Metadata: spec.Metadata{Name: "home"}}
 	file.Spec.Nodes = []spec.Node{{Name: "pve1", Management: netip.MustParseAddr("192.0.2.1")}}
+	file.Spec.Nodes[0].NICs = map[string]spec.NIC{"corosync": {Address: netip.MustParseAddr("203.0.113.1")}}
 
 	for _, tt := range []struct {
 		name, cluster, address string
 		refused                bool
 	}{
 		{"its own cluster", "home", "192.0.2.1", false},
+		{"its own cluster, with host names in another network", "home", "203.0.113.1", false},
 		{"a node that has not joined yet", "", "", false},
 		{"another cluster", "office", "198.51.100.1", true},
 		{"another cluster with the same names", "home", "198.51.100.1", true},
