@@ -80,6 +80,13 @@ func TestTheAdviceAgainstAMigrationWorks(t *testing.T) {
 		m.Fake.Inject(pvesim.Rule{Path: "/nodes/pve2/network", Status: 403, Reason: "Permission check failed"})
 		advice.Follow(t, "--accept failover", m.try, m.accept)
 	})
+	t.Run("a node that cannot be read", func(t *testing.T) {
+		m := newRefusedMove(t, 200)
+		m.Fake.SetConfig(200, "net0", "virtio,bridge=vmbr0")
+		m.Fake.Inject(pvesim.Rule{Command: "/sys/class/net/", Status: 255})
+		m.Fake.Inject(pvesim.Rule{Path: "/nodes/pve2/network", Status: 500, Reason: "got timeout"})
+		advice.Follow(t, "to continue without this check", m.try, m.accept)
+	})
 	t.Run("another CPU", func(t *testing.T) {
 		m := newRefusedMove(t, 200)
 		m.Fake.SetConfig(200, "cpu", "host")

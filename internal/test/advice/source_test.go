@@ -89,6 +89,10 @@ func (s *source) addProduct(file *ast.File) {
 			case advises(textOf(n.Values[0])):
 				s.texts[s.textName(n.Names[0])] = n.Values[0]
 			}
+		case *ast.CallExpr:
+			if nameOf(n.Fun) == "Errorf" && offersOverride.MatchString(textOf(n.Args[0])) {
+				s.reasons = append(s.reasons, sourceReason{at: s.files.Position(n.Pos()), text: textOf(n.Args[0])})
+			}
 		case *ast.KeyValueExpr: // a problem that an operation turns into a reason
 			if nameOf(n.Key) == "Accept" && isAcceptConstant(n.Value) {
 				s.reasons = append(s.reasons, sourceReason{at: s.files.Position(n.Pos()), accept: nameOf(n.Value)})
@@ -99,7 +103,7 @@ func (s *source) addProduct(file *ast.File) {
 			}
 		case *ast.FuncDecl:
 			switch results := n.Type.Results; {
-			case refuses(n):
+			case refuses(n), n.Name.Name == "Error" && n.Recv != nil && isPointerTo(n.Recv.List[0].Type, "PreflightError"):
 				s.refusing = append(s.refusing, n)
 			case n.Name.Name == "Text" || n.Name.Name == "String": // many types have these
 			case results.NumFields() == 1 && nameOf(results.List[0].Type) == "string":
@@ -185,6 +189,9 @@ var (
 	// flagOrCommand matches in a sentence, and not in a command line that the program puts together.
 	flagOrCommand = regexp.MustCompile("`[^`]+`|[;,:(].* --[a-z]|[a-z] --[a-z].*[;,:)]")
 
+	// offersOverride matches a plain error that is a refusal too, because a flag gets past it.
+	offersOverride = regexp.MustCompile(`--accept |with --nic`)
+
 	acceptConstant = regexp.MustCompile(`^[Aa]ccept[A-Z]`)
 )
 
@@ -225,4 +232,9 @@ func packageOf(e ast.Expr) string {
 		return nameOf(n.X)
 	}
 	return ""
+}
+
+func isPointerTo(e ast.Expr, name string) bool {
+	star, ok := e.(*ast.StarExpr)
+	return ok && nameOf(star.X) == name
 }

@@ -152,7 +152,8 @@ func lackAdvice(m ceph.OSDMap, leaving []int) string {
 		return start + ", or add an OSD, and wait for the recovery"
 	}
 	return start + ". Ceph makes no new copies of the data of " + cephop.OSDNames(held) + ", because noout is set, as during maintenance; " +
-		"if that data is lost, run `ceph osd out " + strings.Join(cephop.Numbers(held), " ") + "`, and add an OSD if no other node can take the copies"
+		"if that data is lost, run `ceph osd out " + strings.Join(cephop.Numbers(held), " ") + "`; " +
+		"if no other OSD can take the copies, also add one on the same node, or on a new node"
 }
 
 // checkOthersRun returns an error if one of the OSDs that stay has failed since the command started. running lists the OSDs that run now.
