@@ -272,7 +272,7 @@ func (e *enableRun) stopLeft(ctx context.Context) error {
 	changed, notes, err := e.list.stopLeft(ctx, e.log)
 	e.report.Changed = e.report.Changed || changed
 	for _, id := range e.list.Stopped {
-		e.report.Stay = append(e.report.Stay, fmt.Sprintf("%s stays on %s, and is stopped until the maintenance ends", guestNames(e.s, []int{id}), e.m.Node))
+		e.report.Stay = append(e.report.Stay, fmt.Sprintf("%s stays on %s, and is stopped for the work", guestNames(e.s, []int{id}), e.m.Node))
 	}
 	e.report.Stay = append(e.report.Stay, notes...)
 	return err

@@ -22,7 +22,7 @@ const guestStartLimit = 30 * time.Minute
 
 // maintenanceGuests is the content of the file of a GuestList: the VMIDs of the guests that ran on a node before its maintenance, and
 // what the maintenance has changed about them. It is saved before the first change.
-// The start after a shutdown also reads the keys "left" and "off".
+// The start after a shutdown also reads the keys "left" and "off", and `node remove` reads "stopped", "haIgnored" and "noBoot".
 type maintenanceGuests struct {
 	// Moving are the guests that move away or back. A guest stays in this list until it is known to run again.
 	Moving []int `json:"moving,omitempty"`

@@ -62,7 +62,7 @@ func (l *GuestList) returnToHA(ctx context.Context, keep []int, log *operation.E
 					return false, "", err
 				}
 				requested = true
-			} else if service.Requested == pve.HARequestStarted && !service.Known {
+			} else if service.Requested == pve.HARequestStarted && !isTakenUp(s, id, service) {
 				unmanaged = append(unmanaged, id)
 			}
 		}
@@ -70,7 +70,7 @@ func (l *GuestList) returnToHA(ctx context.Context, keep []int, log *operation.E
 			unmanaged = nil
 			return false, "the request is made", nil
 		}
-		return unmanaged == nil, "not in its status yet: " + guestNames(s, unmanaged), nil
+		return unmanaged == nil, "not started in its status yet: " + guestNames(s, unmanaged), nil
 	}
 
 	err := l.c.ShownIn(log, l.node).WaitState(ctx, "HA to manage the guests of "+l.node, operation.PollEvery, haStateLimit, areManaged)
@@ -82,6 +82,15 @@ func (l *GuestList) returnToHA(ctx context.Context, keep []int, log *operation.E
 	}
 	l.HAIgnored = kept
 	return l.save(ctx)
+}
+
+// isTakenUp reports whether the HA manager knows a guest that it has ignored. If the guest runs, the manager must have noticed that too.
+func isTakenUp(s cluster.State, vmid int, service pve.HAService) bool {
+	g, _ := s.Guest(vmid)
+	n, _ := s.Node(g.Node)
+	isStarting := service.State.Phase() == pve.HAStarting || service.State == pve.HAServiceStarted && !service.Running
+	isUnnoticed := n.Online && g.IsOn() && isStarting
+	return service.Known && !isUnnoticed
 }
 
 // splitIDs returns the VMIDs of all that are in some, and the others.
@@ -104,7 +113,9 @@ func (l *GuestList) stopLeft(ctx context.Context, log *operation.EventLog) (chan
 	}
 
 	var running []int
+	var state cluster.State
 	areIdle := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		state = s
 		guests, err := l.c.RunningOn(ctx, s.Reader, l.node)
 		if err != nil {
 			return false, "", err
@@ -130,6 +141,10 @@ func (l *GuestList) stopLeft(ctx context.Context, log *operation.EventLog) (chan
 		return false, nil, err
 	}
 
+	if err := l.keepStartOrder(ctx, state, log); err != nil {
+		return true, nil, err
+	}
+
 	_, l.Left = splitIDs(l.Left, running)
 	l.Off = operation.Union(l.Off, running)
 	l.Stopped = operation.Union(l.Stopped, running)
@@ -143,6 +158,17 @@ func (l *GuestList) stopLeft(ctx context.Context, log *operation.EventLog) (chan
 		notes = append(notes, name+" did not shut down, and was stopped by force")
 	}
 	return true, notes, err
+}
+
+// keepStartOrder switches off "Start at boot" for the left guests that the boot would start before a guest which comes earlier in their
+// order. AfterReboot starts them in that order.
+func (l *GuestList) keepStartOrder(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	isOther := func(g pve.Guest) bool { return g.Node != l.node || !l.staysOnNode(g.VMID) }
+	early, err := shutdown.EarlyAtBoot(ctx, l.c.Nodes.API(s.Reader), slices.DeleteFunc(slices.Clone(s.Guests), isOther))
+	if err != nil {
+		return err
+	}
+	return l.keepOffAtBoot(ctx, early, "another guest has to start first", log)
 }
 
 // noticeOtherEnd is for a maintenance that is no longer requested, although the guests that it has stopped were not started. That

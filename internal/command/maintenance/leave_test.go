@@ -48,13 +48,14 @@ func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 		l.Fake.SetConfig(101, "startup", "order=2,down=300")
 		l.Fake.SetConfig(200, "startup", "order=1")
 		l.Fake.SetConfig(101, "onboot", "1")
+		l.Fake.SetConfig(200, "onboot", "1")
 		l.Fake.ShutDownAfter(101, 4*time.Minute)
 		l.OnEvent("shut down vm:200", func() { l.WantRunning(101, false) })
 
 		r := l.enable(leaveBoth())
 		want := []string{
-			"vm:101 (web) stays on pve2, and is stopped until the maintenance ends",
-			"vm:200 (build) stays on pve2, and is stopped until the maintenance ends",
+			"vm:101 (web) stays on pve2, and is stopped for the work",
+			"vm:200 (build) stays on pve2, and is stopped for the work",
 		}
 		if !slices.Equal(r.Stay, want) {
 			t.Errorf("%s: %q", v, r.Stay)
@@ -73,6 +74,25 @@ func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 		operatelab.WantWords(t, l.disable(Request{Node: "pve2"}).Text(), "stayed on the node run: vm:101 (web), vm:200 (build)")
 		l.wantBack()
 	}
+}
+
+func TestABootStartsNoLeftGuestOutOfOrder(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.Fake.SetConfig(101, "startup", "order=1")
+	l.Fake.SetConfig(200, "startup", "order=2")
+	l.Fake.SetConfig(200, "onboot", "1")
+	l.enable(leaveBoth())
+
+	l.Fake.RunCommand(2, "systemctl reboot", "")
+	l.Fake.Advance(5 * time.Minute)
+	l.WantRunning(200, false)
+	l.Restart()
+	l.disable(Request{Node: "pve2"})
+	l.wantBack()
+
+	l.Fake.RunCommand(2, "systemctl reboot", "")
+	l.Fake.Advance(5 * time.Minute)
+	l.WantRunning(200, true)
 }
 
 func TestALeftGuestThatDoesNotShutDownIsNamed(t *testing.T) {

@@ -136,7 +136,7 @@ func TestMaintenanceLeave(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if at, running := l.Fake.GuestNode(200); at != "pve2" || running || !slices.Contains(r.Stay, "vm:200 (build) stays on pve2, and is stopped until the maintenance ends") {
+	if at, running := l.Fake.GuestNode(200); at != "pve2" || running || !slices.Contains(r.Stay, "vm:200 (build) stays on pve2, and is stopped for the work") {
 		t.Errorf("vm:200 is on %s; %+v", at, r)
 	}
 }
@@ -149,7 +149,7 @@ func TestMaintenanceLeavesAGuestWithAStrictRule(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at, running := l.Fake.GuestNode(101); at != "pve2" || running || !slices.Contains(r.Stay, "vm:101 (web) stays on pve2, and is stopped until the maintenance ends") {
+		if at, running := l.Fake.GuestNode(101); at != "pve2" || running || !slices.Contains(r.Stay, "vm:101 (web) stays on pve2, and is stopped for the work") {
 			t.Errorf("vm:101 is on %s; %+v", at, r)
 		}
 	}

@@ -22,8 +22,8 @@ type rebootSettings struct {
 	// HAStopped is only in the files of earlier releases. It has the HA guests that HA rules allow on no other node, and whose requested
 	// HA state was set to "stopped".
 	HAStopped []int `json:"haStopped,omitempty"`
-	// NoBoot are the guests whose "Start at boot" was switched off. They were off before the reboot, and the boot would have started
-	// them.
+	// NoBoot are the guests whose "Start at boot" was switched off. The boot would have started them although they were off, or before
+	// their turn.
 	NoBoot []int `json:"noBoot,omitempty"`
 }
 
@@ -75,23 +75,30 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 	}
 	// The guests in l.Off have to run again, so the boot may start them.
 	off = slices.DeleteFunc(off, func(g pve.Guest) bool { return slices.Contains(l.Off, g.VMID) })
-	for _, g := range off {
-		l.NoBoot = operation.Union(l.NoBoot, []int{g.VMID})
-	}
-
-	if err := l.save(ctx); err != nil {
+	if err := l.keepOffAtBoot(ctx, off, "the guest is off", log); err != nil {
 		return nil, err
-	}
-
-	for _, g := range off {
-		log.Change(l.node, fmt.Sprintf("switch off \"Start at boot\" of %s until after the reboot, because the guest is off", g))
-		if err := l.setOnBoot(ctx, g, false, log); err != nil {
-			return nil, err
-		}
 	}
 
 	_, notes, err = l.stopLeft(ctx, log)
 	return notes, err
+}
+
+// keepOffAtBoot switches off "Start at boot" for guests. It first saves that the option has to be restored.
+func (l *GuestList) keepOffAtBoot(ctx context.Context, guests []pve.Guest, why string, log *operation.EventLog) error {
+	for _, g := range guests {
+		l.NoBoot = operation.Union(l.NoBoot, []int{g.VMID})
+	}
+	if err := l.save(ctx); err != nil {
+		return err
+	}
+
+	for _, g := range guests {
+		log.Change(l.node, fmt.Sprintf("switch off \"Start at boot\" of %s until after the reboot, because %s", g, why))
+		if err := l.setOnBoot(ctx, g, false, log); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // setOnBoot switches "Start at boot" of a guest on or off. If Proxmox VE refuses to switch it off, as it does for a locked guest, that

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
@@ -47,6 +48,37 @@ func StopGuests(ctx context.Context, c *operation.Cluster, node string, vmids []
 	}
 	err = poll.Until(ctx, stopNext)
 	return v.report.Forced, err
+}
+
+// EarlyAtBoot returns those of the guests that a boot would start too early: they have "Start at boot", and one with an earlier startup
+// order does not.
+func EarlyAtBoot(ctx context.Context, api pve.API, guests []pve.Guest) (early []pve.Guest, err error) {
+	if len(guests) < 2 {
+		return nil, nil
+	}
+
+	bootOrder := map[int]int{} // of the guests with "Start at boot", by VMID
+	firstMissing := noOrder
+	for _, g := range guests {
+		config, err := pve.Read[pve.Settings](ctx, api, guestPath(g.Node, g.Kind, g.VMID, "config"))
+		if err != nil {
+			return nil, err
+		}
+		guest := newGuest(g)
+		guest.setStartup(config)
+		if pve.On(config["onboot"]) {
+			bootOrder[g.VMID] = guest.Order
+		} else {
+			firstMissing = min(firstMissing, guest.Order)
+		}
+	}
+
+	for _, g := range guests {
+		if order, onBoot := bootOrder[g.VMID]; onBoot && order > firstMissing {
+			early = append(early, g)
+		}
+	}
+	return early, nil
 }
 
 // readNamedGuests returns those of the guests that still run on a node, in the order in which they stop.
