@@ -121,3 +121,27 @@ func TestNodeAddReplacesTheKnownHostKey(t *testing.T) {
 	_, err = nodes.Read(t.Context(), fleet.Shell(machine.Name), "/etc/pve/.members")
 	must(t, err)
 }
+
+func TestApplyJoinsAFourthNodeAfterAReinstallation(t *testing.T) {
+	w := busyCluster(t, pvesim.V92, 3, 4, "")
+	four := w.Spec
+	powerOff(t, w, 3)
+	must(t, w.Fake.Reinstall(3))
+	w.Fake.Advance(5 * time.Minute)
+
+	before := len(w.Writes())
+	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)
+	expect(t, w, addNode(3, 3, "pve3"), operation.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK, "Nothing to change")
+
+	w.Spec = four
+	expect(t, w, applyChecked, operation.ExitOK)
+	expect(t, w, applyChecked, operation.ExitOK, "Nothing to change")
+	for _, never := range []string{"purge", "zap", "wipedisk", "POST /nodes/pve3/ceph/osd"} {
+		if sent(w.Writes()[before:], never) >= 0 {
+			t.Errorf("%s was sent", never)
+		}
+	}
+	endsAs(t, w, "records [], qdevice false, monitors pve1 pve2 pve3, pagers pve1 pve2 pve3, "+
+		"OSDs pve1:true pve2:true pve3:true pve4:true, running 100 101 102, HEALTH_OK")
+}

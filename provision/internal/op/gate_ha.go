@@ -48,6 +48,19 @@ func (h haConfig) relocations(s cluster.State) []forecast.Relocation {
 	return forecast.Relocations(s, resources, slices.AppendSeq(rules, maps.Values(h.rules)))
 }
 
+// refuseDuringMaintenance refuses to let HA start a guest on a node in maintenance mode, such as one that `quorate maintenance` has left
+// there. HA would move it to another node, whether it fits there or not.
+func (g *gate) refuseDuringMaintenance(r pve.HAResource, v *engine.Verdict) {
+	guest, _ := g.state.GuestByID(r.SID)
+	node, _ := g.state.Node(guest.Node)
+	old, isManaged := g.ha.resources[r.SID]
+	wasStarted := isManaged && old.Request() == pve.HARequestStarted
+	if node.HA == pve.HANodeMaintenance && r.Request() == pve.HARequestStarted && !wasStarted {
+		v.Refusal.Add(cluster.NodeInMaintenance,
+			"%s is in maintenance mode, so HA would move %s away; first run `quorate maintenance disable %[1]s`", node.Name, guest)
+	}
+}
+
 // judgeHA names the guests that start, stop or move after a change of HA. It refuses to move a guest to where it cannot run.
 func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
 	e := c.Effect
@@ -65,6 +78,7 @@ func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
 	before := g.ha.relocations(g.stateAfterJoins())
 	switch {
 	case e.HAResource != nil:
+		g.refuseDuringMaintenance(*e.HAResource, v)
 		g.addStartOrStop(*e.HAResource, v)
 		g.ha.resources[e.HAResource.SID] = *e.HAResource
 	case e.HAGroup != nil:

@@ -321,6 +321,9 @@ func (a *NodeAddition) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
 		if err := a.adviseAboutFailovers(o); err != nil {
 			return err
 		}
+		if err := a.adviseAboutMaintenance(o, v); err != nil {
+			return err
+		}
 		return removeRecord(o, a.recordName)
 	})}, nil
 }

@@ -165,6 +165,10 @@ func (r *NodeRemoval) whyNotRemovable(o *op.Op, v nodeView) (operation.Reasons, 
 		}
 	}
 
+	if why, err := r.whyMaintenanceMustEnd(o, v); err != nil || len(why) > 0 {
+		return why, err
+	}
+
 	comingMonitors := 0 // monitors that are created before the one of the node is removed
 	if v.online {
 		this, err := o.Program()
@@ -319,6 +323,10 @@ func (r *NodeRemoval) planEnd(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if remains, err := r.hasRemains(o, v); err != nil || !remains {
 		return nil, err
 	}
+	changes, err := r.planMaintenanceRemoval(o, v)
+	if err != nil {
+		return nil, err
+	}
 	remove := func(o *op.Op) error { return removeRecord(o, r.recordName) }
-	return []engine.Change{o.Remove("", "node/"+r.Node+"/record", "the record of this command", remove)}, nil
+	return append(changes, o.Remove("", "node/"+r.Node+"/record", "the record of this command", remove)), nil
 }
