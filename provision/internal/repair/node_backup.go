@@ -25,7 +25,7 @@ const backupDir = "/var/backups/quorate"
 const clusterArchive = "etc-pve.tar.gz"
 
 // saveConfiguration saves /etc/pve and the maps of Ceph on another member, and returns the place as NODE:DIRECTORY. The copy outlasts changes
-// of the cluster's secrets. So it is encrypted for the keys of the daily backup, or else it has no keys and passwords.
+// of the cluster's secrets. So it is encrypted for the keys of the daily backup, or else it lacks the files with keys.
 func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	files, err := readConfiguration(o, v)
 	if err != nil {
@@ -44,7 +44,8 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	if len(recipients) > 0 {
 		files, err = encrypted(files, recipients)
 	} else {
-		o.Report.Progress(member, "the copy has no keys and passwords, because no online node has `quorate backup timer`")
+		o.Report.Progress(member, "no online node has `quorate backup timer`, so the copy is not encrypted and lacks /etc/pve/priv and the "+
+			"key files; passwords in other settings are still in it")
 		delete(files, nodes.CephKeysFile)
 		files[clusterArchive], err = withoutSecrets(files[clusterArchive])
 	}
