@@ -71,6 +71,8 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		checkPrometheusExample(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md")+example)
 	case strings.HasPrefix(key, "  "): // a section of spec
 		validateExample(t, cluster+example)
+	case key == "networks":
+		validateExample(t, withExampleNetworks(cluster, example))
 	case key == "nics":
 		validateExample(t, withExampleNICs(cluster, example))
 	case key == "nodes", key == "bonds", key == "osds":
@@ -137,6 +139,16 @@ func withExampleNode(t *testing.T, cluster, example string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// withExampleNetworks returns a cluster file with the networks of an example, and three nodes like its node pve1.
+func withExampleNetworks(cluster, example string) string {
+	head, _, _ := strings.Cut(cluster, "  networks:")
+	_, node, _ := strings.Cut(example, "\nnodes:\n")
+	for _, n := range []string{"2", "3"} {
+		example += strings.NewReplacer("pve1", "pve"+n, ".21\n", ".2"+n+"\n", ".11,", ".1"+n+",").Replace(node)
+	}
+	return head + "  " + strings.ReplaceAll(example, "\n", "\n  ")
 }
 
 func checkAlertsExample(t *testing.T, example string) {

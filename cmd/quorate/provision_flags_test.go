@@ -125,7 +125,7 @@ func TestASecondRunIsRefusedWhileTheFirstHoldsTheLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errs := quorateProvision(hosts("apply", file, "-y")...); code != exitFailed || !strings.Contains(errs, "another quorate command of this user is changing the cluster") {
+	if code, _, errs := quorateProvision(hosts("apply", file, "-y")...); code != exitPreflight || !strings.Contains(errs, "another quorate command of this user is changing the cluster") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 	if got := written(w); len(got) > 0 {

@@ -88,6 +88,16 @@ func TestALiveMigrationOfAnHAGuestIsNoFault(t *testing.T) {
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
+	// The nodes have got a stand-in for this program, which verify would report as a difference.
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	withoutMonitoring, _, _ := strings.Cut(string(text), "  monitoring:")
+	if err := os.WriteFile(file, []byte(withoutMonitoring), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	w.Fake.HoldTasks("qmigrate", true)
 	if err := w.Fake.MigrateHA("vm:100", 2); err != nil {
 		t.Fatal(err)
