@@ -271,7 +271,7 @@ func contentTypeOf(g pve.Guest, n pve.Need) string {
 		return "iso"
 	case n.Kind != pve.NeedVolume:
 		return ""
-	case g.Kind == pve.KindContainer:
+	case g.Kind == pve.KindContainer && !strings.Contains(n.Name, "subvol-"): // pve-container mounts a subvolume without that check
 		return "rootdir"
 	case g.Kind == pve.KindVM:
 		return "images"
