@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/wait"
@@ -167,30 +168,37 @@ func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
 //
 // A node that does not answer after several tries is skipped. It may be joining the cluster, which restarts its API.
 func (t Tasks) Resume(ctx context.Context, names []string, report Reporter, types ...string) error {
-	for _, n := range names {
-		err := t.resumeOn(ctx, n, report, types)
-		if err == nil {
-			continue
+	isSkipped := func(err error) bool { return ctx.Err() == nil && (nodes.Passing(err) || nodes.Unreachable(err)) }
+
+	running, err := parallel.Map(names, func(node string) ([]pve.Task, error) {
+		tasks, err := t.runningOn(ctx, node)
+		if err != nil && isSkipped(err) {
+			return nil, nil
 		}
-		canSkipNode := nodes.Passing(err) || nodes.Unreachable(err)
-		if ctx.Err() != nil || !canSkipNode {
+		return tasks, err
+	})
+	if err != nil {
+		return err
+	}
+
+	for i, node := range names {
+		if err := t.resumeOn(ctx, node, running[i], report, types); err != nil && !isSkipped(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t Tasks) resumeOn(ctx context.Context, node string, report Reporter, types []string) error {
-	var running []pve.Task
+func (t Tasks) runningOn(ctx context.Context, node string) (running []pve.Task, err error) {
 	policy := wait.Policy{Clock: t.Clock, Tries: 3, Pauses: []time.Duration{2 * time.Second}, Again: nodes.Passing}
-	err := wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
+	err = wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
 		running, err = pve.RunningTasks(ctx, t.Nodes.API(node), node)
 		return err
 	})
-	if err != nil {
-		return err
-	}
+	return running, err
+}
 
+func (t Tasks) resumeOn(ctx context.Context, node string, running []pve.Task, report Reporter, types []string) error {
 	for _, r := range running {
 		if !slices.Contains(types, string(r.Type)) {
 			continue

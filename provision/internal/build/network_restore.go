@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -21,12 +22,28 @@ func isRestoring(o *op.Op, node string) (bool, error) {
 
 // resumeNetwork waits until no node has a timer that restores its old network.
 func resumeNetwork(o *op.Op) error {
-	for _, n := range nodesWithNICs(o.Env) {
-		restoring, err := isRestoring(o, n)
-		if err == nil && restoring {
-			err = waitForRestore(o, n)
+	restoring, err := restoringNodes(o)
+	if err != nil {
+		return err
+	}
+	return waitForRestores(o, restoring)
+}
+
+// restoringNodes returns the nodes whose timer runs. Beside an error, it returns those that it could read.
+func restoringNodes(o *op.Op) (restoring []string, err error) {
+	names := nodesWithNICs(o.Env)
+	runs, err := parallel.Map(names, func(node string) (bool, error) { return isRestoring(o, node) })
+	for i, node := range names {
+		if runs[i] {
+			restoring = append(restoring, node)
 		}
-		if err != nil {
+	}
+	return restoring, err
+}
+
+func waitForRestores(o *op.Op, names []string) error {
+	for _, node := range names {
+		if err := waitForRestore(o, node); err != nil {
 			return err
 		}
 	}
@@ -44,16 +61,9 @@ func waitForRestore(o *op.Op, node string) error {
 // wait, a plan would be based on the network that is about to be removed.
 func WaitForOldNetwork(ctx context.Context, e *op.Env, report func(text string)) error {
 	o := &op.Op{Env: e, Ctx: ctx, Report: operation.Reporter{Send: func(e ui.Event) { report(e.Text) }}}
-	for _, n := range nodesWithNICs(o.Env) {
-		// Ignore an error, so that it does not stop a run without the step "network". If that step runs, it checks the timer again.
-		if restoring, err := isRestoring(o, n); err != nil || !restoring {
-			continue
-		}
-		if err := waitForRestore(o, n); err != nil {
-			return err
-		}
-	}
-	return nil
+	// Ignore an error, so that it does not stop a run without the step "network". If that step runs, it checks the timer again.
+	restoring, _ := restoringNodes(o)
+	return waitForRestores(o, restoring)
 }
 
 // planUnfinished returns the only change of a node whose network has an unfinished change, or nil. The API then shows a configuration
