@@ -154,7 +154,7 @@ func (r *run) warnUnread(what string, problem func(nodes.Machine) error) {
 }
 
 func uniqueMachineID(r *run) {
-	r.requireUnique("machine ID", "run `rm /etc/machine-id && systemd-machine-id-setup` on this node, and reboot it", func(n nodes.Machine) nodes.Known[string] { return n.Host.MachineID })
+	r.requireUnique("machine ID", "run `rm -f /etc/machine-id /var/lib/dbus/machine-id && systemd-machine-id-setup` on this node, and reboot it", func(n nodes.Machine) nodes.Known[string] { return n.Host.MachineID })
 }
 
 func uniqueSystemUUID(r *run) {

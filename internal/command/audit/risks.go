@@ -115,7 +115,7 @@ func preflightRisks() []Risk {
 		{Name: "PoolSize", onlyErrors: true, Consequence: "the pool always lacks a copy", Repair: "add OSDs on more nodes"},
 		{Name: "PoolMinSize", onlyErrors: true, Consequence: "one failed disk can lose data", Repair: "`ceph osd pool set POOL min_size 2`"},
 		{Name: "UniqueMachineID", Consequence: "bridges of two nodes can get the same MAC address, and lose packets",
-			Repair: "run `rm /etc/machine-id && systemd-machine-id-setup` on the node, and reboot it"},
+			Repair: "run `rm -f /etc/machine-id /var/lib/dbus/machine-id && systemd-machine-id-setup` on the node, and reboot it"},
 		{Name: "HostnameResolves", Consequence: "the cluster file system may not start at the next boot",
 			Repair: "write the address and the name of the node to its /etc/hosts"},
 		{Name: "TimeSync", Consequence: "if clocks differ, " + clockEffects, Repair: "`chronyc sources` shows why"},

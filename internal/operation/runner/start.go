@@ -67,7 +67,8 @@ func (h Host) findProgram(ctx context.Context, programs []string, version string
 	case ran && failed.Code == ExitNotReady:
 		return "", fmt.Errorf("%s cannot log in to the nodes: %s", h.Node, strings.TrimPrefix(strings.TrimSpace(failed.Stderr), "quorate: "))
 	case err == nil || ran:
-		return "", fmt.Errorf("%s has another version of quorate; `quorate setup` installs this one", h.Node)
+		return "", fmt.Errorf("%s has another version of quorate; `quorate setup` installs this one, "+
+			"but needs --package=FILE if only the node has quorate as a package", h.Node)
 	}
 	return "", err
 }
