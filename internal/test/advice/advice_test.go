@@ -18,7 +18,8 @@ func (s *source) isMeantBy(r sourceReason, says string) bool {
 func TestEachAdviceInARefusalIsFollowedByATest(t *testing.T) {
 	s := readSource(t)
 	known := slices.Clone(s.cases)
-	for _, u := range unplayable {
+	withoutCase := slices.Concat(unplayable, noRefusals)
+	for _, u := range withoutCase {
 		known = append(known, u.says)
 	}
 
@@ -40,9 +41,9 @@ func TestEachAdviceInARefusalIsFollowedByATest(t *testing.T) {
 		}
 	}
 
-	for _, u := range unplayable {
+	for _, u := range withoutCase {
 		if !slices.ContainsFunc(s.reasons, func(r sourceReason) bool { return s.isMeantBy(r, u.says) }) {
-			t.Errorf("no reason contains %q: remove it from unplayable", u.says)
+			t.Errorf("no reason contains %q: remove it from unplayable_test.go", u.says)
 		}
 	}
 }

@@ -26,6 +26,11 @@ type source struct {
 	texts    map[textName]ast.Node // the constants, and the functions that return a string
 }
 
+// path returns the file of a node, relative to the root of the project.
+func (s *source) path(n ast.Node) string {
+	return strings.TrimPrefix(filepath.ToSlash(s.files.Position(n.Pos()).Filename), root+"/")
+}
+
 // A textName is a name in a package.
 type textName struct{ dir, name string }
 
@@ -55,6 +60,8 @@ func readSource(t *testing.T) *source {
 				s.addCases(file)
 			case !strings.Contains(path, "/internal/test/"):
 				s.addProduct(file)
+				s.addPlainErrors(file)
+				s.addChecks(file)
 			}
 			return err
 		})
@@ -89,10 +96,6 @@ func (s *source) addProduct(file *ast.File) {
 			case advises(textOf(n.Values[0])):
 				s.texts[s.textName(n.Names[0])] = n.Values[0]
 			}
-		case *ast.CallExpr:
-			if nameOf(n.Fun) == "Errorf" && offersOverride.MatchString(textOf(n.Args[0])) {
-				s.reasons = append(s.reasons, sourceReason{at: s.files.Position(n.Pos()), text: textOf(n.Args[0])})
-			}
 		case *ast.KeyValueExpr: // a problem that an operation turns into a reason
 			if nameOf(n.Key) == "Accept" && isAcceptConstant(n.Value) {
 				s.reasons = append(s.reasons, sourceReason{at: s.files.Position(n.Pos()), accept: nameOf(n.Value)})
@@ -102,15 +105,20 @@ func (s *source) addProduct(file *ast.File) {
 				s.reasons = append(s.reasons, sourceReason{at: s.files.Position(n.Pos()), accept: nameOf(n.Rhs[0])})
 			}
 		case *ast.FuncDecl:
-			switch results := n.Type.Results; {
+			switch {
 			case refuses(n), n.Name.Name == "Error" && n.Recv != nil && isPointerTo(n.Recv.List[0].Type, "PreflightError"):
 				s.refusing = append(s.refusing, n)
 			case n.Name.Name == "Text" || n.Name.Name == "String": // many types have these
-			case results.NumFields() == 1 && nameOf(results.List[0].Type) == "string":
+			case returnsText(n):
 				s.texts[s.textName(n.Name)] = n
 			}
 		}
 	}
+}
+
+func returnsText(f *ast.FuncDecl) bool {
+	results := f.Type.Results
+	return results.NumFields() == 1 && nameOf(results.List[0].Type) == "string"
 }
 
 // refuses reports whether a function makes reasons, or forbids a change of a plan.
@@ -150,9 +158,13 @@ func (s *source) addTexts(f ast.Node) {
 				return false
 			}
 			isNoRefusal := slices.Contains([]string{"Errorf", "Unfinished", "Warning", "Warn", "Progress", "Advise", "addAdvice"}, nameOf(n.Fun))
-			return !isNoRefusal && packageOf(n.Fun) != "nodes"
+			return !isNoRefusal && packageOf(n.Fun) != "nodes" && !slices.ContainsFunc(n.Args, isLevelOfAHint)
+		case *ast.SelectorExpr:
+			if s.isInChecks(n) {
+				s.addImportedText(n)
+			}
 		case *ast.KeyValueExpr:
-			return nameOf(n.Key) != "Note" // of a change that is made
+			return nameOf(n.Key) != "Note" && nameOf(n.Key) != "Help" // of a change that is made, and of a check
 		case *ast.AssignStmt:
 			return nameOf(n.Lhs[0]) != "Note"
 		case *ast.CompositeLit:
@@ -188,9 +200,6 @@ var (
 	onlyLooks = regexp.MustCompile("(see|compare|check|check it with) `[^`]+`((,| and) `[^`]+`)*|`[^`]+`[^;,`]* (shows|lists)|\\(`[^`]+`\\)")
 	// flagOrCommand matches in a sentence, and not in a command line that the program puts together.
 	flagOrCommand = regexp.MustCompile("`[^`]+`|[;,:(].* --[a-z]|[a-z] --[a-z].*[;,:)]")
-
-	// offersOverride matches a plain error that is a refusal too, because a flag gets past it.
-	offersOverride = regexp.MustCompile(`--accept |with --nic`)
 
 	acceptConstant = regexp.MustCompile(`^[Aa]ccept[A-Z]`)
 )

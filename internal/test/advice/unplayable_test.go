@@ -9,3 +9,10 @@ var unplayable = []struct{ says, why string }{
 	{"the partition has %s of another Ceph cluster", "vgremove needs a real kernel"},
 	{"a rule with this name does something else", "the simulator cannot rename a CRUSH rule"},
 }
+
+// noRefusals lists the plain errors with advice that the source does not tell from a refusal, each with what it is.
+var noRefusals = []struct{ says, why string }{
+	{"--state disabled`, then set the state to started", "a migration has begun, and has failed"},
+	{"all changes were made, but some checks failed", "apply has ended"},
+	{"cannot continue the shutdown or lead the start", "a warning in the plan of a shutdown"},
+}

@@ -76,6 +76,8 @@ func osdCommands() (all []command) {
 		{`ceph osd out ([\d ]+)`, viaCeph(do(cephOut))},
 		{`ceph osd add-noout osd\.(\d+)`, viaCeph(do(func(s *shell) { s.c.ceph.setGroupFlag(s.needOSD(s.args[1]).name(), "noout", true) }))},
 		{`ceph osd (destroy|purge) (\d+) --yes-i-really-mean-it`, viaCeph(do(cephDestroy))},
+		{`ceph osd crush rm-device-class osd\.(\d+)`, viaCeph(do(func(s *shell) { s.needOSD(s.args[1]).class = "" }))},
+		{`ceph osd crush set-device-class (\S+) osd\.(\d+)`, viaCeph(do(cephSetClass))},
 		{`ceph osd crush move (\S+) root=default rack=(\S+)`, viaCeph(do(cephMoveHost))},
 	} {
 		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
@@ -306,6 +308,9 @@ func (c *Cluster) CrashOSD(id int, dead bool) error {
 	})
 }
 
+// ForgetOSDMetadata makes an OSD look like one that has never started, so that Ceph knows neither its node nor its disk.
+func (c *Cluster) ForgetOSDMetadata(id int) { c.update(func() { c.ceph.osd(id).metadata = obj{} }) }
+
 // AddDisk puts a disk into node i.
 func (c *Cluster) AddDisk(i int, d Disk) {
 	c.update(func() { c.node(i).addDisk(d) })
@@ -477,6 +482,12 @@ func cephDestroy(s *shell) {
 		ceph.emptyHosts[o.n.name] = true
 		delete(ceph.groupFlags, o.name())
 	}
+}
+
+func cephSetClass(s *shell) {
+	o, class := s.needOSD(s.args[2]), s.args[1]
+	refuseIf(o.class != "" && o.class != class, 16, "Error EBUSY: osd.%d has already bound to class '%s'", o.id, o.class)
+	o.class = class
 }
 
 func cephMoveHost(s *shell) {

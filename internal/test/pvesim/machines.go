@@ -200,6 +200,11 @@ func (c *Cluster) FlushFirewall(i int) {
 	})
 }
 
+// SetClockSkew sets how far the clock of node i is ahead.
+func (c *Cluster) SetClockSkew(i int, d time.Duration) {
+	c.update(func() { c.node(i).spec.ClockSkew = d })
+}
+
 // InCluster reports whether node i has a corosync.conf.
 func (c *Cluster) InCluster(i int) bool { return read(c, func() bool { return c.node(i).inCluster() }) }
 
