@@ -118,7 +118,7 @@ func (c *Cluster) AddStorage(id, typ string, total, used int64) error {
 		refuseIf(c.live.find(storages, id) != nil, 500, "storage %q exists", id)
 		settings := map[string]string{"content": "images,rootdir", "pool": id, "krbd": "0", "shared": "1"}
 		if typ == "dir" {
-			settings = map[string]string{"content": "images,backup", "path": "/mnt/" + id, "shared": "1"}
+			settings = map[string]string{"content": "images,rootdir,backup", "path": "/mnt/" + id, "shared": "1"}
 		}
 		c.live.add(storages, typ, id, settings)
 		c.spaces[id] = space{total: total, used: used}
