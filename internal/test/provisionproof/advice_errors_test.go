@@ -34,9 +34,9 @@ func TestTheAdviceAfterAFailedCheckWorks(t *testing.T) {
 		w := busyWorld(t, pvesim.V92)
 		w.Spec = busyFile(t, "all: true", "all: true, prune: {daily: 7}")
 		w.Fake.Inject(pvesim.Rule{Path: "/nodes/*/storage/nas/*", Status: 500, Reason: "got timeout"})
-		var run command = applyYes("")
+		var run command = applyYes("--accept backups-deleted")
 		advice.Follow(t, "check what the change does to the running cluster", attempt(t, w, &run), func(r advice.Reason) {
-			run = applyYes("--accept " + r.Value("--accept"))
+			run = applyYes("--accept backups-deleted," + r.Value("--accept"))
 		})
 	})
 }

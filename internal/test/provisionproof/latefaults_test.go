@@ -197,7 +197,14 @@ func TestAHalfCutNetworkIsNotTakenForHealthy(t *testing.T) {
 		t.Errorf("error %v, want one that names pve3", err)
 	}
 	for _, c := range report(t, w).Checks {
-		if bad := c.Name == "same-view"; bad && (c.Result != "failed" || !strings.Contains(c.Found, "pve3 reports pve1 offline")) || !bad && c.Result != "ok" && c.Name != "ha-services" {
+		isRight := c.Result == "ok" || c.Name == "ha-services"
+		switch c.Name {
+		case "same-view":
+			isRight = c.Result == "failed" && strings.Contains(c.Found, "pve3 reports pve1 offline")
+		case "matches-file": // the memory was not changed
+			isRight = c.Result == "failed"
+		}
+		if !isRight {
 			t.Errorf("verify: %s is %s: %s", c.Name, c.Result, c.Found)
 		}
 	}

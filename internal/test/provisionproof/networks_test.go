@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
@@ -280,7 +281,7 @@ func TestMonitorsGetTheAddressesOfTheFile(t *testing.T) {
 		unmanaged bool
 	}{
 		{layout: layout{
-			name: "a second address in the network", interfaces: installerBridge + "auto eno3;iface eno3 inet static;address 10.0.100.@/24",
+			name: "a second address in the network", interfaces: installerBridge + "auto eno3;iface eno3 inet static;address 10.0.100.@/24;mtu 9000",
 		}},
 		{layout: layout{
 			name: "addresses from FRR, and a floating one", interfaces: installerBridge + meshPorts,
@@ -346,7 +347,7 @@ func TestAQuorumDeviceWithIPv6IsImported(t *testing.T) {
 	}
 }
 
-// With an API token and no SSH, the addresses that the API does not list come from the monitors and from corosync.
+// With an API token and no SSH, the addresses that the API does not list come from the monitors, the OSDs and corosync.
 func TestImportWithoutSSHUsesTheAddressesOfTheMonitors(t *testing.T) {
 	w := fourPorts(t)
 	w.Spec.Spec.Ceph.Monitors = []string{"pve1", "pve2"}
@@ -366,6 +367,17 @@ func TestImportWithoutSSHUsesTheAddressesOfTheMonitors(t *testing.T) {
 	if got := c.Spec.Nodes[1].NICs["storage"]; got != want {
 		t.Errorf("pve2 has %v, want %v", got, want)
 	}
+	if got := c.Spec.Nodes[2].NICs["storage"].Address.String(); got != "10.15.15.53" {
+		t.Errorf("pve3 has %s, want the address of its OSDs", got)
+	}
+
+	for _, osd := range w.Fake.OSDs() {
+		if osd.Node == "pve3" {
+			must(t, w.Fake.CrashOSD(osd.ID, false))
+		}
+	}
+	w.Fake.Advance(time.Minute)
+	c = spec.FromInventory(nodes.TakeInventory(t.Context(), targets, nodes.Want{}))
 	text, err := spec.Marshal(c)
 	if err != nil || !strings.Contains(string(text), "# address of pve3 in 10.15.15.0/24: the API lists none") {
 		t.Errorf("%v, the unknown address of pve3 is not listed:\n%s", err, text)

@@ -58,7 +58,8 @@ func TestDataThatMovesAfterApplyIsNoFailure(t *testing.T) {
 	w.Spec = smallFile(t, pvesim.V92, 3, twoOSDs, "")
 	expect(t, w, plainApply, operation.ExitOK, "all 33 are active, and data still moves: 33 active+remapped+backfilling")
 	w.Spec.Spec.Ceph.Pools[0].PGNum = 64
-	expect(t, w, plainApply, operation.ExitOK, "all 65 are active")
+	refused(t, w, plainApply, "cannot change pg_num of pool vms", "--accept recovery")
+	expect(t, w, applyYes("--accept recovery"), operation.ExitOK, "all 65 are active")
 	must(t, w.Fake.CrashOSD(0, false))
 	w.Spec.Spec.HA.Watchdog = "iTCO_wdt"
 	expect(t, w, plainApply, operation.ExitVerify, "65 of 65 are not active and clean")

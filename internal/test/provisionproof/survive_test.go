@@ -150,6 +150,9 @@ func (a handMadeAPI) Do(ctx context.Context, method, path string, p pve.Params, 
 				delete(h.now, field)
 			}
 		}
+		if k.whole { // the node's file must change too, or the activation looks like a restore of the old network
+			return a.API.Do(ctx, "PUT", k.list+"/eno1", pve.Params{"type": "eth", "comments": "changed"}, nil)
+		}
 		return nil
 	case method != "GET" || path != k.list:
 		return a.API.Do(ctx, method, path, p, out)

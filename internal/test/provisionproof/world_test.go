@@ -104,7 +104,7 @@ func TestAPlanForEmptyMachinesIsCompleteAndOnlyReads(t *testing.T) {
 				t.Fatal(err)
 			}
 			// The programs are written down here as well, so that a command cannot only claim that it reads.
-			reads := regexp.MustCompile(`^'?(cat|find|uname|date|ping|sha256sum|dpkg-query|timedatectl show|systemctl is-active|ceph auth get|perl - /etc/pve|bash -c .(if test -e|for i in|if timeout 3 bash)) `)
+			reads := regexp.MustCompile(`^'?(cat|find|uname|date|ping|sha256sum|dpkg-query|ip -json -details address|timedatectl show|systemctl is-active|ceph auth get|perl - /etc/pve|bash -c .(if test -e|for i in|if timeout 3 bash)) `)
 			for _, c := range w.Fake.Calls() {
 				read := c.Method == "GET" || c.Method == "SSH" && reads.MatchString(c.Path+" ")
 				if !read && c.Path != "/access/ticket" {
