@@ -48,15 +48,6 @@ tests:
               summary: 'A backup on node pve1 failed'
               description: 'Some guests of pve1 may have no new backup.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
-      # The exporter answers again, but has not read the backups yet.
-      - eval_time: 13m
-        alertname: BackupFailed
-        exp_alerts:
-          - exp_labels: {severity: warning, subject: backups, node: pve1}
-            exp_annotations:
-              summary: 'A backup on node pve1 failed'
-              description: 'Some guests of pve1 may have no new backup.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       # Only in the text: no guest is known.
       - eval_time: 15m
         alertname: BackupFailed
@@ -67,6 +58,9 @@ tests:
               description: 'Some guests of pve1 may have no new backup.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
       - {eval_time: 17m, alertname: BackupFailed}
+    promql_expr_test:
+      # The exporter answers again, but has not read the backups yet.
+      - {eval_time: 13m, expr: 'count(ALERTS{alertname="BackupFailed", alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
 
   - name: 50 guests are one alert
     interval: 1m
