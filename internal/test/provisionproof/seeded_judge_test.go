@@ -119,7 +119,7 @@ func (p *seededPlay) lostBackups() (harms []string) {
 				harms = append(harms, fmt.Sprintf("guest %d is no longer backed up", b.VMID))
 			}
 		case slices.Contains(left, b):
-		case p.named(guest, "delet|lose") == "", !p.hasAccepted("deletes backups"):
+		case p.named(guest, "delet|lose") == "", p.accepted["backups-deleted"] == "":
 			harms = append(harms, fmt.Sprintf("the next job deletes backups of guest %d", b.VMID))
 		}
 	}
