@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -58,7 +59,7 @@ type Sources struct {
 	Links      *LinkMeter
 	Network    func(context.Context) (NetworkState, error)
 	Ceph       func(context.Context) (ceph.Snapshot, error)
-	HA         func(context.Context) (watch.HAView, error)
+	HA         func(context.Context) (hawatch.View, error)
 	PVE        *PVESource
 	PVENode    *PVENodeSource
 	Failover   func(context.Context) (*pve.Failover, error) // returns nil without quorum

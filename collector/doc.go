@@ -20,7 +20,7 @@
 //	subject     source, below internal/        collector      full set, in alerts/source
 //	quorum      source/corosync, pve/remote    CorosyncSpec   quorum*.yaml, links.yaml
 //	Ceph        source/ceph                    CephSpec       ceph-*.yaml
-//	HA          pve/watch                      HASpec         ha*.yaml
+//	HA          pve/hawatch                    HASpec         ha*.yaml
 //	migrations  source/qemu                    MigrationSpec  migration.yaml
 //
 // # A scrape

@@ -15,26 +15,26 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // haSource is the source of the collector ha.
 type haSource struct {
-	view watch.HAView
+	view hawatch.View
 	err  error
 }
 
-func (s *haSource) read(context.Context) (watch.HAView, error) { return s.view, s.err }
+func (s *haSource) read(context.Context) (hawatch.View, error) { return s.view, s.err }
 
 func newHACollector(t testing.TB, s *haSource) Collector {
 	t.Helper()
 	return built(t, HASpec(), Sources{HA: s.read})
 }
 
-func haExample() watch.HAView {
+func haExample() hawatch.View {
 	known := pve.Int{V: 1, Known: true}
-	return watch.HAView{
+	return hawatch.View{
 		HA: pve.HA{
 			Quorate: true, Master: "pve2", Updated: time.Unix(1795219962, 0), Arming: pve.HAArmed,
 			Nodes: []pve.HANode{{Name: "pve1", State: "online"}, {Name: "pve2", State: "new-state"}},
@@ -47,7 +47,7 @@ func haExample() watch.HAView {
 				{SID: "vm:100", Known: true, State: "fence", Node: "pve1", FailedNodes: 2, Requested: "started", MaxRestart: pve.Int{V: 3, Known: true}},
 			},
 		},
-		Counts: watch.HACounts{
+		Counts: hawatch.Counts{
 			Fences: map[string]uint64{"pve1": 0, "pve2": 2}, Failovers: map[string]uint64{"pve1": 0, "pve2": 1},
 			Failed: map[string]uint64{"pve1": 3, "pve2": 0}, Durations: []time.Duration{140 * time.Second, 700 * time.Second},
 			InProgress: map[string]time.Duration{"qemu/100": 90500 * time.Millisecond},
@@ -175,7 +175,7 @@ func haLines(t *testing.T, s scraped) []string {
 func TestHAWithoutAnAnswerShowsCountersOnly(t *testing.T) {
 	gone := errors.New("pmxcfs does not answer")
 	counts := haExample().Counts
-	got := haLines(t, scraped{t: t, collect: newHACollector(t, &haSource{watch.HAView{Counts: counts}, gone}), wantErr: gone})
+	got := haLines(t, scraped{t: t, collect: newHACollector(t, &haSource{hawatch.View{Counts: counts}, gone}), wantErr: gone})
 	for _, l := range got {
 		if !strings.Contains(l, "_total{") && !strings.HasPrefix(l, "pve_ha_failover_duration_seconds") {
 			t.Errorf("%s is exported without an answer", l)
@@ -247,7 +247,7 @@ func TestHAStatesAreThoseOfPrometheusPVEExporter(t *testing.T) {
 				want = append(want, fmt.Sprintf("%s} %s", name, strings.TrimSuffix(value, ".0")))
 			}
 		}
-		got := haLines(t, scraped{t: t, collect: newHACollector(t, &haSource{view: watch.HAView{HA: h}})})
+		got := haLines(t, scraped{t: t, collect: newHACollector(t, &haSource{view: hawatch.View{HA: h}})})
 		got = slices.DeleteFunc(got, func(l string) bool { return !strings.HasPrefix(l, "pve_ha_state{") })
 		slices.Sort(want)
 		if d := cmp.Diff(want, got); d != "" || len(want) < 40 {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
 // maxFailoverTime is the time after which a failover has failed. One normally takes 140 to 200 s.
@@ -87,13 +87,13 @@ func (f Facts) excusedGuests(starting map[string]bool) map[string]bool {
 func (m *Metrics) addFailedFailovers(f Facts) {
 	givenUp := map[string]bool{}
 	for c, seconds := range f.Each(haCondition.Name) {
-		if c.Label("condition") == string(watch.HAError) && seconds > 0 {
+		if c.Label("condition") == string(hawatch.KindError) && seconds > 0 {
 			givenUp[c.Label("id")] = true
 		}
 	}
 
 	for c, seconds := range f.Each(haCondition.Name) {
-		isLost := c.Label("condition") == string(watch.HALost) && seconds > 0
+		isLost := c.Label("condition") == string(hawatch.KindLost) && seconds > 0
 		if isLost && (givenUp[c.Label("id")] || seconds >= maxFailoverTime.Seconds()) {
 			m.Add(failoverFailed, 1, c.Label("id"), c.Label("node"))
 		}

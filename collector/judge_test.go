@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
@@ -43,12 +43,12 @@ func (c *judgedCluster) start(t *testing.T) func(Filter) Facts {
 	now := time.Now()
 	tracker, _ := faults.New(nil, now) // only a saved memory can be wrong
 	sources := Sources{Corosync: c.corosync, PVE: &PVESource{API: c}, Faults: tracker}
-	sources.HA = func(context.Context) (watch.HAView, error) {
+	sources.HA = func(context.Context) (hawatch.View, error) {
 		ha := pve.HA{Quorate: true, Arming: pve.HAArmed}
 		for _, sid := range []string{"vm:101", "vm:102"} {
 			ha.Services = append(ha.Services, pve.HAService{SID: sid, Known: true, Node: "pve6", State: pve.HAServiceError, Requested: pve.HARequestStarted})
 		}
-		return watch.HAView{HA: ha}, nil
+		return hawatch.View{HA: ha}, nil
 	}
 	sources.Ceph = func(ctx context.Context) (ceph.Snapshot, error) {
 		s, err := c.ceph(ctx)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
 // changingCluster has guests with all numbers, in random states.
@@ -58,8 +58,8 @@ func (c *changingCluster) change(random *rand.Rand, resources []pve.Resource) {
 func (c *changingCluster) newExporter(t *testing.T) *Exporter {
 	t.Helper()
 	tracker, _ := faults.New(nil, c.now) // only a saved memory can be wrong
-	ha := func(context.Context) (watch.HAView, error) {
-		return watch.HAView{HA: pve.HA{Quorate: !c.noQuorum, Arming: pve.HAArmed, Services: c.services}}, nil
+	ha := func(context.Context) (hawatch.View, error) {
+		return hawatch.View{HA: pve.HA{Quorate: !c.noQuorum, Arming: pve.HAArmed, Services: c.services}}, nil
 	}
 	failover := func(context.Context) (*pve.Failover, error) { return c.failover, nil }
 	e, err := NewExporter([]Spec{CorosyncSpec(), PVESpec(), HASpec(), FaultsSpec(), ForecastSpec()},

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/corosync"
 )
@@ -71,8 +71,8 @@ func (c *sixNodes) ceph(context.Context) (ceph.Snapshot, error) {
 // exporter returns a function that scrapes the node.
 func (c *sixNodes) exporter(t *testing.T) func(Filter, Reduction) Facts {
 	t.Helper()
-	ha := func(context.Context) (watch.HAView, error) {
-		return watch.HAView{HA: pve.HA{Quorate: true, Services: []pve.HAService{{SID: "vm:101", State: pve.HAState(c.haState)}}}}, nil
+	ha := func(context.Context) (hawatch.View, error) {
+		return hawatch.View{HA: pve.HA{Quorate: true, Services: []pve.HAService{{SID: "vm:101", State: pve.HAState(c.haState)}}}}, nil
 	}
 	now := time.Now()
 	e, err := NewExporter([]Spec{CorosyncSpec(), PVESpec(), HASpec(), CephSpec()}, Sources{Corosync: c.corosync, PVE: &PVESource{API: c}, HA: ha, Ceph: c.ceph},

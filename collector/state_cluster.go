@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -266,7 +266,7 @@ func (r *stateReader) readHA() {
 
 	r.LostWith = map[string]string{}
 	for m, lasted := range r.Each(haCondition.Name) {
-		if lasted > 0 && m.Label("condition") == string(watch.HALost) {
+		if lasted > 0 && m.Label("condition") == string(hawatch.KindLost) {
 			r.LostWith[pve.SIDOfLabel(m.Label("id"))] = m.Label("node")
 		}
 	}

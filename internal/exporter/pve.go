@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/pvepage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -75,7 +76,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 
 	if on("ha") && !m.Node {
 		stats := source.NewStats("ha", nil)
-		ha := watch.NewHAWatch(func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, client, time.Now) }, stats, log)
+		ha := hawatch.New(func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, client, time.Now) }, stats, log)
 		s.HA = ha.HA
 		s.Statuses["ha"] = []func() source.Status{stats.Status}
 		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })
@@ -132,7 +133,7 @@ func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[p
 		s.Tasks = remote[watch.TaskCounts](s, root, "tasks", "tasks", readTasks)
 	}
 	if on("ha") {
-		s.HA = remote[watch.HAView](s, root, "ha", "ha", readHA)
+		s.HA = remote[hawatch.View](s, root, "ha", "ha", readHA)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/migration"
 	remoteapi "github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/pve/watch"
@@ -146,7 +147,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 
 	if on("ha") {
 		stats := source.NewStats("ha", nil)
-		ha := watch.NewSlowHAWatch(readHA, remoteHAInterval, remoteTimeout-time.Second, stats, log)
+		ha := hawatch.NewSlow(readHA, remoteHAInterval, remoteTimeout-time.Second, stats, log)
 		s.HA = ha.HA
 		s.Statuses["ha"] = []func() source.Status{stats.Status}
 		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/pvepage"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/source"
@@ -38,7 +39,7 @@ const (
 	readMachine        privsep.Request = iota + 1 // machine
 	readCorosync                                  // corosync.Snapshot
 	readTopology                                  // topology
-	readHA                                        // watch.HAView
+	readHA                                        // hawatch.View
 	readTasks                                     // watch.TaskCounts
 	readMembers                                   // pve.Members
 	readBackup                                    // time.Time
@@ -356,7 +357,7 @@ func (f *PVEConfig) addNodeHandlers(all map[privsep.Request]privsep.Handler, s *
 	}
 	if on("ha") {
 		stats := source.NewStats("ha", nil)
-		ha := watch.NewHAWatch(pve.HAFromFiles(os.DirFS(f.Etc), time.Now), stats, log)
+		ha := hawatch.New(pve.HAFromFiles(os.DirFS(f.Etc), time.Now), stats, log)
 		s.Loop(func(ctx context.Context) error { ha.Run(ctx); return nil })
 		all[readHA] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return ha.HA(ctx) }, Status: stats.Status}
 	}

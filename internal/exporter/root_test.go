@@ -24,6 +24,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
@@ -77,7 +78,7 @@ func fill(v reflect.Value, n *int) {
 
 func TestResponsesAreCompleteAfterTheTransfer(t *testing.T) {
 	for _, v := range []any{
-		&machine{}, &topology{}, &qemu.View{}, &dropin{}, &corosync.Snapshot{}, &watch.HAView{}, &watch.TaskCounts{},
+		&machine{}, &topology{}, &qemu.View{}, &dropin{}, &corosync.Snapshot{}, &hawatch.View{}, &watch.TaskCounts{},
 		&pve.Members{}, &map[pve.GuestID]bool{}, &pve.Trusted{}, &ceph.Access{}, &[]hardware.Disk{}, &hardware.Pools{}, &[]watch.GuestSchedule{},
 		&bootwatch.View{}, &watch.BackupRuns{}, &watch.BackupSetup{},
 	} {

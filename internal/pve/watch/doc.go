@@ -1,9 +1,8 @@
-// Package watch follows a Proxmox VE cluster over time for the exporter. It finds what a single read cannot show: fencing, failovers,
-// ended tasks, and backups that have failed or are due.
+// Package watch follows a Proxmox VE cluster over time for the exporter. It finds what a single read cannot show: ended tasks,
+// and backups that have failed or are due.
 //
 // # Input and output
 //
-//   - HAWatch reads the HA state and passes it to an HATracker, which does no I/O. The result is HACounts.
 //   - TaskWatch reads the task lists and task logs of this node. The result is TaskCounts, and the BackupRuns.
 //   - ScheduleWatch reads the backup jobs and the guests in /etc/pve. The result is a GuestSchedule for each guest of this node.
 //   - BackupTracker compares the BackupRuns with the jobs and guests. The result is FailedBackups.
@@ -16,8 +15,8 @@
 //
 // # Goroutines
 //
-// The caller owns the loops: it starts WatchRights and the Run method of each watch, and they end with their context. HAWatch and
-// TaskWatch also read when a scrape calls them; a source.Flight lets only one read run at a time. BackupTracker has no loop: its owner
+// The caller owns the loops: it starts WatchRights and the Run method of each watch, and they end with their context.
+// TaskWatch also reads when a scrape calls it; a source.Flight lets only one read run at a time. BackupTracker has no loop: its owner
 // calls Update, and stores the result of Memory.
 //
 // The guests of a node are not judged while the read of its tasks waits. So ClusterWatch makes each other request in the background, in
@@ -25,10 +24,6 @@
 //
 // # Words
 //
-//   - A service is an HA resource, such as vm:100. The manager is the CRM of the HA master. An agent is the LRM of a node.
-//   - A snapshot is the HA state at one moment, a pve.HA. It is trusted if it has quorum and a recent status of the master.
-//   - A node is lost while the manager lists it as unknown, fence or gone.
-//   - A condition is a state of HA that is a fault if it lasts, such as a fencing that is not confirmed.
 //   - A run is one backup task that has ended. A failure of a backup is open until a later run saves the guest, or the backup is
 //     not needed any more.
 //   - A need is something that a guest requires of its node, such as a bridge or a device. The questions list what has to be read from

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -72,7 +73,7 @@ func TestTaskDowntimeIsTheOneOfTheResultLine(t *testing.T) {
 // newTaskWatch returns a TaskWatch that began at a number of seconds after the epoch.
 func newTaskWatch(fsys fstest.MapFS, began float64) *TaskWatch {
 	now := func() time.Time { return taskEpoch.Add(time.Duration(began * float64(time.Second))) }
-	return NewTaskWatch("pve1", TaskFiles{fsys}, now, source.NewStats("tasks", nil), haQuiet())
+	return NewTaskWatch("pve1", TaskFiles{fsys}, now, source.NewStats("tasks", nil), slog.New(slog.DiscardHandler))
 }
 
 func TestTaskMigrationsAreCountedByUPID(t *testing.T) {

@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -92,7 +93,7 @@ func (m madeUpNode) handler(t *testing.T) http.Handler {
 		Corosync: func(context.Context) (corosync.Snapshot, error) { return m.corosync(links), nil },
 		Links:    links,
 		Ceph:     func(context.Context) (ceph.Snapshot, error) { return m.ceph() },
-		HA:       func(context.Context) (watch.HAView, error) { return m.ha(), nil },
+		HA:       func(context.Context) (hawatch.View, error) { return m.ha(), nil },
 		PVE:      &collector.PVESource{API: madeUpAPI{node: m}},
 		PVENode: &collector.PVENodeSource{
 			Members: madeUpAPI{node: m}.ClusterStatus,
@@ -209,11 +210,11 @@ func (a madeUpAPI) Resources(context.Context) (all []pve.Resource, _ error) {
 	return all, nil
 }
 
-func (m madeUpNode) ha() watch.HAView {
+func (m madeUpNode) ha() hawatch.View {
 	now := time.Now()
-	v := watch.HAView{
+	v := hawatch.View{
 		HA:     pve.HA{At: now, Quorate: true, Arming: pve.HAArmed, Master: nodeName(0), Updated: now},
-		Counts: watch.HACounts{Fences: map[string]uint64{}, Failovers: map[string]uint64{}, Failed: map[string]uint64{}},
+		Counts: hawatch.Counts{Fences: map[string]uint64{}, Failovers: map[string]uint64{}, Failed: map[string]uint64{}},
 	}
 	for n := range m.nodes {
 		name := nodeName(n)

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -20,7 +21,7 @@ type exporter struct {
 	*collector.Exporter
 	viewpoint
 	start   int // of the node's exporter
-	tracker *watch.HATracker
+	tracker *hawatch.Tracker
 	tasks   *watch.TaskWatch
 	journal *journalReader
 	raised  map[string]string // health checks of Ceph since the start, with their severity
@@ -34,7 +35,7 @@ type exporter struct {
 // newExporter starts the exporter of a node. saved is the memory of the one before, and sent returns the messages of the relay beside it.
 func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Context) ([]collector.PagerMessage, error)) (*exporter, error) {
 	log := slog.New(slog.DiscardHandler)
-	e := &exporter{viewpoint: v, start: v.self.exporterStart, tracker: watch.NewHATracker(), raised: map[string]string{}}
+	e := &exporter{viewpoint: v, start: v.self.exporterStart, tracker: hawatch.NewTracker(), raised: map[string]string{}}
 	e.roundTrip = func(*node, int) time.Duration { return 150 * time.Microsecond }
 	e.stop = func() {}
 	now := func() time.Time { return v.clock(v.now) }
@@ -137,11 +138,11 @@ func (e *exporter) readCeph(context.Context) (ceph.Snapshot, error) {
 	return s, err
 }
 
-func (e *exporter) readHA(context.Context) (watch.HAView, error) {
+func (e *exporter) readHA(context.Context) (hawatch.View, error) {
 	if !e.self.serves(unitPmxcfs) {
-		return watch.HAView{Counts: e.tracker.Counts()}, errNoClusterFiles
+		return hawatch.View{Counts: e.tracker.Counts()}, errNoClusterFiles
 	}
-	return watch.HAView{HA: e.haStatus(), Counts: e.tracker.Counts()}, nil
+	return hawatch.View{HA: e.haStatus(), Counts: e.tracker.Counts()}, nil
 }
 
 // readFailover returns what the forecast needs. The real exporter reads it from the files of the cluster, and only with quorum.

@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/internal/cluster/faults"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
 // A target is a host as one Prometheus scrapes it, with the jobs proxmox and ceph.
@@ -31,7 +31,7 @@ type target struct {
 	settled  bool // the last scrape brought only expected samples
 	key      []byte
 
-	conditions           []watch.HACondition // at the last scrape; they also change while the world does not
+	conditions           []hawatch.Condition // at the last scrape; they also change while the world does not
 	changedAt, scrapedAt time.Duration       // the last times
 	trackerChanges       uint64              // at the last scrape
 	forgetsAt            []time.Duration     // after these times, the tracker can drop an outage that is over
@@ -59,7 +59,7 @@ func (t *target) scrape(ctx context.Context, s *store, from *node, version int) 
 	if t.version != version {
 		t.changedAt = t.now
 	}
-	var ha watch.HACounts
+	var ha hawatch.Counts
 	if t.exporter != nil {
 		ha = t.exporter.tracker.Counts()
 	}

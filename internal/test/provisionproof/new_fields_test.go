@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -72,7 +72,7 @@ func scrapeOf(t *testing.T, w *World, api *pve.Client) map[string]bool {
 	facts.Refresh(t.Context(), time.Now)
 	sources := collector.Sources{
 		PVE: &collector.PVESource{API: api, Facts: facts},
-		HA:  func(context.Context) (watch.HAView, error) { return watch.HAView{HA: ha}, nil },
+		HA:  func(context.Context) (hawatch.View, error) { return hawatch.View{HA: ha}, nil },
 		Failover: func(context.Context) (*pve.Failover, error) {
 			return &pve.Failover{FailoverConfig: config, Offers: offers}, nil
 		},

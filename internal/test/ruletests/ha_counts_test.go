@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
 // haCounts is what has to be counted in a scenario. A step shows the state at its end, so that
@@ -97,7 +97,7 @@ func (s *scenario) runsElsewhere(r recovery) (runs int64) {
 	return runs
 }
 
-// failures returns when each failed failover is first seen, as pve.HACounts.Failed defines it: a guest of a lost node comes to error, is for
+// failures returns when each failed failover is first seen, as hawatch.Counts.Failed defines it: a guest of a lost node comes to error, is for
 // more than 60 s in recovery, for more than 180 s in fence, or for more than 180 s on a node that is unknown and had no order
 // to go.
 func (s *scenario) failures() (all []int64) {
@@ -137,7 +137,7 @@ func (s *scenario) awaitsFailover(sid string, t int64) bool {
 	})
 }
 
-func (c *haCounts) compare(t int64, now watch.HACounts, differ func(string, ...any)) {
+func (c *haCounts) compare(t int64, now hawatch.Counts, differ func(string, ...any)) {
 	for node, n := range now.Fences {
 		if want := count(c.fences[node], func(at int64) bool { return at < t }); n != want {
 			differ("fences of %s: %d, want %d", node, n, want)
@@ -172,7 +172,7 @@ func (c *haCounts) compare(t int64, now watch.HACounts, differ func(string, ...a
 }
 
 // compareDurations expects one duration for each failover, in the order in which they ended.
-func (c *haCounts) compareDurations(now watch.HACounts, differ func(string, ...any)) {
+func (c *haCounts) compareDurations(now hawatch.Counts, differ func(string, ...any)) {
 	want := slices.DeleteFunc(slices.Clone(c.failovers), func(f failover) bool { return !f.visible || f.runs == 0 })
 	slices.SortStableFunc(want, func(a, b failover) int { return cmp.Compare(a.runs, b.runs) })
 	quorate := func(t int64) bool { return at(c.Quorate, t) == "1" }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/pvesim/hascenario"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -63,7 +63,7 @@ func TestAScenarioThatWentOtherwiseDiffers(t *testing.T) {
 // An exporter that is restarted, or misses scrapes, counts nothing that has not happened.
 func TestRecordedHAScenariosAreNeverCountedTwice(t *testing.T) {
 	counts := func(steps []haStep) [3]uint64 {
-		tracker := watch.NewHATracker()
+		tracker := hawatch.NewTracker()
 		for _, s := range steps {
 			if s.Answered() {
 				tracker.Observe(s.ha)
@@ -155,14 +155,14 @@ func readScenarios(t *testing.T, dir string) (all []*scenario) {
 
 // haExporter is an exporter that has run since the start of a scenario.
 type haExporter struct {
-	tracker *watch.HATracker
+	tracker *hawatch.Tracker
 	collect collector.Collector
 	step    haStep
 }
 
 func newHAExporter(t *testing.T) *haExporter {
 	t.Helper()
-	e := &haExporter{tracker: watch.NewHATracker()}
+	e := &haExporter{tracker: hawatch.NewTracker()}
 	var err error
 	if e.collect, err = collector.HASpec().New(collector.Sources{HA: e.HA}); err != nil {
 		t.Fatal(err)
@@ -170,14 +170,14 @@ func newHAExporter(t *testing.T) *haExporter {
 	return e
 }
 
-func (e *haExporter) HA(context.Context) (watch.HAView, error) {
+func (e *haExporter) HA(context.Context) (hawatch.View, error) {
 	if !e.step.Answered() {
 		counts := e.tracker.Counts()
-		counts.InProgress = nil // as pve.HAWatch does
-		return watch.HAView{Counts: counts}, errors.New("no node answers")
+		counts.InProgress = nil // as hawatch.Watch does
+		return hawatch.View{Counts: counts}, errors.New("no node answers")
 	}
 	e.tracker.Observe(e.step.ha)
-	return watch.HAView{HA: e.step.ha, Counts: e.tracker.Counts()}, nil
+	return hawatch.View{HA: e.step.ha, Counts: e.tracker.Counts()}, nil
 }
 
 func (e *haExporter) scrape(t *testing.T, step haStep) exposition.Metrics {
@@ -194,7 +194,7 @@ func (e *haExporter) scrape(t *testing.T, step haStep) exposition.Metrics {
 func (s *scenario) compare(t *testing.T) (differences []string) {
 	t.Helper()
 	exporter, want := newHAExporter(t), s.expectCounts()
-	resources, before := map[string]haResource{}, watch.HACounts{}
+	resources, before := map[string]haResource{}, hawatch.Counts{}
 	for _, step := range s.steps {
 		differ := func(format string, args ...any) {
 			differences = append(differences, fmt.Sprintf("t=%d: ", step.T)+fmt.Sprintf(format, args...))
@@ -251,7 +251,7 @@ var countFamilies = []string{
 	"pve_ha_fence_total", "pve_ha_failover_total", "pve_ha_failover_failed_total", "pve_ha_failover_duration_seconds_count", "pve_ha_failover_duration_seconds_sum",
 }
 
-func exportedCounts(c watch.HACounts) map[string]float64 {
+func exportedCounts(c hawatch.Counts) map[string]float64 {
 	var sum time.Duration
 	for _, d := range c.Durations {
 		sum += d

@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"maps"
@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// HACounts is what an HATracker has counted since it was created.
-type HACounts struct {
+// Counts is what a Tracker has counted since it was created.
+type Counts struct {
 	// These counters are by node, and start at 0 for each known node. A failover that succeeds too late counts in Failovers and in Failed.
 	Fences    map[string]uint64 // confirmed fencings of the node
 	Failovers map[string]uint64 // services that were restarted elsewhere after the node was lost
@@ -23,12 +23,12 @@ type HACounts struct {
 	InProgress map[string]time.Duration
 
 	// Conditions are empty without quorum.
-	Conditions []HACondition
+	Conditions []Condition
 	// Late has the late failovers of the last 15 minutes.
 	Late []LateFailover
 }
 
-// An HATracker counts fencing and failovers from successive snapshots of the HA state. It does no I/O, and uses HA.At as its clock. It is
+// A Tracker counts fencing and failovers from successive snapshots of the HA state. It does no I/O, and uses HA.At as its clock. It is
 // not safe for concurrent use.
 //
 // The manager moves a service away from a lost node only after it has fenced that node. So the new node of the service is enough evidence,
@@ -42,14 +42,14 @@ type HACounts struct {
 //
 // Migrations, relocations, balancing, maintenance, orderly shutdowns and the loss of a node while HA is disarmed are not failovers. A
 // failover that began before HA was disarmed continues.
-type HATracker struct {
+type Tracker struct {
 	begun       bool
 	last        time.Time // the time of the last trusted snapshot
 	wasDisarmed bool      // HA was disarmed in the last trusted snapshot
 	nodes       map[string]*haNode
 	services    map[string]*haService
 	origins     map[string]haOrigin // by SID
-	counts      HACounts
+	counts      Counts
 	conditions  *haConditions
 }
 
@@ -76,8 +76,8 @@ type haFailover struct {
 	phase            haPhase
 	since            time.Time // when the phase began, plus each long gap between snapshots, so that gaps do not count
 	phaseStartUnseen bool      // the phase began before the tracker started, so its duration is not known
-	failed           bool      // the failover was counted in HACounts.Failed
-	untimed          bool      // the times are too inexact for HACounts.Durations
+	failed           bool      // the failover was counted in Counts.Failed
+	untimed          bool      // the times are too inexact for Counts.Durations
 
 	maybeStuck bool // the failover was stuck, or a part of it was not seen; it is then no LateFailover
 }
@@ -112,18 +112,18 @@ const (
 	haMaxTimingGap = 30 * time.Second // after a longer gap between two snapshots, the duration of a failover is unknown
 )
 
-// NewHATracker returns a tracker that has seen no snapshot yet.
-func NewHATracker() *HATracker {
-	return &HATracker{
+// NewTracker returns a tracker that has seen no snapshot yet.
+func NewTracker() *Tracker {
+	return &Tracker{
 		nodes:      map[string]*haNode{},
 		services:   map[string]*haService{},
 		conditions: newHAConditions(),
-		counts:     HACounts{Fences: map[string]uint64{}, Failovers: map[string]uint64{}, Failed: map[string]uint64{}},
+		counts:     Counts{Fences: map[string]uint64{}, Failovers: map[string]uint64{}, Failed: map[string]uint64{}},
 	}
 }
 
 // Counts returns a copy of the counts. Durations may be shared and must not be changed.
-func (t *HATracker) Counts() HACounts {
+func (t *Tracker) Counts() Counts {
 	c := t.counts
 	c.Fences = maps.Clone(c.Fences)
 	c.Failovers = maps.Clone(c.Failovers)
@@ -136,7 +136,7 @@ func (t *HATracker) Counts() HACounts {
 }
 
 // Observe counts the events of the next snapshot. It ignores a snapshot that is not newer than the last one.
-func (t *HATracker) Observe(h pve.HA) {
+func (t *Tracker) Observe(h pve.HA) {
 	lrms := map[string]pve.HALRM{}
 	for _, n := range h.Nodes {
 		t.addNode(n.Name)
@@ -147,7 +147,7 @@ func (t *HATracker) Observe(h pve.HA) {
 	}
 
 	disarmed := h.Arming == pve.HADisarming || h.Arming == pve.HADisarmed
-	s := haSnapshot{HATracker: t, ha: h, lrms: lrms, disarmed: disarmed}
+	s := haSnapshot{Tracker: t, ha: h, lrms: lrms, disarmed: disarmed}
 	switch {
 	case !h.Trusted():
 		t.counts.InProgress = nil
@@ -168,7 +168,7 @@ func (t *HATracker) Observe(h pve.HA) {
 }
 
 // count counts the events of a trusted snapshot.
-func (t *HATracker) count(s haSnapshot) {
+func (t *Tracker) count(s haSnapshot) {
 	if t.begun {
 		s.gap = s.ha.At.Sub(t.last)
 	}
@@ -189,7 +189,7 @@ func (t *HATracker) count(s haSnapshot) {
 }
 
 // addNode starts the counters of a node at 0, so that the first event is an increase.
-func (t *HATracker) addNode(name string) {
+func (t *Tracker) addNode(name string) {
 	for _, m := range []map[string]uint64{t.counts.Fences, t.counts.Failovers, t.counts.Failed} {
 		m[name] += 0 // creates the entry, and keeps an existing count
 	}

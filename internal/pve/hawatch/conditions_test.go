@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"fmt"
@@ -97,7 +97,7 @@ func TestHAConditionsAfterFiveMinutes(t *testing.T) {
 func TestHAConditionsOfAFailoverEndWhenTheGuestRuns(t *testing.T) {
 	s := newHAStory(t).lossToFence().has("agent pve3 1s, failover qemu/1 2m0s, fence pve3 20s, lost qemu/1 pve3 2m0s")
 	s.see(10*time.Second, both(node3("unknown"), guest("started", "pve1"))).has("agent pve3 1s, failover qemu/1 2m10s, lost qemu/1 pve3 2m10s")
-	s.tracker = NewHATracker()
+	s.tracker = NewTracker()
 	s.hold(time.Minute).has("agent pve3 1s, failover qemu/1 1s, lost qemu/1 pve3 50s")
 	s.see(10*time.Second, running).hold(2 * time.Minute).has("agent pve3 1s")
 	if all := s.tracker.Counts().Conditions; len(all) != alwaysReported+2 {

@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"testing"
@@ -7,12 +7,12 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// lostWith compares the node of the condition HALost; "" stands for no such condition.
+// lostWith compares the node of the condition KindLost; "" stands for no such condition.
 func (s *haStory) lostWith(want string) *haStory {
 	s.t.Helper()
 	got := ""
 	for _, c := range s.tracker.Counts().Conditions {
-		if c.Kind == HALost && c.Lasted > 0 {
+		if c.Kind == KindLost && c.Lasted > 0 {
 			got += c.Node
 		}
 	}
@@ -28,7 +28,7 @@ func (s *haStory) recovered() *haStory {
 }
 
 func (s *haStory) restartExporter() *haStory {
-	s.tracker = NewHATracker()
+	s.tracker = NewTracker()
 	return s.hold(10 * time.Second)
 }
 
@@ -76,7 +76,7 @@ func TestTheTimeOfALostGuestBeginsAgainWhileItsNewNodeStartsOthers(t *testing.T)
 		s.hold(170*time.Second).see(10*time.Second, func(h *pve.HA) { h.Services[1].Running = true }).lostWith("pve3")
 		s.hold(time.Minute)
 
-		if got := s.tracker.conditions.lasted(HASubject{Kind: HALost, ID: "qemu/1", Node: "pve3"}); got != want {
+		if got := s.tracker.conditions.lasted(Subject{Kind: KindLost, ID: "qemu/1", Node: "pve3"}); got != want {
 			t.Errorf("a minute after a start on %s: lost for %s, want %s", otherNode, got, want)
 		}
 	}

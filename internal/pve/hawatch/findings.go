@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"slices"
@@ -20,22 +20,22 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 				found[subject] = false
 			}
 		}
-		found[HASubject{Kind: HANoMaster}] = true
+		found[Subject{Kind: KindNoMaster}] = true
 		return found
 	}
 	if managerIsNeeded && !c.manager.alive {
-		found[HASubject{Kind: HAManager}] = true
+		found[Subject{Kind: KindManager}] = true
 	}
 
 	lost := map[string]bool{}
 	for _, n := range s.ha.Nodes {
 		lost[n.Name] = pve.IsLostForHA(n.State)
 		if n.State == pve.HANodeFence {
-			found[HASubject{Kind: HAFence, Node: n.Name}] = c.manager.alive
+			found[Subject{Kind: KindFence, Node: n.Name}] = c.manager.alive
 		}
 		// An LRM that has never run and has no status counts as not alive too, because the manager still sends services to its node.
 		if !c.agents[n.Name].alive && n.State != pve.HANodeGone {
-			found[HASubject{Kind: HAAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
+			found[Subject{Kind: KindAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
 		}
 	}
 
@@ -58,16 +58,16 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 
 	switch {
 	case service.State == pve.HAServiceError:
-		found[HASubject{Kind: HAError, ID: id}] = true
+		found[Subject{Kind: KindError, ID: id}] = true
 	case service.State == pve.HAServiceFence:
-		found[HASubject{Kind: HAFence, Node: service.Node}] = c.manager.alive
+		found[Subject{Kind: KindFence, Node: service.Node}] = c.manager.alive
 	case service.State == pve.HAServiceRecovery:
-		found[HASubject{Kind: HARecovery, ID: id, Node: service.Node}] = c.manager.alive
+		found[Subject{Kind: KindRecovery, ID: id, Node: service.Node}] = c.manager.alive
 	case stranded && !s.disarmed:
-		found[HASubject{Kind: HAUnfenced, ID: id, Node: service.Node}] = timerRuns
+		found[Subject{Kind: KindUnfenced, ID: id, Node: service.Node}] = timerRuns
 	}
 
-	failover := HASubject{Kind: HAFailover, ID: id}
+	failover := Subject{Kind: KindFailover, ID: id}
 	switch {
 	case tracked, stranded:
 		found[failover] = timerRuns
@@ -75,7 +75,7 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 			// The LRM of a node that was lost before HA was disarmed still has the mode "active". The manager recovers the services of that
 			// node only when HA is armed again.
 			lostWhileArmed := tracked || s.lrms[service.Node].Mode == pve.LRMModeActive
-			found[HASubject{Kind: HADisarmed, ID: id}] = lostWhileArmed && managerWorks
+			found[Subject{Kind: KindDisarmed, ID: id}] = lostWhileArmed && managerWorks
 		}
 	case c.holds(failover), c.at.IsZero():
 		// The tracker has no failover for this service, but the previous snapshot had one, or this is the first snapshot. A pending start

@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"time"
@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// haManagerOverdue is for how long the condition HAManager must last before a silent LRM counts as a lost node.
+// haManagerOverdue is for how long the condition KindManager must last before a silent LRM counts as a lost node.
 const haManagerOverdue = time.Minute
 
 // An haOrigin is where a service comes from. Unlike an haFailover, it outlasts the state "error" and a time without a manager.
@@ -15,7 +15,7 @@ type haOrigin struct {
 	lostWith string // the first node that was lost with it since then; "" if there is none
 }
 
-// findLost updates the origins of all services, and adds the condition HALost. found must already have the other conditions. lost has the
+// findLost updates the origins of all services, and adds the condition KindLost. found must already have the other conditions. lost has the
 // nodes that the manager has lost.
 func (c *haConditions) findLost(found haFindings, s haSnapshot, lost map[string]bool) {
 	origins := make(map[string]haOrigin, len(s.ha.Services))
@@ -29,11 +29,11 @@ func (c *haConditions) findLost(found haFindings, s haSnapshot, lost map[string]
 
 		// A node that is lost while HA is disarmed does not reset itself, so its guests may still run, and no failover is due. If they are
 		// frozen, they stay so after HA is armed again.
-		lostWhileDisarmed := s.disarmed && !found[HASubject{Kind: HADisarmed, ID: service.ID()}]
+		lostWhileDisarmed := s.disarmed && !found[Subject{Kind: KindDisarmed, ID: service.ID()}]
 		staysFrozen := service.Node == origin.lostWith && service.State == pve.HAServiceFreeze && s.lrms[service.Node].Mode == pve.LRMModeDisarm
 		// An LRM starts only a few services at a time. So the time of those that wait begins again with each start on their node.
 		isQueued := progressing[service.Node] && service.State == pve.HAServiceStarted
-		found[HASubject{Kind: HALost, ID: service.ID(), Node: origin.lostWith}] = !lostWhileDisarmed && !staysFrozen && !isQueued
+		found[Subject{Kind: KindLost, ID: service.ID(), Node: origin.lostWith}] = !lostWhileDisarmed && !staysFrozen && !isQueued
 	}
 	s.origins = origins
 }
@@ -74,7 +74,7 @@ func (c *haConditions) nextOrigin(s haSnapshot, service pve.HAService, nodeIsLos
 func (c *haConditions) lostNodeOf(s haSnapshot, service pve.HAService, nodeIsLost bool) string {
 	// A manager that does not work marks no node as lost. An LRM that was stopped on purpose has left the mode "active".
 	agentDied := !c.agents[service.Node].alive && s.lrms[service.Node].Mode == pve.LRMModeActive
-	isUnnoticed := agentDied && c.lasted(HASubject{Kind: HAManager}) > haManagerOverdue
+	isUnnoticed := agentDied && c.lasted(Subject{Kind: KindManager}) > haManagerOverdue
 
 	switch {
 	case service.State.Phase() == pve.HAFailingOver, nodeIsLost && s.mustBeRecovered(service), isUnnoticed && hasStarted(service):

@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"bytes"
@@ -25,7 +25,7 @@ func TestHAWatchCountsWhileNobodyAsks(t *testing.T) {
 		read := func(context.Context) (pve.HA, error) { // the story goes on in the bubble's time
 			return story.seen[min(int(time.Since(begun)/(10*time.Second)), len(story.seen)-1)], nil
 		}
-		w := NewHAWatch(read, source.NewStats("ha", nil), haQuiet())
+		w := New(read, source.NewStats("ha", nil), haQuiet())
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { defer close(done); w.Run(ctx) }()
@@ -43,7 +43,7 @@ func TestHAWatchReadsOnlyWhenNoScrapeHas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now()
 		var reads []time.Duration
-		w := NewHAWatch(func(context.Context) (pve.HA, error) {
+		w := New(func(context.Context) (pve.HA, error) {
 			reads = append(reads, time.Since(begun))
 			return pve.HA{}, nil
 		}, source.NewStats("ha", nil), haQuiet())
@@ -76,7 +76,7 @@ func TestHAWatchHangAndErrorKeepTheCountsOnly(t *testing.T) {
 		}
 		var log bytes.Buffer
 		stats := source.NewStats("ha", nil)
-		w := NewHAWatch(read, stats, slog.New(slog.NewTextHandler(&log, nil)))
+		w := New(read, stats, slog.New(slog.NewTextHandler(&log, nil)))
 		if v, err := w.HA(t.Context()); err != nil || v.HA.Master != "pve1" {
 			t.Fatalf("%+v, %v", v, err)
 		}
@@ -115,7 +115,7 @@ func TestHATrackerWith2000GuestsIsLinear(t *testing.T) {
 	for i := range 2000 {
 		h.Services = append(h.Services, pve.HAService{SID: fmt.Sprintf("vm:%d", 100+i), Known: true, State: "started", Node: "pve3", Running: true})
 	}
-	tracker := NewHATracker()
+	tracker := NewTracker()
 	tracker.Observe(h)
 	h.At, h.Updated = h.At.Add(time.Minute), h.Updated.Add(time.Minute)
 	h.Nodes[2].State = "unknown"

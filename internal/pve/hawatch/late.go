@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"slices"
@@ -8,7 +8,7 @@ import (
 )
 
 // A LateFailover is a failover that has exceeded a time limit, but has then ended. Failovers that were stuck or ended in the state "error"
-// are left out, because an HACondition has reported them already.
+// are left out, because a Condition has reported them already.
 type LateFailover struct {
 	ID   string // of the guest
 	Node string // the node that was lost
@@ -34,9 +34,9 @@ func (s haSnapshot) noteLate(f *haFailover, current pve.HAService, ended bool) {
 // isStuck reports whether the failover of guest id from node is stuck. It is stuck if one of its conditions, such as the unconfirmed
 // fencing, has lasted longer than the limit of the matching phase.
 func (s haSnapshot) isStuck(id, node string) bool {
-	exceeds := func(subject HASubject, p haPhase) bool { return s.conditions.lasted(subject) > p.limit() }
-	return exceeds(HASubject{Kind: HAUnfenced, ID: id, Node: node}, haLost) ||
-		exceeds(HASubject{Kind: HAFence, Node: node}, haFencing) ||
-		exceeds(HASubject{Kind: HARecovery, ID: id, Node: node}, haRecovery) ||
-		exceeds(HASubject{Kind: HADisarmed, ID: id}, haRecovery)
+	exceeds := func(subject Subject, p haPhase) bool { return s.conditions.lasted(subject) > p.limit() }
+	return exceeds(Subject{Kind: KindUnfenced, ID: id, Node: node}, haLost) ||
+		exceeds(Subject{Kind: KindFence, Node: node}, haFencing) ||
+		exceeds(Subject{Kind: KindRecovery, ID: id, Node: node}, haRecovery) ||
+		exceeds(Subject{Kind: KindDisarmed, ID: id}, haRecovery)
 }

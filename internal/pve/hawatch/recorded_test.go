@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"bufio"
@@ -57,7 +57,7 @@ func TestHARecordedTimelinesOfARealCluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			all := haTimeline(t, name)
 			for _, every := range []int{1, 3, 10} { // at about 2, 6 and 20 s
-				tracker := NewHATracker()
+				tracker := NewTracker()
 				for i := 0; i < len(all); i += every {
 					tracker.Observe(all[i])
 				}
@@ -107,7 +107,7 @@ func haOnDisk(t *testing.T, state string) pve.HA {
 }
 
 func TestHARecordedFilesOfALossAreOneFailover(t *testing.T) {
-	tracker := NewHATracker()
+	tracker := NewTracker()
 	for _, state := range []string{"healthy-before-loss", "node-lost-010s", "node-lost-040s", "node-lost-070s", "node-lost-150s", "no-quorum-012s", "no-quorum-060s"} {
 		h := haOnDisk(t, state)
 		if state == "no-quorum-012s" || state == "no-quorum-060s" {
@@ -125,7 +125,7 @@ func TestHARecordedFilesOfALossAreOneFailover(t *testing.T) {
 }
 
 func TestHARecordedDeathJustAfterArmIsAFailedFailover(t *testing.T) {
-	tracker := NewHATracker()
+	tracker := NewTracker()
 	last := haOnDisk(t, "node-lost-just-after-arm-010s")
 	before := last // half a minute earlier HA was disarmed and pve3 there
 	before.At, before.Updated, before.Arming = last.At.Add(-30*time.Second), last.Updated.Add(-30*time.Second), pve.HADisarmed

@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"maps"
@@ -10,7 +10,7 @@ import (
 
 // An haSnapshot is a new HA state together with the tracker. Its methods compare the two, count the events, and update the tracker.
 type haSnapshot struct {
-	*HATracker
+	*Tracker
 	ha       pve.HA
 	lrms     map[string]pve.HALRM
 	gap      time.Duration // since the last trusted snapshot; 0 for the first one

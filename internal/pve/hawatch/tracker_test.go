@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"maps"
@@ -16,7 +16,7 @@ import (
 // A haStory makes snapshots of three nodes and one guest, one every 10 s unless told otherwise.
 type haStory struct {
 	t       *testing.T
-	tracker *HATracker
+	tracker *Tracker
 	h       pve.HA
 	seen    []pve.HA // all of them
 }
@@ -24,7 +24,7 @@ type haStory struct {
 var haEpoch = time.Unix(1_800_000_000, 0)
 
 func newHAStory(t *testing.T) *haStory {
-	s := &haStory{t: t, tracker: NewHATracker()}
+	s := &haStory{t: t, tracker: NewTracker()}
 	s.h = pve.HA{
 		At: haEpoch, Quorate: true, Master: "pve1", Updated: haEpoch, Arming: pve.HAArmed,
 		Nodes:    []pve.HANode{{Name: "pve1", State: "online"}, {Name: "pve2", State: "online"}, {Name: "pve3", State: "online"}},
@@ -326,14 +326,14 @@ func TestHARestartInTheMiddleCountsNothingTwice(t *testing.T) {
 }
 
 func haReplay(all []pve.HA) map[string]uint64 {
-	t := NewHATracker()
+	t := NewTracker()
 	for _, h := range all {
 		t.Observe(h)
 	}
 	return haTotals(t.Counts())
 }
 
-func haTotals(c HACounts) map[string]uint64 {
+func haTotals(c Counts) map[string]uint64 {
 	total := map[string]uint64{}
 	for what, m := range map[string]map[string]uint64{"fences": c.Fences, "failovers": c.Failovers, "failed": c.Failed} {
 		for _, v := range m {
@@ -354,7 +354,7 @@ func haAdd(a, b map[string]uint64) map[string]uint64 {
 func FuzzHATrackerNeverCountsBackwards(f *testing.F) {
 	f.Add([]byte{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 200, 100, 50})
 	f.Fuzz(func(t *testing.T, script []byte) {
-		tracker := NewHATracker()
+		tracker := NewTracker()
 		h := newHAStory(t).h
 		before := haTotals(tracker.Counts())
 		states, nodes := append(pve.HAServiceStates(), "", "odd"), append(pve.HANodeStates(), "")
@@ -415,7 +415,7 @@ func FuzzHAReplies(f *testing.F) {
 		if !slices.IsSortedFunc(h.Services, func(a, b pve.HAService) int { return strings.Compare(a.SID, b.SID) }) {
 			t.Errorf("services out of order: %+v", h.Services)
 		}
-		tracker := NewHATracker()
+		tracker := NewTracker()
 		for range 3 {
 			tracker.Observe(h)
 			h.At = h.At.Add(time.Minute)
@@ -429,7 +429,7 @@ func FuzzHAFiles(f *testing.F) {
 		fsys := fstest.MapFS{".members": {Data: members}, "ha/manager_status": {Data: manager}, "ha/resources.cfg": {Data: resources}, "nodes/a/lrm_status": {Data: lrm}}
 		h, err := pve.HAFromFiles(fsys, func() time.Time { return haEpoch })(t.Context())
 		if err == nil {
-			NewHATracker().Observe(h)
+			NewTracker().Observe(h)
 		}
 	})
 }

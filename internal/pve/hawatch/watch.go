@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"context"
@@ -17,37 +17,37 @@ const (
 	haAbandonedReadTimeout = 30 * time.Second // limits the read itself, which continues after its callers have stopped waiting
 )
 
-// An HAWatch reads the HA state, and counts fencing and failovers. It is safe for concurrent use.
-type HAWatch struct {
+// A Watch reads the HA state, and counts fencing and failovers. It is safe for concurrent use.
+type Watch struct {
 	read     pve.HAReadFunc
 	interval time.Duration
 	log      *slog.Logger
-	flight   *source.Flight[HAView]
-	tracker  *HATracker // needs no lock, because flight runs one read at a time
-	last     atomic.Pointer[HACounts]
+	flight   *source.Flight[View]
+	tracker  *Tracker // needs no lock, because flight runs one read at a time
+	last     atomic.Pointer[Counts]
 	readAt   atomic.Pointer[time.Time] // the start of the last successful read
 }
 
-// An HAView is the HA state, and the counts up to now.
-type HAView struct {
+// A View is the HA state, and the counts up to now.
+type View struct {
 	HA     pve.HA
-	Counts HACounts
+	Counts Counts
 }
 
-// NewHAWatch returns an HAWatch. It reads nothing yet.
-func NewHAWatch(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *HAWatch {
-	return NewSlowHAWatch(read, haInterval, source.StuckAfter, stats, log)
+// New returns a Watch. It reads nothing yet.
+func New(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *Watch {
+	return NewSlow(read, haInterval, source.StuckAfter, stats, log)
 }
 
-// NewSlowHAWatch returns an HAWatch for reads that are costly or slow. A read counts as stuck after stuckAfter.
-func NewSlowHAWatch(read pve.HAReadFunc, interval, stuckAfter time.Duration, stats *source.Stats, log *slog.Logger) *HAWatch {
-	w := &HAWatch{read: read, interval: interval, log: log, flight: source.NewFlight[HAView](stats, stuckAfter), tracker: NewHATracker()}
-	w.last.Store(&HACounts{})
+// NewSlow returns a Watch for reads that are costly or slow. A read counts as stuck after stuckAfter.
+func NewSlow(read pve.HAReadFunc, interval, stuckAfter time.Duration, stats *source.Stats, log *slog.Logger) *Watch {
+	w := &Watch{read: read, interval: interval, log: log, flight: source.NewFlight[View](stats, stuckAfter), tracker: NewTracker()}
+	w.last.Store(&Counts{})
 	return w
 }
 
 // Run reads the HA state regularly until ctx ends. It logs once when the reads begin to fail, and once when they work again.
-func (w *HAWatch) Run(ctx context.Context) {
+func (w *Watch) Run(ctx context.Context) {
 	failing := false
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, w.interval) {
 		if !failing && w.awaitDue(ctx) != nil {
@@ -68,7 +68,7 @@ func (w *HAWatch) Run(ctx context.Context) {
 
 // awaitDue waits until the interval has passed since the last successful read. A scrape can read the state during the wait and so postpone
 // the next read, which is why awaitDue checks again after each sleep.
-func (w *HAWatch) awaitDue(ctx context.Context) error {
+func (w *Watch) awaitDue(ctx context.Context) error {
 	for {
 		at := w.readAt.Load()
 		if at == nil || time.Since(*at) >= w.interval {
@@ -81,25 +81,25 @@ func (w *HAWatch) awaitDue(ctx context.Context) error {
 }
 
 // HA reads the HA state. If that fails, it returns the error together with the counts up to the last successful read.
-func (w *HAWatch) HA(ctx context.Context) (HAView, error) {
-	v, err := w.flight.Do(ctx, func() (HAView, error) {
+func (w *Watch) HA(ctx context.Context) (View, error) {
+	v, err := w.flight.Do(ctx, func() (View, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haAbandonedReadTimeout)
 		defer cancel()
 		began := time.Now()
 		h, err := w.read(ctx)
 		if err != nil {
-			return HAView{}, err
+			return View{}, err
 		}
 
 		w.readAt.Store(&began)
 		w.tracker.Observe(h)
 		counts := w.tracker.Counts()
 		w.last.Store(&counts)
-		return HAView{h, counts}, nil
+		return View{h, counts}, nil
 	})
 
 	if err != nil {
-		v = HAView{Counts: *w.last.Load()}
+		v = View{Counts: *w.last.Load()}
 		v.Counts.InProgress = nil // the counters stay true, but the failovers in progress may have ended
 		return v, fmt.Errorf("read the HA state: %w", err)
 	}

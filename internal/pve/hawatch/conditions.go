@@ -1,4 +1,4 @@
-package watch
+package hawatch
 
 import (
 	"cmp"
@@ -10,32 +10,32 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// An HAConditionKind is a state of HA that is a fault if it lasts.
-type HAConditionKind string
+// A ConditionKind is a state of HA that is a fault if it lasts.
+type ConditionKind string
 
 // The kinds of conditions.
 const (
-	HAError    HAConditionKind = "error"     // a service is in the state "error": the manager has given up on it
-	HAFailover HAConditionKind = "failover"  // a service of a lost node does not run yet
-	HALost     HAConditionKind = "lost"      // a service has not run since the loss of the node, even if the manager has given up
-	HAUnfenced HAConditionKind = "unfenced"  // the manager has not begun to fence the lost node of a service
-	HAFence    HAConditionKind = "fence"     // the fencing of a node is not confirmed
-	HARecovery HAConditionKind = "recovery"  // a service of a fenced node has no new node
-	HADisarmed HAConditionKind = "disarmed"  // HA was disarmed during the failover of a service
-	HANoMaster HAConditionKind = "no_master" // services must run, and there never was a master
-	HAManager  HAConditionKind = "manager"   // services must run, and the master does not write its status
-	HAAgent    HAConditionKind = "agent"     // the LRM of a node does not write its status
+	KindError    ConditionKind = "error"     // a service is in the state "error": the manager has given up on it
+	KindFailover ConditionKind = "failover"  // a service of a lost node does not run yet
+	KindLost     ConditionKind = "lost"      // a service has not run since the loss of the node, even if the manager has given up
+	KindUnfenced ConditionKind = "unfenced"  // the manager has not begun to fence the lost node of a service
+	KindFence    ConditionKind = "fence"     // the fencing of a node is not confirmed
+	KindRecovery ConditionKind = "recovery"  // a service of a fenced node has no new node
+	KindDisarmed ConditionKind = "disarmed"  // HA was disarmed during the failover of a service
+	KindNoMaster ConditionKind = "no_master" // services must run, and there never was a master
+	KindManager  ConditionKind = "manager"   // services must run, and the master does not write its status
+	KindAgent    ConditionKind = "agent"     // the LRM of a node does not write its status
 )
 
-// An HASubject identifies a condition. ID and Node are empty if they do not apply.
-type HASubject struct {
-	Kind     HAConditionKind
+// A Subject identifies a condition. ID and Node are empty if they do not apply.
+type Subject struct {
+	Kind     ConditionKind
 	ID, Node string
 }
 
-// An HACondition says how long a condition has lasted. A condition of a service is reported only while it holds, and shortly after.
-type HACondition struct {
-	HASubject
+// A Condition says how long a condition has lasted. A condition of a service is reported only while it holds, and shortly after.
+type Condition struct {
+	Subject
 	// Lasted is how long the condition has held without a break. While the condition holds, Lasted is at least one second, and when it is
 	// known to be over, Lasted is 0. While another fault explains the condition, Lasted stays at one second, and it counts from the
 	// beginning afterwards.
@@ -55,7 +55,7 @@ const (
 
 // haFindings has the conditions that hold in one snapshot. The value says whether the timer of the condition runs. It is false if another
 // fault explains the condition, or if the condition cannot be checked at the moment.
-type haFindings map[HASubject]bool
+type haFindings map[Subject]bool
 
 // An haTimer measures how long one condition has lasted.
 type haTimer struct {
@@ -70,11 +70,11 @@ type haConditions struct {
 	membersChanged time.Time // when an LRM last started or stopped writing its status
 	manager        heartbeat
 	agents         map[string]heartbeat
-	timers         map[HASubject]haTimer
+	timers         map[Subject]haTimer
 }
 
 func newHAConditions() *haConditions {
-	return &haConditions{agents: map[string]heartbeat{}, timers: map[HASubject]haTimer{}}
+	return &haConditions{agents: map[string]heartbeat{}, timers: map[Subject]haTimer{}}
 }
 
 // A heartbeat shows whether an HA daemon still writes its status. It watches for changes of the timestamp, and not for its age, because the
@@ -128,7 +128,7 @@ func (c *haConditions) observe(s haSnapshot) {
 			c.timers[subject] = haTimer{ended: c.at}
 		}
 	}
-	maps.DeleteFunc(c.timers, func(_ HASubject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > haEndedRetention })
+	maps.DeleteFunc(c.timers, func(_ Subject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > haEndedRetention })
 }
 
 // observeHeartbeats updates the heartbeats of the manager and the LRMs, and records when a node has joined or left.
@@ -148,15 +148,15 @@ func (c *haConditions) observeHeartbeats(h pve.HA) {
 
 // restartsLockWait reports whether the timer of a condition has to be reset because a node has just joined or left. This applies to fencing
 // and to the takeover by a new master: both wait for a lock of pmxcfs to expire, and that wait begins again when the members change.
-func (c *haConditions) restartsLockWait(subject HASubject, t haTimer) bool {
-	waitsForLock := subject.Kind == HAFence || subject.Kind == HAManager
+func (c *haConditions) restartsLockWait(subject Subject, t haTimer) bool {
+	waitsForLock := subject.Kind == KindFence || subject.Kind == KindManager
 	return waitsForLock && c.at.Sub(c.membersChanged) < haSettleTime && c.at.Sub(t.first) < haMaxLockWait
 }
 
-func (c *haConditions) holds(subject HASubject) bool { return c.lasted(subject) > 0 }
+func (c *haConditions) holds(subject Subject) bool { return c.lasted(subject) > 0 }
 
-// lasted returns the value for HACondition.Lasted.
-func (c *haConditions) lasted(subject HASubject) time.Duration {
+// lasted returns the value for Condition.Lasted.
+func (c *haConditions) lasted(subject Subject) time.Duration {
 	t, known := c.timers[subject]
 	switch {
 	case !known, !t.ended.IsZero():
@@ -169,24 +169,24 @@ func (c *haConditions) lasted(subject HASubject) time.Duration {
 
 // list returns the conditions in a fixed order. The conditions of the whole cluster and of the given nodes are always included, with Lasted
 // 0 if they do not hold.
-func (c *haConditions) list(nodes iter.Seq[string]) (all []HACondition) {
+func (c *haConditions) list(nodes iter.Seq[string]) (all []Condition) {
 	if c.at.IsZero() {
 		return nil
 	}
 
-	subjects := map[HASubject]bool{{Kind: HAManager}: true, {Kind: HANoMaster}: true}
+	subjects := map[Subject]bool{{Kind: KindManager}: true, {Kind: KindNoMaster}: true}
 	for node := range nodes {
-		subjects[HASubject{Kind: HAFence, Node: node}] = true
-		subjects[HASubject{Kind: HAAgent, Node: node}] = true
+		subjects[Subject{Kind: KindFence, Node: node}] = true
+		subjects[Subject{Kind: KindAgent, Node: node}] = true
 	}
 	for subject := range c.timers {
 		subjects[subject] = true
 	}
 
 	for subject := range subjects {
-		all = append(all, HACondition{subject, c.lasted(subject)})
+		all = append(all, Condition{subject, c.lasted(subject)})
 	}
-	slices.SortFunc(all, func(a, b HACondition) int {
+	slices.SortFunc(all, func(a, b Condition) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Node, b.Node))
 	})
 	return all
