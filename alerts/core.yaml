@@ -541,6 +541,11 @@ groups:
             First step: Open the job in the web interface (guest > Replication), and read its log. If it shows no error, check that pvescheduler runs.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
 
+  # Warnings that come while a person can still prevent the outage. Each is one comparison.
+  - name: quorate-core-early-warnings
+    interval: 15s
+    rules:
+
   - name: quorate-core-missing-data
     interval: 15s
     rules:

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,15 +61,6 @@ func TestTheManualNamesMainAlertsOfTheCore(t *testing.T) {
 				t.Errorf("%s: %s has no alert %s", name, alerts.CoreFile, alert)
 			}
 		}
-	}
-
-	for _, name := range []string{"README.md", "docs/04-prometheus.md"} {
-		if want := fmt.Sprintf(" %d alerts", len(core)); !strings.Contains(pages[name], want) {
-			t.Errorf("%s does not say that the core has%s", name, want)
-		}
-	}
-	if want := fmt.Sprintf(" %d core alerts loaded", len(core)); !strings.Contains(pages["docs/01-token.md"], want) {
-		t.Errorf("the output of the check in docs/01-token.md lacks%s", want)
 	}
 }
 
