@@ -607,13 +607,13 @@ groups:
       - alert: QuorateExporterTooOld
         expr: |
           group by (cluster, instance) (last_over_time(quorate_source_up[90s]))
-            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 1
+            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 2
         for: 5m
         labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
         annotations:
           summary: The exporter at {{ $labels.instance }} is too old for these alerts
           description: >-
-            The exporter at {{ $labels.instance }} is older than core.yaml. Alerts about lost nodes, guests, OSDs and full storages cannot fire.
+            The exporter at {{ $labels.instance }} is older than core.yaml. It lacks metrics that this file reads, so some alerts cannot fire.
             First step: Upgrade the exporter to the release of core.yaml. Until then, use the core.yaml of the exporter's release.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
 

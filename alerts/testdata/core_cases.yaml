@@ -388,10 +388,10 @@ cases:
     fires:
       QuorateExporterTooOld{instance="pve3:9921", node="pve3"}: 5m
 
-  - name: an exporter with only a token is of 0.12.0, and is upgraded after 10 minutes
+  - name: an exporter with only a token is of 0.13.0, and is upgraded after 10 minutes
     remote: true
     series:
-      - 1 quorate_core_metrics_version = _x40 1x200
+      - 1 quorate_core_metrics_version = 1x39 2x200
     fires:
       QuorateExporterTooOld{instance="pve1:9921", node="pve1"}: 5m
     ends: 10m

@@ -5,6 +5,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/alerts"
@@ -150,12 +151,25 @@ func (s snapshot) checkExporterVersions() []check.Item {
 		return nil
 	}
 
-	old := s.targetNames(func(t target) bool { return t.isMain() && t.isExporter && !t.servesCore })
+	needed := s.neededCoreVersion()
+	old := s.targetNames(func(t target) bool { return t.isMain() && t.isExporter && t.coreVersion < needed })
 	if old == nil {
 		return nil
 	}
-	return []check.Item{failed("exporters", "older than the core alerts, so lost nodes, guests and OSDs are not reported: "+list(old),
+	return []check.Item{failed("exporters", "older than the core alerts, so some of them cannot fire: "+list(old),
 		"upgrade these exporters to the release of core.yaml, and restart them")}
+}
+
+// neededCoreVersion returns the limit in the loaded alert QuorateExporterTooOld. If the user has deleted that alert, it returns the first version.
+func (s snapshot) neededCoreVersion() int {
+	limit := regexp.MustCompile(metricname.CoreMetricsVersion + `[^)]*\) >= (\d{1,9})`)
+	for _, r := range s.rules {
+		if found := limit.FindStringSubmatch(r.Query); found != nil {
+			version, _ := strconv.Atoi(found[1]) // the pattern allows only digits
+			return version
+		}
+	}
+	return 1
 }
 
 // checkLoneTargets fails for a node that has a job to itself. The core's QuorateDown needs another target of the same job and cluster.

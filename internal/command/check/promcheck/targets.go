@@ -38,7 +38,7 @@ type target struct {
 	isRead       bool     // the alert rules read the metrics of the target's job
 	inNodeJob    bool     // the target is in the job from which the rules take the state of nodes
 	isExporter   bool     // the target delivers metrics of Quorate
-	servesCore   bool     // the exporter has the metrics that the core alerts need
+	coreVersion  int      // of the metrics that the exporter has for the core alerts; 0 if it has none
 	isRemote     bool     // the exporter is not on a node
 	node         string   // the node on which the exporter runs; "" if it does not report that
 	recordedNode string   // the node that the recording rule quorate:instance_node assigns to the target
@@ -94,7 +94,7 @@ func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []ta
 			if !t.ownsSeries(sample.Metric) {
 				continue
 			}
-			t.add(sample.Metric, s.names)
+			t.add(sample, s.names)
 			isForeignToCore := s.core != nil && !t.inNodeJob && !t.isForCeph()
 			if t.isRead && !isForeignToCore && string(sample.Metric[model.MetricNameLabel]) == s.names.Metric(metricname.CephHealthStatus) {
 				cephIn[t.cluster] = true
@@ -132,7 +132,8 @@ func (t target) ownsSeries(m model.Metric) bool {
 }
 
 // add notes in the target what one of its series says about it.
-func (t *target) add(m model.Metric, names rulegen.Names) {
+func (t *target) add(sample *model.Sample, names rulegen.Names) {
+	m := sample.Metric
 	for _, label := range []model.LabelName{"node", "hostname", "name", "id"} {
 		if m["exported_"+label] != "" && t.Labels[label] != "" {
 			t.replaced = distinct(append(t.replaced, string(label)))
@@ -144,7 +145,7 @@ func (t *target) add(m model.Metric, names rulegen.Names) {
 	case "quorate_build_info", metricname.SourceUp:
 		t.isExporter = true
 	case metricname.CoreMetricsVersion:
-		t.servesCore = true
+		t.coreVersion = int(sample.Value)
 	case metricname.RemoteUp:
 		t.isRemote = true
 	case metricname.NodeInfo:
