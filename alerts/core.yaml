@@ -1,50 +1,17 @@
-# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file to the directory of prometheus.yml.
+# The core alerts of Quorate, for Prometheus 2.42 or newer. Copy this file to the directory of prometheus.yml, and add the scrape job
+# - for an API token: https://github.com/quorate/quorate/blob/main/docs/01-token.md
+# - for the package:  https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
 #
-# Safe to change: "for", the labels, the texts, and a threshold such as 0.9. You can also delete a whole alert.
-# Keep "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
+# You can change "for", a threshold such as 0.9, and the texts. You can also add labels, and delete a whole alert. Keep:
+# - the names and the labels of the alerts, especially subject. The dashboards and core-inhibit-rules.yml find an alert by them.
+# - "First step: " in each description. By these words, Quorate's templates for Alertmanager recognise its alerts.
+# - "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
 #
-# With only an API token, the exporter is the one target of its cluster. Add this to prometheus.yml, with your cluster's name:
+# Load either this file or the full set of rules, not both. Upgrade the exporters before this file.
+# Without data, alerts with [35m:15s] or [20m:15s] keep their last state for that time, and the others for about 2 minutes. Then they
+# end, so "resolved" proves no repair while ClusterQuorumLost or an alert of quorate-core-missing-data says that data is missing.
 #
-#   rule_files: [core.yaml]
-#   scrape_configs:
-#     - job_name: quorate
-#       scrape_interval: 15s
-#       static_configs:
-#         - {targets: ['localhost:9921'], labels: {cluster: pve}}
-#
-# With the package, all nodes are targets instead. Scrape from outside: an agent on a node cannot report the loss of that node.
-#
-#   rule_files: [core.yaml]
-#   scrape_configs:
-#     - job_name: quorate
-#       scrape_interval: 15s
-#       honor_labels: true
-#       params: {copies: ['3']}
-#       metric_relabel_configs: [{source_labels: [__name__], regex: 'ceph_disk_occupation.*', action: drop}]
-#       static_configs:
-#         - {targets: ['pve1:9921', 'pve2:9921', 'pve3:9921'], labels: {cluster: pve}}
-#
-# After `quorate setup --secure`, that job needs three more lines: https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
-# A job of any name works, if it has no other targets. Do not mix both kinds of exporters in one cluster.
-# Each cluster needs its own value of the label "cluster". A standalone node counts as a cluster.
-# If your Prometheus has prometheus-pve-exporter, Ceph's module or Rook, the job doubles their metric names, which can break your
-# own rules. Use `quorate bundle write --rules core` then.
-#
-# Load either this file or the full set of rules, not both. These rules are simpler than the full set:
-# - One fault can fire several true alerts, such as NodeDown and CephOSDDown. With core-inhibit-rules.yml, Alertmanager sends fewer.
-# - Without data, alerts with [35m:15s] or [20m:15s] keep their last state for that time, and the others for about 2 minutes. Then they
-#   end, so "resolved" proves no repair while ClusterQuorumLost or an alert of the last group says that data is missing.
-#
-# The exporter judges, and a rule waits. Upgrade the exporters before this file.
-# Other exporters have ceph_* and pve_* too. "and on (job) quorate_source_up" leaves out their series.
-# Three descriptions name guests with a query. Their template "five" lists five, and counts the rest.
-# Keep "First step: " in each description: by these words, Quorate's templates for Alertmanager recognise its alerts.
-# A wait of 15 minutes or more lets a node reboot without an alert.
-# Add --rules.alert.for-grace-period=0s to ARGS in /etc/default/prometheus. Otherwise a restart can resolve an alert for some minutes.
-# With a scrape every 15 s, a gap of a minute, as in a restart of an exporter, neither ends an alert nor restarts its wait:
-# - last_over_time(X[90s]) and last_over_time(X[80s:15s]) are the last value of X. keep_firing_for only delays the end.
-# - count_over_time(X[140s:15s]) > 4 waits until X was true for more than 4 steps of 15 s. Unlike "for", it does not count a gap.
-# - "X or 0 * last_over_time(X[35m]) and on (cluster) Y" ends the alert of an object that X no longer lists, if Y shows that there is data.
+# How to read the rules: https://github.com/quorate/quorate/blob/main/docs/dev/alerts.md#the-core
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
 groups:
   - name: quorate-core-cluster
@@ -112,6 +79,8 @@ groups:
             HA restarts {{ template "five" . }} on another node.{{ end }}
             {{- with printf $lost $cluster $labels.node "may-not-start|unknown" | query | sortByLabel "id" }}
             HA may fail to restart {{ template "five" . }}.{{ end }}
+            {{- if printf $lost $cluster $labels.node "starts|may-not-start|unknown" | query }}
+            If a restart by HA fails, you get another message.{{ end }}
             {{- with printf $lost $cluster $labels.node "no-ha|stays-off|disarmed" | query | sortByLabel "id" }}
             Nothing restarts {{ template "five" . }} while the node is offline.{{ end }}
             First step: Find out if the node still runs: try ping, SSH and its console. If it runs, do not reset it: check corosync.
@@ -206,8 +175,11 @@ groups:
         annotations:
           summary: Ceph daemon {{ $labels.ceph_daemon }}{{ with $labels.hostname }} on {{ . }}{{ end }} is down
           description: >-
+            {{ $unit := $labels.ceph_daemon | reReplaceAll "^osd[.]" "ceph-osd@" -}}
             Ceph daemon {{ $labels.ceph_daemon }}{{ with $labels.hostname }} on {{ . }}{{ end }} is down, so its copies of the data are not available.
-            First step: If its node is up, look for disk errors there with `dmesg -T`. On any node, `ceph osd tree down` shows the OSD.
+            {{- if not $labels.hostname }} On any node, `ceph osd tree down` shows where it is.{{ end }}
+            First step: If its node is up, look for disk errors there with `dmesg -T`.
+            If there are none, run `systemctl reset-failed {{ $unit }}; systemctl start {{ $unit }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
 
       # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them. A few seconds of that are normal.
@@ -289,14 +261,14 @@ groups:
       # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
       # That time begins again when a node joins or leaves, so the end is delayed.
       - alert: HAManagerDead
-        expr: group by (cluster) (last_over_time(quorate_ha_condition_seconds{condition=~"manager|no_master"}[90s]) >= 150)
+        expr: max by (cluster) (last_over_time(quorate_ha_condition_seconds{condition=~"manager|no_master"}[90s]) >= 150)
         for: 30s
         keep_firing_for: 4m
         labels: {severity: critical, subject: ha}
         annotations:
           summary: The HA manager does not work
           description: >-
-            No HA manager works in the cluster. If a node fails now, its HA guests do not start on another node.
+            No HA manager has worked for at least {{ $value | humanizeDuration }}. If a node fails now, its HA guests do not start on another node.
             First step: On every node, run `systemctl start watchdog-mux pve-ha-crm`. A node becomes HA master within two minutes.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
@@ -376,7 +348,10 @@ groups:
         annotations:
           summary: VM {{ $labels.vmid }} was stopped by an error, or hangs
           description: >-
-            VM {{ $labels.vmid }} is halted or hangs: QEMU {{ with $labels.status }}reports the status {{ . }}{{ else }}does not answer{{ end }}.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
+            VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}) on {{ .Labels.node }}{{ end }} is halted or hangs:
+            QEMU {{ with $labels.status }}reports the status {{ . }}{{ else }}does not answer{{ end }}.
             First step: {{ if eq $labels.status "io-error" }}Make space on its storage or repair it, then resume the VM in the web interface.
             {{- else }}Look at its console in the web interface before you reset it.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
@@ -385,7 +360,7 @@ groups:
       # The second metric is from an exporter with only a token, which counts from the end of the task.
       - alert: VMPausedAfterMigration
         expr: |
-          group by (cluster, vmid) (qemu_paused_after_migration_seconds > 30 or quorate_migration_paused_seconds > 30)
+          max by (cluster, vmid) (qemu_paused_after_migration_seconds > 30 or quorate_migration_paused_seconds > 30)
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])
         for: 0s
         keep_firing_for: 2m
@@ -393,7 +368,12 @@ groups:
         annotations:
           summary: VM {{ $labels.vmid }} has been paused since its migration
           description: >-
-            VM {{ $labels.vmid }} has been paused since its migration, and does not continue by itself.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
+            {{ $newest := printf "topk(1, quorate_migration_start_timestamp_seconds{cluster=%q, vmid=%q})" $cluster $labels.vmid | query -}}
+            VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}){{ end }} has been paused for {{ $value | humanizeDuration }}, since its migration
+            {{- range $newest }} from {{ .Labels.node }}{{ with .Labels.target }} to {{ . }}{{ end }}{{ end }}.
+            It does not continue by itself.{{ range $guest }} Proxmox VE lists it on {{ .Labels.node }}.{{ end }}
             First step: Check that it does not run on another node before you resume it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
@@ -408,7 +388,12 @@ groups:
         annotations:
           summary: The migration of VM {{ $labels.vmid }} makes no progress
           description: >-
-            The migration of VM {{ $labels.vmid }} makes no progress: the VM changes its memory as fast as QEMU sends it, or nothing is sent.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
+            {{ $newest := printf "topk(1, quorate_migration_start_timestamp_seconds{cluster=%q, vmid=%q})" $cluster $labels.vmid | query -}}
+            The migration of VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}){{ end }}
+            {{- range $newest }} from {{ .Labels.node }}{{ with .Labels.target }} to {{ . }}{{ end }}{{ end }} makes no progress:
+            the VM changes its memory as fast as QEMU sends it, or nothing is sent.
             First step: If a long freeze is a problem for this VM, stop the migration task now.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
 
@@ -423,8 +408,10 @@ groups:
         annotations:
           summary: The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} failed
           description: >-
-            The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.target }} to {{ . }}{{ end }}
-            has failed. The guest usually stays on {{ $labels.node }}.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id=%q} and on (job) quorate_source_up)" $cluster $labels.id | query -}}
+            The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ range $guest }} ({{ .Labels.name }}){{ end }}
+            from {{ $labels.node }}{{ with $labels.target }} to {{ . }}{{ end }} has failed. The guest usually stays on {{ $labels.node }}.
             First step: Open the failed task of the node in the web interface. The last lines of its log show the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
@@ -439,7 +426,13 @@ groups:
         annotations:
           summary: The migration of VM {{ $labels.vmid }} paused it for at least {{ $value | humanizeDuration }}
           description: >-
-            VM {{ $labels.vmid }} was paused for at least {{ $value | humanizeDuration }} by its migration. Clients may have lost their connections.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
+            {{ $starts := printf "quorate_migration_start_timestamp_seconds{cluster=%q, vmid=%q}" $cluster $labels.vmid -}}
+            {{ $recent := printf "group by (node, target) (%s + quorate_migration_duration_seconds > time() - 720)" $starts | query -}}
+            VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}){{ end }} was paused for at least {{ $value | humanizeDuration }} by its migration
+            {{- range $i, $_ := sortByLabel "node" $recent }}{{ if $i }} or{{ end }} from {{ .Labels.node }}{{ with .Labels.target }} to {{ . }}{{ end }}{{ end }}.
+            Clients may have lost their connections.
             First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
@@ -447,11 +440,11 @@ groups:
   - name: quorate-core-storage
     interval: 15s
     rules:
-      # More than 90 % of a storage for guests or backups are used. Thick LVM is left out: its disks have all their space.
+      # A storage for guests or backups has little free space. Thick LVM is left out: its disks have all their space.
       # A shared storage has no node, so it fires only one alert.
       - alert: StorageNearFull
         expr: |
-          last_over_time(group by (cluster, node, storage) (
+          last_over_time(max by (cluster, node, storage) (
             label_replace(quorate_storage_used_ratio > 0.9, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 15m
         keep_firing_for: 1m
@@ -459,15 +452,15 @@ groups:
         annotations:
           summary: Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is nearly full
           description: >-
-            Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is more than 90 % full.
+            Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is {{ $value | humanizePercentage }} full.
             If the rest is used up, guests with disks there can stop, and backups to it fail.
             First step: Open the storage in the web interface of Proxmox VE, and find out what needs the space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
 
-      # More than 98 % of a storage for the disks of guests are used.
+      # A storage for the disks of guests has almost no free space.
       - alert: StorageFull
         expr: |
-          last_over_time(group by (cluster, node, storage) (
+          last_over_time(max by (cluster, node, storage) (
             label_replace(quorate_storage_used_ratio{holds="guests"} > 0.98, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 5m
         keep_firing_for: 1m
@@ -475,7 +468,7 @@ groups:
         annotations:
           summary: Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is full
           description: >-
-            Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is more than 98 % full.
+            Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is {{ $value | humanizePercentage }} full.
             Guests with disks there can stop, and lose data. On ZFS without thin provisioning, the space may only be reserved.
             First step: Delete what is not needed: old snapshots, backups, ISO images and unused disks of guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
@@ -522,8 +515,11 @@ groups:
         annotations:
           summary: The backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }} is overdue
           description: >-
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id=%q} and on (job) quorate_source_up)" $cluster $labels.id | query -}}
             The last two scheduled runs of a backup job have not saved {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            to {{ $labels.storage }}. If its data is lost, you can restore only an old state, or none.
+            {{- range $guest }} ({{ .Labels.name }}) on {{ .Labels.node }}{{ end }} to {{ $labels.storage }}.
+            If its data is lost, you can restore only an old state, or none.
             First step: In the web interface, check that pvescheduler runs on the node of the guest (node > System).
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
 
@@ -536,7 +532,11 @@ groups:
         annotations:
           summary: Replication job {{ $labels.id }} fails
           description: >-
-            Replication job {{ $labels.id }} of guest {{ $labels.id | reReplaceAll "-.*" "" }} fails, or is more than an hour behind its schedule.
+            {{ $vmid := $labels.id | reReplaceAll "-.*" "" -}}
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id=~'.+/%s'} and on (job) quorate_source_up)" $cluster $vmid | query -}}
+            Replication job {{ $labels.id }} of guest {{ $vmid }}{{ range $guest }} ({{ .Labels.name }}) on {{ .Labels.node }}{{ end }}
+            fails, or is more than an hour behind its schedule.
             If the node of the guest fails, all data since the last successful run is lost.
             First step: Open the job in the web interface (guest > Replication), and read its log. If it shows no error, check that pvescheduler runs.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md

@@ -613,7 +613,7 @@ groups:
           severity: warning
           subject: hardware
         annotations:
-          description: Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot when the node last answered{{ end }}. In the week before, it was at least 10 °C cooler. A fan or the air conditioning may have failed.
+          description: Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot when the node last answered{{ end }}. {{- $sensor := printf "cluster=%q, chip=%q, sensor=%q" (or $labels.cluster "") $labels.chip $labels.sensor }} {{- $week := "max(last_over_time(quorate:temperature_of_week:max{%s}[2h]) and on (cluster, instance) quorate:instance_node{node=%q})" }} {{- range printf $week $sensor $labels.node | query }} In the week before, it had at most {{ printf "%.0f" .Value }} °C.{{ end }} A fan or the air conditioning may have failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md
           summary: '{{ $labels.node }} is much hotter than usual{{ with $labels.cluster }} ({{ . }}){{ end }}'
 

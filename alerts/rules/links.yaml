@@ -383,7 +383,7 @@ groups:
           severity: warning
           subject: links
         annotations:
-          description: 5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}5 ms. Guests are not affected yet, but the cluster can become unstable.
+          description: 5 % of the round trips to {{ $labels.node }} take {{ with $value }}longer than {{ . | humanizeDuration }}{{ else }}too long{{ end }}. Guests are not affected yet, but the cluster can become unstable.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow{{ with $labels.cluster }} ({{ . }}){{ end }}
 

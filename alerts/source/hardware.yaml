@@ -597,8 +597,11 @@ groups:
         end: '{{ $labels.node }} is no longer unusually hot'
         description: >-
           Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot
-          when the node last answered{{ end }}. In the
-          week before, it was at least $threshold_text(TemperatureUnusual) °C cooler. A fan or the air conditioning may have failed.
+          when the node last answered{{ end }}.
+          {{- $sensor := printf "cluster=%q, chip=%q, sensor=%q" (or $labels.cluster "") $labels.chip $labels.sensor }}
+          {{- $week := "max(last_over_time(quorate:temperature_of_week:max{%s}[2h]) and on (cluster, instance) quorate:instance_node{node=%q})" }}
+          {{- range printf $week $sensor $labels.node | query }} In the week before, it had at most {{ printf "%.0f" .Value }} °C.{{ end }}
+          A fan or the air conditioning may have failed.
 
       # One alert for the cluster, because an old unit of the service has this effect on all nodes.
       - record: quorate:disks_read:ratio

@@ -374,7 +374,7 @@ groups:
         short: A corosync link is slow
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow'
         end: corosync link {{ $labels.link }} of node {{ $labels.node }} is no longer slow
-        description: '5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}$threshold_text(CorosyncLinkSlow) ms. Guests are not affected yet, but the cluster can become unstable.'
+        description: '5 % of the round trips to {{ $labels.node }} take {{ with $value }}longer than {{ . | humanizeDuration }}{{ else }}too long{{ end }}. Guests are not affected yet, but the cluster can become unstable.'
 
       # The loss, for the nodes with the largest share.
       - alert: CorosyncLinkLossy

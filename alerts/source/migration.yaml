@@ -253,7 +253,7 @@ groups:
         ends_by_itself: it is about the past minutes
         short: A migration paused a VM too long
         title: >-
-          $migrated_vm() was paused for more than $threshold_text(MigrationLongPause) s by its migration$from_to(
+          $migrated_vm() was paused too long by its migration$from_to(
           topk by (cluster) (1, qemu_migration_source_stopped_timestamp_seconds{vmid=%q})
           and on (cluster, vmid) quorate:vm_last_pause:seconds > $threshold(MigrationLongPause),
           topk by (cluster) (1, qemu_migration_destination_running_timestamp_seconds{vmid=%q}))

@@ -606,6 +606,7 @@ groups:
           {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
           {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }}
           {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }}
+          {{- if printf "quorate:guest_outlook{%s, outcome=~'starts|may-not-start'}" $of | query }} If a restart by HA fails, you get another message.{{ end }}
           {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
           {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}
           {{- if $runs }} if the watchdog resets {{ $labels.node }}{{ else }}, unless {{ $labels.node }} still runs{{ end }}{{ end }}: {{ template "guests" . }}{{ end }}

@@ -128,7 +128,7 @@ tests:
           - exp_labels: {severity: critical, subject: quorum, cluster: east, node: pve2, guests: 'off'}
             exp_annotations:
               summary: 'Node pve2 does not answer (east)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). If a restart by HA fails, you get another message. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a guest that does not start at boot is still off after the failure of its node, and after a gap in the data

@@ -31,6 +31,6 @@ tests:
             exp_annotations:
               summary: pve1 is much hotter than usual (east)
               description: >-
-                Sensor temp1 of platform_coretemp_0 measures 86 °C. In the week before, it was at least 10 °C cooler.
+                Sensor temp1 of platform_coretemp_0 measures 86 °C. In the week before, it had at most 50 °C.
                 A fan or the air conditioning may have failed.
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md

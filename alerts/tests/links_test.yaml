@@ -372,7 +372,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 is slow (a)'
-              description: '5 % of the round trips to pve3 take longer than 19.5ms. The limit is 5 ms. Guests are not affected yet, but the cluster can become unstable.'
+              description: '5 % of the round trips to pve3 take longer than 19.5ms. Guests are not affected yet, but the cluster can become unstable.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
 
   - name: round trips of all links take between 5 and 10 ms

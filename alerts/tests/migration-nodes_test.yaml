@@ -19,7 +19,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve1 to pve2'
+              summary: 'vm:100 (mail) was paused too long by its migration from pve1 to pve2'
               description: 'vm:100 did not answer for about 3.25s while it migrated. It runs again, but clients may have lost their connections.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
@@ -87,7 +87,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration from pve2 to pve1'
+              summary: 'vm:100 (mail) was paused too long by its migration from pve2 to pve1'
               description: 'vm:100 did not answer for about 3s while it migrated. It runs again, but clients may have lost their connections.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
@@ -110,7 +110,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 (mail) was paused for more than 2.5 s by its migration'
+              summary: 'vm:100 (mail) was paused too long by its migration'
               description: 'vm:100 did not answer for about 4s while it migrated. It runs again, but clients may have lost their connections.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 

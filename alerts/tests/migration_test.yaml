@@ -216,7 +216,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
-              summary: 'vm:100 was paused for more than 2.5 s by its migration (east)'
+              summary: 'vm:100 was paused too long by its migration (east)'
               description: 'vm:100 did not answer for about 4.3s while it migrated. It runs again, but clients may have lost their connections.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
       - {eval_time: 12m, alertname: MigrationLongPause, exp_alerts: []}

@@ -48,7 +48,7 @@ tests:
           - exp_labels: {severity: critical, subject: quorum, node: pve2, guests: 'off'}
             exp_annotations:
               summary: 'Node pve2 does not answer'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 3 HA guests may not start on another node: vm:100 (db), vm:102 (mail), vm:103 (wiki).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 3 HA guests may not start on another node: vm:100 (db), vm:102 (mail), vm:103 (wiki). If a restart by HA fails, you get another message.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       # Only in the text: it must not change.
       - {eval_time: 5m45s, alertname: NodeDown, exp_alerts: *message}

@@ -30,5 +30,5 @@ tests:
           - exp_labels: {severity: critical, subject: quorum, node: pve2, guests: 'off'}
             exp_annotations:
               summary: 'Node pve2 does not answer'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 HA guest cannot start on another node: vm:100 (db).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 HA guest cannot start on another node: vm:100 (db). If a restart by HA fails, you get another message.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md

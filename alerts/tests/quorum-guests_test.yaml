@@ -32,7 +32,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). If a restart by HA fails, you get another message. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the node was the HA master
@@ -58,7 +58,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 does not answer (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. Another node becomes HA master. About 3 minutes after the loss, HA restarts 1 guest: vm:101 (web).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. Another node becomes HA master. About 3 minutes after the loss, HA restarts 1 guest: vm:101 (web). If a restart by HA fails, you get another message.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: HA is disarmed

@@ -49,7 +49,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is cut off from the cluster (a)'
-              description: 'The cluster lost contact with pve2. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off if the watchdog resets pve2: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). If a restart by HA fails, you get another message. 1 guest without HA stays off if the watchdog resets pve2: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: without HA guests, nothing resets it

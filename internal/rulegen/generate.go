@@ -92,7 +92,7 @@ func newGenerator(files []sourceFile, s Settings) generator {
 	g.functions["any_job"] = constant(`job=~"` + anyJob + `"`)
 	g.functions["inhibited"] = inhibited
 	g.functions["last_known"] = g.memory.lastKnown
-	g.functions["threshold"], g.functions["threshold_text"] = thresholdFunctions(thresholdsOf(files), s.Changes)
+	g.functions["threshold"] = thresholdFunction(thresholdsOf(files), s.Changes)
 	return g
 }
 

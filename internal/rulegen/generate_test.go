@@ -28,7 +28,7 @@ groups:
         for: 30m
         threshold: {value: 80, min: 1, max: 100, scale: 0.01, meaning: heat}
         severity: warning
-        title: Above $threshold_text(Hot)
+        title: Too hot
         description: '{{ $value }}'
 `
 

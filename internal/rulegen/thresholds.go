@@ -41,10 +41,9 @@ func thresholdsOf(files []sourceFile) []Threshold {
 	return all
 }
 
-// thresholdFunctions returns the macros $threshold(ALERT), which has the unit of the series and is for expressions, and
-// $threshold_text(ALERT), which has the user's unit and is for messages.
-func thresholdFunctions(all []Threshold, changes map[string]Change) (inSeries, inText function) {
-	format := func(arguments []string, scaled bool) (string, error) {
+// thresholdFunction returns the macro $threshold(ALERT), which has the unit of the series.
+func thresholdFunction(all []Threshold, changes map[string]Change) function {
+	return func(arguments []string) (string, error) {
 		if len(arguments) != 1 {
 			return "", errors.New("it needs the name of an alert")
 		}
@@ -57,15 +56,8 @@ func thresholdFunctions(all []Threshold, changes map[string]Change) (inSeries, i
 		if changed := changes[arguments[0]].Threshold; changed != nil {
 			value = *changed
 		}
-		if scaled {
-			value *= cmp.Or(all[at].Scale, 1)
-		}
 
 		const digits = 12 // hides rounding errors, so that 95 * 0.01 is printed as 0.95
-		return strconv.FormatFloat(value, 'g', digits, 64), nil
+		return strconv.FormatFloat(value*cmp.Or(all[at].Scale, 1), 'g', digits, 64), nil
 	}
-
-	inSeries = func(arguments []string) (string, error) { return format(arguments, true) }
-	inText = func(arguments []string) (string, error) { return format(arguments, false) }
-	return inSeries, inText
 }

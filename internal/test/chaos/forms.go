@@ -121,7 +121,6 @@ func otherForms() []form {
 		says(`the alert about node {N} has ended, but the state of the node is unknown`),
 		details(
 			`Sensor temp1 of platform_coretemp_0 measures {X} °C, which is its critical temperature`,
-			`The limit is {P}`,
 			`Too many disks of tank have failed`,
 			`({X}% of the space|At least {X}% of the metadata) is used`,
 			`{X} (backup has|backups have) not succeeded since then: {G}( to (nas|rbd)(, {G})?)*( and {X} more)?`,

@@ -58,6 +58,7 @@ func guestForms() []form {
 		says(`{X} HA guests? (is|are) off`+list, lostAnd(underHA(true))...),
 		says(`{X} HA guests? (is|are) on {N}(, which resets itself if it still runs)?`+list, guestsMayRun, guestsAreOfLostNodes, underHA(true)),
 		says(`About {P} after the loss, HA restarts {X} guests?: {G}`, guestsAreOfLostNodes, underHA(true), countsGuests, restartsAfterLoss),
+		advice(`If a restart by HA fails, you get another message`),
 		says(`HA is disarmed, and does not restart {X} guests?: {G}`, thereIs(disarmed), guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? cannot start on another node: {G}`, guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? may not start on another node: {G}`, guestsAreOfLostNodes, underHA(true)),
@@ -118,7 +119,7 @@ func guestForms() []form {
 			guestsHave(guestHalted)),
 		says(`{G} has been paused since its migration( from {N}( to {N})?)?|{G} has not answered for {P}`, guestsHave(guestHalted)),
 		says(`{G} can freeze for a long time at the end of its migration( from {N}( to {N})?)?`, alert("MigrationNotConverging")),
-		says(`{G} was paused for more than {P} by its migration( from {N}( to {N})?)?`, alert("MigrationLongPause")),
+		says(`{G} was paused too long by its migration( from {N}( to {N})?)?`, alert("MigrationLongPause")),
 		says(`A migration away from node {N} failed`, alert("HAMigrationFailed")),
 		says(`Migrations away from node {N} fail again and again`, alert("MigrationFailing")),
 		details(

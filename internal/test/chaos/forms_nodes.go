@@ -119,7 +119,7 @@ func nodeForms() []form {
 			`(It failed|{N} lost it) at least {X} times`,
 			`The link went down (at least )?{X} times in {P}`,
 			`{X}% of the packets to {N} are lost`,
-			`{X} % of the round trips to {N} take longer than {P}`,
+			`{X} % of the round trips to {N} take (longer than {P}|too long)`,
 			`Corosync lost its token {X} times in {P}`,
 			`Corosync waited for {P} in the last {P}`,
 		),

@@ -1,6 +1,7 @@
 package ruletests
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 	"testing/fstest"
 
 	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
@@ -17,13 +19,9 @@ import (
 )
 
 // A query that fails replaces its whole annotation by the error. So a summary has none, and still names the fault.
-func TestOnlyThreeDescriptionsOfTheCoreHaveQueries(t *testing.T) {
+func TestOnlyDescriptionsOfTheCoreHaveQueries(t *testing.T) {
 	hasQuery := regexp.MustCompile(`{{[^}]*\bquery\b|\| *query\b`).MatchString
 	for _, r := range coreAlerts(t) {
-		namesGuests := slices.Contains([]string{"NodeDown", "GuestStorageLost", "BackupFailed"}, r.Alert)
-		if hasQuery(r.Annotations["description"]) != namesGuests {
-			t.Errorf("the description of %s should have a query: %t", r.Alert, namesGuests)
-		}
 		if hasQuery(fmt.Sprint(r.Annotations["summary"], r.Annotations["runbook_url"], r.Labels)) {
 			t.Errorf("%s has a query outside of its description", r.Alert)
 		}
@@ -46,8 +44,10 @@ func TestNoCommandOfTheCoreHasAPlaceholderOrMutesItsAlert(t *testing.T) {
 type namingCase struct {
 	name, alert string
 	value       int
-	series      []string // each has the value 1, unless it ends with " 0"
-	want        string   // the description before its first step
+	labels      map[string]string // further labels of the alert
+	series      []string          // each has the value 1, unless it ends with " 0"
+	want        string            // the description before its first step
+	step        string            // the first step, if it is a template
 }
 
 func lostGuest(id, name, outcome string) string {
@@ -56,6 +56,7 @@ func lostGuest(id, name, outcome string) string {
 
 func namingCases() []namingCase {
 	const nodeDown = "Node pve3 has failed or is cut off, or its corosync does not work. "
+	const followUp = " If a restart by HA fails, you get another message."
 	var seven []string
 	for vmid := 101; vmid <= 107; vmid++ {
 		seven = append(seven, lostGuest(fmt.Sprint("qemu/", vmid), "", "starts"))
@@ -69,12 +70,12 @@ func namingCases() []namingCase {
 				lostGuest("lxc/104", "ci", "no-ha"), lostGuest("qemu/105", "pinned", "stays-off"), lostGuest("qemu/106", "web", "disarmed"),
 				`quorate_guest_lost_info{node="pve2", id="qemu/200", name="elsewhere", outcome="starts"}`,
 			},
-			want: nodeDown + "6 guests ran there. HA restarts vm:101 (db) on another node. HA may fail to restart vm:102 (big), vm:103 (new). " +
-				"Nothing restarts ct:104 (ci), vm:105 (pinned), vm:106 (web) while the node is offline.",
+			want: nodeDown + "6 guests ran there. HA restarts vm:101 (db) on another node. HA may fail to restart vm:102 (big), vm:103 (new)." +
+				followUp + " Nothing restarts ct:104 (ci), vm:105 (pinned), vm:106 (web) while the node is offline.",
 		},
 		{
 			name: "five guests are named", alert: "NodeDown", value: 7, series: seven,
-			want: nodeDown + "7 guests ran there. HA restarts vm:101, vm:102, vm:103, vm:104, vm:105 and 2 more on another node.",
+			want: nodeDown + "7 guests ran there. HA restarts vm:101, vm:102, vm:103, vm:104, vm:105 and 2 more on another node." + followUp,
 		},
 		{
 			name: "a name stays text", alert: "NodeDown", value: 1, series: []string{lostGuest("qemu/101", `%s"} {{ 1 }}`, "no-ha")},
@@ -154,18 +155,20 @@ func (c namingCase) play(t *testing.T, groups []alerts.Group, cluster string, in
 		}
 	}
 	_, step, _ := strings.Cut(description, " First step: ")
+	step = cmp.Or(c.step, step)
 
 	rule := alerts.Rule{Alert: c.alert, Expr: "fault", Annotations: map[string]string{"description": description}}
 	want := textAlert{
 		Labels:      map[string]string{"node": "pve3", "cluster": cluster},
 		Annotations: map[string]string{"description": c.want + " First step: " + step},
 	}
+	maps.Copy(want.Labels, c.labels)
 	maps.DeleteFunc(want.Labels, func(_, value string) bool { return value == "" })
 
 	var test yaml.Node
 	if err := test.Encode(textTest{
 		Interval: coreStep.String(),
-		Input:    append(input, inputSeries{fmt.Sprintf(`fault{node="pve3", cluster=%q}`, cluster), fmt.Sprint(c.value)}),
+		Input:    append(input, inputSeries{"fault" + labels.FromMap(want.Labels).String(), fmt.Sprint(c.value)}),
 		Checks:   []textCheck{{Name: c.alert, Want: []textAlert{want}}},
 	}); err != nil {
 		t.Fatal(err)
@@ -183,6 +186,9 @@ func strangers(job, cluster string) []inputSeries {
 		`quorate_storage_probably_hangs{node="pve1", storage="stranger"}`,
 		`quorate_guest_backup_failed{node="pve3", id="qemu/900"}`,
 		`pve_guest_info{id="qemu/101", name="stranger"}`,
+		`quorate_source_up{source="pve"}`,
+		`quorate_migration_start_timestamp_seconds{vmid="101", node="stranger"}`,
+		`quorate_migration_duration_seconds{vmid="101", node="stranger"}`,
 	}}.stored(job, cluster, "")
 }
 
@@ -193,7 +199,7 @@ func TestCoreNamesTheGuestsOfItsCluster(t *testing.T) {
 	}
 	otherExporter := inputSeries{`pve_guest_info{job="pve", id="qemu/101", name="stranger"}`, "1"}
 
-	for _, c := range namingCases() {
+	for _, c := range slices.Concat(namingCases(), singleObjectCases()) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			for _, cluster := range []string{"", `the "lab" 100%`} {
@@ -213,7 +219,7 @@ func TestTheCoreOfABundleNamesTheGuestsOfItsJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, c := range namingCases() {
+	for _, c := range slices.Concat(namingCases(), singleObjectCases()) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			c.play(t, groups, "a", slices.Concat(c.stored("mine", "a", "my_"), strangers("other", "a")))

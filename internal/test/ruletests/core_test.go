@@ -209,22 +209,6 @@ func TestCoreReadsDocumentedMetricsOfAnyJobAndKeepsClustersApart(t *testing.T) {
 	}
 }
 
-func TestCoreHasTheJobsOfTheManualWithThatForATokenFirst(t *testing.T) {
-	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	rest := strings.ReplaceAll(string(text), "\n#   ", "\n")
-	for _, page := range []string{"01-token.md", "04-prometheus.md"} {
-		job := testkit.CoreConfig(t, "../../../docs/"+page)
-		var found bool
-		if _, rest, found = strings.Cut(rest, job); !found {
-			t.Fatalf("the next job in core.yaml is not that of %s:\n%s", page, job)
-		}
-	}
-}
-
 // With honor_labels, all nodes would write into the same series of such a metric, and Prometheus would count errors.
 func TestCoreJobDropsMetricsWithTheLabelsOfATarget(t *testing.T) {
 	drop := regexp.MustCompile(`regex: '(.*)', action: drop`).FindStringSubmatch(testkit.CoreConfig(t, "../../../docs/04-prometheus.md"))

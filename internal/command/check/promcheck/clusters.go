@@ -145,7 +145,7 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 // checkTargetLabels reports labels of targets that replace those of the exporter. honor_labels prevents that. But the full set takes
 // no label node even then, because that label would also be on series that are about no node.
 func (s snapshot) checkTargetLabels(name string) (items []check.Item) {
-	const honor = "set `honor_labels: true` as in the job at the head of core.yaml, or "
+	const honor = "set `honor_labels: true` in the job, or "
 	repair := "remove this label from the targets and from relabel_configs"
 	if s.hasCopiedCore() {
 		repair = honor + repair

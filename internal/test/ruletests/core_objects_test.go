@@ -1,0 +1,75 @@
+package ruletests
+
+import "slices"
+
+// singleObjectCases returns the descriptions of alerts about one guest, OSD or storage.
+func singleObjectCases() []namingCase {
+	byVMID := map[string]string{"vmid": "101"}
+	guests := []string{
+		`quorate_source_up{source="pve"}`,
+		`pve_guest_info{id="qemu/101", name="db", node="pve1"}`,
+		`pve_guest_info{id="qemu/1010", name="other", node="pve2"}`,
+	}
+	migrations := slices.Concat(guests, []string{
+		`quorate_migration_start_timestamp_seconds{vmid="101", task="old", node="pve2", target="pve3"} 0`,
+		`quorate_migration_start_timestamp_seconds{vmid="101", task="new", node="pve3", target="pve1"}`,
+		`quorate_migration_duration_seconds{vmid="101", task="new", node="pve3", target="pve1"}`,
+	})
+	const (
+		noProgress = " makes no progress: the VM changes its memory as fast as QEMU sends it, or nothing is sent."
+		restartOSD = "If its node is up, look for disk errors there with `dmesg -T`. " +
+			"If there are none, run `systemctl reset-failed ceph-osd@12; systemctl start ceph-osd@12`."
+	)
+
+	return []namingCase{
+		{
+			name: "a halted VM", alert: "VMStoppedByError", labels: byVMID, series: guests,
+			want: "VM 101 (db) on pve1 is halted or hangs: QEMU does not answer.",
+			step: "Look at its console in the web interface before you reset it.",
+		},
+		{
+			name: "a paused VM", alert: "VMPausedAfterMigration", value: 45, labels: byVMID, series: migrations,
+			want: "VM 101 (db) has been paused for 45s, since its migration from pve3 to pve1. It does not continue by itself. " +
+				"Proxmox VE lists it on pve1.",
+		},
+		{
+			name: "the newest migration is stuck", alert: "MigrationNotConverging", labels: byVMID, series: migrations,
+			want: "The migration of VM 101 (db) from pve3 to pve1" + noProgress,
+		},
+		{name: "the stuck migration is unknown", alert: "MigrationNotConverging", labels: byVMID, want: "The migration of VM 101" + noProgress},
+		{
+			name: "a long pause", alert: "MigrationLongPause", value: 7, labels: byVMID, series: migrations,
+			want: "VM 101 (db) was paused for at least 7s by its migration from pve3 to pve1. Clients may have lost their connections.",
+		},
+		{
+			name: "a long pause in one of two migrations", alert: "MigrationLongPause", value: 7, labels: byVMID,
+			series: slices.Concat(migrations, []string{`quorate_migration_duration_seconds{vmid="101", task="old", node="pve2", target="pve3"}`}),
+			want: "VM 101 (db) was paused for at least 7s by its migration from pve2 to pve3 or from pve3 to pve1. " +
+				"Clients may have lost their connections.",
+		},
+		{
+			name: "a failed migration", alert: "HAMigrationFailed", labels: map[string]string{"id": "qemu/101", "target": "pve2"}, series: guests,
+			want: "The migration of vm:101 (db) from pve3 to pve2 has failed. The guest usually stays on pve3.",
+		},
+		{
+			name: "an old backup", alert: "GuestBackupOld", labels: map[string]string{"id": "qemu/101", "storage": "nas"}, series: guests,
+			want: "The last two scheduled runs of a backup job have not saved vm:101 (db) on pve1 to nas. " +
+				"If its data is lost, you can restore only an old state, or none.",
+		},
+		{
+			name: "a replication", alert: "ReplicationFailed", labels: map[string]string{"id": "101-0"}, series: guests,
+			want: "Replication job 101-0 of guest 101 (db) on pve1 fails, or is more than an hour behind its schedule. " +
+				"If the node of the guest fails, all data since the last successful run is lost.",
+		},
+		{
+			name: "an OSD", alert: "CephOSDDown", labels: map[string]string{"ceph_daemon": "osd.12", "hostname": "pve3"},
+			want: "Ceph daemon osd.12 on pve3 is down, so its copies of the data are not available.",
+			step: restartOSD,
+		},
+		{
+			name: "an OSD on an unknown node", alert: "CephOSDDown", labels: map[string]string{"ceph_daemon": "osd.12"},
+			want: "Ceph daemon osd.12 is down, so its copies of the data are not available. On any node, `ceph osd tree down` shows where it is.",
+			step: restartOSD,
+		},
+	}
+}
