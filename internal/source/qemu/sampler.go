@@ -35,6 +35,9 @@ type SamplerConfig struct {
 	// TaskDir is the directory with the task lists that Tasks reads. The Sampler calls Tasks whenever these lists change.
 	TaskDir string
 
+	// NewWatcher opens inotify; default fsnotify.NewWatcher. If it fails, the directories are only listed.
+	NewWatcher func() (*fsnotify.Watcher, error)
+
 	// The intervals. Each has a default, which is used if it is 0.
 	Idle  time.Duration // between two samples of a VM that does not migrate; default 1 s
 	Often time.Duration // between two samples of a VM that migrates or may be about to; default 200 ms
@@ -66,8 +69,7 @@ const (
 // A Sampler follows the migrations of this node. Each VM has its own goroutine, so that a VM that hangs does not delay the others.
 type Sampler struct {
 	SamplerConfig
-	stats      *source.Stats
-	newWatcher func() (*fsnotify.Watcher, error)
+	stats *source.Stats
 
 	mu        sync.Mutex
 	tracker   *Tracker
@@ -127,11 +129,13 @@ func NewSampler(c SamplerConfig) *Sampler {
 	c.Rest = cmp.Or(c.Rest, RestInterval)
 	c.List = cmp.Or(c.List, 250*time.Millisecond)
 	c.Task = cmp.Or(c.Task, 2*time.Second)
+	if c.NewWatcher == nil {
+		c.NewWatcher = fsnotify.NewWatcher
+	}
 
 	s := &Sampler{SamplerConfig: c, tracker: NewTracker(time.Now()), vms: map[int]*vm{}, stats: source.NewStats("qmp", nil, reasons...)}
 	s.tracker.ended = s.logEnded
 	s.tracker.countsTasks = c.Tasks != nil
-	s.newWatcher = fsnotify.NewWatcher
 	return s
 }
 
@@ -183,7 +187,7 @@ func (s *Sampler) Run(ctx context.Context) {
 		dir:        s.Dir,
 		interval:   s.List,
 		log:        s.Log,
-		newWatcher: s.newWatcher,
+		newWatcher: s.NewWatcher,
 		list:       func(bool) error { return s.list(ctx, &all) },
 		changed: func(e fsnotify.Event) bool {
 			s.socketChanged(ctx, &all, e)

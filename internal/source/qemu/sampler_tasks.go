@@ -18,7 +18,7 @@ func (s *Sampler) followTasks(ctx context.Context) {
 		dir:        s.TaskDir,
 		interval:   s.Task,
 		log:        s.Log,
-		newWatcher: s.newWatcher,
+		newWatcher: s.NewWatcher,
 		list:       s.readTasks,
 		changed: func(e fsnotify.Event) bool {
 			name := filepath.Base(e.Name)

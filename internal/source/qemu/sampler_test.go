@@ -116,7 +116,7 @@ func (f *fakeQEMUs) run(t testing.TB, c SamplerConfig) *Sampler {
 	}
 	s := NewSampler(c)
 	if f.inotifyErr != nil {
-		s.newWatcher = func() (*fsnotify.Watcher, error) { return nil, f.inotifyErr }
+		s.NewWatcher = func() (*fsnotify.Watcher, error) { return nil, f.inotifyErr }
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
