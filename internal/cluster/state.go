@@ -67,6 +67,9 @@ type State struct {
 	FailedReplications []FailedReplication
 	OverdueBackups     []OverdueBackup
 
+	// Services has the recent states of some units, by unit and node. A unit has no entry if nothing asks for it.
+	Services map[string]map[string]pve.ServiceState
+
 	// Only a remote exporter fills the next fields.
 	DisksOn     map[pve.GuestID][]string // the storages with disks of each guest whose configuration was read
 	BadURLs     []string                 // why URLs of online nodes do not work, and what to do
