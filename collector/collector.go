@@ -81,6 +81,10 @@ type Sources struct {
 	NodeTime      func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
 	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
 
+	// These two continue what an earlier exporter has seen. NewExporter replaces nil with an empty one.
+	Open       *faults.Open
+	Selections *watch.Selections
+
 	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
 	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)
 }

@@ -16,7 +16,9 @@ var guestBackupOverdue = NewGauge("quorate_guest_backup_overdue",
 // addOverdueBackups judges the backups of the guests of the nodes that this exporter watches.
 func (s *Scrape) addOverdueBackups(m *Metrics, state cluster.State) {
 	byNode := map[string]map[jobKey]watch.Judgement{}
+	var nodes []string
 	if state.HasQuorum() && state.Guests != nil {
+		nodes = state.NodeNames()
 		for node, guests := range s.guestSchedules(state) {
 			if evidence, isRead := s.backupEvidence(node, state); isRead {
 				byNode[node] = forRunningGuests(evidence.JudgeBackups(guests), state, node)
@@ -24,7 +26,7 @@ func (s *Scrape) addOverdueBackups(m *Metrics, state cluster.State) {
 		}
 	}
 
-	for key, isOverdue := range s.exporter.backupFaults.update(byNode, state.At) {
+	for key, isOverdue := range s.exporter.backupFaults.update(byNode, nodes, state.At) {
 		m.Add(guestBackupOverdue, boolean(isOverdue), key.id, key.storage)
 	}
 }
@@ -41,7 +43,11 @@ func (s *Scrape) guestSchedules(state cluster.State) map[string][]watch.GuestSch
 			byNode[n.Name] = remote.schedules[n.Name]
 		}
 	}
-	return byNode
+
+	if len(byNode) == 0 {
+		return nil
+	}
+	return s.exporter.sources.Selections.Continue(byNode)
 }
 
 // backupEvidence returns what the tasks show about the backups on a node, and whether they were read.

@@ -34,7 +34,7 @@ func (s *Scrape) addFailedReplications(m *Metrics, state cluster.State) {
 		}
 	}
 
-	for key, fails := range s.exporter.replicationFaults.update(byNode, state.At) {
+	for key, fails := range s.exporter.replicationFaults.update(byNode, nodes, state.At) {
 		m.Add(replicationFailed, boolean(fails), key.id)
 	}
 }

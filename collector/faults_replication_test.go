@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
@@ -26,7 +27,7 @@ func TestAReplicationIsJudgedWithItsTargetAndTheClockOfItsNode(t *testing.T) {
 		known := func(v int64) pve.Int { return pve.Int{V: v, Known: true} }
 		job := pve.ReplicationJob{ID: "100-0", Target: tt.target, LastSync: known(now - 3*hour), FailCount: known(tt.failures), NextSync: known(tt.next)}
 
-		s := &Scrape{exporter: &Exporter{}}
+		s := &Scrape{exporter: &Exporter{replicationFaults: newRecentFaults(faults.NewOpen(time.Now), faults.FailedReplication)}}
 		s.metrics.replications = map[string][]pve.ReplicationJob{"pve1": {job}}
 		s.metrics.remote = &remoteFacts{ClusterView: watch.ClusterView{Nodes: map[string]watch.NodeView{"pve1": {ClockAhead: tt.nodeAhead}}}}
 		state := cluster.State{At: time.Unix(now, 0), Quorate: new(true), Nodes: []cluster.Node{{Name: "pve1"}, {Name: "pve2"}}}

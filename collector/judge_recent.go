@@ -1,9 +1,13 @@
 package collector
 
 import (
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
 
@@ -16,63 +20,85 @@ const excuseDelay = 5 * time.Minute
 // A jobKey has the labels of the series of a fault. storage is "" if the series has no such label.
 type jobKey struct{ id, storage string }
 
+func (k jobKey) object() string { return strings.TrimSpace(k.id + " " + k.storage) }
+
+func jobKeyOf(object string) jobKey {
+	id, storage, _ := strings.Cut(object, " ")
+	return jobKey{id: id, storage: storage}
+}
+
 // recentFaults selects the series of a metric that has only the objects with a fault. It is safe for concurrent use.
 type recentFaults struct {
-	mu     sync.Mutex
-	faults map[jobKey]recentFault
+	open *faults.Open
+	kind faults.Kind
+
+	mu      sync.Mutex
+	endedAt map[jobKey]time.Time
 }
 
-type recentFault struct {
-	node    string    // that had the object at its last judgement
-	endedAt time.Time // zero while the fault lasts, or is undecided
-
-	firstSeen, lastSeen time.Time // with the judgement Fails
+func newRecentFaults(open *faults.Open, kind faults.Kind) *recentFaults {
+	return &recentFaults{open: open, kind: kind, endedAt: map[jobKey]time.Time{}}
 }
 
-// update takes the judgements of each node that was read, and returns whether each series to export is a fault. An object that its node no
-// longer has counts as working.
-func (r *recentFaults) update(byNode map[string]map[jobKey]watch.Judgement, now time.Time) map[jobKey]bool {
+// update takes the judgements of each node that was read, and returns whether each series to export is a fault. nodes has all nodes of
+// the cluster, and is empty if they are unknown. An object counts as working if its node no longer has it, or was removed.
+func (r *recentFaults) update(byNode map[string]map[jobKey]watch.Judgement, nodes []string, now time.Time) map[jobKey]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.faults == nil {
-		r.faults = map[jobKey]recentFault{}
-	}
 
+	var begun []faults.Fault
 	for node, judgements := range byNode {
 		for key, judgement := range judgements {
-			fault, isKnown := r.faults[key]
-			switch {
-			case judgement == watch.Fails && (!isKnown || !fault.endedAt.IsZero()):
-				r.faults[key] = recentFault{node: node, firstSeen: now, lastSeen: now}
-			case judgement == watch.Fails:
-				r.faults[key] = recentFault{node: node, firstSeen: fault.firstSeen, lastSeen: now}
-			case isKnown:
-				fault.node = node
-				r.faults[key] = fault
+			if judgement == watch.Fails {
+				begun = append(begun, faults.Fault{Object: key.object(), Node: node})
 			}
 		}
 	}
 
-	series := map[jobKey]bool{}
-	for key, fault := range r.faults {
-		judgements, isRead := byNode[fault.node]
-		judgement := judgements[key]
-		hasEnded := !fault.endedAt.IsZero()
+	counted := r.open.Follow(r.kind, begun, func(f *faults.Fault) pve.Bool {
+		switch followJob(f, byNode, nodes) {
+		case watch.Undecided:
+			return pve.Bool{}
+		case watch.Works:
+			r.endedAt[jobKeyOf(f.Object)] = now
+			return pve.Bool{Known: true}
+		case watch.Excused:
+			return pve.Bool{V: f.Lasted >= excuseDelay, Known: true}
+		}
+		return pve.Bool{V: true, Known: true}
+	})
 
-		switch {
-		case hasEnded && now.Sub(fault.endedAt).Abs() >= endedFaultLasts:
-			delete(r.faults, key)
-		case hasEnded:
+	series := map[jobKey]bool{}
+	for _, f := range counted {
+		series[jobKeyOf(f.Object)] = true
+	}
+	for key, at := range r.endedAt {
+		if series[key] || now.Sub(at).Abs() >= endedFaultLasts {
+			delete(r.endedAt, key)
+		} else {
 			series[key] = false
-		case !isRead, judgement == watch.Undecided:
-		case judgement == watch.Excused && fault.lastSeen.Sub(fault.firstSeen).Abs() < excuseDelay:
-			delete(r.faults, key)
-		case judgement == watch.Works:
-			r.faults[key] = recentFault{node: fault.node, endedAt: now}
-			series[key] = false
-		default:
-			series[key] = true
 		}
 	}
 	return series
+}
+
+// followJob returns the judgement on the object of an open fault, and sets the node that has it now.
+func followJob(f *faults.Fault, byNode map[string]map[jobKey]watch.Judgement, nodes []string) watch.Judgement {
+	key := jobKeyOf(f.Object)
+	highest := watch.Works
+	isFound := false
+	for node, judgements := range byNode {
+		if judgement, has := judgements[key]; has && judgement >= highest {
+			f.Node = node
+			highest = judgement
+			isFound = true
+		}
+	}
+
+	_, isRead := byNode[f.Node]
+	isRemoved := len(nodes) > 0 && !slices.Contains(nodes, f.Node)
+	if !isFound && !isRead && !isRemoved {
+		return watch.Undecided
+	}
+	return highest
 }

@@ -1,9 +1,11 @@
 package collector
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
 
@@ -13,8 +15,9 @@ func TestOnlyAFaultHasASeriesAndOnlyEvidenceEndsIt(t *testing.T) {
 		return map[string]map[jobKey]watch.Judgement{node: {key: j}}
 	}
 
-	var faults recentFaults
 	now := time.Unix(1_800_000_000, 0)
+	clock := func() time.Time { return now }
+	recent := newRecentFaults(faults.NewOpen(clock), faults.OverdueBackup)
 	for _, step := range []struct {
 		name   string
 		after  time.Duration
@@ -37,10 +40,21 @@ func TestOnlyAFaultHasASeriesAndOnlyEvidenceEndsIt(t *testing.T) {
 		{"it fails again", 0, on("pve2", watch.Fails), "1"},
 		{"it was removed", 0, map[string]map[jobKey]watch.Judgement{"pve2": {}}, "0"},
 		{"it fails during its end", 0, on("pve2", watch.Fails), "1"},
+		{"it lasts", time.Hour, on("pve2", watch.Fails), "1"},
+		{"after a restart, nothing is read", time.Minute, nil, "absent"},
+		{"after a restart, it has an excuse", time.Minute, on("pve2", watch.Excused), "1"},
+		{"after a restart, it is gone", time.Minute, map[string]map[jobKey]watch.Judgement{"pve2": {}}, "0"},
+		{"after a restart, an excuse does not bring it back", time.Minute, on("pve2", watch.Excused), "absent"},
+		{"it fails on a node that is then removed", 0, on("pve3", watch.Fails), "1"},
+		{"that node is no longer read", 0, nil, "0"},
 	} {
 		now = now.Add(step.after)
+		if strings.HasPrefix(step.name, "after a restart") {
+			recent = newRecentFaults(restarted(t, recent.open, clock), faults.OverdueBackup)
+		}
+
 		got := "absent"
-		if fails, exists := faults.update(step.byNode, now)[key]; fails {
+		if fails, exists := recent.update(step.byNode, []string{"pve1", "pve2"}, now)[key]; fails {
 			got = "1"
 		} else if exists {
 			got = "0"

@@ -52,11 +52,11 @@ func PVESpec() Spec {
 		Families: pveClusterFamilies(),
 		Has:      func(s Sources) bool { return s.PVE != nil },
 		Lacks:    "no API token: run `quorate setup` on a node, or set --pve.token-file",
-		Collect:  func(ctx context.Context, s Sources, m *Metrics) error { return s.PVE.collect(ctx, m) },
+		Collect:  func(ctx context.Context, s Sources, m *Metrics) error { return s.PVE.collect(ctx, m, s.Open) },
 	}
 }
 
-func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
+func (s *PVESource) collect(ctx context.Context, m *Metrics, open *faults.Open) error {
 	d := pveData{allLocks: s.FullStateSets}
 	err := readAll(map[string]func() error{
 		"cluster status":    func() (err error) { d.status, err = s.readStatus(ctx, m); return err },
@@ -67,7 +67,7 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 		m.silent = s.Silences.Observe(d.status, d.resources)
 	}
 	if s.Nodes != nil {
-		s.Nodes.collect(ctx, m, d, err == nil)
+		s.Nodes.collect(ctx, m, d, err == nil, open)
 	}
 	d.resources = m.silent.OmitOldValues(d.resources)
 

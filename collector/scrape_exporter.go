@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/corosync"
@@ -56,7 +57,7 @@ type Exporter struct {
 	states     seenStates
 	judge      *Judge
 
-	replicationFaults, backupFaults recentFaults
+	replicationFaults, backupFaults *recentFaults
 }
 
 // NewExporter returns an Exporter for the collectors in specs. It returns an error if src lacks the source of one of them.
@@ -68,7 +69,16 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 		o.Now = time.Now
 	}
 
+	if src.Open == nil {
+		src.Open = faults.NewOpen(o.Now)
+	}
+	if src.Selections == nil {
+		src.Selections = &watch.Selections{}
+	}
+
 	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewJudge(o.Now())}
+	e.replicationFaults = newRecentFaults(src.Open, faults.FailedReplication)
+	e.backupFaults = newRecentFaults(src.Open, faults.OverdueBackup)
 	for _, s := range specs {
 		if s.Scope == Cluster && o.Clusters == ScopeNone {
 			continue

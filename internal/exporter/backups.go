@@ -1,13 +1,12 @@
 package exporter
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
 	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/wait"
@@ -16,8 +15,8 @@ import (
 // backupsInterval is how often the tracker of failed backups gets the backup tasks from the root process.
 const backupsInterval = 5 * time.Second
 
-// openBackups starts the tracker of failed backups. If its state files cannot be read or written, the tracker works from memory.
-func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) error {
+// openBackups starts the tracker of failed backups.
+func (f *Config) openBackups(ctx context.Context, s *Sources, kept *store.Store, root *privsep.Client, log *slog.Logger) error {
 	runs := &backupRunsCopy{
 		readVersion: func(ctx context.Context) (uint64, error) { return call[uint64](ctx, root, readBackupVersion) },
 		readRuns: func(ctx context.Context) (watch.BackupRuns, error) {
@@ -38,19 +37,20 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 		sources.API = client
 	}
 
-	files := newTwinFiles(root, openBackups0, openBackups1)
-	var saved []byte
-	var loadErr error
-	if f.StateDir != "" {
-		saved, loadErr = files.load(ctx)
-	}
-	tracker, err := watch.NewBackupTracker(sources, saved)
-	if err = errors.Join(loadErr, err); err != nil {
+	tracker, err := kept.NewBackupTracker(sources, func() ([]byte, error) {
+		if f.StateDir == "" {
+			return nil, nil
+		}
+		files := newTwinFiles(root, openBackups0, openBackups1)
+		defer files.close()
+		return files.load(ctx)
+	})
+	if err != nil {
 		log.Warn("cannot read the list of failed backups; those older than a day may be missing", "dir", f.StateDir, "err", err)
 	}
 
 	s.FailedBackups = tracker.Failed
-	s.Loop(func(ctx context.Context) error { f.trackBackups(ctx, tracker, files, log); return nil })
+	s.Loop(func(ctx context.Context) error { trackBackups(ctx, tracker, log); return nil })
 	return nil
 }
 
@@ -82,27 +82,12 @@ func (c *backupRunsCopy) read(ctx context.Context) (watch.BackupRuns, error) {
 	return *c.runs, nil
 }
 
-// trackBackups updates the tracker and saves each change, until ctx ends.
-func (f *Config) trackBackups(ctx context.Context, tracker *watch.BackupTracker, files *twinFiles, log *slog.Logger) {
-	defer files.close()
+// trackBackups updates the tracker until ctx ends.
+func trackBackups(ctx context.Context, tracker *watch.BackupTracker, log *slog.Logger) {
 	reads := source.NewChangeLog(log, "cannot check for failed backups", "failed backups are checked again")
-	writes := source.NewChangeLog(log.With("dir", f.StateDir), "cannot save the list of failed backups", "the list of failed backups is saved again")
-
-	var saved []byte
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, backupsInterval) {
-		err := tracker.Update(ctx, watch.NodeTime())
-		if ctx.Err() != nil {
-			return
+		if err := tracker.Update(ctx, watch.NodeTime()); ctx.Err() == nil {
+			reads.Report(err)
 		}
-		reads.Report(err)
-
-		data, err := tracker.Memory()
-		if err == nil && f.StateDir != "" && !bytes.Equal(data, saved) {
-			err = files.save(ctx, data)
-		}
-		if err == nil {
-			saved = data
-		}
-		writes.Report(err)
 	}
 }

@@ -3,6 +3,7 @@ package exporter
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -10,13 +11,16 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// faultsInterval is how often the corosync membership is read, and how often changes of the fault tracker are saved.
+// faultsInterval is how often the corosync membership is read.
 const faultsInterval = time.Second
+
+const unreadFaults = "cannot read all saved faults; the time and the guests of an earlier loss of a node may be unknown"
 
 // stateFile returns a handler that opens a file in the state directory and passes the open file to the web process. That process cannot
 // open the file itself, because it has no access to the directory.
@@ -45,26 +49,53 @@ func openStateFile(path string) (*os.File, error) {
 	return nil, err
 }
 
-// openFaults starts the fault tracker. If its state files cannot be read or written, the tracker works from memory.
-func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) {
+// oldStateFile is like stateFile, for a file that only earlier releases write. One that does not exist is empty.
+func (f *Config) oldStateFile(name string) privsep.Handler {
+	return privsep.Handler{Read: func(context.Context) (any, error) {
+		file, err := os.Open(filepath.Join(f.StateDir, name))
+		if errors.Is(err, fs.ErrNotExist) {
+			return os.Open(os.DevNull)
+		}
+		return file, err
+	}}
+}
+
+// openStore gives the sources their saved state, and starts the loop that saves it. If the state files cannot be read or written, the
+// sources work from memory.
+func (f *Config) openStore(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) *store.Store {
+	log = log.With("dir", f.StateDir)
 	files := newTwinFiles(root, openFaults0, openFaults1)
 	var saved []byte
 	var loadErr error
 	if f.StateDir != "" {
 		saved, loadErr = files.load(ctx)
 	}
-	tracker, err := faults.New(saved, time.Now())
-	if err = errors.Join(loadErr, err); err != nil {
-		log.Warn("cannot read all saved faults; the time and the guests of an earlier loss of a node may be unknown", "dir", f.StateDir, "err", err)
-	}
 
-	s.Faults = tracker
+	kept, err := store.Open(saved)
 	if f.StateDir != "" {
+		// The files stay open until the process ends, because a source can save while it stops.
+		kept.SaveWith(func(data []byte) error { return files.save(context.WithoutCancel(ctx), data) })
+		problems := source.NewChangeLog(log, "cannot save the faults; they are forgotten at the next restart", "the faults are saved again")
 		s.Loop(func(ctx context.Context) error {
-			saveFaults(ctx, tracker, files, log.With("dir", f.StateDir))
+			kept.Run(ctx, func(err error) { problems.Report(err) })
 			return nil
 		})
 	}
+
+	if err = errors.Join(loadErr, err, kept.Continue(&s.Sources, time.Now)); err != nil {
+		log.Warn(unreadFaults, "err", err)
+	}
+	return kept
+}
+
+// openFaults starts the fault tracker.
+func (f *Config) openFaults(s *Sources, kept *store.Store, root *privsep.Client, log *slog.Logger) {
+	tracker, err := kept.NewTracker(time.Now())
+	if err != nil {
+		log.Warn(unreadFaults, "dir", f.StateDir, "err", err)
+	}
+
+	s.Faults = tracker
 	if s.Corosync != nil && s.remote == nil {
 		s.Loop(func(ctx context.Context) error { watchRing(ctx, tracker, root); return nil })
 	}
@@ -76,30 +107,5 @@ func watchRing(ctx context.Context, tracker *faults.Tracker, root *privsep.Clien
 		if ring, err := call[corosync.Snapshot](ctx, root, readRing); err == nil {
 			tracker.ObserveRing(time.Now(), ring)
 		}
-	}
-}
-
-// saveFaults saves each change until ctx ends.
-func saveFaults(ctx context.Context, tracker *faults.Tracker, files *twinFiles, log *slog.Logger) {
-	defer files.close()
-	problems := source.NewChangeLog(log, "cannot save the faults; they are forgotten at the next restart", "the faults are saved again")
-
-	var saved uint64
-	for ctx.Err() == nil {
-		_ = wait.Sleep(ctx, faultsInterval) // if ctx ends here, this iteration still saves the last change
-		changes := tracker.Changes()
-		if changes == saved {
-			continue
-		}
-
-		data, err := tracker.Memory()
-		if err == nil {
-			err = files.save(ctx, data)
-		}
-		if err == nil {
-			saved = changes
-		}
-		tracker.SetUnsaved(err != nil)
-		problems.Report(err)
 	}
 }

@@ -69,7 +69,7 @@ const (
 	readBackupRuns                                // watch.BackupRuns
 	readBackupVersion                             // uint64, changes whenever the result of readBackupRuns does
 	readBackupSetup                               // watch.BackupSetup
-	openBackups0                                  // *os.File, one of the two files with the failed backups
+	openBackups0                                  // *os.File, one of the two files in which 0.13.0 and older saved the failed backups
 	openBackups1                                  // *os.File, the other one
 )
 
@@ -139,8 +139,8 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readOperations: f.PVE.operationsHandler(m),
 		openFaults0:    f.stateFile("faults.0"),
 		openFaults1:    f.stateFile("faults.1"),
-		openBackups0:   f.stateFile("backups.0"),
-		openBackups1:   f.stateFile("backups.1"),
+		openBackups0:   f.oldStateFile("backups.0"),
+		openBackups1:   f.oldStateFile("backups.1"),
 		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
 		openICMP6:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
 	}

@@ -144,15 +144,17 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	if on("ceph") && s.Ceph == nil && clib.Supported {
 		f.openLibrados(s, root, log)
 	}
+
+	kept := f.openStore(ctx, s, root, log.With("component", "faults"))
 	if s.Tasks != nil {
-		if err := f.openBackups(ctx, s, root, log.With("component", "backups")); err != nil {
+		if err := f.openBackups(ctx, s, kept, root, log.With("component", "backups")); err != nil {
 			return s, err
 		}
 	}
 
 	readsCluster := s.Corosync != nil || s.PVE != nil
 	if on("faults") && readsCluster {
-		f.openFaults(ctx, s, root, log.With("component", "faults"))
+		f.openFaults(s, kept, root, log.With("component", "faults"))
 	}
 	return s, nil
 }

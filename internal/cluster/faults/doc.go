@@ -12,7 +12,9 @@
 //
 // An OSDWatch and an OutageWatch have the short memory with which the exporter judges OSDs and guests for the core alerts.
 //
-// The package does no I/O and starts no goroutines. The exporter calls the Tracker, and saves its Memory.
+// Open has the faults whose start only an earlier exporter has seen, and Silences the nodes whose pvestatd reports nothing.
+//
+// The package does no I/O and starts no goroutines. The exporter calls the Tracker, Open and Silences, and saves their Memory.
 //
 // # Terms
 //

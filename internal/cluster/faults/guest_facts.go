@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -60,7 +61,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		// A guest that was running when its node was lost may still run: a node that was only cut off comes back with its guests.
 		mayStillRun := g.Off.Cause == NodeLost && g.Ran
 		if g.Off.Cause != "" && !mayStillRun {
-			off := OffGuest{ID: id, Name: g.Name, Node: g.Node, Cause: g.Off.Cause, NoAlert: g.NoAlert}
+			off := OffGuest{ID: id, Name: cmp.Or(g.Off.Name, g.Name), Node: g.Node, Cause: g.Off.Cause, NoAlert: g.NoAlert}
 			if g.Off.isOngoing() {
 				off.Since = g.Off.Since
 			}

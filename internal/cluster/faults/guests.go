@@ -33,6 +33,8 @@ type outage struct {
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"`
 	Cause Cause     `json:"cause"`
+	// Name is the first name that the guest had in this outage. It is a label of the alert, which would end with a new name.
+	Name string `json:"name,omitempty"`
 	// Due is set before an outage begins, for a guest that was off on purpose and should run again. It is the time since which the guest
 	// has been waiting for its start.
 	Due time.Time `json:"due,omitzero"`
@@ -369,6 +371,10 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 	case now.Sub(o.Until) > endedOutageRetention:
 		// The last outage has been over for long enough to forget it.
 		o = outage{}
+	}
+
+	if o.isOngoing() {
+		o.Name = cmp.Or(o.Name, g.Name)
 	}
 	return o
 }

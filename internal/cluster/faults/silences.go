@@ -69,13 +69,13 @@ func (silent SilentNodes) OmitOldValues(resources []pve.Resource) []pve.Resource
 }
 
 // Observe takes a reading of the API, and returns the silent nodes. Without quorum there are none, because the API then does not show
-// which nodes are online.
+// which nodes are online. A known silence continues afterwards, unless the node has a new uptime.
 func (s *Silences) Observe(members pve.Members, resources []pve.Resource) SilentNodes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	if !members.Serves() {
-		clear(s.reports)
+		maps.DeleteFunc(s.reports, func(_ string, r *nodeReport) bool { return !r.isSilent })
 		return nil
 	}
 

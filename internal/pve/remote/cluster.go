@@ -36,6 +36,7 @@ type Cluster struct {
 	resourcesErr error       // of the last read of the resources
 	members      pve.Members // of the last view with quorum
 	votes        voteState
+	deviceFails  map[string]bool // the nodes on which the requests for the quorum device fail again and again
 }
 
 // New returns a Cluster for the endpoints of c. It sends nothing.
@@ -46,6 +47,7 @@ func New(c pve.Config) (*Cluster, error) {
 
 	cluster := &Cluster{
 		trust:            trust{config: c.TLS},
+		deviceFails:      map[string]bool{},
 		hasProxyVariable: os.Getenv("HTTPS_PROXY") != "" || os.Getenv("https_proxy") != "",
 	}
 	for _, url := range c.Endpoints {

@@ -67,6 +67,11 @@ func (c *Cluster) readDevice(ctx context.Context, v View) {
 	c.mu.Lock()
 	answer := e.device
 	hasNone := answer.isNone() && !c.votes.mayHaveDevice(v.Members.Version)
+	// After a restart or a gap, one failed request confirms a known failure.
+	if answer.askedAt.IsZero() && c.deviceFails[v.Members.Node] {
+		answer.timeouts = lastingFailures - 1
+		answer.refusals = lastingFailures - 1
+	}
 	c.mu.Unlock()
 
 	switch {
@@ -74,10 +79,12 @@ func (c *Cluster) readDevice(ctx context.Context, v View) {
 		answer = deviceAnswer{}
 	case hasNone && time.Since(answer.askedAt) < noDeviceLifetime: // the answer still counts
 	case !answer.hangs() || time.Since(answer.askedAt) >= devicePause:
-		ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+		limited, cancel := context.WithTimeout(ctx, viewTimeout)
 		defer cancel()
-		settings, err := pve.ReadQDevice(ctx, v.Client)
+		settings, err := pve.ReadQDevice(limited, v.Client)
 		switch {
+		case ctx.Err() != nil: // the exporter ends, and saves what was known before
+			return
 		case err == nil:
 			answer = deviceAnswer{settings: settings}
 		case pve.IsKind(err, pve.Timeout):
@@ -98,6 +105,14 @@ func (c *Cluster) readDevice(ctx context.Context, v View) {
 	if len(answer.settings) > 0 {
 		c.votes.device = answer.settings
 	}
+
+	switch {
+	case answer.askedAt.IsZero():
+	case answer.hangs(), answer.refusals >= lastingFailures:
+		c.deviceFails[v.Members.Node] = true
+	default:
+		delete(c.deviceFails, v.Members.Node)
+	}
 }
 
 // readRing reads the nodes of corosync.conf, if that file has changed. It also forgets a quorum device that was removed with the change.
@@ -116,7 +131,7 @@ func (c *Cluster) readRing(ctx context.Context, v View) {
 		}
 
 		state.failures = 0
-		if state.ring != nil {
+		if state.version.Known && state.version != v.Members.Version {
 			state.changedAt = time.Now()
 		}
 		state.ring = ring
@@ -125,7 +140,7 @@ func (c *Cluster) readRing(ctx context.Context, v View) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	hasDevice := func(e *endpoint) bool { return len(e.device.settings) > 0 }
+	hasDevice := func(e *endpoint) bool { return len(e.device.settings) > 0 || e.device.hangs() }
 	if time.Since(state.changedAt) < deviceChangeTime && !slices.ContainsFunc(c.endpoints, hasDevice) {
 		state.device = nil
 	}

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -54,6 +55,8 @@ type ClusterWatch struct {
 	readAt    time.Time
 	listings  uint64    // the number of calls of Read
 	failsAt   time.Time // since when each read has had an error; zero if the last had none
+
+	savedBackups map[string]json.RawMessage // of the nodes that have no watch yet
 }
 
 // A ClusterView is the result of ClusterWatch.Read.
@@ -65,11 +68,12 @@ type ClusterView struct {
 	Outdated map[pve.GuestID]bool
 	// Migrations has the running migrations of the online nodes, with the times of their clocks.
 	Migrations []pve.Task
-	// Paused has the VMs that a migration has left paused.
+	// Paused has the VMs for which this reading shows that a migration has left them paused. StillPaused follows them from then on.
 	Paused []PausedVM
 	// Err says what cannot be read. It is set only if reads have failed for a minute.
 	Err error
 
+	vms     map[pve.GuestID]vmHistory // nil if the guests were not read
 	backups map[string]BackupTimes
 	// backupsReadAfter is the time after which the logs of all online nodes are read. It is nil while one has not begun.
 	backupsReadAfter *time.Time
@@ -121,7 +125,7 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	}
 	if err != nil {
 		view := c.last()
-		view.Paused = c.pauses.observe(view.Nodes, resources, c.now())
+		c.pauses.observe(&view, resources, c.now())
 		view.Err = c.noteResult(fmt.Errorf("read the tasks of the cluster: %w", err))
 		return view
 	}
@@ -144,7 +148,7 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	}
 
 	view.Migrations = runningMigrations(tasks, members)
-	view.Paused = c.pauses.observe(view.Nodes, resources, c.now())
+	c.pauses.observe(&view, resources, c.now())
 	c.addLastBackups(&view)
 	return view
 }

@@ -2,18 +2,19 @@ package watch
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 )
 
 const (
-	// apiLookBack is how far back failed backups count when the exporter starts. It covers a weekly job, because an exporter with only a
-	// token saves no list of them.
+	// apiLookBack is how far back failed backups count when the exporter starts without a saved state. It covers a weekly job.
 	apiLookBack = 8 * 24 * time.Hour
 	// firstCheckWait is how long the first check of a node's failed backups waits for the logs that can show their repair.
 	firstCheckWait = time.Minute
 )
 
 // newBackupTracker returns the tracker of a node. It sends no request but that for the jobs, because each node's watch reads its logs.
+// n.cluster.mu must be locked.
 func (n *nodeWatch) newBackupTracker() *BackupTracker {
 	runs := func(context.Context) (BackupRuns, error) {
 		logs := n.reader.backups
@@ -21,8 +22,39 @@ func (n *nodeWatch) newBackupTracker() *BackupTracker {
 	}
 
 	sources := BackupSources{Runs: runs, Setup: n.readBackupSetup, Zone: n.reader.clock.zone, Elsewhere: n.backupsElsewhere}
-	tracker, _ := NewBackupTracker(sources, nil) // nothing to parse
+	tracker, err := NewBackupTracker(sources, n.cluster.savedBackups[n.name])
+	if err != nil {
+		n.cluster.log.Warn("cannot read the saved list of failed backups; old ones may be missing", "node", n.name, "err", err)
+	}
+	delete(n.cluster.savedBackups, n.name)
 	return tracker
+}
+
+// Memory returns the failed backups of each node as JSON, for Restore. It is nil before the first list of tasks.
+func (c *ClusterWatch) Memory() ([]byte, error) {
+	nodes := c.nodeWatches()
+	if len(nodes) == 0 {
+		return nil, nil
+	}
+
+	all := map[string]json.RawMessage{}
+	for _, n := range nodes {
+		saved, err := n.backups.Memory()
+		if err != nil {
+			return nil, err
+		}
+		if saved != nil {
+			all[n.name] = saved
+		}
+	}
+	return json.Marshal(all)
+}
+
+// Restore continues from a saved Memory. It must be called before Read.
+func (c *ClusterWatch) Restore(saved []byte) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return json.Unmarshal(saved, &c.savedBackups)
 }
 
 // checkBackups updates the failed backups of the node.
@@ -32,10 +64,10 @@ func (n *nodeWatch) checkBackups(ctx context.Context) {
 	}
 
 	now := n.reader.clock.nodeTime()
-	if n.backups.Failed() == nil {
-		if n.awaitsLogs(now) {
-			return
-		}
+	if n.backups.checkedAt.IsZero() && n.awaitsLogs(now) {
+		return
+	}
+	if n.backups.memory.Since.IsZero() {
 		n.backups.memory.Since = now.Add(-apiLookBack)
 	}
 

@@ -109,8 +109,11 @@ func (e BackupEvidence) limitsOf(schedule string) backupLimits {
 func (e BackupEvidence) judge(g GuestSchedule, job JobSelection, limit backupLimits) Judgement {
 	stored := StoredGuest{ID: g.ID, Storage: job.Storage}
 	last := e.LastBackup(stored)
+	created := later(g.Created, e.Replaced[g.ID])
 	switch {
 	case !last.Before(limit.plain):
+		return Works
+	case !created.Before(limit.plain): // this also ends the fault of an earlier guest with the same VMID
 		return Works
 	case last.IsZero() && e.HasUnreadLogs:
 		return Undecided
@@ -119,7 +122,7 @@ func (e BackupEvidence) judge(g GuestSchedule, job JobSelection, limit backupLim
 	}
 
 	// From this time on, the job should have saved the guest, and this exporter would have seen the backup.
-	since := later(last, later(g.Created, e.Replaced[g.ID]))
+	since := later(last, created)
 	if job.IsNew || last.IsZero() { // Proxmox VE can have removed the log of an earlier backup
 		since = later(since, job.SeenSince)
 	}

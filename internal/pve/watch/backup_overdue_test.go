@@ -65,9 +65,9 @@ func TestABackupIsOverdueAfterTwoRunsThatNothingExplains(t *testing.T) {
 		{"and the guest was restored since", "01:00", time.Time{}, func(c *overdueCase) {
 			c.job.SeenSince = june(1, 9)
 			c.Replaced = map[string]time.Time{"qemu/100": june(13, 9)}
-		}, Excused},
+		}, Works},
 		{"and some logs are unread", "01:00", time.Time{}, func(c *overdueCase) { c.job.SeenSince, c.HasUnreadLogs = june(1, 9), true }, Undecided},
-		{"the backup is of an earlier guest", "01:00", june(2, 2), func(c *overdueCase) { c.guest.Created = june(13, 9) }, Excused},
+		{"the backup is of an earlier guest", "01:00", june(2, 2), func(c *overdueCase) { c.guest.Created = june(13, 9) }, Works},
 
 		{"the node was off for days", "01:00", june(9, 2), func(c *overdueCase) { c.Tasks.ShutDown, c.Tasks.Boot = june(9, 18), june(13, 9) }, Excused},
 		{"and two runs have passed since", "01:00", june(9, 2), func(c *overdueCase) { c.Tasks.ShutDown, c.Tasks.Boot = june(9, 18), june(12, 9) }, Fails},

@@ -57,13 +57,14 @@ type backupMemory struct {
 	Ahead map[int64]bool `json:"ahead,omitempty"`
 }
 
-// A BackupTracker keeps each failed backup of this node until a later backup saves the guest. Only its method Failed is safe for concurrent
-// use.
+// A BackupTracker keeps each failed backup of this node until a later backup saves the guest. Only its methods Failed and Memory are safe for
+// concurrent use.
 type BackupTracker struct {
 	sources BackupSources
 	others  otherNodes
 	memory  backupMemory
 	failed  atomic.Pointer[FailedBackups]
+	saved   atomic.Pointer[backupMemory] // a copy of memory after the last Update; nil before that of a new tracker
 	// lacked has what was missing when a failed task was evaluated, by UPID. The task is evaluated again when that has arrived.
 	lacked map[string]missingFacts
 
@@ -99,18 +100,28 @@ func NewBackupTracker(sources BackupSources, saved []byte) (*BackupTracker, erro
 	}
 	t.memory = m
 	t.publish(false)
+	t.copyMemory()
 	return t, nil
 }
 
 // Failed returns the open failures, or nil if they are not known yet.
 func (t *BackupTracker) Failed() *FailedBackups { return t.failed.Load() }
 
-// Memory returns the state to save, for NewBackupTracker after a restart. It is nil until Update has checked the failures once.
+// Memory returns the state to save, for NewBackupTracker after a restart. It is nil while the failures are not known.
 func (t *BackupTracker) Memory() ([]byte, error) {
-	if t.checkedAt.IsZero() {
+	m := t.saved.Load()
+	if m == nil {
 		return nil, nil
 	}
-	return json.Marshal(t.memory)
+	return json.Marshal(m)
+}
+
+func (t *BackupTracker) copyMemory() {
+	m := t.memory
+	m.Seen = maps.Clone(m.Seen)
+	m.Open = slices.Clone(m.Open)
+	m.Ahead = maps.Clone(m.Ahead)
+	t.saved.Store(&m)
 }
 
 // Update records new failures, and closes those that are resolved or obsolete. A source that cannot be read never closes a failure. now
@@ -141,6 +152,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	noNewRuns := fresh == nil && lastReadRun(runs) == t.checkedRun
 	checkedRecently := now.Sub(t.checkedAt).Abs() < recheckInterval
 	if noNewRuns && checkedRecently {
+		t.copyMemory() // it can have followed the clock
 		return t.othersErr
 	}
 
@@ -167,6 +179,7 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	t.checkedAt = now
 	t.checkedRun = lastReadRun(runs)
 	t.publish(false)
+	t.copyMemory()
 	return t.othersErr
 }
 

@@ -46,7 +46,7 @@ type GuestSchedule struct {
 // A JobSelection is an enabled job that selects a guest.
 type JobSelection struct {
 	Schedule, Storage string
-	// SeenSince is when this exporter first saw that the job selects the guest.
+	// SeenSince is when this exporter first saw that the job selects the guest. Selections keeps it across a restart.
 	SeenSince time.Time
 	// IsNew is true if the job did not select the guest at the read before, or had another schedule then.
 	IsNew bool
@@ -112,7 +112,7 @@ func NewScheduleWatch(node, etcPVE string, now func() time.Time) *ScheduleWatch 
 	}
 	w.guests = map[string]*scheduledGuest{}
 	w.read = pve.FromFiles(etcPVE, w.ReadFiles)
-	w.last.Store(&scheduleResult{})
+	w.last.Store(&scheduleResult{err: errors.New("the backup jobs have not been read yet")})
 	return w
 }
 

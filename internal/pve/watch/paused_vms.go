@@ -15,6 +15,9 @@ type PausedVM struct {
 	ID   pve.GuestID
 	Node string
 	For  time.Duration // since the end of the migration
+	// LastRequest is the UPID of the last task on Node that has started, stopped, paused or resumed the VM, or "". Another one ends
+	// this pause, and so does a new VM with the same ID.
+	LastRequest string
 }
 
 // A pauseWatch finds the PausedVMs from the statuses in /cluster/resources and from the tasks. It sends no request, because the log of a
@@ -37,20 +40,20 @@ type nodeReport struct {
 
 // A vmHistory is what this exporter has seen of a VM since it was last off.
 type vmHistory struct {
-	ranAt      time.Time // the last report in which it ran
-	pausedAt   time.Time // the first reading since then in which it was paused
-	isLasting  bool      // a later report has shown that pause again
-	isReported bool      // it was a PausedVM in the last reading
-	seemsToRun bool      // it was reported, and the last report has shown it as running
+	guest     pve.Guest // in the last reading
+	ranAt     time.Time // the last report in which it ran
+	keptOn    bool      // it also ran in the report before that one
+	pausedAt  time.Time // the first reading since then in which it was paused
+	isLasting bool      // a later report has shown that pause again
 }
 
-// observe takes a reading, and returns the paused VMs of the online nodes.
-func (w *pauseWatch) observe(nodes map[string]NodeView, resources []pve.Resource, now time.Time) (paused []PausedVM) {
+// observe takes a reading, and adds the paused VMs of the online nodes to its view.
+func (w *pauseWatch) observe(view *ClusterView, resources []pve.Resource, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.noteReports(nodes, resources, now)
+	w.noteReports(view.Nodes, resources, now)
 
-	vms := make(map[pve.GuestID]vmHistory, len(w.vms))
+	view.vms = make(map[pve.GuestID]vmHistory, len(w.vms))
 	for i := range resources {
 		if resources[i].Type != pve.KindVM {
 			continue
@@ -58,24 +61,80 @@ func (w *pauseWatch) observe(nodes map[string]NodeView, resources []pve.Resource
 
 		g := resources[i].Guest()
 		h := w.vms[g.ID()]
-		node := nodes[g.Node]
+		node := view.Nodes[g.Node]
 		if node.isOnline {
 			h = h.with(g, w.nodes[g.Node].isNew, now)
 		}
+		h.guest = g
+		view.vms[g.ID()] = h
 
-		// A task that was not read can be the one that has paused the VM. So only a known pause is reported without all tasks.
-		if node.isOnline && isPaused(g) && (node.HasAllTasks || h.isReported) {
-			var m NodeTask
-			m, h.isReported = h.pausingMigration(g, w.tasksOf(g, nodes, h.pausedAt))
-			if h.isReported {
-				paused = append(paused, PausedVM{ID: g.ID(), Node: g.Node, For: max(now.Sub(m.End), 0)})
+		// A task that was not read can be the one that has paused the VM.
+		if node.isOnline && isPaused(g) && node.HasAllTasks {
+			tasks := w.tasksOf(g, view.Nodes, h.pausedAt)
+			if m, found := h.pausingMigration(g, tasks); found {
+				vm := PausedVM{ID: g.ID(), Node: g.Node, For: max(now.Sub(m.End), 0), LastRequest: lastRequest(g.Node, tasks).UPID}
+				view.Paused = append(view.Paused, vm)
 			}
 		}
-		vms[g.ID()] = h
+	}
+	w.vms = view.vms
+}
+
+// StillPaused reports whether a VM that an earlier view had in Paused has stayed so, and returns it with its current node. It compares
+// no times, because that view can be from an earlier exporter, or from before a step of the clock.
+func (v ClusterView) StillPaused(vm PausedVM) (PausedVM, pve.Bool) {
+	h, exists := v.vms[vm.ID]
+	node := v.Nodes[h.guest.Node]
+	switch {
+	case !exists:
+		return vm, pve.Bool{Known: v.vms != nil}
+	case !node.isOnline:
+		return vm, pve.Bool{}
+	case h.guest.IsOff():
+		return vm, pve.Bool{Known: true}
+	case !isPaused(h.guest): // pvestatd also reports "running" if QEMU does not answer in time
+		return vm, pve.Bool{Known: h.keptOn}
+	case !node.HasAllTasks && !h.isLasting: // the tasks usually arrive with the next reading
+		return vm, pve.Bool{}
 	}
 
-	w.vms = vms
-	return paused
+	vm.Node = h.guest.Node
+	var tasks []NodeTask
+	for _, n := range v.Nodes {
+		tasks = append(tasks, n.tasksOf(h.guest)...)
+	}
+	slices.SortFunc(tasks, compareStarts)
+
+	if last := lastRequest(vm.Node, tasks); last.UPID != "" && last.UPID != vm.LastRequest {
+		vm.LastRequest = last.UPID
+		return vm, pve.Bool{V: receivesMigration(last, tasks), Known: true}
+	}
+	return vm, pve.Bool{V: true, Known: true}
+}
+
+// lastRequest returns the last task on a node that has changed the state of a VM. tasks are those of the VM, by their start.
+func lastRequest(node string, tasks []NodeTask) (last NodeTask) {
+	for _, t := range tasks {
+		if t.Node == node && changesState(t) && t.OK() {
+			last = t
+		}
+	}
+	return last
+}
+
+func changesState(t NodeTask) bool {
+	return t.Type == pve.TaskPauseVM || t.Type.StartsGuest() || t.Type.StopsGuest()
+}
+
+// tasksOf returns the known tasks of a VM on the node.
+func (n NodeView) tasksOf(g pve.Guest) (tasks []NodeTask) {
+	vmid := strconv.Itoa(g.VMID)
+	for _, t := range n.knownTasks {
+		if t.ID == vmid && t.Type.GuestKind() == pve.KindVM {
+			tasks = append(tasks, t)
+		}
+	}
+	return tasks
 }
 
 func (w *pauseWatch) noteReports(nodes map[string]NodeView, resources []pve.Resource, now time.Time) {
@@ -98,12 +157,8 @@ func (w *pauseWatch) noteReports(nodes map[string]NodeView, resources []pve.Reso
 // tasksOf returns the tasks of a VM on all nodes, by their start. A task of an offline node has failed with it, when that node was last
 // seen. If it was never seen, the task gets the end pausedAt.
 func (w *pauseWatch) tasksOf(g pve.Guest, nodes map[string]NodeView, pausedAt time.Time) (tasks []NodeTask) {
-	vmid := strconv.Itoa(g.VMID)
 	for name, node := range nodes {
-		for _, t := range node.knownTasks {
-			if t.ID != vmid || t.Type.GuestKind() != pve.KindVM {
-				continue
-			}
+		for _, t := range node.tasksOf(g) {
 			if t.End.IsZero() && !node.isOnline {
 				t.End = cmp.Or(w.nodes[name].at, pausedAt)
 			}
@@ -122,15 +177,13 @@ func (h vmHistory) with(g pve.Guest, isNew bool, now time.Time) vmHistory {
 	switch {
 	case isPaused(g) && h.pausedAt.IsZero():
 		h.pausedAt = now
+		h.keptOn = false
 	case isPaused(g):
 		h.isLasting = h.isLasting || isNew
-		h.seemsToRun = false
 	case g.IsOff():
 		return vmHistory{}
-	case g.IsOn() && isNew && h.isReported && !h.seemsToRun: // pvestatd also reports "running" if QEMU does not answer in time
-		h.seemsToRun = true
 	case g.IsOn() && isNew:
-		return vmHistory{ranAt: now}
+		return vmHistory{ranAt: now, keptOn: !h.ranAt.IsZero() && h.pausedAt.IsZero()}
 	}
 	return h
 }
@@ -161,9 +214,8 @@ func (h vmHistory) pausingMigration(g pve.Guest, tasks []NodeTask) (m NodeTask, 
 func isExplainedByRequest(m NodeTask, tasks []NodeTask) bool {
 	wasPaused := false
 	for _, t := range tasks {
-		changesState := t.Type == pve.TaskPauseVM || t.Type.StartsGuest() || t.Type.StopsGuest()
 		hasFailed := !t.End.IsZero() && !t.OK()
-		if !changesState || hasFailed || receivesMigration(t, tasks) {
+		if !changesState(t) || hasFailed || receivesMigration(t, tasks) {
 			continue
 		}
 

@@ -14,6 +14,7 @@ type pauseSite struct {
 	watch  *pauseWatch
 	now    time.Time
 	paused []PausedVM // in the last reading
+	open   *PausedVM
 
 	node, status string
 	tasks        map[string][]NodeTask
@@ -67,7 +68,36 @@ func (s *pauseSite) pass(d time.Duration) {
 			}
 			resources = append(resources, pve.Resource{Type: "node", Node: name, Uptime: uptime})
 		}
-		s.paused = s.watch.observe(nodes, resources, s.now)
+		view := ClusterView{Nodes: nodes}
+		s.watch.observe(&view, resources, s.now)
+		s.follow(view)
+	}
+}
+
+// follow keeps a reported pause open, as the exporter does.
+func (s *pauseSite) follow(view ClusterView) {
+	s.paused = view.Paused
+	switch {
+	case s.paused != nil:
+		s.open = &s.paused[0]
+	case s.open != nil:
+		vm, lasts := view.StillPaused(*s.open)
+		s.open = &vm
+		if lasts.Known && lasts.V {
+			s.paused = []PausedVM{vm}
+		} else if lasts.Known {
+			s.open = nil
+		}
+	}
+}
+
+// setClock sets the clock of the exporter, with which the times of all tasks move.
+func (s *pauseSite) setClock(d time.Duration) {
+	s.now = s.now.Add(d)
+	for _, tasks := range s.tasks {
+		for i, t := range tasks {
+			tasks[i] = t.movedBy(d)
+		}
 	}
 }
 
@@ -95,7 +125,14 @@ func TestAVMCountsAsPausedByItsMigrationOnlyIfNothingElseHasPausedIt(t *testing.
 		start       = request("qmstart", "OK", "running")
 		sleep       = func(s *pauseSite) { s.status = "suspended" }
 		hiccup      = func(s *pauseSite) { s.status = "running"; s.pass(15 * time.Second); halt(s) } // pvestatd has got no answer from QEMU
-		restart     = func(s *pauseSite) { s.watch = &pauseWatch{} }
+		restart     = func(s *pauseSite) { s.watch = &pauseWatch{}; s.open = nil }
+		resumeWatch = func(s *pauseSite) { s.watch = &pauseWatch{} } // a restart with the saved state
+		setForward  = func(s *pauseSite) { s.setClock(2 * time.Hour) }
+		setBack     = func(s *pauseSite) { s.setClock(-2 * time.Minute) }
+		dropTasks   = func(s *pauseSite) { clear(s.tasks) }
+		run         = func(s *pauseSite) { s.status = "running" } // without a task
+		pauseAnew   = func(s *pauseSite) { resumeWatch(s); resume(s); pause(s) }
+		replace     = func(s *pauseSite) { resumeWatch(s); dropTasks(s); start(s); halt(s) }
 		loseSource  = func(s *pauseSite) { s.offline = "pve1" }
 		loseTarget  = func(s *pauseSite) { s.offline = "pve2" }
 		missTasks   = func(s *pauseSite) { s.unread = "pve2" }
@@ -106,36 +143,45 @@ func TestAVMCountsAsPausedByItsMigrationOnlyIfNothingElseHasPausedIt(t *testing.
 		steps
 		want bool
 	}{
-		"its resume fails":                            {steps{stick}, true},
-		"its task succeeds all the same":              {steps{stickAtOK}, true},
-		"one report shows it as running":              {steps{stick, hiccup}, true},
-		"its status is late":                          {steps{stickLate}, true},
-		"its status is minutes late":                  {steps{silence, moveBadly, reportPause}, true},
-		"the exporter restarts":                       {steps{stick, restart}, true},
-		"a resume by hand fails":                      {steps{stick, failResume}, true},
-		"another migration is refused":                {steps{stick, abort, restart}, true},
-		"the tasks cannot be read any more":           {steps{stick, missTasks}, true},
-		"it was paused and resumed before":            {steps{pause, resume, stick, restart}, true},
-		"the source fails during the task":            {steps{hang, loseSource}, true},
-		"the source fails, and the exporter restarts": {steps{hang, loseSource, restart}, true},
-		"it stays on the source":                      {steps{stickHere, restart}, true},
-		"its task still runs":                         {steps{hang}, false},
-		"it is resumed":                               {steps{stick, resume}, false},
-		"it is resumed, and its status is late":       {steps{stick, resumeLate}, false},
-		"it is stopped":                               {steps{stick, stop}, false},
-		"its node is lost":                            {steps{stick, loseTarget}, false},
-		"a user pauses it before":                     {steps{pause, moveBadly}, false},
-		"the same, and the exporter restarts":         {steps{pause, moveBadly, restart}, false},
-		"the same, two migrations before":             {steps{pause, move, moveOnBadly, restart}, false},
-		"the monitor pauses it before":                {steps{halt, moveBadly}, false},
-		"a user pauses it afterwards":                 {steps{moveBadly, pause, restart}, false},
-		"that task has not been read":                 {steps{missTasks, stick}, false},
-		"a backup pauses it afterwards":               {steps{moveBadly, halt}, false},
-		"the same after a success and a restart":      {steps{move, halt, restart}, false},
-		"it goes to sleep":                            {steps{moveBadly, sleep, restart}, false},
-		"it is moved while off, started and paused":   {steps{stop, moveBadly, start, halt, restart}, false},
-		"a migration is aborted, and it is paused":    {steps{abort, halt, restart}, false},
-		"pvestatd hangs after the pause of a moment":  {steps{silence, stickAtOK}, false},
+		"its resume fails":                                   {steps{stick}, true},
+		"its task succeeds all the same":                     {steps{stickAtOK}, true},
+		"the same, and the exporter restarts with its state": {steps{stickAtOK, resumeWatch}, true},
+		"the clock is set forward":                           {steps{stick, setForward}, true},
+		"the clock is set back":                              {steps{stick, setBack}, true},
+		"Proxmox VE drops the tasks":                         {steps{stickAtOK, dropTasks, resumeWatch}, true},
+		"it moves on, and stays paused":                      {steps{stickAtOK, resumeWatch, moveOnBadly}, true},
+		"its node is lost for a while":                       {steps{stickAtOK, loseTarget, resumeWatch, func(s *pauseSite) { s.offline = "" }}, true},
+		"it runs, and is paused later":                       {steps{stickAtOK, resumeWatch, run, halt}, false},
+		"it is resumed and paused while no exporter runs":    {steps{stickAtOK, pauseAnew}, false},
+		"a new VM gets its ID while no exporter runs":        {steps{stickAtOK, replace}, false},
+		"one report shows it as running":                     {steps{stick, hiccup}, true},
+		"its status is late":                                 {steps{stickLate}, true},
+		"its status is minutes late":                         {steps{silence, moveBadly, reportPause}, true},
+		"the exporter restarts":                              {steps{stick, restart}, true},
+		"a resume by hand fails":                             {steps{stick, failResume}, true},
+		"another migration is refused":                       {steps{stick, abort, restart}, true},
+		"the tasks cannot be read any more":                  {steps{stick, missTasks}, true},
+		"it was paused and resumed before":                   {steps{pause, resume, stick, restart}, true},
+		"the source fails during the task":                   {steps{hang, loseSource}, true},
+		"the source fails, and the exporter restarts":        {steps{hang, loseSource, restart}, true},
+		"it stays on the source":                             {steps{stickHere, restart}, true},
+		"its task still runs":                                {steps{hang}, false},
+		"it is resumed":                                      {steps{stick, resume}, false},
+		"it is resumed, and its status is late":              {steps{stick, resumeLate}, false},
+		"it is stopped":                                      {steps{stick, stop}, false},
+		"its node is lost":                                   {steps{stick, loseTarget}, false},
+		"a user pauses it before":                            {steps{pause, moveBadly}, false},
+		"the same, and the exporter restarts":                {steps{pause, moveBadly, restart}, false},
+		"the same, two migrations before":                    {steps{pause, move, moveOnBadly, restart}, false},
+		"the monitor pauses it before":                       {steps{halt, moveBadly}, false},
+		"a user pauses it afterwards":                        {steps{moveBadly, pause, restart}, false},
+		"that task has not been read":                        {steps{missTasks, stick}, false},
+		"a backup pauses it afterwards":                      {steps{moveBadly, halt}, false},
+		"the same after a success and a restart":             {steps{move, halt, restart}, false},
+		"it goes to sleep":                                   {steps{moveBadly, sleep, restart}, false},
+		"it is moved while off, started and paused":          {steps{stop, moveBadly, start, halt, restart}, false},
+		"a migration is aborted, and it is paused":           {steps{abort, halt, restart}, false},
+		"pvestatd hangs after the pause of a moment":         {steps{silence, stickAtOK}, false},
 	} {
 		s := newPauseSite()
 		for _, step := range tt.steps {
@@ -156,7 +202,7 @@ func TestAPauseCountsFromTheEndOfTheMigrationAlsoAfterARestart(t *testing.T) {
 
 	s.watch = &pauseWatch{}
 	s.pass(15 * time.Second)
-	want := []PausedVM{{ID: pve.IDOfVM(100), Node: "pve2", For: 3*time.Hour + 15*time.Second}}
+	want := []PausedVM{{ID: pve.IDOfVM(100), Node: "pve2", For: 3*time.Hour + 15*time.Second, LastRequest: s.tasks["pve2"][0].UPID}}
 	if !slices.Equal(s.paused, want) {
 		t.Errorf("got %v, want %v", s.paused, want)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -86,6 +87,7 @@ type vm struct {
 	stop        context.CancelFunc
 	woken       chan struct{} // a value in it makes the next sample due at once
 	endedTasks  []Task        // tasks that have ended, and are counted after the next sample
+	started     time.Time     // when its socket was created; set only while the VM does not answer
 	isNew       bool          // no request has shown yet in which state the VM is, or that it has ended
 	answered    bool          // the last request was successful
 	timeouts    int           // the number of timeouts in a row
@@ -146,10 +148,15 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	now := time.Now()
 	s.tracker.Advance(now)
 	v := s.tracker.View(now)
+	v.IsUnlisted = !s.listed
 
 	// Add how long each VM has been silent. This also adds the VMs that have never answered, which the Tracker does not have.
 	// After a restart of the exporter, a VM without any value would look as if its fault had ended.
 	for vmid, vm := range s.vms {
+		if !v.HasAnswered[vmid] {
+			v.Started[vmid] = vm.started
+		}
+
 		switch {
 		case !vm.silentSince.IsZero():
 			v.Silent[vmid] = now.Sub(vm.silentSince)
@@ -289,7 +296,12 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	urgent := s.tracker.Migrating(vmid) && s.tracker.SampleOften(vmid, begun)
 	isBackingOff := begun.Before(vm.notBefore) && !urgent
 	endedBefore := len(vm.endedTasks)
+	hasAnswered := vm.answered
 	s.mu.Unlock()
+
+	if !hasAnswered {
+		s.noteSocket(vm, path)
+	}
 
 	var result Sample
 	var err error = ErrBackingOff
@@ -340,6 +352,18 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 		s.countTasks(vm)
 	}
 	return s.untilNext(vmid, vm, err, now)
+}
+
+// noteSocket notes when the socket of a VM was created. A process that never answers has no sample with that time.
+func (s *Sampler) noteSocket(vm *vm, path string) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return // the request reports it
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	vm.started = info.ModTime()
 }
 
 // untilNext returns the time until the next sample of a VM. err is the result of the last one. The caller holds s.mu.

@@ -82,6 +82,13 @@ type View struct {
 	// ResumeWait has the time from the end of the transfer until the guest ran, for each QEMU process that a migration has started here
 	// within watch.MigrationRetention. With the downtime on the source, it makes the whole pause.
 	ResumeWait map[int]time.Duration
+
+	// Started has the time at which each QEMU process has created its socket. It identifies the process, also for a later exporter.
+	Started map[int]time.Time
+	// HasAnswered has the VMs whose process has answered this exporter at least once.
+	HasAnswered map[int]bool
+	// IsUnlisted is true until a Sampler has looked for the VMs.
+	IsUnlisted bool
 }
 
 // isHalted reports whether a QEMU state means that the guest is paused or has faulted, and stays so until it is resumed or restarted.
@@ -106,6 +113,8 @@ func (t *Tracker) View(at time.Time) View {
 		MovedPaused:        maps.Clone(t.movedPaused),
 		ResumeWait:         map[int]time.Duration{},
 		LongestPause:       map[int]time.Duration{},
+		Started:            map[int]time.Time{},
+		HasAnswered:        map[int]bool{},
 	}
 	for _, p := range t.pauses {
 		v.LongestPause[p.vmid] = max(v.LongestPause[p.vmid], p.length)
@@ -119,6 +128,8 @@ func (t *Tracker) View(at time.Time) View {
 
 	for _, id := range slices.Sorted(maps.Keys(t.processes)) {
 		p := t.processes[id]
+		v.Started[id] = p.last.Started
+		v.HasAnswered[id] = true
 		if p.target.pause != nil && at.Sub(p.target.resumedAt) <= watch.MigrationRetention {
 			v.ResumeWait[id] = *p.target.pause
 		}

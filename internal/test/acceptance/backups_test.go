@@ -28,8 +28,16 @@ func TestLabAFailedBackupLastsUntilItsGuestIsSaved(t *testing.T) {
 	healFaults(t, l)
 	expect(`pve2: quorate_node_backup_failed{node="pve2"} == 0`, `pve2: quorate_guest_backup_failed absent`)
 
-	if saved, err := os.ReadFile(filepath.Join(state, "backups.0")); !strings.Contains(string(saved), ":vzdump:") {
-		t.Errorf("the failed task is not saved: %s (%v)", saved, err)
+	var saved []byte
+	for _, name := range []string{"faults.0", "faults.1"} {
+		text, err := os.ReadFile(filepath.Join(state, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved = append(saved, text...)
+	}
+	if !strings.Contains(string(saved), ":vzdump:") {
+		t.Errorf("the failed task is not saved: %s", saved)
 	}
 	if log := x.logTail(); strings.Contains(log, "failed backups") {
 		t.Errorf("the exporter has logged an error:\n%s", log)

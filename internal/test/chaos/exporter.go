@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	statestore "github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
@@ -27,6 +28,7 @@ type exporter struct {
 	raised  map[string]string // health checks of Ceph since the start, with their severity
 	probes  *collector.LinkMeter
 	faults  *faults.Tracker
+	kept    *statestore.Store
 
 	roundTrip func(peer *node, link int) time.Duration // of a good link
 	stop      func()                                   // ends its goroutines
@@ -42,7 +44,10 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 	e.tasks = watch.NewTaskWatch(v.self.name, watch.TaskFiles{Root: v}, now, source.NewStats("tasks", nil), log)
 	e.journal = newJournalReader(v)
 	var err error
-	if e.faults, err = faults.New(saved, now()); err != nil {
+	if e.kept, err = statestore.Open(saved); err != nil {
+		return nil, err
+	}
+	if e.faults, err = e.kept.NewTracker(now()); err != nil {
 		return nil, err
 	}
 	sources := collector.Sources{
@@ -76,6 +81,9 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 		if err := o.equip(e, &sources); err != nil {
 			return nil, err
 		}
+	}
+	if err := e.kept.Continue(&sources, now); err != nil {
+		return nil, err
 	}
 	var specs []collector.Spec
 	for _, s := range collector.Specs() {

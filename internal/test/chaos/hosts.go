@@ -48,7 +48,7 @@ func (s *sequence) stepHosts(ctx context.Context) (err error) {
 			h.stepJournals(s.plan.seed)
 		}
 		if h.exporter != nil && (!h.self.exporterRuns || h.exporter.start != h.self.exporterStart) {
-			if h.saved, err = h.exporter.faults.Memory(); err != nil {
+			if h.saved, err = h.exporter.kept.Bytes(); err != nil {
 				return err
 			}
 			h.exporter.stop()

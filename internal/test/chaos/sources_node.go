@@ -17,7 +17,9 @@ func (v viewpoint) qemuView() qemu.View {
 	for _, g := range v.guestsOn(v.self) {
 		switch {
 		case g.halted == pausedByMigration:
-			view.Stopped[g.vmid] = v.now - g.haltedAt
+			if g.haltedAt >= v.self.exporterStartedAt { // a new exporter sees only a paused VM
+				view.Stopped[g.vmid] = v.now - g.haltedAt
+			}
 			view.Halted[g.vmid] = "paused"
 		case g.halted != "":
 			if v.hasSampledSince(g.haltedAt) {

@@ -60,7 +60,7 @@ func (k *week) addSources(e *exporter, all *collector.Sources) error {
 
 // trackBackups updates a tracker of failed backups with each read of the tasks. It does not ask other nodes.
 func trackBackups(e *exporter, all *collector.Sources, setup func(context.Context) (watch.BackupSetup, error)) error {
-	tracker, err := watch.NewBackupTracker(watch.BackupSources{Runs: e.tasks.BackupRuns, Setup: setup}, nil)
+	tracker, err := e.kept.NewBackupTracker(watch.BackupSources{Runs: e.tasks.BackupRuns, Setup: setup}, nil)
 	all.FailedBackups = tracker.Failed
 	all.Tasks = func(ctx context.Context) (watch.TaskCounts, error) {
 		counts, err := e.tasks.Tasks(ctx)
