@@ -11,7 +11,7 @@ import (
 
 // A result of these reads counts for two intervals.
 const (
-	haConfigInterval  = 5 * time.Minute
+	haConfigInterval  = needsInterval
 	nodeOfferInterval = 10 * time.Minute
 )
 

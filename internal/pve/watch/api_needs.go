@@ -12,10 +12,13 @@ import (
 )
 
 const (
-	// needsInterval is the age from which the needs of an HA guest are read again. The API does not show that a configuration has changed.
-	needsInterval = 10 * time.Minute
-	// needsPause is the time between two such reads on one node.
-	needsPause = 30 * time.Second
+	// needsInterval is the time in which the needs of all HA guests of a node are read again, one after the other. The API does not show
+	// that a configuration has changed.
+	needsInterval = 150 * time.Second
+	// needsPerInterval limits these reads on one node, so a node with more guests needs longer. Each costs Proxmox VE about 2 ms.
+	needsPerInterval = 20
+	// needsRetention is how long needs count beyond their refresh, if nothing reads them. They decide whether the guests of a lost node start.
+	needsRetention = 20 * time.Minute
 )
 
 // haNeeds has the needs of the HA guests. Unlike guestConfigs, they include the pending changes, which a start applies. It is safe for
@@ -74,7 +77,7 @@ func (h *haNeeds) next(guests []pve.Guest, now time.Time, mayRefresh bool) (due 
 			}
 		case task != "" && task != last.task:
 			due = append(due, g)
-		case mayRefresh && !refreshes && age >= needsInterval:
+		case mayRefresh && !refreshes:
 			due = append(due, g)
 			refreshes = true
 		}
@@ -128,14 +131,18 @@ func (n *nodeWatch) readNeeds(ctx context.Context) {
 		}
 	}
 	n.mu.Unlock()
-
-	due, refreshes := c.failover.needs.next(guests, now, now.Sub(n.needsRefreshedAt) >= needsPause)
-	if refreshes {
-		n.needsRefreshedAt = now
+	if len(guests) == 0 {
+		return
 	}
 
-	// A guest can have to wait for the refresh of each other one. The rounds make a pause up to roundInterval longer.
-	validTo := now.Add(2*needsInterval + time.Duration(len(guests))*(needsPause+roundInterval))
+	pause := needsInterval / time.Duration(min(len(guests), needsPerInterval))
+	refreshAt := n.needsRefreshedAt.Add(pause)
+	due, refreshes := c.failover.needs.next(guests, now, !now.Before(refreshAt))
+	if refreshes { // the wait for this round does not delay the next refresh
+		n.needsRefreshedAt = later(refreshAt, now.Add(-roundInterval))
+	}
+
+	validTo := now.Add(needsRetention + time.Duration(len(guests))*pause)
 	for _, g := range due {
 		err := c.failover.needs.read(ctx, c.api, g, now, validTo)
 		n.needsLog.Report(err)

@@ -38,6 +38,8 @@ type tokenAPI struct {
 
 	// amend returns an answer of the model with changes. It can be nil.
 	amend func(path string, answer any) any
+	// onRequest gets the path of each request, with its query. It can be nil.
+	onRequest func(target string)
 	// addLoad changes the resources of a site. It can be nil.
 	addLoad func([]pve.Resource)
 
@@ -134,6 +136,9 @@ func (a *tokenAPI) serve(conn net.Conn, n *node) {
 }
 
 func (a *tokenAPI) answer(v viewpoint, u *url.URL) (any, error) {
+	if a.onRequest != nil {
+		a.onRequest(u.RequestURI())
+	}
 	if a.fault != nil {
 		if err := a.fault(v.self, u.Path); err != nil {
 			return nil, err

@@ -64,6 +64,9 @@ type forecastRun struct {
 // forecastIsRead is the time after which an exporter with a token has all facts of a small cluster.
 const forecastIsRead = time.Minute
 
+// forecastAge is the time after which it shows an edit of an HA guest or of HA.
+const forecastAge = 3 * time.Minute
+
 // playForecast plays a site until a time. prepare runs before the first scrape, and look after each.
 func playForecast(t *testing.T, site sites.Site, end time.Duration, prepare, look func(*forecastRun)) {
 	b := coreAloneBundle(t)
@@ -310,8 +313,8 @@ func TestTheForecastWithATokenIsThatOfThePackageInOrdinaryClusters(t *testing.T)
 func TestATokenForgetsTheOldFactsOfTheForecast(t *testing.T) {
 	testkit.Slow(t)
 	for path, within := range map[string]time.Duration{
-		"/cluster/ha/rules":   6 * time.Minute,
-		"/qemu/100/config":    12 * time.Minute,
+		"/cluster/ha/rules":   forecastAge,
+		"/qemu/100/config":    forecastAge,
 		"/nodes/pve2/network": 11 * time.Minute,
 		"/ceph/crush":         17 * time.Minute,
 	} {
@@ -369,7 +372,7 @@ func TestATokenSeesADiskThatHasMovedToALocalStorage(t *testing.T) {
 		within time.Duration
 	}{
 		"with a task": {"qmmove", 2 * usualInterval},
-		"by an edit":  {"", 12 * time.Minute},
+		"by an edit":  {"", forecastAge},
 	} {
 		t.Run(name, func(t *testing.T) {
 			moves := func(r *forecastRun) {
@@ -453,17 +456,17 @@ func TestTheForecastCostsATokenFewRequests(t *testing.T) {
 
 	// In an hour, with 3 nodes, and 12 guests of which 7 are under HA.
 	for path, most := range map[string]int{
-		"/cluster/ha/resources":        12,
-		"/cluster/ha/rules":            12,
+		"/cluster/ha/resources":        24,
+		"/cluster/ha/rules":            24,
 		"/cluster/ha/groups":           0,
-		"/cluster/options":             12,
-		"/storage":                     12,
+		"/cluster/options":             24,
+		"/storage":                     24,
 		"/nodes/NODE/status":           3 * 6,
 		"/nodes/NODE/network":          3 * 6,
 		"/nodes/NODE/hardware/pci":     0,
 		"/nodes/NODE/ceph/crush":       4,
-		"/nodes/NODE/qemu/VMID/config": 5*6 + 9*2,
-		"/nodes/NODE/lxc/VMID/config":  2*6 + 3*2,
+		"/nodes/NODE/qemu/VMID/config": 5*24 + 9*2,
+		"/nodes/NODE/lxc/VMID/config":  2*24 + 3*2,
 	} {
 		if got := requests[path]; got > most || got < most/2 {
 			t.Errorf("%s is read %d times, want %d to %d", path, got, most/2, most)

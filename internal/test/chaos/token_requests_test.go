@@ -66,7 +66,7 @@ func TestAQuietClusterCostsATokenFewRequests(t *testing.T) {
 		"/access/permissions":               {9, 20}, // a check and a scrape at the same instant can both read it
 		"/cluster/tasks":                    {40, 40},
 		"/cluster/backup":                   {12, 12}, // each minute for the guests without a job, and every 5 for the schedules
-		"/version":                          {12, 12}, // each minute for its metric, and every 5 for the forecast
+		"/version":                          {14, 14}, // each minute for its metric, and every 150 s for the forecast
 		"ceph/status":                       {40, 40},
 		"ceph/osd":                          {10, 10},
 		"ceph/pool":                         {2, 2},
