@@ -18,6 +18,9 @@ var (
 	guestFailoverIssue = NewGauge("quorate_guest_failover_issue",
 		"For each reason why an HA guest does not start for sure on another node: 1, or 0 if the risk is accepted. Label reason is the "+
 			"name of the risk, and label text describes the first issue of that name.", "id", "reason", "text")
+	guestFailoverNote = NewGauge("quorate_guest_failover_note_info",
+		"1 for each drawback that does not prevent the start of an HA guest on another node, such as a USB device that it loses. "+
+			"The age of a replica is left out.", "id", "text")
 	guestFailoverBlocked = NewGauge("quorate_guest_failover_blocked",
 		"1 if the node of this exporter (label target) lacks something that the HA guest needs, beside memory, else 0. Only for guests "+
 			"of other nodes that need a path, a device or a local snippet, which other exporters cannot see.", "id", "target")
@@ -37,7 +40,7 @@ func ForecastSpec() Spec {
 		Name: "forecast", Scope: Cluster,
 		Help: "Which HA guests start on other nodes if their node fails, see [Forecast and risks](../guides/forecast.md). The forecast is only in a " +
 			"scrape that also has the collectors `corosync`, `ha` and `pve`. With only a token, the collector `pve` exports it. The collector also has the results of the last [drills](../guides/operate.md#last-results).",
-		Families: []*Family{guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded,
+		Families: []*Family{guestFailover, guestFailoverIssue, guestFailoverNote, guestFailoverBlocked, guestFailoverNeeded,
 			guestStorage, riskAccepted, drillPassedAt, drillRunAt, drillPassed, drillWrites},
 		Has:   func(s Sources) bool { return s.Failover != nil },
 		Lacks: "this machine is not a Proxmox VE node with an API token: run `quorate setup` on a node",
@@ -107,6 +110,10 @@ func (m *Metrics) addForecast(l forecast.Loss, self string) {
 		// the exporters of other nodes cannot check.
 		if g.Here != "" && g.Here != forecast.OutcomeUnknown {
 			m.Add(guestFailoverBlocked, boolean(g.Here != forecast.Starts), id, self)
+		}
+
+		for _, note := range g.LastingNotes() {
+			m.Add(guestFailoverNote, 1, id, note)
 		}
 
 		added := map[cluster.Code]bool{}

@@ -168,7 +168,7 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 			switch f {
 			case pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo, pveFactsRead, pveTokenExpiry:
 				// These are kept, because they differ between nodes.
-			case guestFailover, guestFailoverIssue, guestFailoverBlocked, guestFailoverNeeded:
+			case guestFailover, guestFailoverIssue, guestFailoverNote, guestFailoverBlocked, guestFailoverNeeded:
 				omitCommonForecasts(facts, f)
 			case pveUp:
 				facts.omit(f, func(s Series) bool {

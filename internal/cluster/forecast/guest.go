@@ -54,6 +54,17 @@ type Guest struct {
 
 	choices     []string // the nodes that HA can try first
 	replicaNode string   // the node of Replica; unlike Target, it is also set if the cluster allows no failover
+	replicaNote string   // that of the Notes which has the age of Replica
+}
+
+// LastingNotes returns the Notes of a guest that can start. It leaves out the age of a replica, which changes all the time.
+func (g Guest) LastingNotes() (notes []string) {
+	for _, note := range g.Notes {
+		if g.Outcome != StaysOff && note != g.replicaNote {
+			notes = append(notes, note)
+		}
+	}
+	return notes
 }
 
 // An Issue is a reason why a guest does not start, or may not start, on another node.

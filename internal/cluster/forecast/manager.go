@@ -109,6 +109,9 @@ func (r *failover) recover(v *service) Guest {
 	g.Notes = start.notes
 	g.Replica = start.replica
 	g.replicaNode = start.on.Name
+	if !start.replica.IsZero() {
+		g.replicaNote = r.replicaNote(start.replica)
+	}
 	g.add(start.issues...)
 
 	if g.Outcome != StaysOff {

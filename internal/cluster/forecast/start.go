@@ -311,8 +311,12 @@ func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 		a.add(issue)
 	case a.replica.IsZero():
 		a.replica = pve.UnixTime(replica.LastSync)
-		a.notes = append(a.notes, "it loses the data of the last "+human.Duration(max(r.At.Sub(a.replica), 0))+", the age of its replica")
+		a.notes = append(a.notes, r.replicaNote(a.replica))
 	}
+}
+
+func (r *failover) replicaNote(synced time.Time) string {
+	return "it loses the data of the last " + human.Duration(max(r.At.Sub(synced), 0)) + ", the age of its replica"
 }
 
 // tryFile checks that the target has a file that the guest needs, such as an ISO image or a snippet.

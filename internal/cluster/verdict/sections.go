@@ -348,11 +348,14 @@ func lossSection(losses []forecast.Loss) Section {
 	}
 
 	if more := len(c.Lines) - maxLossLines; more > 0 {
-		c.Lines = append(c.Lines[:maxLossLines], Line{
-			cluster.Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more),
-		})
+		c.Lines = append(c.Lines[:maxLossLines], moreLossLines(more))
 	}
 	return c
+}
+
+// moreLossLines returns the line that stands for those which are not shown.
+func moreLossLines(more int) Line {
+	return Line{cluster.Info, "…", fmt.Sprintf("and %d more; `quorate what-if` shows all", more)}
 }
 
 // maxLossLines is the highest number of reasons that the section "Node loss" shows.

@@ -228,7 +228,28 @@ func lossTile(s cluster.State) Tile {
 			t.Note = "except for accepted risks"
 		}
 	}
+
+	t.Lines = append(t.Lines, noteLines(losses)...)
 	return t
+}
+
+// maxNoteLines is the highest number of guests whose notes the tile "Node loss" shows.
+const maxNoteLines = 5
+
+// noteLines returns a line for each HA guest that would start with a drawback, such as without its USB device.
+func noteLines(losses []forecast.Loss) (lines []Line) {
+	for _, l := range losses {
+		for _, g := range l.Guests {
+			if notes := g.LastingNotes(); notes != nil {
+				lines = append(lines, Line{cluster.Info, "if " + l.Node + " fails", g.Guest.String() + ": " + strings.Join(notes, "; ")})
+			}
+		}
+	}
+
+	if more := len(lines) - maxNoteLines; more > 0 {
+		return append(lines[:maxNoteLines], moreLossLines(more))
+	}
+	return lines
 }
 
 func alertTile(s cluster.State) Tile {
