@@ -18,7 +18,7 @@ var coreVersion = NewGauge(metricname.CoreMetricsVersion,
 func judgedFamilies() []*Family {
 	return []*Family{
 		coreVersion, nodeDown, nodeCorosyncDown, osdDown, osdsKnown, cephCheckRaised, guestDown, guestExcused, failoverFailed,
-		storageUsed, vmConverging, vmPause,
+		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown,
 	}
 }
 
@@ -56,6 +56,7 @@ func (j *Judge) Observe(m *Metrics, now time.Time, f Facts, tracked *faults.Fact
 	if tracked != nil {
 		lastSigns = tracked.LastSigns
 		j.addGuestsDown(m, now, f, tracked.Off)
+		m.addOutages(now, f, tracked)
 	}
 	j.osds.ObserveNodes(now, f.offlineNodes(), f.departures(lastSigns))
 	j.addOSDsDown(m, now, f)

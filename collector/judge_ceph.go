@@ -8,7 +8,8 @@ import (
 
 var (
 	osdDown = NewGauge("quorate_osd_down",
-		"1 for each OSD that is down, then 0 for 10 minutes. 2 while a reboot can explain that: in its first minute, and for 630 s "+
+		"Only for core.yaml; own rules read ceph_osd_up. "+
+			"1 for each OSD that is down, then 0 for 10 minutes. 2 while a reboot can explain that: in its first minute, and for 630 s "+
 			"after its node has left the cluster, but at most until 2 minutes after its return. "+
 			"Label osd_host is empty if the host is unknown.", "ceph_daemon", "osd_host")
 	osdsKnown = NewGauge("quorate_osds_known",

@@ -9,7 +9,8 @@ import (
 
 var (
 	nodeDown = NewGauge("quorate_node_down",
-		"For a node that is not in the cluster: 0 if it was shut down, else 1 plus the number of guests that are known to have run there. "+
+		"Only for core.yaml; own rules read quorate_node_failed. "+
+			"For a node that is not in the cluster: 0 if it was shut down, else 1 plus the number of guests that are known to have run there. "+
 			"Label departure is failure or shutdown, or empty if this exporter did not see which.", "node", "departure")
 	nodeCorosyncDown = NewGauge("quorate_node_corosync_down",
 		"1 if this node has no quorum because its corosync does not answer. Else absent.", "node")

@@ -85,10 +85,9 @@ func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
 		"one hangs elsewhere": {[]input{{`quorate_guest_affected_info{cluster="b",id="qemu/100",effect="storage"}`, "1"}}, "All guests run"},
 		"a paused guest":      {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
 		"an unread guest":     {[]input{second}, ""},
-		"an unread node":      {[]input{{`quorate_remote_node_up{cluster="a",node="pve2"}`, "0"}}, ""},
+		"an unread node":      {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_known{cluster="a",instance="2"}`: "0"}), ""},
 		"a silent target":     {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
-		"a lost guest":        {[]input{{`quorate_guest_lost_info{cluster="a",id="qemu/101",node="pve3"}`, "1"}}, ""},
-		"no quorum":           {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_running{cluster="a",instance="2"}`: "1"}), ""},
+		"a lost guest":        {[]input{{`quorate_guest_outage_info{cluster="a",id="qemu/101",node="pve3",state="stays_off"}`, "1"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withoutRules(t, slices.Concat(running, c.more), wantAllClear(reportedOffTable(), c.want))
@@ -115,7 +114,7 @@ func TestAnEmptyListOfGuestsIsNoAllClear(t *testing.T) {
 	inputs := constant(map[string]string{
 		`up{cluster="a"}`:                      "1",
 		`pve_cluster_quorum{cluster="a"}`:      "1",
-		`quorate_guests_running{cluster="a"}`:  "0",
+		`quorate_guests_known{cluster="a"}`:    "1",
 		`pve_not_backed_up_total{cluster="a"}`: "0",
 	})
 	inputs = append(inputs, guestInfo(`cluster="b",id="qemu/100"`, "1"))
@@ -132,18 +131,17 @@ func TestAllGuestsAreInABackupJobOnlyIfProxmoxVESaysSo(t *testing.T) {
 
 func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {
 	words := map[string]string{
-		"starts": "to be restarted by HA", "may-not-start": "may not restart", "stays-off": "stays off", "disarmed": "stays off",
-		"no-ha": "stays off", "unknown": "restart unknown", "of-a-later-release": "restart unknown",
+		"restarting": "to be restarted by HA", "may_not_restart": "may not restart", "stays_off": "stays off", "restart_unknown": "restart unknown",
 	}
 	inputs := lostNode()
-	lose := func(id, outcome string) {
-		inputs = append(inputs, input{fmt.Sprintf(`quorate_guest_lost_info{cluster="a",node="pve3",id=%q,outcome=%q}`, id, outcome), "1"})
+	lose := func(id, state string) {
+		inputs = append(inputs, input{fmt.Sprintf(`quorate_guest_outage_info{cluster="a",node="pve3",id=%q,state=%q}`, id, state), "1"})
 	}
-	for outcome := range words {
-		lose(outcome, outcome)
+	for state := range words {
+		lose(state, state)
 	}
-	lose("disputed", "starts")
-	lose("disputed", "unknown")
+	lose("disputed", "restarting")
+	lose("disputed", "restart_unknown")
 	words["disputed"] = "restart unknown"
 	for id := range words {
 		inputs = append(inputs, guestInfo(`cluster="a",node="pve3",id="`+id+`"`, "1"))

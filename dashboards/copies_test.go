@@ -141,6 +141,7 @@ func invented() []recording {
 	return []recording{
 		{"quorate_boot_timestamp_seconds", boot, "1+0x100"},
 		{"quorate_guests_running", `node="pve1",` + target, "2+0x100"},
+		{"quorate_guests_known", target, "1+0x100"},
 		{"quorate_node_info", `node="pve1",` + target, "1+0x100"},
 		{"quorate_boot_id", boot, "7+0x100"},
 		{"quorate_watchdog_near_miss_timestamp_seconds", `node="pve1",` + target, "1+0x100"},

@@ -40,10 +40,10 @@ func TestGuestsThatCameBackDuringARestartOfPrometheusAreNotOff(t *testing.T) {
 	inputs := []input{
 		{`up{cluster="a"}`, "1x50"},
 		{`pve_cluster_quorum{cluster="a"}`, "1x50"},
-		{`quorate_guest_lost_info{cluster="a",id="qemu/100",node="pve3"}`, "1"},
-		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/101",cause="ha"}`, "1"},
-		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/102",cause="onboot"}`, "1"},
-		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/103",cause="onboot"}`, "1x50"},
+		{`quorate_guest_outage_info{cluster="a",id="qemu/100",node="pve3",state="stays_off"}`, "1"},
+		{`quorate_guest_outage_info{cluster="a",id="qemu/101",state="off"}`, "1"},
+		{`quorate_guest_down{cluster="a",id="qemu/102"}`, "1"},
+		{`quorate_guest_down{cluster="a",id="qemu/103"}`, "1x50"},
 	}
 	before, after := wantTile(t, uidCluster, "Guests down", "a", 4), wantTile(t, uidCluster, "Guests down", "a", 1)
 	before.At = "1m"
@@ -54,14 +54,11 @@ func TestGuestsThatCameBackDuringARestartOfPrometheusAreNotOff(t *testing.T) {
 // pve1 has booted without quorum, and still has the files from before HA moved vm:100 to pve2.
 func TestAGuestThatHAHasMovedIsNotOffOnItsOldNode(t *testing.T) {
 	inputs := constant(map[string]string{
-		`quorate_node_not_joined{cluster="a",instance="pve1",node="pve1"}`:                "1",
 		`quorate_guests_running{cluster="a",instance="pve2",node="pve2"}`:                 "1",
 		`pve_ha_service_node_info{cluster="a",instance="pve2",id="qemu/100",node="pve2"}`: "1",
 	})
 	for _, id := range []string{"qemu/100", "qemu/101"} {
-		labels := fmt.Sprintf(`cluster="a",instance="pve1",id=%q`, id)
-		inputs = append(inputs, guestInfo(labels+`,node="pve1"`, "1"), input{`pve_ha_service_node_info{` + labels + `,node="pve1"}`, "1"},
-			input{`pve_ha_requested_state{` + labels + `,state="started"}`, "1"})
+		inputs = append(inputs, input{`quorate_guest_outage_info{cluster="a",instance="pve1",node="pve1",state="not_started",id="` + id + `"}`, "1"})
 	}
 	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/101",node="pve1"}`, 4}))
 }
@@ -92,9 +89,9 @@ func TestGuestsStayOffBetweenTwoRareScrapes(t *testing.T) {
 		{`up{cluster="a"}`, "1x2"},
 		{`pve_cluster_quorum{cluster="a"}`, "1x2"},
 		{`quorate_guests_running{cluster="a",node="pve1"}`, "1x2"},
-		{`quorate_guest_lost_info{cluster="a",id="qemu/100",node="pve3"}`, "1x2"},
-		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/101",cause="ha"}`, "1x2"},
-		{`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/102",cause="onboot"}`, "1x2"},
+		{`quorate_guest_outage_info{cluster="a",id="qemu/100",node="pve3",state="stays_off"}`, "1x2"},
+		{`quorate_guest_outage_info{cluster="a",id="qemu/101",state="off"}`, "1x2"},
+		{`quorate_guest_down{cluster="a",id="qemu/102"}`, "1x2"},
 	}
 	want := wantTile(t, uidCluster, "Guests down", "a", 3)
 	want.At = "230s"
@@ -133,12 +130,42 @@ func TestAGuestOfASilentNodeCountsAsRunningIfItHasAProcess(t *testing.T) {
 	withoutRules(t, inputs, wantTile(t, uidGuests, "Guests running", "a", 1))
 }
 
-func TestAVMThatATokenSeesPausedAfterItsMigrationIsHalted(t *testing.T) {
-	inputs := constant(map[string]string{
-		`up{cluster="a"}`:                 "1",
-		`pve_cluster_quorum{cluster="a"}`: "1",
-		`quorate_migration_paused_seconds{cluster="a",id="qemu/100",node="pve1",vmid="100"}`: "31",
-	})
-	inputs = append(inputs, guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"))
+func TestAVMThatIsPausedAfterItsMigrationIsHaltedUnlessItWasPausedBefore(t *testing.T) {
+	inputs := append(withToken("pve1"), constant(map[string]string{
+		`quorate_guest_outage_info{cluster="a",id="qemu/100",node="pve1",state="paused_after_migration"}`: "1",
+		`quorate_guest_outage_info{cluster="a",id="qemu/101",node="pve1",state="paused_after_migration"}`: "1",
+		`qemu_migration_source_paused_timestamp_seconds{cluster="a",instance="pve2",vmid="101"}`:          "1",
+	})...)
 	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/100",node="pve1"}`, 9}))
+}
+
+func TestAGuestThatOneExporterExcusesIsNotDown(t *testing.T) {
+	inputs := append(withToken("pve1"), constant(map[string]string{
+		`quorate_guest_down{cluster="a",id="qemu/100"}`:                                 "0",
+		`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/100",cause="onboot"}`: "1",
+		`quorate_guest_down{cluster="a",id="qemu/101"}`:                                 "1",
+		`quorate_guest_excused{cluster="a",instance="pve2",id="qemu/101"}`:              "1",
+	})...)
+	withoutRules(t, inputs, wantTile(t, uidCluster, "Guests down", "a", 0))
+}
+
+func TestAnExporterThatIsTooOldGivesNoAllClearForGuests(t *testing.T) {
+	old := constant(map[string]string{
+		`up{cluster="a",instance="old"}`:                                                   "1",
+		`pve_cluster_quorum{cluster="a",instance="old"}`:                                   "1",
+		`quorate_guests_running{cluster="a",instance="old",node="pve2"}`:                   "1",
+		`pve_guest_info{cluster="a",instance="old",id="qemu/100",node="pve2"}`:             "1",
+		`pve_up{cluster="a",instance="old",id="qemu/100"}`:                                 "1",
+		`pve_ha_requested_state{cluster="a",instance="old",id="qemu/100",state="started"}`: "1",
+	})
+	const ok, unknown = 0, 1
+
+	for _, inputs := range [][]input{old, append(withToken("pve1"), old...)} {
+		withoutRules(t, inputs, wantNoValue(t, uidCluster, "Guests down"), wantAllClear(reportedOffTable(), ""),
+			wantTile(t, uidCluster, "HA guests", "a", unknown))
+	}
+
+	upgraded := append(old, input{`quorate_guests_known{cluster="a",instance="old"}`, "1"})
+	withoutRules(t, upgraded, wantTile(t, uidCluster, "Guests down", "a", 0), wantAllClear(reportedOffTable(), "All guests run"),
+		wantTile(t, uidCluster, "HA guests", "a", ok))
 }

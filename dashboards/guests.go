@@ -138,8 +138,14 @@ const statePixels = 156
 
 // guestStateColumn has the state of each guest in a selector of pve_guest_info. The guests that need attention have the highest numbers.
 func guestStateColumn(guests string) Column {
+	// A guest can be down while no exporter has the list of guests.
+	down := reportedOffStates
+	if guests != allGuests {
+		down += ` and on (cluster, id) ` + guests
+	}
+
 	// pve_up supplies 0 and 1.
-	states := `max by (cluster, id) (` + reportedOffStates + ` and on (cluster, id) ` + guests + `)
+	states := `max by (cluster, id) (` + down + `)
 or max by (cluster, id) ((9 * ` + guestsWithActivity(pve.Faulted) + `
   or 2 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + ` or pve_up)
   and on (cluster, instance, id) (` + guests + onOnlineNodes + `))

@@ -1,52 +1,40 @@
 package dashboards
 
-// These expressions have the guests that do not run, as the exporters report them. Each series has the labels id, name and node.
+// These expressions have the guests that the exporters judge to be down. Each series has the labels id, name and node, and a number of
+// downWords. They only choose between the exporters.
 const (
-	// lostGuests and stillOff drop the series that later scrapes have lacked. If a series ends while Prometheus restarts, its last value
-	// stays for 5 minutes. The age is compared with that of up, because the scrape interval is unknown.
-	lostGuests = `quorate_guest_lost_info{CLUSTER} unless timestamp(quorate_guest_lost_info)` + beforeLastScrape
-	stillOff   = ` unless timestamp(quorate_guest_off_timestamp_seconds)` + beforeLastScrape
+	// reportedOffStates has one series for each of these guests. If the exporters differ, the highest number wins, so a restart is
+	// promised only if all of them expect it.
+	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
+  9 * (` + haltedVMs + `)
+  or ` + lostGuests + `
+  or 4 * (` + offGuests + `)
+) unless timestamp(quorate_guest_outage_info)` + beforeLastScrape + unlessOutvoted + `
+or 4 * ` + downGuests + `))`
 
-	// beforeLastScrape leaves a minute for samples that reach a remote store later than up.
-	beforeLastScrape = ` < ignoring (node, id, name, outcome, cause) group_left () timestamp(up) - 60`
+	// haltedVMs leaves out a VM that was paused before its migration, which only the exporter of its old node has seen.
+	haltedVMs = `quorate_guest_outage_info{CLUSTER, state="halted"} or quorate_guest_outage_info{CLUSTER, state="paused_after_migration"}
+    unless on (cluster, id) label_replace(last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
 
-	// lostOutcomes has lostGuests with the number in downWords for what HA does. An outcome that is not listed is unknown.
-	lostOutcomes = `(5 * quorate_guest_lost_info{outcome="starts"} or 7 * quorate_guest_lost_info{outcome="may-not-start"}
-    or 8 * quorate_guest_lost_info{outcome=~"stays-off|disarmed|no-ha"} or 6 * quorate_guest_lost_info)
-    and (` + lostGuests + `)`
-
-	// reportedLost has the guests that ran on a node that is not a member, unless the node was shut down or still runs guests.
-	reportedLost = lostOutcomes + `
+	// lostGuests leaves out a node that one exporter has seen to shut down, or whose own exporter still sees guests run.
+	lostGuests = `(8 * quorate_guest_outage_info{CLUSTER, state="stays_off"} or 7 * quorate_guest_outage_info{CLUSTER, state="may_not_restart"}
+    or 6 * quorate_guest_outage_info{CLUSTER, state="restart_unknown"} or 5 * quorate_guest_outage_info{CLUSTER, state="restarting"})
     unless on (cluster, node) (max by (cluster, node) (quorate_node_failed) == 0 or quorate_guests_running > 0` + unlessDown + `)`
 
-	// offOnOwnNode has the guests that should run and are off, as their own node reports it, also without quorum.
-	offOnOwnNode = `clamp_max(quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"onboot|oom_kill|interrupted"} > 0, 1)
- ` + stillOff + unlessDown
-
-	// reportedOff has those that any node reports. A guest that HA moves is off for a moment. Without pvestatd, other nodes do not see a
-	// start, so the process counts.
-	reportedOff = `quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"ha|node_lost"} > 0 < time() - 30
-   ` + stillOff + ` unless on (cluster, id) quorate_guest_process_up == 1`
-
-	// offWithoutQuorum has the HA guests that reportedOff lacks without quorum: HA had given them up, or their node has been reset. A node
+	// offGuests leaves out a guest that runs by the word of its own node. Without pvestatd, the other nodes do not see a start. And a node
 	// that has not joined since its boot still lists the guests that HA has moved away.
-	offWithoutQuorum = `pve_guest_info{CLUSTER} and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
-    and on (cluster, instance, id) (pve_ha_state{state="error"} == 1 unless ignoring (state) pve_up == 1
-      or pve_ha_service_node_info and on (cluster, node) quorate_node_not_joined == 1
-      unless on (cluster, id) (pve_ha_service_node_info and on (cluster, node) quorate_guests_running > 0))`
+	offGuests = `quorate_guest_outage_info{CLUSTER, state="off"} unless on (cluster, id) quorate_guest_process_up == 1
+    or quorate_guest_outage_info{CLUSTER, state="not_started"}
+    unless on (cluster, id) (pve_ha_service_node_info and on (cluster, node) quorate_guests_running > 0)`
 
-	// haltedVMs has the VMs that QEMU or Proxmox VE reports as halted.
-	haltedVMs = `pve_guest_info{CLUSTER} and on (cluster, id) (quorate_guest_status{status=~".+-error|guest-panicked|watchdog"} or ` + haltedInQEMU + `)`
+	// downGuests has the guests of the alert GuestDown. A node reports its own guests also without quorum.
+	downGuests = `quorate_guest_down{CLUSTER} > 0 unless timestamp(quorate_guest_down)` + beforeLastScrape + unlessDown + `
+  unless on (cluster, id) quorate_guest_excused`
 
-	// reportedOffStates has one series for each of these guests, with a number of downWords. If the exporters differ, the highest wins, so
-	// a restart is promised only if all of them expect it.
-	reportedOffStates = `topk by (cluster, id) (1, max by (cluster, id, name, node) ((
-  9 * ` + haltedVMs + `
-  or ` + reportedLost + `
-  or 4 * clamp_max(` + reportedOff + `, 1)
-  or 4 * ` + offWithoutQuorum + `
-)` + unlessOutvoted + `
-or 4 * ` + offOnOwnNode + `))`
+	// beforeLastScrape finds a series that later scrapes have lacked. If a series ends while Prometheus restarts, its last value stays
+	// for 5 minutes. The age is compared with that of up, because the scrape interval is unknown. A minute is left for samples that
+	// reach a remote store later than up.
+	beforeLastScrape = ` < ignoring (node, id, name, state) group_left () timestamp(up) - 60`
 )
 
 // downWords are the texts for reportedOffStates. Their numbers are above those of the other states of a guest.
@@ -64,21 +52,10 @@ func downWords() []Word {
 // aboutDownWords explains downWords.
 const aboutDownWords = "For a guest of a lost node, the state is what happens next. to be restarted by HA: on another node. " +
 	"stays off: nothing starts it before its node is back. A node that is only cut off can still run it. " +
-	"off: no task has stopped it. halted: QEMU has stopped it after an error, or a migration has left it paused."
-
-// haltedInQEMU has the label id of each VM that QEMU has stopped after an error, or that a migration has left paused.
-const haltedInQEMU = `label_replace(
-    qemu_vm_halted{status!~"paused|suspended|debug"} or quorate_migration_paused_seconds > 30 or qemu_paused_after_migration_seconds > 30
-    unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w]), "id", "qemu/$1", "vmid", "(.+)")`
-
-// allGuestsAreRead has an exporter with only a token, if it can tell for each guest whether it is off by mistake. For one that does not
-// run, that depends on its configuration, which is read in the background.
-const allGuestsAreRead = allTasksAreRead + `
-  unless on (cluster) quorate_node_status_unknown == 1
-  unless on (cluster) (pve_guest_info{template!="1"} unless on (cluster, id) (pve_up == 1 or pve_onboot_status))`
+	"off: no task has stopped it. halted: QEMU hangs or has stopped it after an error, or a migration has left it paused."
 
 // knowsItsGuests has the exporters that would report a guest that is down.
-const knowsItsGuests = `(quorate_guests_running or ` + allGuestsAreRead + `) and pve_cluster_quorum == 1`
+const knowsItsGuests = `quorate_guests_known == 1`
 
 // unlessAGuestMayHang drops the clusters with a guest whose storage does not work, or that has no status, as when pvestatd waits for a NAS.
 // One exporter without a status is enough: another one can have just started, and then still exports the old status.
@@ -91,7 +68,8 @@ const unlessAGuestRests = `
     or quorate_guest_status or quorate_guest_process_up == 0 or pve_up{id=~"node/.+"} == 0)`
 
 func reportedOffTile() Panel {
-	return tile("Guests down", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more.",
+	return tile("Guests down", "Guests that do not run although no task has stopped them, and those of lost nodes. While a node does not answer, there can be more. "+
+		"A guest with the tag no-alert counts only if it is halted or lost with its node. unknown: a node is not read, or an exporter is too old.",
 		`count by (cluster) (`+reportedOffStates+`)`+orZeroIfAllAnswer(knowsItsGuests)).
 		steps(fromOne(red, "GuestDown"))
 }
@@ -105,5 +83,5 @@ func reportedOffTable() Panel {
 		orNote("No guests are listed", allAnswer(knowsItsGuests)+` unless on (cluster) `+allGuests). // also if the token lacks VM.Audit
 		orAllClear("All guests run", allAnswer(knowsItsGuests)+unlessAGuestMayHang+unlessAGuestRests).
 		orAllClear("No guest is down; some are stopped or paused", allAnswer(knowsItsGuests)+unlessAGuestMayHang).
-		none("unknown: guests may hang, or a node is not read").descending("State").thenAscending("Guest").shows(WhileAlerting)
+		none("unknown: guests may hang, a node is not read, or an exporter is too old").descending("State").thenAscending("Guest").shows(WhileAlerting)
 }

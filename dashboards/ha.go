@@ -47,16 +47,17 @@ const haNodes = `max by (cluster, node) (label_replace((
 )` + quorumInStep + `, "node", "$1", "id", "node/(.+)"))`
 
 // haStates has series for each HA guest that is not stopped. The highest value is its state, which haWords translates. HA's own state is
-// not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. After 330 s, the
-// alert HAFailoverFailed takes a failover for failed. Without a master, HA has no node for a guest. read is current or highest.
+// not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. Without a
+// master, HA has no node for a guest. read is current or highest.
 func haStates(read func(selector string) string) string {
 	return `
   6 * ` + read(`pve_ha_state{CLUSTER, state="error"}`) + ` > 0
-  or 3 + 2 * (` + read(`quorate_ha_condition_seconds{CLUSTER, condition="lost"}`) + ` > 0 >= bool 330)
+  or 5 * ` + read(`quorate_ha_failover_failed{CLUSTER}`) + `
+  or 3 * clamp_max(` + read(`quorate_ha_condition_seconds{CLUSTER, condition="lost"}`) + ` > 0, 1)
   or 4 * pve_ha_state{CLUSTER, state="freeze"} > 0
   or 2 * pve_ha_state{CLUSTER, state=~"migrate|relocate"} > 0
   or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 - 2 * pve_up{CLUSTER}
-    or 5 * pve_ha_service_node_info{CLUSTER} and on (cluster, id) ` + haltedInQEMU + `
+    or 5 * pve_ha_service_node_info{CLUSTER} and on (cluster, id) (` + haltedVMs + `)
     or 3 * (pve_ha_service_node_info or on (cluster, instance, id) pve_guest_info)` + onOfflineNodes + `
   ) and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
 `
@@ -78,9 +79,16 @@ func haHistory() string {
 }
 
 func worstHAGuestTile(title string) Panel {
-	return tile(title, "The worst state of all HA guests. A guest that was stopped on purpose counts as OK.",
-		`max by (cluster) ((`+haStates(current)+`  or 0 * `+haStopped+`
-)`+withQuorum+`)`).words(haWords()...).none("no HA data")
+	const about = "The worst state of all HA guests. A guest that was stopped on purpose counts as OK. " +
+		"unknown: an exporter is too old to report each halted VM."
+	// No guest has the state "stopped" here, so its number is free.
+	const tooOld = `pve_ha_requested_state{CLUSTER, state="started"} == 1 unless on (cluster, instance) quorate_guests_known`
+	words := haWords()
+	words[1] = Word{1, "unknown", purple, ""}
+
+	return tile(title, about, `max by (cluster) ((`+haStates(current)+`  or 0 * `+haStopped+`
+  or `+tooOld+`
+)`+withQuorum+`)`).words(words...).none("no HA data")
 }
 
 func haTiles() []Panel {

@@ -112,7 +112,7 @@ func TestAnHAGuestThatStaysPausedAfterItsMigrationIsDown(t *testing.T) {
 		input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
 		input{`pve_ha_service_node_info{cluster="a",id="qemu/100",node="pve1"}`, "1"},
 		input{`pve_ha_requested_state{cluster="a",id="qemu/100",state="started"}`, "1"},
-		input{`qemu_paused_after_migration_seconds{cluster="a",vmid="100"}`, "600"})
+		input{`quorate_guest_outage_info{cluster="a",id="qemu/100",state="paused_after_migration"}`, "1"})
 	withoutRules(t, inputs, wantTile(t, uidHA, "Worst guest", "a", 5))
 }
 

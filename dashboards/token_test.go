@@ -1,7 +1,6 @@
 package dashboards
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -33,6 +32,7 @@ func TestRowsThatNeedThePackageAreCollapsedAndLast(t *testing.T) {
 // withToken returns an exporter with only a token and with quorum, which has read the tasks of these nodes.
 func withToken(nodes ...string) []input {
 	values := map[string]string{`up{cluster="a"}`: "1", `quorate_remote_up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1"}
+	values[`quorate_guests_known{cluster="a"}`] = "1"
 	for _, node := range nodes {
 		values[`quorate_remote_node_up{cluster="a",node="`+node+`"}`] = "1"
 		values[`quorate_guest_tasks_running{cluster="a",kind="other",node="`+node+`"}`] = "0"
@@ -59,7 +59,7 @@ func TestTwoExportersWithATokenCountAMigrationOnce(t *testing.T) {
 
 func TestWithATokenACountIsZeroOnlyIfTheTasksOfAllNodesAreRead(t *testing.T) {
 	inputs := append(withToken("pve1"), input{`quorate_remote_node_up{cluster="a",node="pve2"}`, "1"})
-	withoutRules(t, inputs, wantNoValue(t, uidCluster, "Guests down"), wantNoValue(t, uidMigration, "Without progress"))
+	withoutRules(t, inputs, wantNoValue(t, uidMigration, "Without progress"))
 }
 
 func TestATokenShowsNoMoreOfTheVotesThanItHas(t *testing.T) {
@@ -126,21 +126,6 @@ func TestMigrationsAreCountedOnlyIfTheTasksOfAllOnlineNodesAreRead(t *testing.T)
 	}
 	withoutRules(t, beside("0"), wantTile(t, uidMigration, "Migrations", "a", 0), wantTile(t, uidMigration, "Without progress", "a", 0))
 	withoutRules(t, beside("1"), wantNoValue(t, uidMigration, "Migrations"))
-}
-
-func TestWithATokenNoGuestIsOffOnlyIfTheStatesAndTheSettingsAreRead(t *testing.T) {
-	stopped := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "0"})
-	withoutRules(t, stopped, wantNoValue(t, uidCluster, "Guests down"))
-
-	read := slices.Concat(stopped, []input{
-		{`pve_onboot_status{cluster="a",id="qemu/100"}`, "0"},
-		guestInfo(`cluster="a",id="qemu/101"`, "1"), {`pve_up{cluster="a",id="qemu/101"}`, "1"},
-		{`pve_guest_info{cluster="a",id="qemu/900",template="1"}`, "1"},
-	})
-	withoutRules(t, read, wantTile(t, uidCluster, "Guests down", "a", 0))
-
-	withoutPvestatd := append(read, input{`quorate_node_status_unknown{cluster="a",node="pve1"}`, "1"})
-	withoutRules(t, withoutPvestatd, wantNoValue(t, uidCluster, "Guests down"))
 }
 
 func TestWithATokenANodeCanBeLostOnlyIfEachHasAForecast(t *testing.T) {

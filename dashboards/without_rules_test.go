@@ -72,11 +72,30 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 	}
 }
 
-func TestOnlyTheStatesOfGuestsAndThePauseHaveLongQueries(t *testing.T) {
+func TestQueriesAreShort(t *testing.T) {
+	// The queries that read these metrics have to join the reports of several exporters.
+	longer := map[string]int{"quorate_guest_outage_info": 3500, "qemu_migration_resume_wait_seconds": 2000}
 	for _, q := range plainQueries(t) {
-		joinsManyFacts := strings.Contains(q.expr, "qemu_vm_halted") || strings.Contains(q.expr, "qemu_migration_resume_wait_seconds")
-		if len(q.expr) > 800 && !joinsManyFacts {
-			t.Errorf("%s has a query of %d characters, want at most 800", q.where, len(q.expr))
+		limit := 800
+		for metric, length := range longer {
+			if strings.Contains(q.expr, metric) {
+				limit = length
+			}
+		}
+		if len(q.expr) > limit {
+			t.Errorf("%s has a query of %d characters, want at most %d", q.where, len(q.expr), limit)
+		}
+	}
+}
+
+// The exporter judges these facts, and a second judgement would differ from that of the core.
+func TestNoPanelJudgesWhetherAGuestIsDown(t *testing.T) {
+	facts := []string{"qemu_vm_halted", "quorate_guest_should_run", "quorate_node_not_joined", "pve_onboot_status"}
+	for _, q := range plainQueries(t) {
+		for _, s := range reading(t, q.expr).Selectors {
+			if slices.Contains(facts, s.Name) {
+				t.Errorf("%s reads %s: read reportedOffStates", q.where, s.Name)
+			}
 		}
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// maxQEMUSilence is how long QEMU may fail to answer before its VM is a problem. The alert VMStoppedByError has the same limit.
-const maxQEMUSilence = 10 * time.Minute
+// MaxQEMUSilence is how long QEMU may fail to answer before its VM is a problem. The alert VMStoppedByError has the same limit.
+const MaxQEMUSilence = 10 * time.Minute
 
-// maxResumeTime is the time in which Proxmox VE resumes a VM after its migration, as in the alert VMPausedAfterMigration.
-const maxResumeTime = 30 * time.Second
+// MaxResumeTime is the time in which Proxmox VE resumes a VM after its migration, as in the alert VMPausedAfterMigration.
+const MaxResumeTime = 30 * time.Second
 
 // hasCurrentStatus reports whether the status of a guest is current. Proxmox VE repeats the last one of a lost node for minutes.
 func hasCurrentStatus(s cluster.State, g pve.Guest) bool {
@@ -47,7 +47,7 @@ func haltProblems(s cluster.State) (all []cluster.Problem) {
 
 		p := cluster.Problem{Severity: cluster.Critical, Subject: g.ID, Guests: []cluster.Guest{g}}
 		switch {
-		case vm.Status == cluster.NoAnswer && vm.Silent <= maxQEMUSilence:
+		case vm.Status == cluster.NoAnswer && vm.Silent <= MaxQEMUSilence:
 			continue
 		case vm.Status == cluster.NoAnswer:
 			p.Code = cluster.VMStoppedByError
@@ -58,7 +58,7 @@ func haltProblems(s cluster.State) (all []cluster.Problem) {
 			p.Code = cluster.VMStoppedByError
 			p.Text = fmt.Sprintf("QEMU has stopped %s with the status %s", g, vm.Status)
 			p.Next = "it does not continue by itself"
-		case vm.AfterMigration > maxResumeTime && !s.HasPager():
+		case vm.AfterMigration > MaxResumeTime && !s.HasPager():
 			// This case applies only without a pager. With one, its alert reports the VM instead, because only the alert rules know whether
 			// the VM ran before the migration.
 			p.Code = cluster.VMPausedAfterMigration

@@ -161,7 +161,7 @@ func resourceRows(all []pve.Resource, query url.Values) []object {
 func resourceRow(r pve.Resource) object {
 	row := object{
 		"id": r.ID, "type": r.Type, "node": r.Node, "name": r.Name, "status": r.Status, "lock": r.Lock, "hastate": r.HAState,
-		"storage": r.Storage, "plugintype": r.PluginType, "content": r.Content, "shared": r.Shared.V,
+		"storage": r.Storage, "plugintype": r.PluginType, "content": r.Content, "shared": r.Shared.V, "tags": r.Tags,
 	}
 	for name, n := range map[string]pve.Int{"vmid": r.VMID, "uptime": r.Uptime, "mem": r.Mem, "maxmem": r.MaxMem, "disk": r.Disk, "maxdisk": r.MaxDisk} {
 		if n.Known {

@@ -226,6 +226,7 @@ func (v viewpoint) resources() (all []pve.Resource) {
 			continue
 		}
 		row := pve.Resource{ID: g.id(), Type: g.kind, VMID: known(g.vmid), Node: home.name, Status: "unknown", Lock: g.lock, HAState: haState}
+		row.Tags = pve.Text(g.tags) // from the configuration, and so also without a status
 		if v.hasStatus(home) {
 			row.Name = pve.Text(g.name)
 			row.Template = pve.Bool{Known: true}

@@ -45,15 +45,20 @@ type tokenRow struct {
 	calmSince     time.Duration // it has said a plain "healthy" since then, while an alert fired
 }
 
-func playTokenRow(t *testing.T, b *bundle, row singleFault) {
+// startTokenRow plans the fault of a row, and starts the exporter.
+func startTokenRow(t *testing.T, b *bundle, row singleFault) *tokenRow {
 	time.Sleep(time.Until(epoch()))
-	repairAt := warmUp + row.onset + tokenRowLasts
 	w := newWorld(row.cluster.shape(outsidePlain), 2)
 	row.cluster.populate(w)
 	w.after(warmUp, func() { row.begin(w) })
-	w.after(repairAt+tick, w.repairRow)
+	return &tokenRow{tokenRun: startTokenRun(t, b, w, nil), row: row, want: row.withToken()}
+}
 
-	r := &tokenRow{tokenRun: startTokenRun(t, b, w, nil), row: row, want: row.withToken()}
+func playTokenRow(t *testing.T, b *bundle, row singleFault) {
+	r := startTokenRow(t, b, row)
+	w := r.world
+	repairAt := warmUp + row.onset + tokenRowLasts
+	w.after(repairAt+tick, w.repairRow)
 	defer func() { t.Log(r.story()) }()
 
 	r.play(repairAt+tokenAftermath, r.stepWorld, func() {
@@ -63,6 +68,7 @@ func playTokenRow(t *testing.T, b *bundle, row singleFault) {
 		if w.now == repairAt.Truncate(usualInterval) {
 			r.checkAlerts()
 			r.checkSeverity()
+			r.guestViews().wantAgreement(t)
 		}
 	})
 	r.checkEnds(repairAt)

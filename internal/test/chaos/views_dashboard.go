@@ -17,8 +17,8 @@ type tile struct {
 }
 
 const (
-	guestsTile = "Guests down"
-	offTable   = "Guests that are down"
+	guestsTile  = "Guests down"
+	guestsTable = "Guests: down first, then the busiest"
 )
 
 // couldBe returns a test for the troubles that a tile may count now.
@@ -94,7 +94,7 @@ func (s viewer) isScraped(n *node) bool { return n.exporterRuns && onManagementN
 
 // lostGuests returns the guests that guestsTile counts only because their node is lost. They may still run.
 func (s viewer) lostGuests(ctx context.Context) (lost []*guest, err error) {
-	table, rows, err := s.queryPanel(ctx, offTable)
+	table, rows, err := s.queryPanel(ctx, guestsTable)
 	if err != nil {
 		return nil, err
 	}

@@ -134,6 +134,7 @@ type guest struct {
 	kind      string // qemu or lxc
 	name      string
 	haID      string // vm:100
+	tags      string // separated by semicolons
 	ha        bool
 	onBoot    bool
 	runs      []time.Duration // when it was started
