@@ -441,7 +441,7 @@ groups:
     interval: 15s
     rules:
       # A storage for guests or backups has little free space. Thick LVM is left out: its disks have all their space.
-      # A shared storage has no node, so it fires only one alert.
+      # A shared storage has no node, so it fires only one alert. The root file system of a node is the storage "/".
       - alert: StorageNearFull
         expr: |
           last_over_time(max by (cluster, node, storage) (
@@ -450,14 +450,21 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning, subject: backups}
         annotations:
-          summary: Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is nearly full
+          summary: >-
+            {{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}
+            {{- with $labels.node }} on {{ . }}{{ end }} is nearly full
           description: >-
+            {{ if eq $labels.storage "/" -}}
+            The root file system on {{ $labels.node }} is {{ $value | humanizePercentage }} full. If the rest is used up, services of the node fail.
+            First step: On {{ $labels.node }}, find the largest directories: `du -xh --max-depth=3 / | sort -h | tail`.
+            {{- else -}}
             Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is {{ $value | humanizePercentage }} full.
             If the rest is used up, guests with disks there can stop, and backups to it fail.
             First step: Open the storage in the web interface of Proxmox VE, and find out what needs the space.
+            {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
 
-      # A storage for the disks of guests has almost no free space.
+      # A storage for the disks of guests, or a root file system, has almost no free space.
       - alert: StorageFull
         expr: |
           last_over_time(max by (cluster, node, storage) (
@@ -466,11 +473,18 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical, subject: backups}
         annotations:
-          summary: Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is full
+          summary: >-
+            {{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}
+            {{- with $labels.node }} on {{ . }}{{ end }} is full
           description: >-
+            {{ if eq $labels.storage "/" -}}
+            The root file system on {{ $labels.node }} is {{ $value | humanizePercentage }} full. Services of the node can fail, and guests with disks there.
+            First step: On {{ $labels.node }}, find the largest directories with `du -xh --max-depth=3 / | sort -h | tail`, and make space.
+            {{- else -}}
             Storage {{ $labels.storage }}{{ with $labels.node }} on {{ . }}{{ end }} is {{ $value | humanizePercentage }} full.
             Guests with disks there can stop, and lose data. On ZFS without thin provisioning, the space may only be reserved.
             First step: Delete what is not needed: old snapshots, backups, ISO images and unused disks of guests.
+            {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
 
       # A storage is not available on a node that is online. The wait is longer than the reboot of a file server or a backup server.
@@ -545,6 +559,106 @@ groups:
   - name: quorate-core-early-warnings
     interval: 15s
     rules:
+      # The cache of ZFS does not count. The delay of the end keeps a value near the threshold from sending one message after another.
+      - alert: NodeMemoryLow
+        expr: max by (cluster, node) (last_over_time(quorate_node_memory_used_ratio[90s])) > 0.9
+        for: 15m
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: hardware}
+        annotations:
+          summary: Node {{ $labels.node }} is short of memory
+          description: >-
+            Node {{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory, without caches. The kernel kills a guest when none is left.
+            First step: Migrate a guest to a node with free memory, or shut down one that is not needed.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeMemoryLow.md
+
+      # The file cache does not count. The exporter leaves out containers below 0.5, also for the next alert.
+      - alert: ContainerMemoryLow
+        expr: max by (cluster, node, id, name) (last_over_time(quorate_container_memory_used_ratio[90s])) > 0.95
+        for: 15m
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: guests}
+        annotations:
+          summary: Container {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) is short of memory
+          description: >-
+            Container {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) on {{ $labels.node }} uses
+            {{ $value | humanizePercentage }} of its memory, without its file cache. At its limit, it becomes slow, and the kernel kills its processes.
+            First step: Give it more memory in the web interface (container > Resources). This needs no restart.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerMemoryLow.md
+
+      # Proxmox VE reports only the root disk of a container, and no file system of a VM.
+      - alert: ContainerDiskNearFull
+        expr: max by (cluster, node, id, name) (last_over_time(quorate_container_disk_used_ratio[90s])) > 0.9
+        for: 15m
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: guests}
+        annotations:
+          summary: The root disk of {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) is nearly full
+          description: >-
+            The root disk of container {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) on {{ $labels.node }} is
+            {{ $value | humanizePercentage }} full. Its programs fail when no space is left.
+            First step: Delete what it does not need, or enlarge the disk (container > Resources > Volume Action > Resize). This needs no restart.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskNearFull.md
+
+      # A pool without a storage in Proxmox VE, such as one for Kubernetes. StorageNearFull names the others.
+      - alert: CephPoolNearFull
+        expr: max by (cluster, pool) (last_over_time(quorate_ceph_pool_used_ratio[90s])) > 0.85
+        for: 15m
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: ceph}
+        annotations:
+          summary: Ceph pool {{ $labels.pool }} is nearly full
+          description: >-
+            Ceph pool {{ $labels.pool }} is {{ $value | humanizePercentage }} full. Its clients hang when no space is left.
+            First step: On a node, run `ceph df` to see which pools need the space. Delete what is not needed, or add disks.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md
+
+      # A node is online, but its HA agent writes no status. A restarted exporter counts from 0 again, so the end is delayed.
+      - alert: HALRMDead
+        expr: max by (cluster, node) (last_over_time(quorate_ha_condition_seconds{condition="agent"}[90s])) >= 120
+        for: 1m
+        keep_firing_for: 4m
+        labels: {severity: warning, subject: ha}
+        annotations:
+          summary: The HA agent of node {{ $labels.node }} does not work
+          description: >-
+            Node {{ $labels.node }} is online, but its HA agent has not reported for at least {{ $value | humanizeDuration }}.
+            HA cannot start guests there, and may not restart its guests elsewhere if the node fails.
+            First step: On {{ $labels.node }}, run `systemctl start pve-ha-lrm`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
+
+      # One alert for all running guests that no enabled job saves. The wait is the time to add a new guest to a job.
+      # The end is delayed, because such a guest is off while its node reboots.
+      - alert: GuestNotBackedUp
+        expr: last_over_time(max by (cluster) (quorate_guests_not_backed_up)[35m:15s]) > 0
+        for: 24h
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Running guests are in no backup job
+          description: >-
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guests := printf "group by (id, name, node) (quorate_guest_not_backed_up_info{cluster=%q})" $cluster | query | sortByLabel "id" -}}
+            No enabled backup job saves {{ $value }} running guest{{ if gt $value 1.0 }}s{{ end }}
+            {{- range $i, $guest := $guests }}{{ if lt $i 5 }}{{ if $i }},{{ else }}:{{ end }}
+            {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ .Labels.name }}) on {{ .Labels.node }}
+            {{- end }}{{ end }}{{ if gt (len $guests) 5 }} and {{ slice $guests 5 | len }} more{{ end }}. Lost data cannot be restored.
+            First step: Add each guest to an enabled job (Datacenter > Backup). If one needs no backup, give it the tag no-backup.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
+
+      # The certificate of a node's web interface expires within two weeks. One that Proxmox VE is about to renew does not count.
+      - alert: NodeCertificateExpires
+        expr: min by (cluster, node) (last_over_time(quorate_node_certificate_expiry_timestamp_seconds[90s])) - time() < 14 * 86400
+        for: 15m
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The certificate of node {{ $labels.node }} {{ if gt $value 0.0 }}expires soon{{ else }}has expired{{ end }}
+          description: >-
+            The certificate of node {{ $labels.node }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
+            Browsers and clients of the API refuse an expired certificate, and so can the exporter.
+            First step: Renew it in the web interface (node > System > Certificates). With ACME, the failed task of the node shows the reason.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCertificateExpires.md
 
   - name: quorate-core-missing-data
     interval: 15s

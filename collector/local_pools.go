@@ -42,6 +42,7 @@ func PoolsSpec() Spec {
 		Help: "ZFS pools, LVM thin pools and md arrays of this node, read every 15 s, and its root file system.",
 		Families: []*Family{
 			rootFailed, poolsReadAt, zfsPoolState, zfsPoolErrors, thinPoolMetadata, thinPoolFailed, localPoolFull, mdArrayState, rootUsedRatio,
+			zfsCache,
 		},
 		Has:     func(s Sources) bool { return s.Pools != nil },
 		Lacks:   "no Proxmox VE on this machine: run the exporter on a node",
@@ -63,6 +64,10 @@ func collectLocalPools(ctx context.Context, s Sources, m *Metrics) error {
 	}
 	for _, a := range pools.Arrays {
 		m.Add(mdArrayState, 1, pools.Node, a.Name, string(a.State))
+	}
+
+	if pools.ZFSCache.Known {
+		m.Add(zfsCache, float64(pools.ZFSCache.Bytes), pools.Node)
 	}
 
 	m.addRoot(pools.Node, pools.Root)

@@ -94,6 +94,9 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 // a Reduction later removes them from the response.
 var guestStateNumbers = pveNumbers.only(metricname.PVEMemorySizeBytes, metricname.PVEMemoryUsageBytes, metricname.PVEUptimeSeconds)
 
+// containerStateNumbers are the further metrics of a container that addHeadroom needs.
+var containerStateNumbers = pveNumbers.only(metricname.PVEDiskSizeBytes, metricname.PVEDiskUsageBytes)
+
 const replicationNextSync = "pve_replication_next_sync_timestamp_seconds"
 
 var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
@@ -125,7 +128,7 @@ var cephMgrEnabled = NewGauge("quorate_ceph_mgr_enabled",
 
 func pveNodeFamilies() []*Family {
 	return slices.Concat([]*Family{pveOnBoot, pveReplicationInfo}, pveReplication.families,
-		[]*Family{replicationDue, pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue, cephMgrEnabled})
+		[]*Family{replicationDue, pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue, cephMgrEnabled, certificateExpiry})
 }
 
 // pveLocks are the guest locks that prometheus-pve-exporter exports. Containers can have further locks, which are not in its list.
@@ -222,10 +225,14 @@ func sortedByID(all []pve.Resource) []*pve.Resource {
 func (m *Metrics) addPVENumbers(resources []*pve.Resource, d demand) {
 	omitGuestUsage := d.noUsage || d.noCopies
 	for _, r := range resources {
-		if omitGuestUsage && isGuest(r) {
-			guestStateNumbers.add(m, r, r.ID)
-		} else {
+		if !omitGuestUsage || !isGuest(r) {
 			pveNumbers.add(m, r, r.ID)
+			continue
+		}
+
+		guestStateNumbers.add(m, r, r.ID)
+		if r.Type == pve.KindContainer {
+			containerStateNumbers.add(m, r, r.ID)
 		}
 	}
 }

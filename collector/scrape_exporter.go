@@ -286,6 +286,10 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		m.addStorageFaults(state, s.metrics.silent)
 		s.addFailedReplications(&m, state)
 		s.addOverdueBackups(&m, state)
+		m.addHeadroom(state)
+		if !d.noCopies { // the scrape then lacks the guests without a job
+			m.addGuestsNotBackedUp(state)
+		}
 		e.guests.Store(new(s.faults.Guests))
 	}
 

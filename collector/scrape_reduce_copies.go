@@ -188,7 +188,11 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 		switch c.Name {
 		case "pve":
 			facts.omitAll(nodeLossTolerated)
-			facts.omitAll(storageUsed)
+			facts.omitAll(guestsNotBackedUp)
+			facts.omitAll(guestNotBackedUp)
+			facts.omit(storageUsed, func(s Series) bool { // only this node measures its root file system as df does
+				return s.Label("storage") != cluster.RootStorage || s.Label("storage_node") != r.self
+			})
 			r.omitFaultsOfOthers(facts)
 		case "ha":
 			facts.omitAll(failoverFailed)

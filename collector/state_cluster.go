@@ -39,6 +39,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 // readFaultState is readLossState with the storages, pools and networks, which show the guests that a fault hits.
 func (f Facts) readFaultState(at time.Time) *stateReader {
 	r := f.readLossState(at)
+	r.Headroom = f.ClusterHeadroom()
 	r.readStorages()
 	r.LocalPools = f.ClusterPools()
 	r.Networks = f.ClusterNetworks()
@@ -399,13 +400,19 @@ func (r *stateReader) readActiveStorages() {
 	}
 }
 
-// readStorages reads the storages and the root file systems.
+// readStorages reads the storages, and the root file systems of nodes and containers.
 func (r *stateReader) readStorages() {
 	r.Storages = r.storages()
 	size := r.By(metricname.PVEDiskSizeBytes, "id")
 	used := r.By(metricname.PVEDiskUsageBytes, "id")
 	for i, n := range r.Nodes {
 		r.Nodes[i].RootSize, r.Nodes[i].RootUsed = cluster.Usage(lookUp(size, "node/"+n.Name), lookUp(used, "node/"+n.Name))
+	}
+	for _, g := range r.Guests {
+		if g.Kind == pve.KindContainer {
+			id := g.ID().Label()
+			r.Headroom.SetContainerDisk(g.VMID, lookUp(size, id), lookUp(used, id))
+		}
 	}
 }
 
@@ -429,11 +436,14 @@ func (f Facts) storages() (all []cluster.Storage) {
 	return all
 }
 
-// ofStorages returns the values that a metric has for storages, by ID. It is cheaper than By, because most series are those of guests.
-func (f Facts) ofStorages(name string) map[string]float64 {
+// ofStorages returns the values that a metric has for storages, by ID.
+func (f Facts) ofStorages(name string) map[string]float64 { return f.withIDPrefix(name, "storage/") }
+
+// withIDPrefix returns the values of a metric whose ID has a prefix, by ID. It is cheaper than By, because most series are those of guests.
+func (f Facts) withIDPrefix(name, prefix string) map[string]float64 {
 	all := map[string]float64{}
 	for s, v := range f.Each(name) {
-		if id := s.Label("id"); strings.HasPrefix(id, "storage/") {
+		if id := s.Label("id"); strings.HasPrefix(id, prefix) {
 			all[id] = v
 		}
 	}
@@ -554,9 +564,12 @@ func (r *stateReader) readPGs(c *cluster.Ceph) {
 	}
 
 	needed := r.By(metricname.CephPoolMinCopies, "pool_id")
+	used := r.By(metricname.CephPoolPercentUsed, "pool_id")
 	for p := range r.Each(metricname.CephPoolMetadata) {
 		copies, _ := strconv.Atoi(strings.TrimPrefix(p.Label("description"), "replica:")) // 0 for erasure coding
-		c.Pools = append(c.Pools, pve.Pool{Name: p.Label("name"), Type: p.Label("type"), Size: copies, MinSize: int(needed[p.Label("pool_id")])})
+		pool := pve.Pool{Name: p.Label("name"), Type: p.Label("type"), Size: copies, MinSize: int(needed[p.Label("pool_id")])}
+		pool.UsedShare.V, pool.UsedShare.Known = used[p.Label("pool_id")]
+		c.Pools = append(c.Pools, pool)
 	}
 }
 

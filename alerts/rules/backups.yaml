@@ -127,7 +127,9 @@ groups:
 
       # The fault that GuestNotBackedUp reports.
       - record: quorate:guest_not_backed_up:seen
-        expr: (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
+        expr: |-
+          (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
+          unless on (cluster, id) quorate:guest_listed{tags=~"(.*;)?no-backup(;.*)?"}
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, GuestNotBackedUp reads the last value.
       - record: quorate:guest_not_backed_up:lasting

@@ -165,7 +165,9 @@ groups:
       # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
       # whose jobs are all disabled; such a guest has the value 2.
       - alert: GuestNotBackedUp
-        fault: (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
+        fault: |
+          (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
+          unless on (cluster, id) quorate:guest_listed{tags=~"(.*;)?no-backup(;.*)?"}
         recorded_as: quorate:guest_not_backed_up:seen
         healthy: |
           $held() and on (cluster) quorate:not_backed_up and on (cluster) quorate:node_online

@@ -5,6 +5,7 @@
 #         The real code of the exporter adds its judgements, such as quorate_osd_down. It restarts without memory while up is 0.
 # gone:   the nodes whose exporters answer only the first scrape.
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
+#         A wait of more than an hour is played as 20 minutes.
 # lasts:  a time until which no alert that has begun may end.
 # ends:   a time at which no alert is pending or fires any more.
 # brief:  the faults do not last. Without this, "lasts" or "ends", each alert also gets two gaps of a minute in all data.
@@ -373,6 +374,79 @@ cases:
       StorageNearFull{storage="nas"}: 15m
       StorageNearFull{node="pve3", storage="thin"}: 16m
       StorageFull{node="pve3", storage="thin"}: 21m
+
+  - name: a full root file system is critical, and stands for the directory on it
+    series:
+      - 12 pve_disk_usage_bytes{id="node/pve2"} = 99
+      - 12 pve_disk_size_bytes{id="node/pve2"} = 100
+      - 12 pve_storage_info{id="storage/pve2/local", node="pve2", storage="local", plugintype="dir", content="backup,iso,vztmpl"} = 1
+      - 12 pve_disk_usage_bytes{id="storage/pve2/local"} = 99
+      - 12 pve_disk_size_bytes{id="storage/pve2/local"} = 100
+      - 12 pve_disk_usage_bytes{id="node/pve3"} = 88
+      - 12 pve_disk_size_bytes{id="node/pve3"} = 100
+      - 3 quorate_root_used_ratio{node="pve3"} = 0.93
+    fires:
+      StorageFull{node="pve2", storage="/"}: 5m
+      StorageNearFull{node="pve2", storage="/"}: 15m
+      StorageNearFull{node="pve3", storage="/"}: 15m
+
+  - name: memory and space run out
+    remote: true
+    series:
+      - 1 quorate_node_memory_used_ratio{node="pve1"} = 0.85
+      - 1 quorate_node_memory_used_ratio{node="pve2"} = 0.97
+      - 1 quorate_container_memory_used_ratio{node="pve2", id="lxc/200", name="build"} = 0.99
+      - 1 quorate_container_memory_used_ratio{node="pve2", id="lxc/201", name="dns"} = 0.92
+      - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/200", name="build"} = 0.7
+      - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/201", name="dns"} = 1
+      - 1 quorate_ceph_pool_used_ratio{pool="k8s"} = 0.91
+      - 1 quorate_ceph_pool_used_ratio{pool="s3"} = 0.8
+    fires:
+      NodeMemoryLow{node="pve2"}: 15m
+      ContainerMemoryLow{node="pve2", id="lxc/200", name="build"}: 15m
+      ContainerDiskNearFull{node="pve2", id="lxc/201", name="dns"}: 15m
+      CephPoolNearFull{pool="k8s"}: 15m
+
+  - name: values around their thresholds end no alert
+    remote: true
+    series:
+      - 1 quorate_node_memory_used_ratio{node="pve2"} = 0.91x70 0.89x70 0.91x4 0.89x70
+      - 1 quorate_container_memory_used_ratio{node="pve2", id="lxc/200", name="build"} = 0.96x70 0.94x70 0.96x4 0.94x70
+      - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/201", name="dns"} = 0.91x70 0.89x70 0.91x4 0.89x70
+      - 1 quorate_ceph_pool_used_ratio{pool="k8s"} = 0.86x70 0.84x70 0.86x4 0.84x70
+    fires:
+      NodeMemoryLow{node="pve2"}: 15m
+      ContainerMemoryLow{node="pve2", id="lxc/200", name="build"}: 15m
+      ContainerDiskNearFull{node="pve2", id="lxc/201", name="dns"}: 15m
+      CephPoolNearFull{pool="k8s"}: 15m
+    lasts: 53m
+
+  - name: a container needs all its memory for ten minutes, and is stopped
+    remote: true
+    series:
+      - 1 quorate_container_memory_used_ratio{node="pve2", id="lxc/200", name="build"} = 0.99x40 stale
+    ends: 25m
+
+  - name: an HA agent is dead, a guest is in no backup job, and a certificate expires
+    series:
+      - 123 quorate_ha_condition_seconds{condition="agent", node="pve1"} = 1
+      - 123 quorate_ha_condition_seconds{condition="agent", node="pve2"} = 0+15x240
+      - 123 quorate_guests_not_backed_up = 1
+      - 123 quorate_guest_not_backed_up_info{node="pve1", id="qemu/100", name="db"} = 1
+      - 1 quorate_node_certificate_expiry_timestamp_seconds{node="pve1"} = 2592000
+      - 3 quorate_node_certificate_expiry_timestamp_seconds{node="pve3"} = 432000
+    fires:
+      HALRMDead{node="pve2"}: 3m
+      GuestNotBackedUp: 20m
+      NodeCertificateExpires{node="pve3"}: 15m
+
+  - name: a restarted exporter counts the silence of an HA agent from 0 again
+    remote: true
+    series:
+      - 1 quorate_ha_condition_seconds{condition="agent", node="pve2"} = 0+15x20 stale _x3 1+15x200
+    fires:
+      HALRMDead{node="pve2"}: 3m
+    lasts: 25m
 
   - name: a standalone node is among the targets, while a node of the cluster is not
     series:

@@ -173,3 +173,18 @@ tests:
               description: 'The backup job of vm:100 runs only on pve2, and the guest is on another node. If its data is lost, you cannot restore it.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
       - {eval_time: 1510m, alertname: GuestNotBackedUp, exp_alerts: []}
+
+  - name: the tag no-backup exempts a guest from GuestNotBackedUp
+    interval: 5m
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x3'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1",template="0",tags="lab;no-backup"}', values: '1x3'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/101",node="pve1",template="0",tags="no-backup-yet"}', values: '1x3'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x3'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '1x3'}
+      - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '0x3'}
+      - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '0x3'}
+    promql_expr_test:
+      - expr: group by (id) (ALERTS{alertname="GuestNotBackedUp"})
+        eval_time: 10m
+        exp_samples: [{labels: '{id="qemu/101"}', value: 1}]

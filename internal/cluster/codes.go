@@ -152,6 +152,16 @@ const (
 	NetworkPortMTUWrong Code = "NetworkPortMTUWrong"
 )
 
+// Codes of the early warnings about memory, space, HA agents and certificates. Each is the name of an alert and of its runbook.
+const (
+	CephPoolNearFull       Code = "CephPoolNearFull"
+	ContainerDiskNearFull  Code = "ContainerDiskNearFull"
+	ContainerMemoryLow     Code = "ContainerMemoryLow"
+	HALRMDead              Code = "HALRMDead"
+	NodeCertificateExpires Code = "NodeCertificateExpires"
+	NodeMemoryLow          Code = "NodeMemoryLow"
+)
+
 // Codes of the alerts about past events. They count as risks, because nothing is broken now.
 const (
 	GuestKilledForMemory     Code = "GuestKilledForMemory"

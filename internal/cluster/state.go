@@ -36,6 +36,7 @@ type State struct {
 	Crashed    []pve.Guest // see AddCrashed
 	LocalPools []LocalPool
 	RootUse    map[string]float64 // the used share of the root file system as in df, by node
+	Headroom   Headroom
 	Disks      []Disk
 	Networks   []Network
 	BadPorts   []BadPort

@@ -29,6 +29,11 @@ func (v Storage) IsSharedFileSystem() bool {
 	return v.Shared && slices.Contains([]string{"nfs", "cifs", "glusterfs", "dir"}, v.Type)
 }
 
+// IsOnRoot reports whether the storage is a directory on the root file system of its node, which has the size rootSize.
+func (v Storage) IsOnRoot(rootSize int64) bool {
+	return v.Type == "dir" && !v.Shared && v.Size > 0 && v.Size == rootSize
+}
+
 // HasGuestDisks reports whether the storage is configured for the disks of VMs or containers.
 func (v Storage) HasGuestDisks() bool {
 	return strings.Contains(v.Content, "images") || strings.Contains(v.Content, "rootdir")

@@ -127,6 +127,10 @@ func (r StateReader) readResources(ctx context.Context, s *cluster.State) error 
 			}.WithUsage(row.MaxDisk, row.Disk))
 		}
 
+		if row.Type == pve.KindContainer {
+			s.Headroom.SetContainerDisk(int(row.VMID.V), row.MaxDisk, row.Disk)
+		}
+
 		i := slices.IndexFunc(s.Nodes, func(n cluster.Node) bool { return row.Type == "node" && n.Name == row.Node })
 		if i >= 0 {
 			n := &s.Nodes[i]

@@ -26,8 +26,7 @@ func StorageUsages(s cluster.State) (all []StorageUsage) {
 
 	for _, c := range StorageConditions(s) {
 		n, _ := s.Node(c.Node)
-		isOnRoot := c.Type == "dir" && c.Size > 0 && c.Size == n.RootSize
-		if c.CanFillUp() && !isOnRoot && !s.IsOffline(c.Node) {
+		if c.CanFillUp() && !c.IsOnRoot(n.RootSize) && !s.IsOffline(c.Node) {
 			all = append(all, usageOf(c.Storage))
 		}
 	}

@@ -49,7 +49,7 @@ func Of(s cluster.State) Verdict {
 	}
 
 	risks := slices.Concat(endRisks(s), forecast.FailoverRisks(s, losses), ownRisks(s), forecast.RebuildRisks(s), forecast.SharedHostRisks(s),
-		remoteRisks(s), replicationRisks(s), overdueBackupRisks(s))
+		remoteRisks(s), replicationRisks(s), overdueBackupRisks(s), headroomRisks(s))
 	markAccepted(s, risks)
 	v.Risks = append(v.Risks, risks...)
 

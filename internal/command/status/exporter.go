@@ -57,6 +57,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	n.pools = local.LocalPools
 	n.failedRoots = local.FailedRoots
 	n.rootUse = local.RootUse[node]
+	n.zfsCache = local.Headroom.ZFSCache
 	n.readReasons(ctx, exporter)
 	network := read("network", "ports")
 	n.networks = network.ClusterNetworks()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,6 +27,7 @@ type nodeReport struct {
 	pools       []cluster.LocalPool
 	failedRoots []string
 	rootUse     float64 // 0 if unknown
+	zfsCache    map[string]int64
 	boots       []cluster.Boot
 	failures    []cluster.GuestFailure
 	networks    []cluster.Network
@@ -93,6 +95,7 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 	var withoutExporter []string
 	r.exporters = map[string]*nodes.Exporter{}
 	s.RootUse = map[string]float64{}
+	s.Headroom.ZFSCache = map[string]int64{}
 	for i, report := range reports {
 		if report.blind == nil {
 			r.exporters[names[i]] = report.exporter
@@ -108,6 +111,7 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 		s.LocalPools = append(s.LocalPools, report.pools...)
 		s.FailedRoots = append(s.FailedRoots, report.failedRoots...)
 		s.RootUse[names[i]] = report.rootUse
+		maps.Copy(s.Headroom.ZFSCache, report.zfsCache)
 		s.Boots = append(s.Boots, report.boots...)
 		s.GuestFailures = append(s.GuestFailures, report.failures...)
 		s.Networks = append(s.Networks, report.networks...)

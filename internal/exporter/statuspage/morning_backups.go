@@ -41,6 +41,7 @@ func (b backups) card() card {
 		case fault != "":
 			c.add(cluster.Warning, g.Guest.String(), fault)
 		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
+		case !b.hasJob(g) && cluster.HasNoBackupTag(g.Guest):
 		case !b.agesJudged: // the note gives the reason for all guests
 		case g.IsOff():
 			stopped = append(stopped, verdict.Line{Severity: cluster.Info, Name: g.Guest.String(), Text: "stopped, and no backup known"})
@@ -126,7 +127,7 @@ func (b backups) fault(g verdict.GuestCondition) string {
 		return backupFailed
 	case g.IsOff():
 		return ""
-	case !b.hasJob(g):
+	case !b.hasJob(g) && !cluster.HasNoBackupTag(g.Guest):
 		return noBackupJob
 	case b.isOld(g):
 		return backupTooOld

@@ -133,7 +133,7 @@ func poolSpaces(s cluster.State, latest history.Latest) map[string]space {
 		v := newSpace("Ceph pool "+name, u, latest.PoolFull[name])
 
 		growsFast := latest.GrowingPools[name] > 0
-		if growsFast || hasSpaceAlert(s, "CephPoolNearFull", u) {
+		if growsFast || hasSpaceAlert(s, cluster.CephPoolNearFull, u) {
 			v.severity = cluster.Worst(v.severity, cluster.Warning)
 		}
 		if growsFast && v.fullIn > poolGrowthHorizon {

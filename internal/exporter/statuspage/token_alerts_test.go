@@ -40,13 +40,14 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		CephOSDNearFull CephPGsDegraded CephPGsInactive ClusterQuorumAtRisk ClusterQuorumLost CorosyncQdeviceLost GuestBackupOld GuestDown
 		GuestStorageLost HAFailoverFailed HAManagerDead HAMigrationFailed NodeDown NodeNotBack NodeRebootedUnexpectedly NodeStatusUnknown
 		QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
-		VMStoppedByError`) {
+		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
+		NodeMemoryLow`) {
 		add(coverage{alert: code}, code)
 	}
 
 	// The core has one alert for several of the full set.
 	add(coverage{alert: "CephHealthWarning"}, `CephDaemonCrash CephFlagsLeftSet CephMgrModuleFailed CephMonClockSkew CephMonDiskLow
-		CephNoActiveMgr CephObjectsUnfound CephPGsStuck CephPoolFull CephPoolNearFull CephSlowOps`)
+		CephNoActiveMgr CephObjectsUnfound CephPGsStuck CephPoolFull CephSlowOps`)
 	add(coverage{alert: "CephHealthError"}, "CephMonDiskCritical CephOSDFull CephPGsDamaged")
 	add(coverage{alert: "CephOSDNearFull"}, "CephOSDBackfillFull")
 	add(coverage{alert: "GuestStorageLost"}, "CephIOPaused")
@@ -60,7 +61,6 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 	add(coverage{whyNot: "a person has chosen this state, and the page reminds of it"}, "HADisarmed NodeAway")
 	add(coverage{whyNot: "it follows from how the cluster was built, and never ends by itself"},
 		"CephKeysInsecure CephRebuildImpossible GuestsWithoutHA PoolHasFewCopies")
-	add(coverage{whyNot: "many guests need no backup; only the card of backups lists them"}, "GuestNotBackedUp")
 	add(coverage{whyNot: "the guest has neither HA nor Start at boot, and can have been shut down from inside"}, "GuestEnded")
 	add(coverage{whyNot: "the guest runs; BackupFailed or HAMigrationFailed fires when the lock does harm"}, "GuestLockLeftOver")
 	add(coverage{whyNot: "it usually lasts seconds; GuestDown fires if the guest stays off"}, "HAGuestNotAsRequested")

@@ -31,6 +31,7 @@ type Pools struct {
 	ZFS       []ZFSPool
 	Thin      []ThinPool
 	Arrays    []Array
+	ZFSCache  ZFSCache
 	RootSpace Space
 	Root      RootState // from a RootReader; a PoolReader leaves it unknown
 }
@@ -108,7 +109,7 @@ func (r *PoolReader) Run(ctx context.Context) {
 }
 
 func (r *PoolReader) read(ctx context.Context) (Pools, error) {
-	pools := Pools{Node: r.node}
+	pools := Pools{Node: r.node, ZFSCache: r.readZFSCache()}
 	var zfsErr, thinErr, arraysErr, rootErr error
 	var parts sync.WaitGroup
 	parts.Go(func() { pools.ZFS, zfsErr = r.readZFS(ctx) })

@@ -12,6 +12,7 @@ func unitForms() []form {
 		says(`No backup job or replication job starts on {N}`, nodesHold(unitIsBroken(unitScheduler))),
 		says(`{N} cannot become the HA master`, nodesHold(unitIsBroken(unitCRM))),
 		says(`HA cannot start guests on {N}`, nodesHave(agentDead)),
+		says(`The HA agent \(pve-ha-lrm\) of {N} does not report`, nodesHave(agentDead)),
 		says(`The clock of {N} can drift`, nodesHold(unitIsBroken(unitTime))),
 		says(`The HA agent \(pve-ha-lrm\) of {N} does not report, so HA cannot start it`, nodesLack(agentReports), underHA(true)),
 		says(`no change until pve-ha-lrm works`, thereIs(agentDead), underHA(true)),

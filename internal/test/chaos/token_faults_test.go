@@ -71,18 +71,16 @@ func tokenNodeRows() map[string]tokenResult {
 		"watchdog-mux is dead":                fires(down),
 		"watchdog-mux hangs":                  fires(down),
 
-		"pve-ha-lrm does not start at boot":   fires(pages("GuestDown", 6, haGuestName)),
-		"watchdog-mux does not start at boot": fires(pages("GuestDown", 6, haGuestName)),
+		"pve-ha-lrm does not start at boot":   fires(pages("GuestDown", 6, haGuestName), warns("HALRMDead", 5, "pve2")),
+		"watchdog-mux does not start at boot": fires(pages("GuestDown", 6, haGuestName), warns("HALRMDead", 5, "pve2")),
 	}
 }
 
 func tokenServiceRows() map[string]tokenResult {
 	all := map[string]tokenResult{
-		"pvescheduler hangs":                             fires().because(onlyLateJobs),
-		"pve-ha-lrm is dead on a node without HA guests": fires().because(coreLacksIt),
-		"pve-ha-lrm hangs on a node without HA guests":   fires().because(coreLacksIt),
-		"chrony hangs and the clock is 50 ms off":        fires(warns("CephHealthWarning", 16, "MON_CLOCK_SKEW")),
-		"server of the quorum device is dead":            fires(warns("CorosyncQdeviceLost", 7), warns("ClusterQuorumAtRisk", 16)),
+		"pvescheduler hangs":                      fires().because(onlyLateJobs),
+		"chrony hangs and the clock is 50 ms off": fires(warns("CephHealthWarning", 16, "MON_CLOCK_SKEW")),
+		"server of the quorum device is dead":     fires(warns("CorosyncQdeviceLost", 7), warns("ClusterQuorumAtRisk", 16)),
 	}
 	for _, how := range []failureMode{unitDead, unitHangs, failsAtBoot} {
 		all["pveproxy "+string(how)] = fires(warns("QuorateSourceDown", 9, "pve_urls"))

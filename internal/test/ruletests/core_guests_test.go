@@ -120,6 +120,23 @@ func namingCases() []namingCase {
 			name: "the guests of the backup are unknown", alert: "BackupFailed", value: 1,
 			want: "A backup on node pve3 has failed, so some of its guests may have no new backup.",
 		},
+		{
+			name: "guests without a job", alert: "GuestNotBackedUp", value: 2,
+			series: []string{
+				`quorate_guest_not_backed_up_info{node="pve1", id="qemu/101", name="db"}`,
+				`quorate_guest_not_backed_up_info{node="pve2", id="lxc/102", name="dns"}`,
+			},
+			want: "No enabled backup job saves 2 running guests: ct:102 (dns) on pve2, vm:101 (db) on pve1. Lost data cannot be restored.",
+		},
+		{
+			name: "the guest without a job is unknown", alert: "GuestNotBackedUp", value: 1,
+			want: "No enabled backup job saves 1 running guest. Lost data cannot be restored.",
+		},
+		{
+			name: "a full root file system", alert: "StorageFull", value: 1, labels: map[string]string{"storage": "/"},
+			want: "The root file system on pve3 is 100% full. Services of the node can fail, and guests with disks there.",
+			step: "On pve3, find the largest directories with `du -xh --max-depth=3 / | sort -h | tail`, and make space.",
+		},
 	}
 }
 
@@ -185,6 +202,7 @@ func strangers(job, cluster string) []inputSeries {
 		`quorate_storage_unavailable{node="pve1", storage="stranger"}`,
 		`quorate_storage_probably_hangs{node="pve1", storage="stranger"}`,
 		`quorate_guest_backup_failed{node="pve3", id="qemu/900"}`,
+		`quorate_guest_not_backed_up_info{node="pve3", id="qemu/900", name="stranger"}`,
 		`pve_guest_info{id="qemu/101", name="stranger"}`,
 		`quorate_source_up{source="pve"}`,
 		`quorate_migration_start_timestamp_seconds{vmid="101", node="stranger"}`,

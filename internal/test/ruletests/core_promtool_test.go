@@ -24,6 +24,9 @@ const (
 	coreSamples = 240              // of a constant: more than the longest case needs
 )
 
+// shortenedWait is played in place of a wait of more than an hour.
+const shortenedWait = "20m"
+
 // coreCases is the content of testdata/core_cases.yaml, which describes its format.
 type coreCases struct {
 	Healthy []string
@@ -146,6 +149,14 @@ func (c coreTest) run(t *testing.T, only ...string) {
 	if only != nil {
 		rules := slices.DeleteFunc(coreAlerts(t), func(r alerts.Rule) bool { return !slices.Contains(only, r.Alert) })
 		groups = []alerts.Group{{Name: "only", Rules: rules}}
+	}
+
+	for _, g := range groups {
+		for i, r := range g.Rules {
+			if parseWait(t, r.For) > time.Hour {
+				g.Rules[i].For = shortenedWait
+			}
+		}
 	}
 
 	var node yaml.Node

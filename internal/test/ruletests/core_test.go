@@ -83,21 +83,28 @@ CephOSDDown warning ceph ceph_daemon hostname node
 CephOSDNearFull warning ceph
 CephPGsDegraded warning ceph
 CephPGsInactive critical ceph
+CephPoolNearFull warning ceph pool
 ClusterQuorumAtRisk warning quorum
 ClusterQuorumLost critical quorum
 ClusterUnreachable critical quorum
+ContainerDiskNearFull warning guests id name node
+ContainerMemoryLow warning guests id name node
 CorosyncLinkDown warning links link
 CorosyncQdeviceLost warning quorum
 GuestBackupOld warning backups id storage
 GuestDown critical guests id name
+GuestNotBackedUp warning backups
 GuestStorageLost critical backups
 HAFailoverFailed critical ha id node
+HALRMDead warning ha node
 HAManagerDead critical ha
 HAMigrationFailed warning migration id node target
 MigrationLongPause warning migration vmid
 MigrationNotConverging warning migration vmid
+NodeCertificateExpires warning exporter node
 NodeClusterServiceDown critical quorum node
 NodeDown critical quorum node
+NodeMemoryLow warning hardware node
 NodeNotBack warning quorum node
 NodeRebootedUnexpectedly warning boot node reason
 NodeStatusUnknown warning exporter node

@@ -149,6 +149,10 @@ func About(alert string) []string {
 		return []string{"node"}
 	case "CephOSDSlow":
 		return []string{"node"}
+	case "ContainerDiskNearFull":
+		return []string{"node", "id"}
+	case "ContainerMemoryLow":
+		return []string{"node", "id"}
 	case "CorosyncLinkDown":
 		return []string{"node"}
 	case "CorosyncLinkFlapping":
@@ -237,11 +241,15 @@ func About(alert string) []string {
 		return []string{"node"}
 	case "NodeAway":
 		return []string{"node"}
+	case "NodeCertificateExpires":
+		return []string{"node"}
 	case "NodeClusterServiceDown":
 		return []string{"node"}
 	case "NodeCorosyncDown":
 		return []string{"node"}
 	case "NodeDown":
+		return []string{"node"}
+	case "NodeMemoryLow":
 		return []string{"node"}
 	case "NodeNotBack":
 		return []string{"node"}

@@ -1,0 +1,10 @@
+package collector
+
+var (
+	zfsCache = NewGauge("quorate_node_zfs_cache_bytes",
+		"Size of the cache of ZFS (ARC), which is a part of pve_memory_usage_bytes. 0 without ZFS. "+
+			"With only a token, it is absent for a node with ZFS and Proxmox VE 8.", "node")
+	certificateExpiry = NewGauge("quorate_node_certificate_expiry_timestamp_seconds",
+		"Time when the certificate of the node's web interface expires, or the cluster's CA if that has issued it and ends earlier. "+
+			"Absent while the daily renewal by Proxmox VE is near, and not overdue.", "node")
+)

@@ -1,0 +1,121 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// These are the default limits of the alerts NodeMemoryLow, ContainerMemoryLow and NodeCertificateExpires.
+const (
+	nodeMemoryLimit      = 0.9
+	containerMemoryLimit = 0.95
+	certificateWarning   = 14 * 24 * time.Hour
+)
+
+// headroomRisks returns the risks of what is about to run out, or has no protection.
+func headroomRisks(s cluster.State) []cluster.Problem {
+	return slices.Concat(agentRisks(s), memoryRisks(s), containerRisks(s), poolSpaceRisks(s), certificateRisks(s), backupJobRisks(s))
+}
+
+func agentRisks(s cluster.State) (all []cluster.Problem) {
+	for _, node := range s.Headroom.DeadAgents {
+		all = append(all, cluster.Problem{
+			Code:     cluster.HALRMDead,
+			Severity: cluster.Warning,
+			Subject:  node,
+			Text:     "the HA agent (pve-ha-lrm) of " + node + " does not report",
+			Next:     "HA cannot start guests on " + node,
+		})
+	}
+	return all
+}
+
+func memoryRisks(s cluster.State) (all []cluster.Problem) {
+	for _, n := range s.Nodes {
+		if use, known := s.MemoryUse(n); known && use > nodeMemoryLimit {
+			all = append(all, cluster.Problem{
+				Code:     cluster.NodeMemoryLow,
+				Severity: cluster.Warning,
+				Subject:  n.Name,
+				Text:     fmt.Sprintf("%s is short of memory: %.0f %% of %s are used", n.Name, 100*use, human.Size(n.Memory)),
+				Next:     "the kernel kills a guest when no memory is left",
+			})
+		}
+	}
+	return all
+}
+
+func containerRisks(s cluster.State) (all []cluster.Problem) {
+	for _, use := range s.ContainerUses() {
+		g := use.Guest
+		if use.Memory > containerMemoryLimit {
+			all = append(all, cluster.Problem{
+				Code:     cluster.ContainerMemoryLow,
+				Severity: cluster.Warning,
+				Subject:  g.SID(),
+				Text:     fmt.Sprintf("%s on %s is short of memory: %.0f %% of %s are used", g, g.Node, 100*use.Memory, human.Size(g.Memory)),
+			})
+		}
+		if IsNearlyFull(use.Disk) {
+			all = append(all, cluster.Problem{
+				Code:     cluster.ContainerDiskNearFull,
+				Severity: cluster.Warning,
+				Subject:  g.SID(),
+				Text:     fmt.Sprintf("the root disk of %s on %s is %.0f %% full", g, g.Node, 100*use.Disk),
+			})
+		}
+	}
+	return all
+}
+
+// poolSpaceRisks leaves the pools of storages to storageFindings, so that each has one line.
+func poolSpaceRisks(s cluster.State) (all []cluster.Problem) {
+	for _, pool := range s.PoolsWithoutStorage() {
+		if pool.UsedShare.V > cephNearFull {
+			all = append(all, cluster.Problem{
+				Code:     cluster.CephPoolNearFull,
+				Severity: cluster.Warning,
+				Subject:  "pool " + pool.Name,
+				Object:   pool.Name,
+				Text:     fmt.Sprintf("Ceph pool %s is %.0f %% full", pool.Name, 100*pool.UsedShare.V),
+			})
+		}
+	}
+	return all
+}
+
+func certificateRisks(s cluster.State) (all []cluster.Problem) {
+	for _, n := range s.Nodes {
+		end, known := s.Headroom.CertificateEnds[n.Name]
+		left := end.Sub(s.At)
+		if !known || left >= certificateWarning {
+			continue
+		}
+
+		p := cluster.Problem{Code: cluster.NodeCertificateExpires, Severity: cluster.Warning, Subject: n.Name}
+		p.Text = "the certificate of " + n.Name + " has expired"
+		if left > 0 {
+			p.Text = "the certificate of " + n.Name + " expires in " + human.Duration(left)
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+func backupJobRisks(s cluster.State) []cluster.Problem {
+	guests, _ := s.GuestsNotBackedUp()
+	if guests == nil {
+		return nil
+	}
+
+	p := cluster.Problem{Code: cluster.GuestNotBackedUp, Severity: cluster.Warning, Subject: "backups"}
+	p.Text = "no enabled backup job saves " + human.Count(len(guests), "running guest")
+	for _, g := range guests {
+		p.Guests = append(p.Guests, cluster.GuestOf(g))
+	}
+	return []cluster.Problem{p}
+}
