@@ -202,7 +202,7 @@ func TestOldValuesOfASilentNodeAreOmitted(t *testing.T) {
 	}
 }
 
-func TestNodesThatGoSilentTogetherBlameTheirFileStorage(t *testing.T) {
+func TestNodesThatGoSilentTogetherBlameTheirSharedStorage(t *testing.T) {
 	c := newSilentCluster(t)
 	c.hang(silentClusterNodes...)
 	c.wait(30 * time.Second)
@@ -296,10 +296,6 @@ func TestWhichSilenceBlamesAStorage(t *testing.T) {
 			c.wait(150 * time.Second)
 			c.hang(silentClusterNodes...)
 		}, true},
-		{"all nodes, with the guest on a block storage", func(c *silentCluster) {
-			c.nasType = "iscsi"
-			c.hang(silentClusterNodes...)
-		}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newSilentCluster(t)
@@ -307,6 +303,26 @@ func TestWhichSilenceBlamesAStorage(t *testing.T) {
 			c.wait(time.Minute)
 
 			if tt.isBlame {
+				c.wantHang()
+			} else {
+				c.want()
+			}
+		})
+	}
+}
+
+func TestWhichTypesOfSharedStorageAreBlamed(t *testing.T) {
+	for kind, isBlamed := range map[string]bool{
+		"nfs": true, "cifs": true, "glusterfs": true, "dir": true, "btrfs": true, "lvm": true, "iscsi": true, "drbd": true, "other-vendor": true,
+		"rbd": false, "zfs": false, "iscsidirect": false, "pbs": false,
+	} {
+		t.Run(kind, func(t *testing.T) {
+			c := newSilentCluster(t)
+			c.nasType = kind
+			c.hang(silentClusterNodes...)
+			c.wait(time.Minute)
+
+			if isBlamed {
 				c.wantHang()
 			} else {
 				c.want()

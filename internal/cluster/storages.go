@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -24,9 +23,16 @@ type Storage struct {
 // InCeph reports whether the storage is RBD or CephFS.
 func (v Storage) InCeph() bool { return v.Type == "rbd" || v.Type == "cephfs" }
 
-// IsSharedFileSystem reports whether several nodes mount the storage over the network. Each access to such a mount waits for its server.
-func (v Storage) IsSharedFileSystem() bool {
-	return v.Shared && slices.Contains([]string{"nfs", "cifs", "glusterfs", "dir"}, v.Type)
+// CanBlockPvestatd reports whether the storage is shared, and pvestatd waits for it without a time limit. It does so for each mounted
+// file system, in vgs for LVM, and in the rescan of an iSCSI session. Types of other vendors count too, because their limits are unknown.
+func (v Storage) CanBlockPvestatd() bool {
+	switch v.Type {
+	case "rbd", "zfs", "pbs": // the request times out, and the storage is then not available
+		return false
+	case "iscsidirect": // pve-storage reports it as active without a request
+		return false
+	}
+	return v.Shared
 }
 
 // IsOnRoot reports whether the storage is a directory on the root file system of its node, which has the size rootSize.

@@ -27,7 +27,7 @@ func HangingStorages(s cluster.State) (all []HangingStorage) {
 // guestsOnHangingStorage returns the running guests of the node of a storage that have disks there, if that storage probably hangs.
 func guestsOnHangingStorage(s cluster.State, v cluster.Storage) (all []pve.Guest) {
 	n, _ := s.Node(v.Node)
-	if !n.SilentWithOthers || !v.IsSharedFileSystem() || waitsForCephFS(s) {
+	if !n.SilentWithOthers || !v.CanBlockPvestatd() || waitsForCephFS(s) {
 		return nil
 	}
 
