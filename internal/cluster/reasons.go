@@ -39,7 +39,7 @@ type GuestFailure struct {
 	Node  string    `json:"node"`
 	Cause string    `json:"cause"` // OutOfMemory, or the class of the error
 	At    time.Time `json:"at"`
-	Error string    `json:"-"` // the error of the start task; only `quorate status` sets it
+	Error string    `json:"-"` // the error of the start task, which only `quorate status` reads
 }
 
 // NewGuestFailure returns the failure of a guest. id has the form that metrics use, such as qemu/100.

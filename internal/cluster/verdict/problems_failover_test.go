@@ -63,3 +63,39 @@ func TestAGuestInStateErrorIsListedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedStartHasTheReasonOfTheForecast(t *testing.T) {
+	files := map[string]string{
+		"storage.cfg":      "dir: local\n\tcontent iso,images\n\nlvmthin: thin\n\tcontent images\n",
+		"ha/resources.cfg": "vm: 100\n",
+	}
+	iso := pve.Settings{"ide2": "local:iso/debian.iso,media=cdrom"}
+	disk := pve.Settings{"scsi0": "thin:vm-100-disk-0"}
+	failedOver := map[string]string{"vm:100": "pve3"}
+
+	for name, tt := range map[string]struct {
+		config      pve.Settings
+		lostWith    map[string]string
+		class, want string
+	}{
+		"an ISO image":              {iso, failedOver, "storage", ": local:iso/debian.iso (ide2) does not exist on pve1"},
+		"a bridge, on its own node": {pve.Settings{"net0": "virtio,bridge=vmbr9"}, map[string]string{}, "network", ": the bridge vmbr9 (net0) does not exist on pve1"},
+		"a local disk":              {disk, failedOver, "storage", ": its local disk thin:vm-100-disk-0 (scsi0) is not replicated"},
+		"a disk on its own node":    {disk, map[string]string{}, "storage", ", class of the error: storage"},
+		"another kind of error":     {disk, failedOver, "memory", ", class of the error: memory"},
+	} {
+		s := named()
+		s.HA.Services = []pve.HAService{{SID: "vm:100", Known: true, Node: "pve1", State: "error", Requested: pve.HARequestStarted}}
+		s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
+		s.GuestFailures = []cluster.GuestFailure{cluster.NewGuestFailure("qemu/100", "pve1", tt.class, s.At)}
+		s.LostWith = tt.lostWith
+		s.Storages = []cluster.Storage{{Name: "local", Node: "pve1", Available: true}, {Name: "thin", Node: "pve1", Available: true}}
+		s.Failover = &pve.Failover{FailoverConfig: pve.ParseFailoverConfig(files,
+			map[pve.GuestID]pve.GuestNeeds{pve.IDOfVM(100): pve.NeedsOf("qemu", "pve1", tt.config)})}
+		s.Failover.Nodes = map[string]pve.NodeOffer{"pve1": {Has: map[string]bool{"local:iso/debian.iso": false, "vmbr9": false}}}
+
+		if got, want := lines(s), "(its start on pve1 failed"+tt.want+")"; !strings.Contains(got, want) {
+			t.Errorf("%s: %s\nwant %s", name, got, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
@@ -162,10 +163,24 @@ func addGuestReasons(s cluster.State, problems []cluster.Problem) {
 				last = f
 			}
 		}
-		if last.Guest != "" {
-			problems[i].Text += " (" + failureSentence(last) + ")"
+		if last.Guest == "" {
+			continue
 		}
+
+		if last.Error == "" && last.Cause != cluster.OutOfMemory {
+			last.Error = forecastReason(s, g, last)
+		}
+		problems[i].Text += " (" + failureSentence(last) + ")"
 	}
+}
+
+// forecastReason returns what the forecast knows about the failed start of an HA guest, or "".
+func forecastReason(s cluster.State, g pve.Guest, f cluster.GuestFailure) string {
+	if s.HA == nil || !s.UnderHA(g) {
+		return ""
+	}
+	v, _ := s.HA.Service(g.SID())
+	return forecast.WhyStartFails(s, g, failedFailoverFrom(s, v), f.Cause)
 }
 
 func failureSentence(f cluster.GuestFailure) string {

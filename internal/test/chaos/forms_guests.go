@@ -81,7 +81,7 @@ func guestForms() []form {
 		says(`The guest has lost its unsaved data|The kernel of a node has killed a guest for lack of memory`, guestsWereKilled),
 		advice(`This can happen again until the node or the container has more free memory`),
 		says(`It has ended at least twice in about a day, although no task has stopped it`, guestsCrashedTwice),
-		says(`its start on {N} failed(, class of the error: \w+|: start failed: .*)?`, startsHaveFailed),
+		says(`its start on {N} failed(, class of the error: \w+|: start failed: .*|: storage \w+ \(\w+\) is not active on {N})?`, startsHaveFailed),
 
 		says(`HA guest {G} (on {N} )?is in state error( on {N})?`, guestsHold(haStateIs("error")), guestsShouldRun),
 		says(`HA guest {G} should be started, but does not run on {N}`, underHA(true), guestsAreOff, guestsAreOn),
