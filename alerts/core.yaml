@@ -117,15 +117,16 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
 
       # A node has booted in the last hour, and its journal or its tasks show no shutdown. A quick boot ends before NodeDown fires.
+      # The label boot makes each boot an alert of its own. The value is an uptime, so that a step of a clock does not change it.
       - alert: NodeRebootedUnexpectedly
-        expr: group by (cluster, node, reason) (time() - quorate_boot_timestamp_seconds{journal=~"read|tasks", reason!="orderly"} < 3600)
+        expr: max by (cluster, node, reason, boot) (last_over_time(quorate_unexpected_boot_uptime_seconds[1h])) < 3600
         for: 0s
-        keep_firing_for: 2m
         labels: {severity: warning, subject: boot}
         annotations:
           summary: Node {{ $labels.node }} rebooted without a shutdown
           description: >-
             Node {{ $labels.node }} has booted without a shutdown, so the guests that ran there have crashed. The reason is {{ $labels.reason }}.
+            If one of them does not start again, or if the node is reset again, you get another message.
             First step: On {{ $labels.node }}, read the end of the previous boot: `journalctl -b -1 -n 200`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
 
@@ -284,14 +285,26 @@ groups:
         annotations:
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
           description: >-
-            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost with node {{ $labels.node }},
-            and HA has not started it on another node.
-            First step: Open the exporter's status page, which shows why the guest does not run. Or run `ha-manager status` on a node.
+            {{ $sid := $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" -}}
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $off := printf "last_over_time(quorate_guest_off_timestamp_seconds{cluster=%q, id=%q}[90s]) > 0" $cluster $labels.id | query -}}
+            {{ $error := printf "last_over_time(quorate_ha_condition_seconds{cluster=%q, id=%q, condition='error'}[90s])" $cluster $labels.id -}}
+            {{ $inError := printf "%s > 0" $error | query -}}
+            {{ $lost := printf "quorate_guest_lost_info{cluster=%q, id=%q}" $cluster $labels.id | query -}}
+            Guest {{ $sid }}{{ with or $off $lost }}{{ with . | first | label "name" }} ({{ . }}){{ end }}{{ end }} was lost with node {{ $labels.node }}.
+            {{ if $inError }}HA could not start it{{ with $off }} on {{ . | first | label "node" }}{{ end }}, and has given up (state error).
+            {{- else }}HA has not started it on another node.{{ end }}
+            First step: {{ if $inError }}Remove the cause, which the status page or the log of its last failed task shows. Then run
+            {{- else }}Open the exporter's status page, which shows why the guest does not run. Or run `ha-manager status` on a node.
+            If it has the HA state error, remove the cause, run{{ end }}
+            `ha-manager set {{ $sid }} --state disabled`, wait until `ha-manager status` shows that state,
+            and run `ha-manager set {{ $sid }} --state started`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
       # A guest has been off for 30 s and then for the wait, but no task has stopped it. It counts if it is under HA, has "Start at boot", was
       # killed for lack of memory, or ran when its node failed and that node is back. Guests with the tag no-alert do not count.
       # The node of a guest excuses it while it may wait for its turn in "Start all", or if it runs and only its status is old.
+      # A guest in a failover is excused too, because HAFailoverFailed reports it.
       - alert: GuestDown
         expr: |
           last_over_time(max by (cluster, id, name) (
@@ -303,13 +316,26 @@ groups:
         annotations:
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) does not run
           description: >-
-            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) should run,
-            but has crashed, was shut down from inside, or has not started.
-            First step: Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
+            {{ $sid := $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" -}}
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $off := printf "last_over_time(quorate_guest_off_timestamp_seconds{cluster=%q, id=%q}[90s]) > 0" $cluster $labels.id | query -}}
+            {{ $error := printf "last_over_time(quorate_ha_condition_seconds{cluster=%q, id=%q, condition='error'}[90s])" $cluster $labels.id -}}
+            {{ $inError := printf "%s > 0" $error | query -}}
+            Guest {{ $sid }} ({{ $labels.name }}){{ with $off }} on {{ . | first | label "node" }}{{ end }} should run, but
+            {{ if $inError }}HA has given up on it (state error). Proxmox VE refuses to start it in that state.
+            {{- else }}has crashed, was shut down from inside, or has not started.{{ end }}
+            {{ $withoutHA := false }}{{ range $off }}{{ $withoutHA = ne .Labels.cause "ha" }}{{ end -}}
+            First step: {{ if and $withoutHA (not $inError) -}}
+            Start it in the web interface of Proxmox VE. If that fails, the log of the task has the reason.
             If it is off on purpose, turn off its option "Start at boot", or give it the tag no-alert.
+            {{- else }}{{ if $inError }}Remove the cause, which the status page or the log of its last failed task shows. Then run
+            {{- else }}{{ if $off }}On a node, run `ha-manager status`. Only the HA agent (lrm) of its node can start it.
+            {{- else }}Start it in the web interface of Proxmox VE.{{ end }} If it has the HA state error, remove the cause, run{{ end }}
+            `ha-manager set {{ $sid }} --state disabled`, wait until `ha-manager status` shows that state,
+            and run `ha-manager set {{ $sid }} --state started`.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
-      # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared file storage also counts if
+      # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared storage also counts if
       # pvestatd has stopped reporting on several nodes together: the storage is then only the probable cause.
       # The subject is "backups", as for all storage alerts. It stays as released, because users route by it.
       - alert: GuestStorageLost
@@ -321,18 +347,23 @@ groups:
           summary: Running guests have lost a storage, or it probably hangs
           description: >-
             {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
-            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }} on {{ .Labels.node }}
             {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
             {{ $cluster := or $labels.cluster "" -}}
             {{ $hit := printf "quorate_guest_affected_info{cluster=%q, effect='storage'}" $cluster -}}
             {{ $lost := printf "quorate_storage_unavailable{cluster=%q} == 1 and on (node) %s" $cluster $hit -}}
+            {{ $hangs := printf "group by (storage) (quorate_storage_probably_hangs{cluster=%q})" $cluster | query | sortByLabel "storage" -}}
+            {{ $local := printf "label_replace(pve_storage_shared{cluster=%q} == 0, 'storage', '$1', 'id', 'storage/.+/(.+)')" $cluster -}}
+            {{ $isShared := or $hangs (printf "%s unless on (job, storage) %s" $lost $local | query) -}}
+            {{ $onLocal := printf "%s and on (job, storage) %s" $lost $local | query | sortByLabel "node" -}}
             {{ $value }} running guest{{ if gt $value 1.0 }}s{{ end }} can hang, because a storage is lost or probably hangs
-            {{- with printf "group by (id, name) (%s)" $hit | query | sortByLabel "id" }}: {{ template "five" . }}{{ end }}.
+            {{- with printf "group by (id, name, node) (%s)" $hit | query | sortByLabel "id" }}: {{ template "five" . }}{{ end }}.
             {{- range printf "group by (storage) (%s)" $lost | query | sortByLabel "storage" }}
             Storage {{ .Labels.storage }} is not available.{{ end }}
-            {{- range printf "group by (storage) (quorate_storage_probably_hangs{cluster=%q})" $cluster | query | sortByLabel "storage" }}
-            Storage {{ .Labels.storage }} probably hangs.{{ end }}
-            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error, or hangs with the storage.
+            {{- range $hangs }} Storage {{ .Labels.storage }} probably hangs.{{ end }} HA does not move these guests.
+            First step: {{ if and $onLocal (not $isShared) }}On {{ $onLocal | first | label "node" }}, run `pvesm status`, which prints the error.
+            The storage is local: look for its disks there with `lsblk` and `zpool status`.
+            {{- else }}Check that the server of the storage runs. On the node of such a guest, `pvesm status` prints the error, or hangs too.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
@@ -495,9 +526,19 @@ groups:
         annotations:
           summary: Storage {{ $labels.storage }} is not available
           description: >-
-            Storage {{ $labels.storage }} is not available on {{ $value }} node{{ if gt $value 1.0 }}s{{ end }}.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $lacks := printf "last_over_time(quorate_storage_unavailable{cluster=%q, storage=%q}[90s]) == 1" $cluster $labels.storage -}}
+            {{ $shared := printf "last_over_time(pve_storage_shared{cluster=%q, id=~'storage/.+/%s'}[90s])" $cluster $labels.storage -}}
+            {{ $nodes := printf "group by (node) (%s)" $lacks | query | sortByLabel "node" -}}
+            Storage {{ $labels.storage }} is not available on
+            {{ range $i, $node := $nodes }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ end }}
+            {{- else }}{{ $value }} node{{ if gt $value 1.0 }}s{{ end }}{{ end }}{{ if gt (len $nodes) 5 }} and {{ slice $nodes 5 | len }} more{{ end }}.
             Guests with disks there cannot start, and backups to it fail.
-            First step: Check that the server of the storage runs. On a node, `pvesm status` prints the error.
+            First step: On {{ with $nodes }}{{ . | first | label "node" }}{{ else }}such a node{{ end }}, run `pvesm status`, which prints the error.
+            {{ if printf "%s == 0 and on (job) %s" $shared $lacks | query -}}
+            The storage is local: look for its disks there with `lsblk` and `zpool status`.
+            If that node should not have it, choose its nodes in Datacenter > Storage.
+            {{- else }}Check that the server of the storage runs.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
 
       # A backup task of a node has failed, and its guests have not been saved since.

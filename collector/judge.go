@@ -18,7 +18,7 @@ var coreVersion = NewGauge(metricname.CoreMetricsVersion,
 func judgedFamilies() []*Family {
 	return []*Family{
 		coreVersion, nodeDown, nodeCorosyncDown, osdDown, osdsKnown, cephCheckRaised, guestDown, guestExcused, failoverFailed,
-		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown,
+		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown, unexpectedBoot,
 	}
 }
 
@@ -32,6 +32,8 @@ type Judge struct {
 	osds     *faults.OSDWatch
 	osdHosts map[string]string
 	outages  *faults.OutageWatch
+
+	downSince map[string]time.Time // since when quorate_guest_down is 1, by the ID of the guest
 }
 
 // NewJudge returns the Judge of an exporter that starts at a time.
@@ -69,6 +71,8 @@ func (s *Scrape) judged(f Facts) (m Metrics) {
 		tracked = &s.faults
 	}
 
-	s.exporter.judge.Observe(&m, s.exporter.opts.Now(), f, tracked)
+	now := s.exporter.opts.Now()
+	s.exporter.judge.Observe(&m, now, f, tracked)
+	m.addUnexpectedBoots(now, f, s.metrics.remote)
 	return m
 }

@@ -1,15 +1,18 @@
 package collector
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
-	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
-// maxFailoverTime is the time after which a failover has failed. One normally takes 140 to 200 s.
-const maxFailoverTime = 330 * time.Second
+// minGuestAlertTime is the time for which a guest must be in quorate_guest_down before its alert can fire, less two scrapes.
+const minGuestAlertTime = 2 * time.Minute
+
+// excusedByFailover is the label reason of a guest that is off, and that the alert about its failover reports.
+const excusedByFailover = "failover"
 
 var (
 	guestDown = NewGauge("quorate_guest_down",
@@ -17,9 +20,8 @@ var (
 			"0 before and for 10 minutes after that, with the tag no-alert, and while it is in quorate_guest_excused.", "node", "id", "name")
 	guestExcused = NewGauge("quorate_guest_excused",
 		"1 for a guest that other exporters can wrongly report as down. Either its process runs, and Proxmox VE has an old status. Or it may "+
-			"wait for its start: its node has booted less than 15 minutes ago, and still runs a task, such as Start all.", "id")
-	failoverFailed = NewGauge("quorate_ha_failover_failed",
-		"1 for an HA guest that has not run since the loss of this node, if 330 s have passed or it has the state error. Else absent.", "id", "node")
+			"wait for its start: its node has booted less than 15 minutes ago, and still runs a task, such as Start all. "+
+			"With the reason failover, it is off and has not run since the loss of its node: see quorate_ha_failover_failed.", "id", "reason")
 )
 
 // addGuestsDown adds the guests that should run and do not. tracked has their tags, also while the API does not answer.
@@ -42,16 +44,32 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 	starting := f.nodesThatStartGuests(now)
 	excused := f.excusedGuests(starting)
 	for id := range excused {
-		m.Add(guestExcused, 1, id)
+		m.Add(guestExcused, 1, id, "")
 	}
 
-	for outage := range f.Each(guestOffAt.Name) {
+	failovers := f.failovers()
+	downSince := map[string]time.Time{}
+	for outage, since := range f.Each(guestOffAt.Name) {
 		node, id := outage.Label("node"), outage.Label("id")
-		if faults.Cause(outage.Label("cause")).IsFault() {
-			hasExcuse := mayBeOff[id] || excused[id] || starting[node]
-			m.Add(guestDown, boolean(j.outages.IsConfirmed(id) && !hasExcuse), node, id, outage.Label("name"))
+		if !faults.Cause(outage.Label("cause")).IsFault() {
+			continue
 		}
+
+		hasExcuse := mayBeOff[id] || excused[id] || starting[node]
+		isDown := j.outages.IsConfirmed(id) && !hasExcuse
+		reportedAt := cmp.Or(j.downSince[id], now)
+		mayHaveAlert := now.Sub(reportedAt) >= minGuestAlertTime // an excuse would end that alert
+		if isDown && since > 0 && !mayHaveAlert && failovers[id].explainsOutage(now.Sub(time.Unix(int64(since), 0))) {
+			m.Add(guestExcused, 1, id, excusedByFailover)
+			isDown = false
+		}
+
+		if isDown {
+			downSince[id] = reportedAt
+		}
+		m.Add(guestDown, boolean(isDown), node, id, outage.Label("name"))
 	}
+	j.downSince = downSince
 }
 
 // nodesThatStartGuests returns the nodes whose guests may wait for their turn to start.
@@ -82,20 +100,4 @@ func (f Facts) excusedGuests(starting map[string]bool) map[string]bool {
 		}
 	}
 	return excused
-}
-
-func (m *Metrics) addFailedFailovers(f Facts) {
-	givenUp := map[string]bool{}
-	for c, seconds := range f.Each(haCondition.Name) {
-		if c.Label("condition") == string(hawatch.KindError) && seconds > 0 {
-			givenUp[c.Label("id")] = true
-		}
-	}
-
-	for c, seconds := range f.Each(haCondition.Name) {
-		isLost := c.Label("condition") == string(hawatch.KindLost) && seconds > 0
-		if isLost && (givenUp[c.Label("id")] || seconds >= maxFailoverTime.Seconds()) {
-			m.Add(failoverFailed, 1, c.Label("id"), c.Label("node"))
-		}
-	}
 }

@@ -39,7 +39,7 @@ var (
 	guestBackupInterval = NewGauge("quorate_guest_backup_interval_seconds",
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
 	guestNotMoved = NewGauge("quorate_guest_migration_failed_timestamp_seconds",
-		"End of the last failed migration of the guest from this node. A cancelled one does not count. Present for 10 minutes.", "node", "id")
+		"End of the last failed migration of the guest from this node. A cancelled one does not count, nor does a relocation by HA after a failed start. Present for 10 minutes.", "node", "id")
 	guestNotMovedTo = NewGauge("quorate_guest_migration_failed_target_info",
 		"1, with the target node of the last failed migration of the guest, if its task log names one. Present for 10 minutes.", "node", "id", "target")
 	migrationFailedAt = NewGauge("quorate_migration_failed_timestamp_seconds",

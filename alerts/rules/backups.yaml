@@ -404,7 +404,7 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
+          description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }} {{- if not $labels.node }} {{- with printf "quorate:storage_away{cluster=%q, storage=%q}" (or $labels.cluster "") $labels.storage | query | sortByLabel "node" }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}{{ end }} {{- end }}. Guests with disks there may hang, and backups to it fail.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
           summary: Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -204,15 +204,15 @@ groups:
       - record: quorate:ha_failover_failed:seen
         expr: |-
           group by (cluster, id, node) (
-            quorate:ha_failover_awaited{condition="lost"} >= 330
+            quorate:ha_failover_awaited{condition="lost"} >= 360
             or quorate:ha_failover_awaited{condition="lost"} > 0
-            and on (cluster, id) (quorate:ha_guest_condition:seconds{condition="error"} or quorate:ha_recovery_stuck) > 0
+            and on (cluster, id) (quorate:ha_guest_condition:seconds{condition="error"} > 0 or quorate:ha_recovery_stuck >= 60)
           )
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, HAFailoverFailed reads the last value.
       - record: quorate:ha_failover_failed:lasting
         expr: |-
-          group without () (quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])) and quorate:ha_failover_failed:seen offset 15s and quorate:ha_failover_failed:seen offset 30s
+          group without () (quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])) and quorate:ha_failover_failed:seen offset 1s and quorate:ha_failover_failed:seen offset 1s
           or 0 * (
             ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) present_over_time(quorate_ha_condition_seconds{condition="manager", job=~"proxmox|ceph|quorate-ceph"}[90s])
             unless on (cluster, id) quorate:ha_failover_awaited > 0
@@ -224,12 +224,12 @@ groups:
         expr: |-
           quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])
           or ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"}
-        for: 30s # as HARecoveryStuck; 6 minutes with the limit in the fault
+        for: 0s # the limits are in the fault: it must not fire later than HAServiceError and HARecoveryStuck, which it suppresses
         labels:
           severity: critical
           subject: ha
         annotations:
-          description: '{{ if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''error''} > 0" (or $labels.cluster "") $labels.id | query }}HA could not start it, and has given up. {{- else if printf "quorate:ha_condition:seconds{cluster=%q, condition=~''manager|no_master''} > 0" (or $labels.cluster "") | query }}The HA manager does not work. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''recovery''} > 0" (or $labels.cluster "") $labels.id | query }}HA finds no online node that may run it. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''disarmed''} > 0" (or $labels.cluster "") $labels.id | query }}HA was disarmed before the guest ran on another node. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''unfenced''} > 0" (or $labels.cluster "") $labels.id | query }}HA has not begun to fence its node. {{- else if printf "cluster_id_state:pve_ha_state:max{cluster=%q, id=%q, state=''fence''}" (or $labels.cluster "") $labels.id | query -}} The fencing of its node is not confirmed. {{- else }}No node has reported a successful start.{{ end }}{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed{{ if ne .Labels.cause "other" }}, class of the error: {{ .Labels.cause }}{{ end }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}'
+          description: '{{ if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''error''} > 0" (or $labels.cluster "") $labels.id | query }}HA could not start it, and has given up. It ignores this guest until you disable it and start it again. {{- else if printf "quorate:ha_condition:seconds{cluster=%q, condition=~''manager|no_master''} > 0" (or $labels.cluster "") | query }}The HA manager does not work. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''recovery''} > 0" (or $labels.cluster "") $labels.id | query }}HA finds no online node that may run it. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''disarmed''} > 0" (or $labels.cluster "") $labels.id | query }}HA was disarmed before the guest ran on another node. {{- else if printf "quorate:ha_guest_condition:seconds{cluster=%q, id=%q, condition=''unfenced''} > 0" (or $labels.cluster "") $labels.id | query }}HA has not begun to fence its node. {{- else if printf "cluster_id_state:pve_ha_state:max{cluster=%q, id=%q, state=''fence''}" (or $labels.cluster "") $labels.id | query -}} The fencing of its node is not confirmed. {{- else }}No node has reported a successful start.{{ end }}{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed{{ if ne .Labels.cause "other" }}, class of the error: {{ .Labels.cause }}{{ end }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} from {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -204,6 +204,9 @@ groups:
               quorate:alert:since{alertname="CephPGsDamaged"}
               and on (cluster) quorate:alert:since{alertname="CephPGRepairFailed"}
               or
+              quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck"}
+              and on (cluster, id) quorate:alert:since{alertname="HAFailoverFailed"}
+              or
               quorate:alert:since{alertname="HAFailoverSlow"}
               and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|GuestDown"}
               or

@@ -398,7 +398,12 @@ groups:
         short: A storage is not available
         title: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}'
         end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
-        description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
+        description: >-
+          {{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }}
+          no access to storage {{ $labels.storage }}
+          {{- if not $labels.node }}
+          {{- with printf "quorate:storage_away{cluster=%q, storage=%q}" (or $labels.cluster "") $labels.storage | query | sortByLabel "node" }}: $nodes(){{ end }}
+          {{- end }}. Guests with disks there may hang, and backups to it fail.
 
   # Which guest needs which storage changes seldom.
   - name: quorate-storage-guests

@@ -217,23 +217,23 @@ groups:
       - alert: HAFailoverFailed
         fault: |
           group by (cluster, id, node) (
-            quorate:ha_failover_awaited{condition="lost"} >= 330
+            quorate:ha_failover_awaited{condition="lost"} >= 360
             or quorate:ha_failover_awaited{condition="lost"} > 0
-            and on (cluster, id) (quorate:ha_guest_condition:seconds{condition="error"} or quorate:ha_recovery_stuck) > 0
+            and on (cluster, id) (quorate:ha_guest_condition:seconds{condition="error"} > 0 or quorate:ha_recovery_stuck >= 60)
           )
         recorded_as: quorate:ha_failover_failed:seen
         healthy: |
           $held() and on (cluster) present_over_time(quorate_ha_condition_seconds{condition="manager"}[90s])
           unless on (cluster, id) quorate:ha_failover_awaited > 0
         hold: 14d
-        for: 30s # as HARecoveryStuck; 6 minutes with the limit in the fault
+        for: 0s # the limits are in the fault: it must not fire later than HAServiceError and HARecoveryStuck, which it suppresses
         severity: critical
         about: [node, id]
         short: The failover has failed
         title: Failover of $id($labels.id)$name_of($labels.id) from {{ $labels.node }} failed
         end: HA guest $id($labels.id) no longer waits for its failover from {{ $labels.node }}
         description: >-
-          {{ if $guest_has(error) }}HA could not start it, and has given up.
+          {{ if $guest_has(error) }}HA could not start it, and has given up. It ignores this guest until you disable it and start it again.
           {{- else if printf "quorate:ha_condition:seconds{cluster=%q, condition=~'manager|no_master'} > 0" (or $labels.cluster "") | query }}The HA manager does not work.
           {{- else if $guest_has(recovery) }}HA finds no online node that may run it.
           {{- else if $guest_has(disarmed) }}HA was disarmed before the guest ran on another node.

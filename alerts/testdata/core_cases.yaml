@@ -196,6 +196,39 @@ cases:
       HAFailoverFailed{id="qemu/101", node="pve3"}: 3m30s
       HAManagerDead: 3m
 
+  - name: a failed failover is one alert, also if one exporter does not know the lost node
+    series:
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x240
+      - 123 quorate_ha_condition_seconds{condition="error", id="qemu/100"} = _x12 1+15x240
+      - 123 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve1", cause="ha"} = _x9 1x240
+      # Its start hangs.
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/101", node="pve3"} = 15+15x240
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/101", name="web", node="pve1", cause="ha"} = _x9 1x240
+    brief: true
+    fires:
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 3m30s
+      HAFailoverFailed{id="qemu/101", node="pve3"}: 5m45s
+
+  - name: a failover that never counts as failed does not hide its guest
+    brief: true
+    series:
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 1
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve1", cause="ha"} = 1
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/101", node="pve3"} = 15+15x19 15+15x19 15+15x19 15+15x19 15+15x19 15+15x19
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/101", name="web", node="pve1", cause="ha"} = 1
+    fires:
+      GuestDown{id="qemu/100", name="db"}: 3m
+      GuestDown{id="qemu/101", name="web"}: 13m45s
+
+  - name: a guest that is down stays so when its node is lost
+    series:
+      - 12 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve3", cause="ha"} = 1
+      - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = _x20 15+15x240
+    fires:
+      GuestDown{id="qemu/100", name="db"}: 3m
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 10m45s
+    lasts: 25m
+
   - name: guests are off
     series:
       - 123 quorate_guest_off_timestamp_seconds{id="qemu/100", name="db", node="pve1", cause="ha"} = 1
@@ -317,13 +350,23 @@ cases:
       CephMonitorsUnreachable: 1m
     lasts: 2m30s
 
-  - name: one node was reset, one has rebooted, and one has no journal
+  - name: one node is reset twice, and another one was reset an hour ago
     series:
-      - 1 quorate_boot_timestamp_seconds{node="pve1", reason="ha_watchdog", journal="read"} = -3600x3 50x240
-      - 2 quorate_boot_timestamp_seconds{node="pve2", reason="orderly", journal="read"} = 0
-      - 3 quorate_boot_timestamp_seconds{node="pve3", reason="unknown", journal="missing"} = 0
+      - 1 quorate_unexpected_boot_uptime_seconds{node="pve1", reason="ha_watchdog", boot="7"} = _x4 45+15x11 stale
+      - 1 quorate_unexpected_boot_uptime_seconds{node="pve1", reason="ha_watchdog", boot="8"} = _x20 45+15x220
+      - 2 quorate_unexpected_boot_uptime_seconds{node="pve2", reason="panic", boot="9"} = 3600+15x240
     fires:
-      NodeRebootedUnexpectedly{node="pve1", reason="ha_watchdog"}: 1m
+      NodeRebootedUnexpectedly{node="pve1", reason="ha_watchdog", boot="7"}: 1m
+      NodeRebootedUnexpectedly{node="pve1", reason="ha_watchdog", boot="8"}: 5m
+    lasts: 25m
+
+  - name: the hour of a reset ends, although a dead exporter has an old uptime
+    series:
+      - 1 quorate_unexpected_boot_uptime_seconds{node="pve1", reason="unknown", boot="7"} = 3000+15x240
+      - 2 quorate_unexpected_boot_uptime_seconds{node="pve1", reason="unknown", boot="7"} = 3000+15x3 stale
+    fires:
+      NodeRebootedUnexpectedly{node="pve1", reason="unknown", boot="7"}: 0s
+    ends: 10m
 
   - name: a migration that was recorded with QEMU 10, and whose end Proxmox VE forced at 5m20s
     brief: true
@@ -589,12 +632,11 @@ cases:
   - name: with only a token, a node was reset, one VM is halted and one is paused
     remote: true
     series:
-      - 1 quorate_boot_timestamp_seconds{node="pve1", reason="unknown", journal="tasks"} = 0
-      - 1 quorate_boot_timestamp_seconds{node="pve2", reason="orderly", journal="tasks"} = 0
+      - 1 quorate_unexpected_boot_uptime_seconds{node="pve1", reason="unknown", boot="7"} = 0+15x240
       - 1 quorate_guest_status{id="qemu/100", node="pve1", status="io-error"} = 1
       - 1 quorate_guest_status{id="qemu/101", node="pve1", status="paused"} = 1
     fires:
-      NodeRebootedUnexpectedly{node="pve1", reason="unknown"}: 0s
+      NodeRebootedUnexpectedly{node="pve1", reason="unknown", boot="7"}: 0s
       VMStoppedByError{vmid="100", status="io-error"}: 30s
 
   - name: with only a token, a node is shut down and stays off

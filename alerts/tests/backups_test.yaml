@@ -186,7 +186,7 @@ tests:
           - exp_labels: {severity: warning, subject: backups, storage: pbs}
             exp_annotations:
               summary: 'Storage pbs is not available'
-              description: '2 nodes have no access to storage pbs. Guests with disks there may hang, and backups to it fail.'
+              description: '2 nodes have no access to storage pbs: pve1, pve2. Guests with disks there may hang, and backups to it fail.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
     promql_expr_test:
       - eval_time: 25m

@@ -12,14 +12,14 @@ tests:
       - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '_x12 1+15x11 0x7 stale'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",id="qemu/103",node="pve2",cause="other"}', values: '_x12 170x12'}
     alert_rule_test:
-      - {eval_time: 3m15s, alertname: HAFailoverFailed, exp_alerts: []}
-      - eval_time: 3m30s
+      - {eval_time: 2m45s, alertname: HAFailoverFailed, exp_alerts: []}
+      - eval_time: 3m
         alertname: HAFailoverFailed
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: a, id: qemu/103, node: pve3}
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
-              description: 'HA could not start it, and has given up. Its start on pve2 failed. `quorate status` shows the error.'
+              description: 'HA could not start it, and has given up. It ignores this guest until you disable it and start it again. Its start on pve2 failed. `quorate status` shows the error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 6m15s, alertname: HAFailoverFailed, exp_alerts: []}
 
@@ -40,7 +40,7 @@ tests:
           - exp_labels: {severity: critical, subject: ha, cluster: a, id: qemu/103, node: pve3}
             exp_annotations:
               summary: Failover of vm:103 (db1) from pve3 failed (a)
-              description: 'HA could not start it, and has given up.'
+              description: 'HA could not start it, and has given up. It ignores this guest until you disable it and start it again.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 15m15s, alertname: HAFailoverFailed, exp_alerts: []}
 

@@ -241,6 +241,9 @@ inhibit_rules:
 
   # HA. The cause of a slow or late failover is more useful than the warning about it. No cause suppresses HAFailoverFailed.
   # The state of a guest explains only its own failover.
+  - source_matchers: [alertname = HAFailoverFailed]
+    target_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck"']
+    equal: [cluster, id]
   - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|GuestDown"']
     target_matchers: [alertname = HAFailoverSlow]
     equal: [cluster, id]

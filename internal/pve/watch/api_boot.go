@@ -1,6 +1,8 @@
 package watch
 
 import (
+	"cmp"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -29,6 +31,8 @@ type bootClock struct {
 	readAt     time.Time     // when the node was last read as online
 	seenBefore time.Time     // changedAt of the boot before this one; zero if that was not seen
 	followedAt time.Time     // the last call of followClock
+
+	id, idBefore string // of this boot and the one before it; "" while it is unknown
 }
 
 // observe takes the uptime of a node that is online.
@@ -49,6 +53,8 @@ func (c *bootClock) observe(seconds pve.Int, now time.Time) {
 		c.boot = boot
 	}
 	if hasBooted {
+		c.idBefore = cmp.Or(c.id, c.idBefore)
+		c.id = ""
 		c.seenBefore = now.Add(c.changedAt.Sub(now)).Round(0) // by our clock as it is now
 	}
 	c.uptime = uptime
@@ -104,4 +110,45 @@ func exactBoot(calculated time.Time, tasks []NodeTask) time.Time {
 		return calculated
 	}
 	return exact
+}
+
+// maxStartAllDelay is the latest time after a boot at which its task startall begins, with the longest startall-onboot-delay of 5 minutes.
+const maxStartAllDelay = 7 * time.Minute
+
+// identify sets the ID of the boot, unless it has one. The ID is the start time in the UPID of the boot's task startall. Unlike a
+// calculated time, that is the same for each exporter, and after a step of a clock.
+func (c *bootClock) identify(boot time.Time, startAll NodeTask) {
+	if c.id != "" {
+		return
+	}
+
+	id := "0"
+	if startAll.UPID != "" {
+		id = strconv.FormatInt(onNodeClock(startAll).Start.Unix(), 10)
+	}
+
+	// If no task has followed the boot in time, either the clock of the node was set after that task, or the node runs none.
+	isOfThisBoot := !startAll.Start.Before(boot) && id != c.idBefore
+	if isOfThisBoot || c.uptime > maxStartAllDelay {
+		c.id = id
+	}
+}
+
+// lastStartAllOfBoot returns the newest task startall with which a boot has started its guests, or the zero task. A bulk start has the
+// same type, but comes later in its boot. tasks are ordered by their start.
+func lastStartAllOfBoot(tasks []NodeTask) (last NodeTask) {
+	var lastBoot time.Time
+	for _, t := range tasks {
+		if t.Type != pve.TaskStartAll {
+			continue
+		}
+
+		id, _ := pve.ParseUPID(t.UPID) // readNodeTasks has checked it
+		boot := id.Start.Add(-id.Uptime)
+		if id.Uptime <= startAllWindow && boot.Sub(lastBoot).Abs() > clockAccuracy {
+			last = t
+			lastBoot = boot
+		}
+	}
+	return last
 }

@@ -30,6 +30,7 @@ type NodeView struct {
 
 	Signs         pve.ShutdownSigns
 	Boot          time.Time      // zero if it is unknown
+	BootID        string         // different for each boot; "" while it is unknown
 	WasShutDown   pve.Bool       // before Boot
 	FailedBackups *FailedBackups // nil while they are unknown
 
@@ -196,6 +197,7 @@ func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeVi
 		counts, err = n.tasks.Tasks(ctx)
 	}
 
+	n.identifyBoot()
 	v := n.lastView()
 	v.Tasks = counts
 	summary := n.reader.summary.Load()
@@ -207,6 +209,16 @@ func (n *nodeWatch) readTasks(ctx context.Context, listing *nodeListing) (NodeVi
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return v, cmp.Or(err, n.cluster.configs.lastingError(n.guests))
+}
+
+// identifyBoot gives the current boot its ID, once all tasks of that boot were read.
+func (n *nodeWatch) identifyBoot() {
+	summary := n.reader.summary.Load()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if summary.complete && !n.clock.boot.IsZero() && summary.listedBoot.Equal(n.clock.boot) {
+		n.clock.identify(summary.boot, summary.startAll)
+	}
 }
 
 // lastView returns what is known without a current list of tasks.
@@ -225,6 +237,7 @@ func (n *nodeWatch) lastView() NodeView {
 	v.ClockAhead, _ = n.reader.clock.reading().offset(n.cluster.now())
 
 	v.Boot = n.clock.boot
+	v.BootID = n.clock.id
 	if summary.listedBoot.Equal(v.Boot) {
 		v.Boot = summary.boot
 		v.WasShutDown = summary.wasShutDown

@@ -41,6 +41,7 @@ type taskSummary struct {
 	number      uint64    // of the listing
 	listedBoot  time.Time // the boot of the listing
 	boot        time.Time // listedBoot, or the exact time that the tasks show for it
+	startAll    NodeTask  // of the last boot that has one
 	complete    bool      // no task is missing
 	signs       pve.ShutdownSigns
 	wasShutDown pve.Bool   // before the last boot
@@ -229,6 +230,7 @@ func (a *apiTasks) summarize() {
 	if !isSame {
 		s = taskSummary{complete: a.complete, listedBoot: a.current.boot, signs: shutdownSigns(a.sorted)}
 		s.boot = exactBoot(a.current.boot, a.sorted)
+		s.startAll = lastStartAllOfBoot(a.sorted)
 	}
 
 	switch {

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -52,4 +53,22 @@ func (w *TaskWatch) startErrorClass(t NodeTask) (class string, isPending bool) {
 
 	log, err := w.reader.Log(t) // if the log cannot be read, the class stays OtherStartError
 	return pve.ClassOfStartError(log), errors.Is(err, errLogPending)
+}
+
+// maxRelocationDelay is the longest time from a failed start to HA's attempt to move the guest. It usually takes two rounds of 10 s.
+const maxRelocationDelay = 3 * time.Minute
+
+// isRelocation reports whether a migration is HA's attempt to move a guest to another node, because its start has just failed.
+func isRelocation(migration NodeTask, log string, tasks []NodeTask) bool {
+	if !strings.Contains(log, "task started by HA resource agent") { // pve-common, RESTEnvironment.pm
+		return false
+	}
+
+	var last NodeTask
+	for _, t := range tasks {
+		if t.ID == migration.ID && t.Type.StartsGuest() && !t.Start.After(migration.Start) && t.Start.After(last.Start) {
+			last = t
+		}
+	}
+	return !last.End.IsZero() && last.ofGuest().IsFailedStart() && migration.Start.Sub(last.End) <= maxRelocationDelay
 }

@@ -136,6 +136,33 @@ func TestGuestsOfFailedMigrationsAreKeptForTenMinutes(t *testing.T) {
 	}
 }
 
+func TestARelocationAfterAFailedStartIsNoFailedMigration(t *testing.T) {
+	const byHA, failed = "task started by HA resource agent\n", "volume 'local:iso/a.iso' does not exist"
+	for name, tt := range map[string]struct {
+		starts, log string
+		want        int
+	}{
+		"HA after a failed start":      {indexLine(upid(1, 590, "qmstart", "100"), 591, failed), byHA, 0},
+		"a user after a failed start":  {indexLine(upid(1, 590, "qmstart", "100"), 591, failed), "", 1},
+		"HA long after a failed start": {indexLine(upid(1, 10, "qmstart", "100"), 11, failed), byHA, 1},
+		"another guest has failed":     {indexLine(upid(1, 590, "qmstart", "101"), 591, failed), byHA, 1},
+		"the second start has worked": {
+			indexLine(upid(1, 580, "qmstart", "100"), 581, failed) + indexLine(upid(2, 590, "qmstart", "100"), 591, "OK"), byHA, 1,
+		},
+	} {
+		line := indexLine(upid(3, 610, "qmigrate", "100"), 611, "migration aborted")
+		w := newTaskWatch(fstest.MapFS{
+			"var/log/pve/tasks/index":     {Data: []byte(tt.starts + line)},
+			ParseTasks(line)[0].logFile(): {Data: []byte(tt.log)},
+		}, 0)
+		w.now = func() time.Time { return taskEpoch.Add(11 * time.Minute) }
+
+		if c, err := w.Tasks(t.Context()); err != nil || len(c.NotMoved) != tt.want || len(c.FailedMigrations) != tt.want || c.MigrationsFail != 1 {
+			t.Errorf("%s: %v and %v have failed, want %d (%v)", name, c.NotMoved, c.FailedMigrations, tt.want, err)
+		}
+	}
+}
+
 func TestAFailedMigrationHasTheTargetOfItsLog(t *testing.T) {
 	u := upid(1, 10, "qmigrate", "100")
 	w := newTaskWatch(fstest.MapFS{

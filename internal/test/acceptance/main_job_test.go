@@ -55,7 +55,7 @@ func TestLabTheMainJob(t *testing.T) {
 	incident("HAFailoverFailed", "failover-failed")
 	w.awaitMessage(t, "#oncall", `Failover of vm:103 \(db1\) from pve3 failed`)
 	w.awaitMessage(t, "#oncall", `/runbooks/NodeDown`)
-	w.awaitMessage(t, "#oncall", `/runbooks/HAServiceError`)
+	w.awaitMessage(t, "#oncall", `disable it and start it again`)
 	w.awaitSeries(t, usersAlert("NodeDown"))
 
 	incident("ClusterQuorumLost", "node-down", "2")

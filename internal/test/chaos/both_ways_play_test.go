@@ -98,18 +98,23 @@ func (c bothCase) playWithToken(t *testing.T, b *bundle) {
 	checkFired(t, fired, slices.Concat(c.want, c.onlyToken), r.story())
 }
 
-// checkFired compares alerts by their names and the labels that both ways have, such as "NodeDown pve2".
+// checkFired compares alerts by their names and the labels that both ways have, such as "NodeDown pve2". Each boot counts once.
 func checkFired(t *testing.T, fired []coreAlert, want []string, story string) {
 	t.Helper()
 	var got []string
+	seen := map[string]bool{}
 	for _, a := range fired {
 		words := []string{a.name, a.labels.Get("node"), a.labels.Get("id"), a.labels.Get("vmid")}
-		got = append(got, strings.Join(where(words, func(word string) bool { return word != "" }), " "))
+		subject := strings.Join(where(words, func(word string) bool { return word != "" }), " ")
+		if key := subject + " " + a.labels.Get("boot"); !seen[key] {
+			seen[key] = true
+			got = append(got, subject)
+		}
 	}
 
 	slices.Sort(got)
 	slices.Sort(want)
-	if !slices.Equal(slices.Compact(got), want) {
+	if !slices.Equal(got, want) {
 		t.Errorf("the core fires %q, want %q\n%s", fired, want, story)
 	}
 }

@@ -185,9 +185,13 @@ func isCause(labels map[string]string, t *trouble) bool {
 	isAboutNode := func(n *node) bool { return about(labels, &trouble{subject: subject{kind: nodeLost, node: n}}) }
 	switch t.kind {
 	case guestOff:
-		stuck := slices.Contains([]string{"HAServiceError", "HARecoveryStuck", "HAServiceFrozenOnDeadNode", "HAFailoverDisarmed"}, name)
+		stuck := slices.Contains([]string{
+			"HAServiceError", "HARecoveryStuck", "HAServiceFrozenOnDeadNode", "HAFailoverDisarmed", "HAFailoverFailed",
+		}, name)
 		isOutside := !t.guest.node.reachable() || !t.guest.node.serves(unitPmxcfs)
 		return (stuck && labels["id"] == t.guest.id()) || (isOutside && isAboutNode(t.guest.node))
+	case haError, recoveryStuck:
+		return name == "HAFailoverFailed" && labels["id"] == t.guest.id()
 	case allOff, noExporter:
 		return name == "StandaloneNodeDown"
 	case unplugged:

@@ -136,7 +136,13 @@ var faults = []fault{
 		name: "a failover fails",
 		fires: []string{`NodeDown{node="pve3"}`, `HAFailoverFailed{node="pve3",id="qemu/100"}`, `HAServiceError{id="qemu/100"}`,
 			`HARecoveryStuck{node="pve3",id="qemu/101"}`, `HAManagerDead`},
-		told: []string{"NodeDown", "HAFailoverFailed", "HAServiceError", "HARecoveryStuck", "HAManagerDead"},
+		told: []string{"NodeDown", "HAFailoverFailed", "HARecoveryStuck", "HAManagerDead"},
+	},
+	{
+		name: "a failover finds no node, and another guest has the state error",
+		fires: []string{`HAFailoverFailed{node="pve3",id="qemu/100"}`, `HARecoveryStuck{node="pve3",id="qemu/100"}`,
+			`HAServiceError{id="qemu/101"}`},
+		told: []string{"HAFailoverFailed", "HAServiceError"},
 	},
 	{
 		name:  "a node is not fenced, and the guests of another one do not start",

@@ -83,28 +83,6 @@ func namingCases() []namingCase {
 		},
 		{name: "the lost guests are unknown", alert: "NodeDown", want: nodeDown + "Its guests may be off."},
 		{
-			name: "a lost storage", alert: "GuestStorageLost", value: 2,
-			series: []string{
-				`quorate_guest_affected_info{node="pve1", id="qemu/101", name="db", effect="storage"}`,
-				`quorate_guest_affected_info{node="pve2", id="qemu/102", name="web", effect="storage"}`,
-				`quorate_guest_affected_info{node="pve3", id="qemu/103", name="other", effect="reset"}`,
-				`quorate_storage_unavailable{node="pve1", storage="nas"}`,
-				`quorate_storage_unavailable{node="pve2", storage="nas"}`,
-				`quorate_storage_unavailable{node="pve1", storage="local"} 0`,
-				`quorate_storage_unavailable{node="pve3", storage="usb"}`,
-			},
-			want: "2 running guests can hang, because a storage is lost or probably hangs: vm:101 (db), vm:102 (web). Storage nas is not available.",
-		},
-		{
-			name: "a storage that probably hangs", alert: "GuestStorageLost", value: 1,
-			series: []string{
-				`quorate_guest_affected_info{node="pve1", id="qemu/101", name="db", effect="storage"}`,
-				`quorate_storage_probably_hangs{node="pve1", storage="nas"}`,
-			},
-			want: "1 running guest can hang, because a storage is lost or probably hangs: vm:101 (db). Storage nas probably hangs.",
-		},
-		{name: "the storage is unknown", alert: "GuestStorageLost", value: 2, want: "2 running guests can hang, because a storage is lost or probably hangs."},
-		{
 			name: "guests without a backup", alert: "BackupFailed", value: 1,
 			series: []string{
 				`quorate_guest_backup_failed{node="pve3", id="qemu/101", storage="a"}`,
@@ -200,7 +178,11 @@ func strangers(job, cluster string) []inputSeries {
 		lostGuest("qemu/900", "stranger", "starts"),
 		`quorate_guest_affected_info{node="pve1", id="qemu/900", name="stranger", effect="storage"}`,
 		`quorate_storage_unavailable{node="pve1", storage="stranger"}`,
+		`quorate_storage_unavailable{node="stranger", storage="nas"}`,
+		`pve_storage_shared{id="storage/pve1/nas"} 0`,
 		`quorate_storage_probably_hangs{node="pve1", storage="stranger"}`,
+		`quorate_guest_off_timestamp_seconds{node="stranger", id="qemu/101", name="stranger", cause="ha"}`,
+		`quorate_ha_condition_seconds{id="qemu/101", condition="error"}`,
 		`quorate_guest_backup_failed{node="pve3", id="qemu/900"}`,
 		`quorate_guest_not_backed_up_info{node="pve3", id="qemu/900", name="stranger"}`,
 		`pve_guest_info{id="qemu/101", name="stranger"}`,
@@ -217,7 +199,7 @@ func TestCoreNamesTheGuestsOfItsCluster(t *testing.T) {
 	}
 	otherExporter := inputSeries{`pve_guest_info{job="pve", id="qemu/101", name="stranger"}`, "1"}
 
-	for _, c := range slices.Concat(namingCases(), singleObjectCases()) {
+	for _, c := range slices.Concat(namingCases(), singleObjectCases(), lostStorageCases(), guestOffCases()) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			for _, cluster := range []string{"", `the "lab" 100%`} {
@@ -237,7 +219,7 @@ func TestTheCoreOfABundleNamesTheGuestsOfItsJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, c := range slices.Concat(namingCases(), singleObjectCases()) {
+	for _, c := range slices.Concat(namingCases(), singleObjectCases(), lostStorageCases(), guestOffCases()) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			c.play(t, groups, "a", slices.Concat(c.stored("mine", "a", "my_"), strangers("other", "a")))

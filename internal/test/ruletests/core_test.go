@@ -106,7 +106,7 @@ NodeClusterServiceDown critical quorum node
 NodeDown critical quorum node
 NodeMemoryLow warning hardware node
 NodeNotBack warning quorum node
-NodeRebootedUnexpectedly warning boot node reason
+NodeRebootedUnexpectedly warning boot boot node reason
 NodeStatusUnknown warning exporter node
 QuorateClustersMixed warning exporter
 QuorateDown warning exporter instance node

@@ -1,0 +1,31 @@
+package chaos
+
+import (
+	"testing"
+	"time"
+)
+
+func TestEachResetIsOneAlertInBothWays(t *testing.T) {
+	quick := rowCluster{quickBoot: true}
+	resets := func(w *world) { w.cutPower(w.faultyNode(), tick) }
+	resetsTwice := func(w *world) {
+		resets(w)
+		w.after(4*time.Minute, func() { resets(w) })
+	}
+
+	playBothWays(t, []bothCase{
+		{name: "two resets", cluster: quick, begin: resetsTwice, lasts: 8 * time.Minute, want: []string{nodeHasBooted, nodeHasBooted}},
+		{name: "the exporters restart", cluster: quick, begin: resets, restartsAt: 3 * time.Minute, lasts: 7 * time.Minute, want: []string{nodeHasBooted}},
+	})
+}
+
+func TestAFailedFailoverIsOneAlertInBothWays(t *testing.T) {
+	failsOver := func(w *world) {
+		w.haGuest().broken = true
+		w.cutPower(w.faultyNode(), never)
+	}
+
+	playBothWays(t, []bothCase{
+		{name: "it starts nowhere", begin: failsOver, lasts: 12 * time.Minute, want: []string{nodeIsDown, "HAFailoverFailed pve2 qemu/100"}},
+	})
+}
