@@ -41,9 +41,15 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 		return fmt.Errorf("%s: %w", file, err)
 	}
 
-	settings, err := bundle.ReadSettings(cmp.Or(choice.Bundle, filepath.Join(filepath.Dir(file), "quorate")))
+	dir := cmp.Or(choice.Bundle, filepath.Join(filepath.Dir(file), "quorate"))
+	settings, err := bundle.ReadSettings(dir)
 	if err != nil {
 		return err
+	}
+	// Without a bundle, the set of rules is unknown and the template files are missing. Printing is allowed: Kubernetes has no directory.
+	if write && !settings.Stored {
+		return fmt.Errorf("%s has no bundle, so %s was not changed: give the directory of your bundle with --bundle, or create it with "+
+			"`quorate bundle write`; with a copy of core.yaml, you need no bundle: take the receivers from examples/alertmanager.yml", dir, file)
 	}
 
 	choice.Core = settings.Rules == bundle.CoreRules

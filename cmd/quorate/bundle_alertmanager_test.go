@@ -70,3 +70,26 @@ func TestBundlePrometheusRewritesTheBundleOnlyForNewNames(t *testing.T) {
 		t.Errorf("a second run has replaced the settings: %v", err)
 	}
 }
+
+func TestBundleAlertmanagerWritesOnlyWithABundle(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const own = "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{api_url: 'http://localhost/'}]}]\n"
+	if err := os.WriteFile("alertmanager.yml", []byte(own), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	runBundleCommand(t, 0, "write elsewhere --rules core --cluster pve --nodes pve1")
+
+	for flags, want := range map[string]string{"": "quorate has no bundle", " --bundle typo": "typo has no bundle"} {
+		out := runBundleCommand(t, 1, "alertmanager alertmanager.yml --write"+flags)
+		if text, err := os.ReadFile("alertmanager.yml"); err != nil || string(text) != own || !strings.Contains(out, want) {
+			t.Errorf("want %q and an unchanged file, got %q, %v and\n%s", want, out, err, text)
+		}
+	}
+
+	if out := runBundleCommand(t, 0, "alertmanager alertmanager.yml"); !strings.Contains(out, "inhibit_rules:") {
+		t.Errorf("the rules for Kubernetes are not printed: %s", out)
+	}
+	if out := runBundleCommand(t, 0, "alertmanager alertmanager.yml --write --bundle elsewhere"); !strings.Contains(out, "updated") {
+		t.Error(out)
+	}
+}
