@@ -1,7 +1,7 @@
-# A first configuration of Alertmanager for the core alerts: one receiver gets all messages.
+# A first configuration of Alertmanager for the alerts of Quorate: one receiver gets all messages, by mail or in a chat.
 # Enter your addresses below. Then check this file: amtool check-config alertmanager.yml
 
-# `make install` puts examples/quorate.tmpl there. Otherwise copy it yourself: without this file, Alertmanager sends no mail.
+# `make install` puts examples/quorate.tmpl there. Otherwise copy it yourself: without this file, Alertmanager sends no message.
 templates: [/usr/local/share/quorate/quorate.tmpl]
 
 route:
@@ -17,7 +17,6 @@ route:
 
 receivers:
   - name: admin
-    # For a chat or a webhook, replace email_configs: https://prometheus.io/docs/alerting/latest/configuration/#receiver
     email_configs:
       - to: me@example.com
         from: alertmanager@example.com
@@ -30,11 +29,42 @@ receivers:
         send_resolved: true
         headers: {Subject: '{{ template "quorate.mail.subject" . }}'}
         html: ''
-        # The link has the host name of this machine. If the status page has another URL, write that in place of the last {{ }}.
         text: |
           {{ template "quorate.mail.body" . }}
 
-          Status page: {{ .ExternalURL | reReplaceAll ":[0-9]+$" ":9921/" }}
+          Status page: {{ template "quorate.page" . }}
+
+    # For a chat, remove the # from the lines of its block. Then delete email_configs, unless you also want mail.
+    #slack_configs:
+    #  - api_url: https://hooks.slack.com/services/YOUR/WEBHOOK
+    #    send_resolved: true
+    #    mrkdwn_in: [pretext] # otherwise Slack formats a name with * or _
+    #    color: |-
+    #      {{ template "quorate.color" . }}
+    #    title: |-
+    #      {{ template "quorate.slack.title" . }}
+    #    fallback: |-
+    #      {{ template "quorate.slack.title" . }}
+    #    text: |-
+    #      {{ template "quorate.slack.text" . }}
+    #      Status page: {{ template "quorate.page" . }}
+
+    #telegram_configs:
+    #  - bot_token: YOUR:TOKEN
+    #    chat_id: -1001234567890
+    #    parse_mode: HTML
+    #    message: |-
+    #      {{ template "quorate.telegram.message" . }}
+    #      Status page: {{ template "quorate.page" . }}
+
+    #discord_configs:
+    #  - webhook_url: https://discord.com/api/webhooks/YOUR/WEBHOOK
+    #    title: |-
+    #      {{ template "quorate.markdown.title" . }}
+    #    message: |-
+    #      {{ template "quorate.markdown.text" . }}
+    #
+    #      Status page: {{ template "quorate.page" . }}
 
   # Off by default. heartbeat.yaml says how to turn it on.
   - name: heartbeat

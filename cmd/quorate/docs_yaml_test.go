@@ -69,6 +69,8 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		validateExample(t, example+cluster)
 	case key == "    scheme": // further settings of the core's job
 		checkPrometheusExample(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md")+example)
+	case key == "    discord_configs": // a part of a receiver
+		checkAlertmanagerExample(t, "route: {receiver: a}\nreceivers:\n  - name: a\n"+example)
 	case strings.HasPrefix(key, "  "): // a section of spec
 		validateExample(t, cluster+example)
 	case key == "networks":
@@ -84,7 +86,7 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		checkAlertsExample(t, example)
 	case key == "tls_server_config":
 		checkWebExample(t, example)
-	case key == "rule_files", key == "scrape_configs":
+	case key == "rule_files", key == "scrape_configs", key == "alerting":
 		checkPrometheusExample(t, example)
 	case key == "- alert":
 		checkAlertSourceExample(t, example)
@@ -169,6 +171,13 @@ func checkWebExample(t *testing.T, example string) {
 	}
 	if err := file.Check(); err != nil {
 		t.Error(err)
+	}
+}
+
+func checkAlertmanagerExample(t *testing.T, config string) {
+	amtool := testkit.Program(t, "amtool", "prometheus-alertmanager")
+	if out, err := exec.CommandContext(t.Context(), amtool, "check-config", saveExample(t, config)).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s\n%s", err, out, config)
 	}
 }
 

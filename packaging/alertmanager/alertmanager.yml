@@ -332,9 +332,9 @@ receivers:
     #     from: alertmanager@example.com
     #     smarthost: mail.example.com:587
     #     send_resolved: true
-    #     headers: {Subject: '{{ template "quorate.title" . }}'}
-    #     text: '{{ template "quorate.long.text" . }}'
-    #     html: '{{ template "quorate.html.text" . }}'
+    #     headers: {Subject: '{{ template "quorate.mail.subject" . }}'}
+    #     text: '{{ template "quorate.mail.body" . }}'
+    #     html: ''
     # slack_configs:
     #   - api_url: https://hooks.slack.com/services/YOUR/WEBHOOK
     #     send_resolved: true

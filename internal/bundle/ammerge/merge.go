@@ -103,6 +103,10 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 		r.Notes = append(r.Notes, "Alertmanager must be able to read "+strings.Join(templates, ", ")+
 			". Otherwise a message about Quorate's alerts can be empty, or too long for the service.")
 	}
+	if names := theirs.withDefaultMail(); names != nil {
+		r.Notes = append(r.Notes, "The mails of "+quoted(names)+" keep Alertmanager's default text. For short mails, "+
+			"add these settings to their email_configs, and run this command again:\n"+shortMail)
+	}
 	if choice.Core {
 		r.Notes = append(r.Notes, "The bundle has the core alerts, so the file gets only their inhibition rules.")
 		if all, err = alertsIn(alerts.Core()); err != nil {

@@ -251,6 +251,7 @@ func TestNotesAndWarnings(t *testing.T) {
 	}{
 		{sample("typical"), Choice{}, 0, `critical alerts go to your receiver "chat", "mail".`},
 		{sample("typical"), Choice{Warning: []string{"chat"}, Bundle: "/b"}, 0, `warning alerts go to your receiver "chat".`},
+		{sample("typical"), Choice{}, 0, `The mails of "mail" keep Alertmanager's default text. For short mails, add these settings`},
 		{sample("pasted"), Choice{}, 0, "replaced: 29 inhibition rules"},
 		{strings.ReplaceAll(sample("typical"), "ops@localhost", "x@example.org"), Choice{}, 2, "has an example address"},
 		{minimal, Choice{Warning: []string{"b"}}, 1, "warning alerts are not sent"},

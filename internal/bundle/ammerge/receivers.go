@@ -96,3 +96,22 @@ func (c config) listsOurTemplates() bool {
 		return path.Base(file.Value) == path.Base(amtemplate.Path)
 	})
 }
+
+// shortMail has the settings of an entry of email_configs that give it Quorate's texts.
+const shortMail = `  headers: {Subject: '{{ template "quorate.mail.subject" . }}'}
+  html: ''
+  text: '{{ template "quorate.mail.body" . }}'`
+
+// withDefaultMail returns the names of the receivers that send a mail with Alertmanager's default text to a real address.
+func (c config) withDefaultMail() (names []string) {
+	hasDefaultText := func(mail *yaml.Node) bool {
+		return yamledit.Get(mail, "text") == nil && yamledit.Get(mail, "html") == nil
+	}
+	for _, r := range yamledit.Items(c.root, "receivers") {
+		name := yamledit.Text(r, "name")
+		if !c.hasPlaceholder(name) && slices.ContainsFunc(yamledit.Items(r, "email_configs"), hasDefaultText) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

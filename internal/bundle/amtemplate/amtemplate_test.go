@@ -56,7 +56,7 @@ func TestTheEndOfAnEventIsNoRepair(t *testing.T) {
 	reset := firing("warning", "Node pve3 was reset", "")
 	reset.Labels["subject"] = "boot"
 	a.post(t, reset)
-	a.want(t, "pve: Node pve3 was reset", "mail.subject")
+	a.want(t, "WARNING pve: Node pve3 was reset", "mail.subject")
 	a.post(t, reset.ended())
 	a.want(t, `Notice expired: "pve: Node pve3 was reset"`, "mail.subject")
 	a.want(t, "This event was reported at Mar 1 03:12 UTC. Its alert ends after a fixed time, also if the cause is not repaired.", "mail.text/plain")
@@ -88,6 +88,14 @@ func TestAnAlertWithoutAnnotationsIsSent(t *testing.T) {
 	a.want(t, "a(\\E: Test\n"+strings.TrimSpace(since), "telegram.text")
 }
 
+func TestAlertsOfTheUserKeepTheirLabelsInAChat(t *testing.T) {
+	a := startAlertmanager(t)
+	start := firing("", "", "").StartsAt
+	a.post(t, alert{Labels: map[string]string{"alertname": "Down", "instance": "printer"}, StartsAt: start},
+		alert{Labels: map[string]string{"alertname": "Down", "instance": "scanner"}, StartsAt: start.Add(-time.Minute)})
+	a.want(t, "Down (and 1 more)\n"+since+"instance=printer\n\nOther alerts:\n- Down scanner", "telegram.text")
+}
+
 func TestMarkupStaysText(t *testing.T) {
 	const (
 		plain    = "<!here> & *a_b* [x](y) `c` \\ @all ü"
@@ -96,13 +104,14 @@ func TestMarkupStaysText(t *testing.T) {
 	)
 	a := startAlertmanager(t)
 	a.post(t, firing("warning", plain+"\r\n", plain))
-	a.want(t, "pve: "+plain, "mail.subject")
-	a.want(t, "pve: "+html+"\n"+since+html+advice, "telegram.text")
+	a.want(t, "WARNING pve: "+plain, "mail.subject")
+	noMention := strings.Replace(html, "@", "@\u2060", 1)
+	a.want(t, "WARNING pve: "+noMention+"\n"+since+noMention+advice, "telegram.text")
 	a.want(t, "HTML", "telegram.parse_mode")
-	a.want(t, "pve: "+html, "slack.attachments.title")
+	a.want(t, "WARNING pve: "+html, "slack.attachments.title")
 	a.want(t, since+html+advice, "slack.attachments.text")
 	a.want(t, "pretext", "slack.attachments.mrkdwn_in")
-	a.want(t, "pve: "+markdown, "discord.embeds.title")
+	a.want(t, "WARNING pve: "+markdown, "discord.embeds.title")
 	a.want(t, strings.ReplaceAll(since+markdown+advice, "\n", "\n\n"), "discord.embeds.description")
 	link := `<a href="` + runbook + `">` + runbook + "</a>"
 	a.want(t, strings.NewReplacer("\n", "<br>\n", runbook, link).Replace(since+html+advice), "mail.text/html")

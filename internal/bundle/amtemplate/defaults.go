@@ -72,7 +72,7 @@ func Defaults() []Default {
 		{"rocketchat", "text", marked, layout{}},
 		{"slack", "text", tags, layout{}},
 		{"sns", "message", plain, annotated},
-		{"telegram", "message", plain, chat},
+		{"telegram", "message", format{limit: plain.limit, escape: noUsernames}, chat},
 		{"victorops", "state_message", plain, compact},
 		{"webex", "message", marked, annotated},
 		{"wechat", "message", plain, wechat},

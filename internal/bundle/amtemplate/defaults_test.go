@@ -55,7 +55,7 @@ func TestAlertsOfTheUserKeepTheDefaultText(t *testing.T) {
 				kind = "html"
 			}
 			ourText, err := render(t, d.Name(), kind, d.File(), ours)
-			if err != nil || !strings.HasPrefix(ourText, "pve: ours\n") || !strings.HasSuffix(ourText, runbook) {
+			if err != nil || !strings.HasPrefix(ourText, "WARNING pve: ours\n") || !strings.HasSuffix(ourText, runbook) {
 				t.Fatalf("%v: %s", err, ourText)
 			}
 
@@ -85,6 +85,6 @@ func TestAlertsOfTheUserKeepTheDefaultText(t *testing.T) {
 func TestMarkupStaysTextInTheDefaults(t *testing.T) {
 	a := startWithDefaults(t)
 	a.post(t, firing("warning", "<b>", "*a* & b First step: Try ping."))
-	a.want(t, "pve: &lt;b&gt;\n"+since+"*a* &amp; b"+advice, "telegram.text", "slack.attachments.text")
-	a.want(t, strings.ReplaceAll("pve: \\<b\\>\n"+since+"\\*a\\* & b"+advice, "\n", "\n\n"), "discord.embeds.description")
+	a.want(t, "WARNING pve: &lt;b&gt;\n"+since+"*a* &amp; b"+advice, "telegram.text", "slack.attachments.text")
+	a.want(t, strings.ReplaceAll("WARNING pve: \\<b\\>\n"+since+"\\*a\\* & b"+advice, "\n", "\n\n"), "discord.embeds.description")
 }

@@ -239,7 +239,7 @@ func (a *alertmanager) wantShort(t *testing.T, parts []string, fields ...string)
 		for _, name := range fields {
 			message += a.text(name)
 		}
-		shown := strings.NewReplacer(`\`, "", "&#34;", `"`, "&#39;", "'", "&lt;", "<", "&gt;", ">").Replace(message)
+		shown := strings.NewReplacer(`\`, "", "&#34;", `"`, "&#39;", "'", "&lt;", "<", "&gt;", ">", "&amp;", "&").Replace(message)
 		if i := slices.IndexFunc(parts, func(part string) bool { return !strings.Contains(shown, part) }); i >= 0 {
 			return fmt.Errorf("%v lack %q:\n%s", fields, parts[i], message)
 		}

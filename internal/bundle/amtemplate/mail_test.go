@@ -23,12 +23,12 @@ const examplesDir = "../../../examples/"
 func TestTheExampleTemplateIsCurrent(t *testing.T) {
 	const path = examplesDir + "quorate.tmpl"
 	if *update {
-		if err := os.WriteFile(path, amtemplate.MailFile(), 0o644); err != nil {
+		if err := os.WriteFile(path, amtemplate.File(), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if !bytes.Equal(must(os.ReadFile(path)), amtemplate.MailFile()) {
+	if !bytes.Equal(must(os.ReadFile(path)), amtemplate.File()) {
 		t.Errorf("%s is not current: run `make docs`", path)
 	}
 }
@@ -47,10 +47,13 @@ func startWithTheExample(t *testing.T) *alertmanager {
 	return a
 }
 
+const publicRunbook = "https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md"
+
 // ofTheCore returns an alert as the core makes it, with the first step in its description.
 func ofTheCore(severity, summary string) alert {
 	a := firing(severity, summary, "More about "+summary+". First step: Try ping.")
 	delete(a.Annotations, "first_step")
+	a.Annotations["runbook_url"] = publicRunbook
 	return a
 }
 
@@ -63,7 +66,7 @@ func (a *alertmanager) wantMail(t *testing.T, subject, text string) {
 }
 
 func mailAbout(summary string) string {
-	return since + "\nMore about " + summary + ".\n\nFirst step: Try ping.\n\nRunbook: " + runbook
+	return since + "\nMore about " + summary + ".\n\nFirst step: Try ping.\n\nRunbook: " + publicRunbook
 }
 
 func TestAMailNamesTwoAlertsAndCountsNoEndedOneAsFiring(t *testing.T) {

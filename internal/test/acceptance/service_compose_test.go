@@ -139,8 +139,12 @@ func TestComposeMountsOnlyFilesOfTheSource(t *testing.T) {
 }
 
 func TestComposeHasTheRouteAndTheReceiverOfTheExample(t *testing.T) {
+	example := readExample(t, "alertmanager.yml")
 	inEnv := envValues(readExample(t, "compose/env.example"))["ALERTMANAGER_CONFIG"]
-	if diff := cmp.Diff(paced(t, readExample(t, "alertmanager.yml")), paced(t, inEnv)); diff != "" {
+	if diff := cmp.Diff(paced(t, example), paced(t, inEnv)); diff != "" {
+		t.Error(diff)
+	}
+	if diff := cmp.Diff(paced(t, withChats(t, example)), paced(t, withChats(t, inEnv))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -86,7 +86,12 @@ func startExampleAlertmanager(t *testing.T, box *mailbox, edits ...string) strin
 		"mail.example.com:587", mailserver.Server{Receive: box.receive}.Start(t),
 		"# require_tls", "require_tls",
 	)...).Replace(readExample(t, "alertmanager.yml") + readExample(t, "../alerts/core-inhibit-rules.yml"))
+	return startAlertmanagerOnMonitor(t, config)
+}
 
+// startAlertmanagerOnMonitor runs a configuration at workstationPace on a machine with the name monitor, and returns its address.
+func startAlertmanagerOnMonitor(t *testing.T, config string) string {
+	t.Helper()
 	address := testkit.Address(t)
 	startDaemon(t, "prometheus-alertmanager", "--config.file="+writePaced(t, "alertmanager.yml", config), "--storage.path="+t.TempDir(),
 		"--web.listen-address="+address, "--web.external-url=http://monitor:9093", "--cluster.listen-address=")

@@ -1,0 +1,74 @@
+package amtemplate_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
+	"github.com/quorate/quorate/internal/test/mailserver"
+)
+
+func TestAMessageLinksToThePageOfItsCluster(t *testing.T) {
+	am := startWithTheExample(t)
+	ofTheFullSet := firing("critical", "a", "A. First step: Try ping.")
+	labelled := firing("critical", "b", "B. First step: Try ping.")
+	labelled.Labels["cluster"] = "lab"
+	labelled.Labels["status_page"] = "https://proxy/lab/"
+
+	am.post(t, ofTheFullSet)
+	am.wantShort(t, []string{"Status page: http://pve_1:9921/\n"}, "mail.text/plain")
+	am.post(t, labelled)
+	am.wantShort(t, []string{"Status page: https://proxy/lab/\n"}, "mail.text/plain")
+}
+
+// Users keep their alertmanager.yml when `make install` replaces the template.
+func TestAReceiverWithItsOwnLinkKeepsItsMail(t *testing.T) {
+	am := newAlertmanager(t)
+	am.start(t, `templates: [`+amtemplate.Path+`]
+route: {receiver: admin, group_wait: 0s}
+receivers:
+  - name: admin
+    email_configs:
+      - to: me@example.com
+        from: alertmanager@example.com
+        smarthost: `+mailserver.Server{Receive: am.storeMail}.Start(t)+`
+        require_tls: false
+        headers: {Subject: '{{ template "quorate.mail.subject" . }}'}
+        html: ''
+        text: |
+          {{ template "quorate.mail.body" . }}
+
+          Status page: {{ .ExternalURL | reReplaceAll ":[0-9]+$" ":9921/" }}
+`)
+	am.post(t, ofTheCore("warning", "a"))
+	am.wantMail(t, "WARNING pve: a", mailAbout("a"))
+}
+
+// A template cuts a first step that needs more than a quarter of the message.
+func TestEachChatGetsTheWholeFirstStepOfEachAlert(t *testing.T) {
+	for _, set := range []bundle.RuleSet{bundle.CoreRules, bundle.FullRules} {
+		t.Run(string(set), func(t *testing.T) {
+			am := newAlertmanager(t)
+			am.start(t, "templates: ["+amtemplate.Path+"]\nroute: {receiver: all, group_by: [alertname], group_wait: 0s}\nreceivers:\n  - name: all\n"+
+				receiver("discord", "webhook_url: MOCK/discord")+
+				receiver("slack", "api_url: MOCK/slack")+
+				receiver("telegram", "bot_token: k, chat_id: 1, api_url: MOCK/telegram"))
+
+			rules := bundleRules(set)
+			delete(rules, "") // a recording rule
+			for _, rule := range rules {
+				a := new(outage).fire(t, rule, map[string]string{"id": "qemu/100", "node": "pve1", "ceph_daemon": "osd.10"})
+				_, step, _ := strings.Cut(a.Annotations["description"], amtemplate.FirstStep)
+				if step = strings.Join(strings.Fields(step), " "); step == "" {
+					t.Errorf("%s has no first step", rule.Alert)
+				}
+
+				am.post(t, a)
+				for _, field := range []string{"telegram.text", "discord.embeds.description", "slack.attachments.text"} {
+					am.wantShort(t, []string{amtemplate.FirstStep + strings.ReplaceAll(step, `\`, ""), "/runbooks/" + rule.Alert}, field)
+				}
+			}
+		})
+	}
+}
