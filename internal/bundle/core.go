@@ -91,8 +91,8 @@ func (s Settings) adaptCoreAlert(text string, r alerts.Rule) (string, error) {
 
 	text = s.Names().Template(text) // the queries in the annotations
 
-	summary := r.Annotations["summary"]
-	text = strings.Replace(text, summary+"\n", summary+"{{ with $labels.cluster }} ({{ . }}){{ end }}\n", 1)
+	const afterSummary = "\n          description:" // a summary can have several lines
+	text = strings.Replace(text, afterSummary, "{{ with $labels.cluster }} ({{ . }}){{ end }}"+afterSummary, 1)
 
 	shipped := maps.Clone(r.Labels)
 	s.completeAlert(&r)
