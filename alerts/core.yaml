@@ -701,6 +701,79 @@ groups:
             First step: Renew it in the web interface (node > System > Certificates). With ACME, the failed task of the node shows the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCertificateExpires.md
 
+      # With only a token, the next five are read every 5 minutes to 12 hours. The exporter repeats a fault while it cannot ask the node.
+      # The alert of a pool or disk that was removed ends after the time in [brackets].
+      # A ZFS pool is not online. The value is 2 if it is suspended, faulted or unavailable.
+      - alert: ZFSPoolDegraded
+        expr: max by (cluster, node, pool) (last_over_time(quorate_zfs_pool_fault[35m])) > 0
+        for: 5m
+        labels: {severity: warning, subject: hardware}
+        annotations:
+          summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is {{ if gt $value 1.0 }}not available{{ else }}degraded{{ end }}
+          description: >-
+            ZFS pool {{ $labels.pool }} on {{ $labels.node }} is {{ if gt $value 1.0 }}not available, so guests with disks there hang.
+            {{- else }}degraded: a disk has failed or is offline. If another one fails, the data of the pool can be lost.{{ end }}
+            First step: On {{ $labels.node }}, run `zpool status -v {{ $labels.pool }}` to find the disk that is not ONLINE.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
+
+      # The usage of a storage does not show the metadata. The snapshot of a backup needs some for a while.
+      - alert: ThinPoolMetadataNearFull
+        expr: max by (cluster, node, pool) (last_over_time(quorate_thin_pool_metadata_ratio[35m])) > 0.8
+        for: 30m
+        keep_firing_for: 30m
+        labels: {severity: warning, subject: hardware}
+        annotations:
+          summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
+          description: >-
+            The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is {{ $value | humanizePercentage }} full.
+            If the rest is used up, the pool becomes read-only and needs a repair.
+            First step: On {{ $labels.node }}, run `lvextend --poolmetadatasize +1G {{ $labels.pool }}`. The guests can keep running.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
+
+      # SMART's verdict. The serial number identifies the disk, because a name such as sda can change at each boot.
+      - alert: DiskFailing
+        expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_failing[35m])) == 1
+        for: 10m
+        labels: {severity: warning, subject: hardware}
+        annotations:
+          summary: A disk of {{ $labels.node }} is failing{{ with $labels.serial }}, serial {{ . }}{{ end }}
+          description: >-
+            Disk {{ $labels.model }}{{ with $labels.serial }} with the serial number {{ . }}{{ end }} on {{ $labels.node }} is failing
+            according to SMART. It can stop within hours, or work for months.
+            First step: Find it in the web interface (node > Disks), check the backups of its guests, and get a new disk.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskFailing.md
+
+      # An SSD has used most of its rated endurance.
+      - alert: DiskWearOut
+        expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[35m])) >= 0.85
+        for: 15m
+        labels: {severity: warning, subject: hardware}
+        annotations:
+          summary: An SSD of {{ $labels.node }} is nearly worn out{{ with $labels.serial }}, serial {{ . }}{{ end }}
+          description: >-
+            SSD {{ $labels.model }}{{ with $labels.serial }} with the serial number {{ . }}{{ end }} on {{ $labels.node }} has used
+            {{ $value | humanizePercentage }} of its rated endurance. Errors become more likely at its end.
+            First step: Order a new disk, and check the other disks of the same age in the web interface (node > Disks).
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
+
+      # A service has failed, systemd does not restart it, and nothing else shows that. Only the package sees watchdog-mux.
+      - alert: NodeServiceDown
+        expr: |
+          max by (cluster, node, daemon) (
+            last_over_time(quorate_service_failed{daemon=~"chrony|pve-ha-crm|pvescheduler|watchdog-mux"}[35m])) == 1
+        for: 5m
+        labels: {severity: warning, subject: quorum}
+        annotations:
+          summary: Service {{ $labels.daemon }} has failed on node {{ $labels.node }}
+          description: >-
+            Service {{ $labels.daemon }} has failed on node {{ $labels.node }}.
+            {{ if eq $labels.daemon "pvescheduler" }}No backup job or replication job starts there.
+            {{- else if eq $labels.daemon "pve-ha-crm" }}That node cannot become the HA master. If no node can, nothing restarts HA guests.
+            {{- else if eq $labels.daemon "watchdog-mux" }}HA cannot start guests there.
+            {{- else }}Its clock can drift.{{ end }}
+            First step: On {{ $labels.node }}, run `systemctl start {{ $labels.daemon }}`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceDown.md
+
   - name: quorate-core-missing-data
     interval: 15s
     rules:

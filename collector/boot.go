@@ -25,7 +25,8 @@ var (
 		"Last time in this boot at which the kernel killed the guest for lack of memory. Present for a day.", "node", "id")
 	serviceFailed = NewGauge("quorate_service_failed",
 		"1 if corosync, chrony or a service of Proxmox VE has failed and has not started since, otherwise 0. A stop with systemd is no failure. "+
-			"Absent if the recent journal of this boot has nothing about the service.", "node", "daemon")
+			"Absent if the recent journal of this boot has nothing about the service. With only a token, it has "+
+			"chrony, pve-ha-crm and pvescheduler, and pvestatd while that reports nothing.", "node", "daemon")
 )
 
 // BootSpec returns the collector of what the node's journal shows.
@@ -50,11 +51,7 @@ func BootSpec() Spec {
 			}
 
 			m.daemons = v.Daemons
-			for _, d := range v.Daemons {
-				if !d.OfCeph {
-					m.Add(serviceFailed, boolean(d.Dead), v.Node, d.Name)
-				}
-			}
+			m.addFailedServices(v, s.Open)
 
 			for id, at := range v.Killed {
 				m.Add(guestKilled, float64(at.Unix()), v.Node, id)

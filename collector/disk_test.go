@@ -181,6 +181,8 @@ quorate_zfs_pool_errors{node="pve1",pool="rpool",type="checksum"} 3
 quorate_zfs_pool_errors{node="pve1",pool="rpool",type="data"} 0
 quorate_zfs_pool_errors{node="pve1",pool="rpool",type="read"} 1
 quorate_zfs_pool_errors{node="pve1",pool="rpool",type="write"} 2
+quorate_zfs_pool_fault{node="pve1",pool="rpool"} 1
+quorate_zfs_pool_fault{node="pve1",pool="tank"} 2
 quorate_zfs_pool_state{node="pve1",pool="rpool",state="degraded"} 1
 quorate_zfs_pool_state{node="pve1",pool="tank",state="suspended"} 1`
 	if d := cmp.Diff(strings.TrimSpace(want), strings.Join(haLines(t, scraped{t: t, collect: collect}), "\n")); d != "" {

@@ -18,6 +18,8 @@ var (
 	zfsPoolState = NewGauge(metricname.ZFSPoolState,
 		"The state of an imported ZFS pool, as in `zpool status`: online, degraded, suspended, faulted and others. Always 1.",
 		"node", "pool", "state")
+	zfsPoolFault = NewGauge("quorate_zfs_pool_fault",
+		"0 if a ZFS pool is online, 2 if it is suspended, faulted or unavailable, and 1 in another state, such as degraded.", "node", "pool")
 	thinPoolMetadata = NewGauge(metricname.ThinPoolMetadataRatio,
 		"Used part of the metadata of an LVM thin pool. It can be full while the pool has free space for data.", "node", "pool")
 	thinPoolFailed = NewGauge(metricname.ThinPoolFailed,
@@ -41,8 +43,8 @@ func PoolsSpec() Spec {
 		Name: "pools", Scope: Node,
 		Help: "ZFS pools, LVM thin pools and md arrays of this node, read every 15 s, and its root file system.",
 		Families: []*Family{
-			rootFailed, poolsReadAt, zfsPoolState, zfsPoolErrors, thinPoolMetadata, thinPoolFailed, localPoolFull, mdArrayState, rootUsedRatio,
-			zfsCache,
+			rootFailed, poolsReadAt, zfsPoolState, zfsPoolFault, zfsPoolErrors,
+			thinPoolMetadata, thinPoolFailed, localPoolFull, mdArrayState, rootUsedRatio, zfsCache,
 		},
 		Has:     func(s Sources) bool { return s.Pools != nil },
 		Lacks:   "no Proxmox VE on this machine: run the exporter on a node",
@@ -79,6 +81,7 @@ func collectLocalPools(ctx context.Context, s Sources, m *Metrics) error {
 
 func (m *Metrics) addZFSPool(p hardware.ZFSPool, node string) {
 	m.Add(zfsPoolState, 1, node, p.Name, p.State)
+	m.Add(zfsPoolFault, boolean(p.State != "online")+boolean(cluster.IsZFSUnavailable(p.State)), node, p.Name)
 	if p.Space.Size() > 0 {
 		m.Add(localPoolFull, boolean(p.IsFull()), node, p.Name)
 	}
@@ -99,26 +102,35 @@ func (m *Metrics) addThinPool(p hardware.ThinPool, node string) {
 	}
 }
 
-// ClusterPools returns the ZFS pools, thin pools and md arrays of the exporter's node.
+// ClusterPools returns the ZFS pools, thin pools and md arrays of the nodes that the exporter watches.
 func (f Facts) ClusterPools() (all []cluster.LocalPool) {
-	full := f.By(metricname.LocalPoolFull, "pool")
+	full := f.byNodeAnd(metricname.LocalPoolFull, "pool")
 	for p := range f.Each(metricname.ZFSPoolState) {
-		name := p.Label("pool")
-		pool := cluster.LocalPool{Node: p.Label("node"), Name: name, NoSpace: full[name] == 1, ZFSState: p.Label("state")}
-		pool.DeviceErrors, pool.DataErrors = f.zfsErrors(name)
+		key := p.withNode("pool")
+		pool := cluster.LocalPool{Node: key.node, Name: key.name, NoSpace: full[key] == 1, ZFSState: p.Label("state")}
+		pool.DeviceErrors, pool.DataErrors = f.zfsErrors(key)
 		all = append(all, pool)
 	}
 
-	metadata := f.By(metricname.ThinPoolMetadataRatio, "pool")
-	for p, failed := range f.Each(metricname.ThinPoolFailed) {
-		name := p.Label("pool")
-		all = append(all, cluster.LocalPool{
-			Node:         p.Label("node"),
-			Name:         name,
-			NoSpace:      full[name] == 1,
-			ThinMetadata: metadata[name],
-			ThinFailed:   failed == 1,
-		})
+	// A pool that has failed has no metadata, and the API does not show whether a pool has failed.
+	metadata := f.byNodeAnd(metricname.ThinPoolMetadataRatio, "pool")
+	failed := f.byNodeAnd(metricname.ThinPoolFailed, "pool")
+	isListed := map[nodeObject]bool{}
+	for _, metric := range []string{metricname.ThinPoolFailed, metricname.ThinPoolMetadataRatio} {
+		for p := range f.Each(metric) {
+			key := p.withNode("pool")
+			if isListed[key] {
+				continue
+			}
+			isListed[key] = true
+			all = append(all, cluster.LocalPool{
+				Node:         key.node,
+				Name:         key.name,
+				NoSpace:      full[key] == 1,
+				ThinMetadata: metadata[key],
+				ThinFailed:   failed[key] == 1,
+			})
+		}
 	}
 
 	for p := range f.Each(metricname.MDArrayState) {
@@ -128,10 +140,10 @@ func (f Facts) ClusterPools() (all []cluster.LocalPool) {
 }
 
 // zfsErrors reports which kinds of errors a ZFS pool has.
-func (f Facts) zfsErrors(pool string) (ofDevice, ofData bool) {
+func (f Facts) zfsErrors(pool nodeObject) (ofDevice, ofData bool) {
 	for e, count := range f.Each(metricname.ZFSPoolErrors) {
 		switch {
-		case e.Label("pool") != pool || count == 0:
+		case e.withNode("pool") != pool || count == 0:
 		case e.Label("type") == "data":
 			ofData = true
 		default:

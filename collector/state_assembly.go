@@ -36,6 +36,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	if remote := s.metrics.remote; remote != nil {
 		corrected = remote.addTo(&state)
 	}
+	s.addServices(&state)
 	s.addSilences(&state)
 
 	if use == forMetrics {

@@ -28,6 +28,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
 	r.Blind = f.unreadHardware(r.Reader)
+	r.FailedServices = f.failedServices()
 	r.FailedRoots = f.failedRoots()
 	r.RootUse = f.By(metricname.RootUsedRatio, "node")
 	r.BadPorts = f.ClusterBadPorts()

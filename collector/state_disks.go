@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// ClusterDisks returns the disks of the exporter's node.
+// ClusterDisks returns the disks of the nodes that the exporter watches.
 func (f Facts) ClusterDisks() []cluster.Disk {
 	reported := f.reportedDisks()
 
@@ -20,7 +20,7 @@ func (f Facts) ClusterDisks() []cluster.Disk {
 		state := hardware.DiskState(s.Label("state"))
 		d.Lost = state.IsLost()
 
-		hasReport := slices.ContainsFunc(reported, func(other cluster.Disk) bool { return other.Device == d.Device })
+		hasReport := slices.ContainsFunc(reported, func(other cluster.Disk) bool { return other.Node == d.Node && other.Device == d.Device })
 		isUnusedDrive := state == hardware.DiskVirtual && d.Use == "" && d.IOErrors == 0
 		if !d.Lost && (hasReport || isUnusedDrive) {
 			continue
@@ -33,17 +33,22 @@ func (f Facts) ClusterDisks() []cluster.Disk {
 
 // reportedDisks returns the disks that have a report of smartctl.
 func (f Facts) reportedDisks() (all []cluster.Disk) {
-	damage := map[string]int{}
+	damage := map[nodeObject]int{}
 	for d, n := range f.Each(metricname.DiskErrors) {
 		if d.Label("type") == "media" {
-			damage[d.Label("device")] = int(n)
+			damage[d.withNode("device")] = int(n)
 		}
 	}
 
+	values := map[string]map[nodeObject]float64{} // by metric
 	for s := range f.Each(metricname.DiskInfo) {
 		d := f.diskOf(s)
+		key := s.withNode("device")
 		value := func(metric string) pve.Float {
-			v, known := f.By(metric, "device")[d.Device]
+			if values[metric] == nil {
+				values[metric] = f.byNodeAnd(metric, "device")
+			}
+			v, known := values[metric][key]
 			return pve.Float{V: v, Known: known}
 		}
 
@@ -51,7 +56,7 @@ func (f Facts) reportedDisks() (all []cluster.Disk) {
 		d.Failing = value(metricname.DiskFailing).V == 1
 		d.SpareLow = value(metricname.DiskSpareLow).V == 1
 		d.Pending = int(value(metricname.DiskPendingSectors).V)
-		d.Errors = damage[d.Device]
+		d.Errors = damage[key]
 		d.Wear = value(metricname.DiskWearRatio)
 		d.Celsius = value(metricname.DiskTemperatureCelsius)
 		d.Limit = value(metricname.DiskTemperatureLimitCelsius)
@@ -71,7 +76,7 @@ func (f Facts) diskOf(s Series) cluster.Disk {
 		Use:    s.Label("use"),
 	}
 	for other, n := range f.Each(diskIOErrors.Name) {
-		if other.Label("device") == d.Device && other.Label("serial") == d.Serial {
+		if other.withNode("device") == s.withNode("device") && other.Label("serial") == d.Serial {
 			d.IOErrors = int(n)
 		}
 	}

@@ -78,6 +78,21 @@ func (f Facts) By(name, label string) map[string]float64 {
 	return all
 }
 
+// A nodeObject is something whose name is unique only on its node, such as the pool rpool or the disk sda.
+type nodeObject struct{ node, name string }
+
+// withNode returns the object that a label names on the node of the series.
+func (s Series) withNode(label string) nodeObject { return nodeObject{s.Label("node"), s.Label(label)} }
+
+// byNodeAnd is By for a label that names an object of a node.
+func (f Facts) byNodeAnd(name, label string) map[nodeObject]float64 {
+	all := make(map[nodeObject]float64, len(f[name].GetMetric()))
+	for s, v := range f.Each(name) {
+		all[s.withNode(label)] = v
+	}
+	return all
+}
+
 // States returns the current state of each ID. It is for a metric with the labels id and state that is 1 for the current state.
 func (f Facts) States(name string) map[string]string {
 	all := map[string]string{}

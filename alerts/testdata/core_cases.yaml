@@ -941,6 +941,32 @@ cases:
     fires:
       GuestDown{id="qemu/100", name="db"}: 17m30s
 
+  - name: the pools, disks and services of a node have faults, and those of another are near their limits
+    series:
+      - 3 quorate_zfs_pool_fault{node="pve3", pool="rpool"} = 1
+      - 3 quorate_thin_pool_metadata_ratio{node="pve3", pool="pve/data"} = 0.81
+      - 3 quorate_disk_failing{node="pve3", device="sda", model="M", serial="A"} = 1
+      - 3 quorate_disk_wear_ratio{node="pve3", device="sdb", model="M", serial="B"} = 0.85
+      - 3 quorate_service_failed{node="pve3", daemon="pve-ha-crm"} = 1
+      - 2 quorate_zfs_pool_fault{node="pve2", pool="rpool"} = 0x3 1x11 0x240
+      - 2 quorate_thin_pool_metadata_ratio{node="pve2", pool="pve/data"} = 0.79
+      - 2 quorate_disk_wear_ratio{node="pve2", device="sdb", model="M", serial="C"} = 0.84
+      - 2 quorate_service_failed{node="pve2", daemon="pvestatd"} = 1
+    fires:
+      ZFSPoolDegraded{node="pve3", pool="rpool"}: 5m
+      ThinPoolMetadataNearFull{node="pve3", pool="pve/data"}: 30m
+      DiskFailing{node="pve3", model="M", serial="A"}: 10m
+      DiskWearOut{node="pve3", model="M", serial="B"}: 15m
+      NodeServiceDown{node="pve3", daemon="pve-ha-crm"}: 5m
+
+  - name: a failing disk gets another name at a boot
+    series:
+      - 3 quorate_disk_failing{node="pve3", device="sda", model="M", serial="A"} = 1x47 stale
+      - 3 quorate_disk_failing{node="pve3", device="sdc", model="M", serial="A"} = _x88 1x240
+    fires:
+      DiskFailing{node="pve3", model="M", serial="A"}: 10m
+    lasts: 50m
+
   - name: a new OSD is down for a moment, and has a host only from its first start on
     remote: true
     series:

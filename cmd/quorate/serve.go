@@ -124,6 +124,7 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 		Default("/etc/pve").StringVar(&p.Etc)
 	c.Flag("pve.node", "Set the name of this node (default: the host name).").PlaceHolder("NAME").StringVar(&p.Node)
 	c.Flag("collector.pve.full-state-sets", "Export all series of pve_lock_state for each guest, as prometheus-pve-exporter does.").BoolVar(&p.FullSets)
+	c.Flag("pve.skip-smart", "With only a token, do not read the health and the wear of disks. That read wakes sleeping disks twice a day.").BoolVar(&p.SkipsSMART)
 	c.Flag("pve.dropin.config", "Serve /pve with this pve.yml of prometheus-pve-exporter. Its environment variables PVE_USER, PVE_PASSWORD and so on work too.").PlaceHolder("FILE").StringVar(&p.DropinConfig)
 	c.Flag("pve.dropin.target", "Allow HOST or HOST:PORT as target of /pve with the module default, or MODULE=HOST with another module. Repeat the flag to allow more targets (default: this machine).").PlaceHolder("HOST").StringsVar(&p.DropinTargets)
 }

@@ -51,6 +51,7 @@ const (
 	NodeCorosyncDown          Code = "NodeCorosyncDown"
 	NodeDown                  Code = "NodeDown"
 	NodeNotBack               Code = "NodeNotBack"
+	NodeServiceDown           Code = "NodeServiceDown"
 	NodeStatusUnknown         Code = "NodeStatusUnknown"
 	QuorateSourceDown         Code = "QuorateSourceDown"
 	QuorateSourceStuck        Code = "QuorateSourceStuck"

@@ -1,8 +1,12 @@
 package cluster
 
-import "github.com/quorate/quorate/internal/pve"
+import (
+	"slices"
 
-// A Disk is what the exporter of a node reads about one of its disks.
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A Disk is what an exporter reads about a disk of a node.
 type Disk struct {
 	Node     string
 	Device   string // the name in the kernel
@@ -35,4 +39,12 @@ type LocalPool struct {
 	ThinFailed   bool
 
 	ArrayState string // as in the metric quorate_md_array_state; "" for other pools
+}
+
+// ThinMetadataLimit is the used fraction of a thin pool's metadata above which it is a risk, as in the alert ThinPoolMetadataNearFull.
+const ThinMetadataLimit = 0.8
+
+// IsZFSUnavailable reports whether a ZFS pool in this state cannot be read or written.
+func IsZFSUnavailable(state string) bool {
+	return slices.Contains([]string{"suspended", "faulted", "unavail"}, state)
 }

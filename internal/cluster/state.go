@@ -70,6 +70,9 @@ type State struct {
 
 	// Services has the recent states of some units, by unit and node. A unit has no entry if nothing asks for it.
 	Services map[string]map[string]pve.ServiceState
+	// FailedServices covers the nodes that the exporter watches. It also has the last known failures of a node that cannot be asked.
+	FailedServices  []FailedService
+	HangingRequests []HangingRequest // only of a remote exporter
 
 	// Only a remote exporter fills the next fields.
 	DisksOn     map[pve.GuestID][]string // the storages with disks of each guest whose configuration was read

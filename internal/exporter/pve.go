@@ -35,6 +35,7 @@ type PVEConfig struct {
 	Fingerprints []string // of certificates that are trusted without a CA
 	Etc          string   // mount point of pmxcfs; if it does not exist, this machine is not a node
 	Node         string   // name of this node; default: the short host name
+	SkipsSMART   bool     // a remote exporter does not read the health of disks
 	FullSets     bool     // export each possible state of pve_lock_state, as prometheus-pve-exporter does
 
 	DropinConfig  string // pve.yml of prometheus-pve-exporter
@@ -69,6 +70,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	}
 
 	if m.Node {
+		s.openServices(client, log)
 		s.ShutdownSigns = func(ctx context.Context) (map[string]pve.ShutdownSigns, error) {
 			return watch.ReadShutdownSigns(ctx, client)
 		}

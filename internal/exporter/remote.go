@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/pve/nodefacts"
 	remoteapi "github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
@@ -107,6 +108,7 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 		log.Warn("the file of --pve.ca-file "+fault+"; the CAs of the system are used", "file", f.PVE.CAFile)
 	}
 
+	s.skipsSMART = f.PVE.SkipsSMART
 	s.ReadThroughAPI(cluster, on, log)
 	if s.PVE != nil {
 		s.PVE.API = sizedAPI{cluster, limitRemoteMemory}
@@ -126,6 +128,12 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		s.PVE = &collector.PVESource{API: cluster, Facts: facts, Remote: cluster, Nodes: &collector.RemoteNodes{URLs: cluster}}
 		s.PVE.Silences = faults.NewSilences(time.Now)
 		s.Statuses["pve"] = []func() source.Status{cluster.Status, cluster.URLStatus}
+
+		nodes := nodefacts.NewCluster(cluster, !s.skipsSMART, time.Now, log)
+		s.Loop(nodes.Run)
+		s.PVE.Nodes.Facts = nodes
+		hasBadURL := func() bool { return cluster.BadURLs() != nil }
+		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Statuses(hasBadURL)...)
 	}
 
 	readHA := pve.HAReadFunc(cluster.HA)

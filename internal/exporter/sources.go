@@ -47,6 +47,8 @@ type Sources struct {
 	Statuses map[string][]func() source.Status // by collector
 	remote   pve.API                           // nil unless the exporter is remote
 	loops    []func(context.Context) error
+
+	skipsSMART bool
 }
 
 // Loop adds a background function, which Start runs. run should return when its context ends. If it returns an error, the program ends.

@@ -109,6 +109,9 @@ func (c *Client) sendAndCount(ctx context.Context, method, path string, send fun
 	began := c.now()
 	err := requestError(method, path, send(ctx))
 	c.stats.Record(err)
+	if ctx.Value(onceKey{}) != nil { // its failure is that of one node
+		return err
+	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -2,6 +2,7 @@ package pve
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ type transport struct {
 	timeout   time.Duration // of a request with all its attempts
 	endpoints []*url.URL
 	http      *http.Transport
+	singleUse *http.Transport // opens a connection for each request
 	auth      *auth
 	maxReply  int64
 	readOnly  bool
@@ -48,6 +50,9 @@ func newTransport(c Config) (*transport, error) {
 	}
 	t.base, t.cancel = context.WithCancel(context.Background())
 	t.http = newHTTP(t.base, c)
+	t.singleUse = newHTTP(t.base, c)
+	t.singleUse.DisableKeepAlives = true
+	t.singleUse.MaxConnsPerHost = 0
 	t.auth = &auth{Auth: c.Auth, now: c.Now, base: t.base, timeout: c.Timeout, post: t.postForm}
 	return t, nil
 }
@@ -58,6 +63,8 @@ type request struct {
 	body       []byte
 	credential credential
 	repeatable bool // it may be sent more than once: a read or a login
+
+	connections *http.Transport // nil means the shared ones
 }
 
 // IsRead returns whether an HTTP method only reads.
@@ -66,6 +73,10 @@ func IsRead(method string) bool { return method == http.MethodGet || method == h
 // RoundTrip sends a request with the current credential. If the API rejects the ticket of a read, it logs in again and repeats the read
 // once.
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if req.Context().Value(onceKey{}) != nil {
+		return t.sendOnce(req)
+	}
+
 	ctx, cancel := context.WithTimeout(req.Context(), t.timeout)
 	defer cancel()
 	// Also cancel the request when the Client is closed. The deferred call removes that link again.
@@ -186,7 +197,7 @@ func (t *transport) attempt(r request, endpoint *url.URL, last bool) (*http.Resp
 		defer cancel()
 	}
 
-	res, err := t.http.RoundTrip(r.cloneFor(ctx, endpoint))
+	res, err := cmp.Or(r.connections, t.http).RoundTrip(r.cloneFor(ctx, endpoint))
 	if err != nil {
 		return nil, t.failure(r, endpoint, networkKind(err), err.Error(), err)
 	}

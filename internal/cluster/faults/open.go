@@ -18,6 +18,7 @@ const (
 	SilentQEMU        Kind = "silentQEMU"
 	OverdueBackup     Kind = "overdueBackup"
 	FailedReplication Kind = "failedReplication"
+	FailedService     Kind = "failedService"
 )
 
 const (

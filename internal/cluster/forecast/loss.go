@@ -67,7 +67,9 @@ func clusterLoss(s cluster.State, f Failure, hasHAGuests bool) (reasons []cluste
 		unknown = cmp.Or(unknown, unsure)
 	}
 	if hasHAGuests {
-		reasons = append(reasons, haLoss(s, f)...)
+		lost, unsure := haLoss(s, f)
+		reasons = append(reasons, lost...)
+		unknown = cmp.Or(unknown, unsure)
 	}
 
 	if n, silent := s.SilentNode(); silent && unknown == "" && len(s.HA.Services) > 0 {
@@ -76,16 +78,16 @@ func clusterLoss(s cluster.State, f Failure, hasHAGuests bool) (reasons []cluste
 	return reasons, unknown
 }
 
-// haLoss returns a problem if HA is disarmed or has no master, so that it would not restart the guests of the failed nodes.
-func haLoss(s cluster.State, f Failure) []cluster.Problem {
+// haLoss returns a problem if HA is disarmed or is left without a master, so that it would not restart the guests of the failed nodes.
+func haLoss(s cluster.State, f Failure) (reasons []cluster.Problem, unknown string) {
 	why := s.WhyHAIsInactive()
 	if why == "" {
-		return nil
+		return masterLoss(s, f)
 	}
 	return []cluster.Problem{{
 		Text:   fmt.Sprintf("%s and would not restart the guests of %s", why, strings.Join(f.Nodes, ", ")),
 		Fix:    "`ha-manager status` shows the state, and `ha-manager crm-command arm-ha` arms HA",
 		Accept: cluster.AcceptHA,
 		Code:   cluster.HAWouldNotRestart,
-	}}
+	}}, ""
 }

@@ -2,22 +2,16 @@ package verdict
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// Limits for the used fraction of a thin pool's metadata, as in the alerts ThinPoolMetadataNearFull and ThinPoolMetadataFull.
-const (
-	thinNearFull = 0.8
-	thinFull     = 0.95
-)
+// thinFull is the limit for the used fraction of a thin pool's metadata, as in the alert ThinPoolMetadataFull.
+const thinFull = 0.95
 
 func hasBadMetadata(p cluster.LocalPool) bool { return p.ThinFailed || p.ThinMetadata > thinFull }
 
-func isPoolUnavailable(p cluster.LocalPool) bool {
-	return slices.Contains([]string{"suspended", "faulted", "unavail"}, p.ZFSState)
-}
+func isPoolUnavailable(p cluster.LocalPool) bool { return cluster.IsZFSUnavailable(p.ZFSState) }
 
 // isPoolBroken reports whether guests cannot use their disks in the pool.
 func isPoolBroken(p cluster.LocalPool) bool {

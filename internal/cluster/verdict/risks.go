@@ -69,12 +69,13 @@ func ownRisks(s cluster.State) (all []cluster.Problem) {
 		all = append(all, UndeliveredRisk(u))
 	}
 	all = append(all, poolRisks(s)...)
+	all = append(all, serviceRisks(s)...)
 
 	for _, d := range s.Disks {
 		all = append(all, DiskRisks(d)...)
 	}
 	for _, p := range s.LocalPools {
-		if p.ThinMetadata > thinNearFull && !hasBadMetadata(p) {
+		if p.ThinMetadata > cluster.ThinMetadataLimit && !hasBadMetadata(p) {
 			text := fmt.Sprintf("the metadata of thin pool %s on %s is %.0f %% full", p.Name, p.Node, 100*p.ThinMetadata)
 			all = append(all, cluster.Problem{
 				Code:     cluster.ThinPoolMetadataNearFull,

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// hardwareTable has the disks and temperature sensors of this node.
+// hardwareTable has the disks and temperature sensors of this node, or with a token the disks of all nodes.
 func hardwareTable(f collector.Facts, s cluster.State) table {
 	t := table{Title: "Hardware", Columns: []string{"Device", "Kind", "State", "Used for", "Temperature", "Wear", "Model"}, Filters: []string{"Kind"}}
 	for _, d := range s.Disks {
@@ -21,8 +21,12 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		if d.Wear.Known {
 			wear = percentCell(d.Wear.V, 1, "")
 		}
+		device := d.Device
+		if s.Remote {
+			device = d.Node + " " + d.Device
+		}
 		t.Rows = append(t.Rows, []cell{
-			plain(d.Device),
+			plain(device),
 			plain("disk"),
 			condition(diskCondition(d)),
 			plain(d.Use),
@@ -41,7 +45,11 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		t.Rows = append(t.Rows, []cell{plain(cmp.Or(names[id], id)), plain("sensor"), {}, {}, celsius(v), {}, {}})
 	}
 
-	if t.Rows != nil {
+	switch {
+	case t.Rows == nil:
+	case s.Remote:
+		t.Note = "The disks of all nodes, read twice a day."
+	default:
 		t.Note = "The disks and sensors of " + cmp.Or(s.Reader, "this node") + ". Each node shows its own."
 	}
 	return t

@@ -19,6 +19,7 @@ const (
 	ownBackups   = "backups"
 	nodeBackups  = "nodeBackups"
 	quorumDevice = "quorumDevice"
+	nodeFacts    = "nodeFacts"
 )
 
 // A restorable is a part that exists before its state is read. After an error of Restore, it must work without that state.
@@ -34,6 +35,10 @@ func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 	src.Selections = &watch.Selections{}
 	errs := []error{s.keep(openFaults, src.Open), s.keep(selections, src.Selections)}
 
+	if src.Services != nil {
+		errs = append(errs, src.Services.Keep(s.Record(nodeFacts)))
+	}
+
 	api := src.PVE
 	if api == nil {
 		return errors.Join(errs...)
@@ -44,6 +49,9 @@ func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 	}
 	if api.Nodes != nil && api.Nodes.Watch != nil {
 		errs = append(errs, s.keep(nodeBackups, api.Nodes.Watch))
+	}
+	if api.Nodes != nil && api.Nodes.Facts != nil {
+		errs = append(errs, api.Nodes.Facts.Keep(s.Record(nodeFacts)))
 	}
 	if cluster, isRemote := api.Remote.(*remote.Cluster); isRemote {
 		errs = append(errs, s.keep(quorumDevice, cluster))

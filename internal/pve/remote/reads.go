@@ -117,6 +117,18 @@ func (c *Cluster) Do(ctx context.Context, method, path string, params pve.Params
 	return c.withLastChosen(ctx, func(client *pve.Client) error { return client.Do(ctx, method, path, params, out) })
 }
 
+// GetOnce is pve.Client.GetOnce with the node of the last scrape.
+func (c *Cluster) GetOnce(ctx context.Context, path string, out any) error {
+	c.mu.Lock()
+	client := c.last.Client
+	c.mu.Unlock()
+
+	if client == nil {
+		return errors.New("no URL of the API answers")
+	}
+	return client.GetOnce(ctx, path, out)
+}
+
 // Reply implements pve.Replier with the chosen node.
 func (c *Cluster) Reply(ctx context.Context, path string) (reply []byte, err error) {
 	err = c.withLastChosen(ctx, func(client *pve.Client) (err error) {

@@ -171,14 +171,20 @@ func (r Report) Type() string {
 func (r Report) Failing() (failing, known bool) {
 	passed, known := r.Number("smart_status.passed")
 	if warnings, is := r.Number("nvme_smart_health_information_log.critical_warning"); is {
-		const temperature, reliability = 2, 4 // bits of critical_warning
-		ignored := temperature
-		if wear, _ := r.Wear(); wear >= 1 {
-			ignored |= reliability
-		}
-		return int(warnings)&^ignored != 0, true
+		wear, _ := r.Wear()
+		return NVMeFails(int(warnings), wear), true
 	}
 	return passed == 0, known
+}
+
+// NVMeFails reports whether the critical warnings of an NVMe disk say more than that it is too hot or worn out.
+func NVMeFails(warnings int, wear float64) bool {
+	const temperature, reliability = 2, 4 // bits of warnings
+	ignored := temperature
+	if wear >= 1 {
+		ignored |= reliability
+	}
+	return warnings&^ignored != 0
 }
 
 // hasHealth reports whether the report has a health status or an error counter.

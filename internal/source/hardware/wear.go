@@ -1,6 +1,7 @@
 package hardware
 
 import (
+	"math"
 	"slices"
 
 	"github.com/quorate/quorate/internal/text/lazyregexp"
@@ -24,9 +25,28 @@ func (r Report) Wear() (ratio float64, known bool) {
 		return percent / 100, true
 	}
 
-	// If several attributes give the remaining life, the worst one counts, because some stay at 100 for the whole life of the disk.
-	family := r.Text("model_family") + " " + r.Model()
+	var attributes []Attribute
 	for _, a := range r.Attributes() {
+		value, hasValue := a.Number("value")
+		if !hasValue {
+			value = math.Inf(1)
+		}
+		attributes = append(attributes, Attribute{Name: a.Text("name"), Value: value, Raw: a.Text("raw.string")})
+	}
+	return WearOf(r.Text("model_family")+" "+r.Model(), attributes)
+}
+
+// An Attribute is a SMART attribute of a SATA disk.
+type Attribute struct {
+	Name  string
+	Value float64 // the normalized one
+	Raw   string
+}
+
+// WearOf returns the wear of a SATA SSD from its attributes. family has its model, and its family if that is known. If several attributes
+// give the remaining life, the worst one counts, because some stay at 100 for the whole life of the disk.
+func WearOf(family string, attributes []Attribute) (ratio float64, known bool) {
+	for _, a := range attributes {
 		if left, ok := lifeLeft(family, a); ok {
 			ratio = max(ratio, (100-left)/100)
 			known = true
@@ -73,11 +93,10 @@ var (
 
 // lifeLeft returns the remaining percentage of the endurance from the SMART attribute a. known is false unless the attribute is known to
 // hold this percentage in this family of disks.
-func lifeLeft(family string, a Report) (percent float64, known bool) {
-	name := a.Text("name")
-	value, hasValue := a.Number("value")
-	hasValue = hasValue && value <= 100
-	raw, hasRaw := a.Number("raw.string")
+func lifeLeft(family string, a Attribute) (percent float64, known bool) {
+	name, value := a.Name, a.Value
+	hasValue := value <= 100
+	raw, hasRaw := Report{"raw": a.Raw}.Number("raw")
 	switch {
 	case slices.Contains(remainingNames, name) && countsInRaw.MatchString(family):
 		unused := raw == 0 && value == 100 // the disk does not maintain this attribute

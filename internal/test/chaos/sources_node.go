@@ -48,7 +48,9 @@ func (v viewpoint) hasSampledSince(at time.Duration) bool {
 	return v.now-at >= qemu.RestInterval || v.self.exporterStartedAt > at
 }
 
-func (v viewpoint) localPools(context.Context) (hardware.Pools, error) {
+func (v viewpoint) localPools(context.Context) (hardware.Pools, error) { return v.pools(), nil }
+
+func (v viewpoint) pools() hardware.Pools {
 	zfs := hardware.ZFSPool{Name: "tank", State: "online"}
 	if v.hasOn(v.self, zfsSuspended) {
 		zfs.State = "suspended"
@@ -57,7 +59,7 @@ func (v viewpoint) localPools(context.Context) (hardware.Pools, error) {
 	if v.hasOn(v.self, thinPoolFull) {
 		thin.MetadataUsed = 98
 	}
-	return hardware.Pools{Node: v.self.name, ReadAt: v.clock(v.now), ZFS: []hardware.ZFSPool{zfs}, Thin: []hardware.ThinPool{thin}}, nil
+	return hardware.Pools{Node: v.self.name, ReadAt: v.clock(v.now), ZFS: []hardware.ZFSPool{zfs}, Thin: []hardware.ThinPool{thin}}
 }
 
 func (v viewpoint) sensors(context.Context) ([]hardware.Sensor, error) {

@@ -35,6 +35,7 @@ type tokenAPI struct {
 	// fault returns the error of a request, or nil if the model answers it. It can be nil.
 	fault       func(via *node, path string) error
 	tokenExpiry time.Time // zero if it never expires
+	scrubs      bool      // at any time of the week
 
 	// amend returns an answer of the model with changes. It can be nil.
 	amend func(path string, answer any) any
@@ -115,7 +116,9 @@ func (a *tokenAPI) serve(conn net.Conn, n *node) {
 		data = a.amend(request.URL.Path, data)
 	}
 	body, _ := json.Marshal(object{"data": data}) // the model has only plain values
+	delay := a.scrubDelay(request.URL.Path)
 	a.mu.RUnlock()
+	time.Sleep(delay)
 
 	response := http.Response{ProtoMajor: 1, ProtoMinor: 1, StatusCode: http.StatusOK, Close: true}
 	refused, isRefused := errors.AsType[*pve.Error](err)
@@ -263,6 +266,10 @@ func (a *tokenAPI) backupJobs() []object {
 }
 
 func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, error) {
+	if answer, err := a.factAnswer(v, what); answer != nil || err != nil {
+		return answer, err
+	}
+
 	isOfCeph := strings.HasPrefix(what, "ceph/")
 	listsGuests := what == pve.KindVM || what == pve.KindContainer
 	switch {

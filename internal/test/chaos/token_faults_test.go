@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 )
 
 // A tokenResult is what the core fires for a row if the exporter has only a token.
@@ -12,9 +13,8 @@ type tokenResult struct {
 	limit  string        // why a fault has no alert, or no critical one
 }
 
-// The reasons for a missing alert. PVEAuditor may read /nodes/{node}/services, but /nodes/{node}/journal needs Sys.Syslog.
+// The reasons for a missing alert. /nodes/{node}/journal needs Sys.Syslog.
 const (
-	unitIsUnseen  = "the exporter does not read services"
 	causeIsUnseen = "the token may not read the journal"
 	coreLacksIt   = "the core has no alert for it"
 	isOnlyAReset  = "the node is back too soon, so only the warning about its reset fires"
@@ -89,9 +89,9 @@ func tokenServiceRows() map[string]tokenResult {
 	}
 
 	all["corosync-qdevice "+string(unitHangs)] = fires(warns("CorosyncQdeviceLost", 8)) // two checks must time out
-	for _, u := range []unit{unitScheduler, unitTime, unitCRM} {
-		all[string(u)+" "+string(unitDead)] = fires().because(unitIsUnseen)
-		all[string(u)+" "+string(failsAtBoot)] = fires().because(unitIsUnseen)
+	for u, minutes := range map[unit]time.Duration{unitScheduler: 16, unitTime: 16, unitCRM: 11} {
+		all[string(u)+" "+string(unitDead)] = fires(warns("NodeServiceDown", minutes, string(u)))
+		all[string(u)+" "+string(failsAtBoot)] = fires(warns("NodeServiceDown", 10, string(u)))
 	}
 	return all
 }

@@ -145,7 +145,7 @@ func (s siteSources) readDisks(context.Context) (all []hardware.Disk, err error)
 
 func (s siteSources) smartReport(d sites.Disk, serial string) object {
 	report := object{
-		"model_name": d.Model, "serial_number": serial, "smart_status": object{"passed": true}, "temperature": object{"current": s.celsius(d.Celsius)},
+		"model_name": d.Model, "serial_number": serial, "smart_status": object{"passed": !d.Fails}, "temperature": object{"current": s.celsius(d.Celsius)},
 	}
 	if strings.HasPrefix(d.Device, "nvme") {
 		report["device"] = object{"type": "nvme", "protocol": "NVMe"}

@@ -20,6 +20,7 @@ type node struct {
 	name string
 	ip   net.IP // in the cluster
 	machine
+	programs
 
 	alone       *cfs // its own pmxcfs while it is in no cluster
 	listed      bool // in corosync.conf
@@ -208,6 +209,8 @@ func (n *node) powerOn() {
 	maps.DeleteFunc(n.units, func(_ string, u *unit) bool { return u.transient })
 	maps.DeleteFunc(n.files, func(name string, _ nodeFile) bool { return strings.HasPrefix(name, "/run/") })
 	n.stopping, n.halted = false, nil
+	n.hanging, n.blocked = nil, nil
+	maps.DeleteFunc(n.units, func(name string, u *unit) bool { return u.failed && slices.Contains(baseUnits, name) })
 	n.cutDevice = false
 	n.disconnected, n.leaving, n.released = false, "", false
 	c.ceph.booted(n)

@@ -301,6 +301,8 @@ func aptRefresh(q *call) any {
 }
 
 func listDisks(q *call) any {
+	q.runPrograms("lvs", "zpool", "smartctl")
+
 	rows := list{}
 	for _, d := range q.n.wholeDisks() {
 		row := obj{

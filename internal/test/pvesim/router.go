@@ -68,6 +68,7 @@ func (q *call) run(req *http.Request, path, body string) any {
 	q.permit()
 	q.c.schema.check(m, q.params)
 	q.checkLimits()
+	q.needWorker()
 	return m.handle(q)
 }
 
@@ -164,6 +165,7 @@ func playedCalls() map[string]handler {
 	all := map[string]handler{}
 	for _, part := range []map[string]handler{
 		accessCalls(), clusterCalls(), taskCalls(), haCalls(), nodeCalls(), guestCalls(), storageCalls(), cephCalls(), networkCalls(),
+		serviceCalls(),
 	} {
 		maps.Copy(all, part)
 	}

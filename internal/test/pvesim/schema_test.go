@@ -63,7 +63,7 @@ func TestEveryReplyObeysTheSchemasReturns(t *testing.T) {
 				}
 				path := strings.NewReplacer("{node}", "pve1", "{upid}", upid, "{sid}", "vm:101", "{group}", "prefer", "{rule}", "prefer",
 					"{storage}", "local", "{id}", "nightly", "{osdid}", "0", "{name}", "vm-storage", "{iface}", "vmbr0", "{userid}", "auditor@pve",
-					"{tokenid}", "exporter", "{roleid}", "PVEAuditor", "{flag}", "noout").Replace(m.Path)
+					"{tokenid}", "exporter", "{roleid}", "PVEAuditor", "{flag}", "noout", "{service}", "chrony").Replace(m.Path)
 				vmid := "101"
 				if strings.Contains(path, "/lxc/") {
 					vmid = "201"

@@ -91,6 +91,8 @@ ContainerDiskNearFull warning guests id name node
 ContainerMemoryLow warning guests id name node
 CorosyncLinkDown warning links link
 CorosyncQdeviceLost warning quorum
+DiskFailing warning hardware model node serial
+DiskWearOut warning hardware model node serial
 GuestBackupOld warning backups id storage
 GuestDown critical guests id name
 GuestNotBackedUp warning backups
@@ -107,6 +109,7 @@ NodeDown critical quorum node
 NodeMemoryLow warning hardware node
 NodeNotBack warning quorum node
 NodeRebootedUnexpectedly warning boot boot node reason
+NodeServiceDown warning quorum daemon node
 NodeStatusUnknown warning exporter node
 QuorateClustersMixed warning exporter
 QuorateDown warning exporter instance node
@@ -119,8 +122,10 @@ ReplicationFailed warning backups id
 StorageFull critical backups node storage
 StorageNearFull warning backups node storage
 StorageUnavailable warning backups storage
+ThinPoolMetadataNearFull warning hardware node pool
 VMPausedAfterMigration critical migration vmid
-VMStoppedByError critical migration status vmid`
+VMStoppedByError critical migration status vmid
+ZFSPoolDegraded warning hardware node pool`
 
 	fired := map[string][]string{}
 	for _, c := range readCoreCases(t).Cases {

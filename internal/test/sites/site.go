@@ -54,8 +54,9 @@ type Disk struct {
 	Device, Model string
 	Size          int64
 	OSD           bool
-	Reallocated   int // sectors, for years
-	PercentUsed   int // of the life of an NVMe disk
+	Fails         bool // by the verdict of SMART
+	Reallocated   int  // sectors, for years
+	PercentUsed   int  // of the life of an NVMe disk
 	Celsius       Range
 }
 

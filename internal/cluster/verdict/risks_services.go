@@ -1,0 +1,40 @@
+package verdict
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// serviceRisks returns a risk for each failed service whose failure has no effect at first. The others have problems about their effects.
+func serviceRisks(s cluster.State) (all []cluster.Problem) {
+	for _, failed := range s.FailedServices {
+		switch failed.Unit {
+		case pve.UnitChrony, pve.UnitHAManager, pve.UnitScheduler, "watchdog-mux":
+			all = append(all, cluster.Problem{
+				Code:     cluster.NodeServiceDown,
+				Severity: cluster.Warning,
+				Subject:  failed.Node,
+				Object:   failed.Unit,
+				Text:     fmt.Sprintf("service %s has failed on node %s", failed.Unit, failed.Node),
+			})
+		}
+	}
+	return all
+}
+
+// hangProblems returns a problem for each request of a remote exporter that a node has not answered.
+func hangProblems(s cluster.State) (all []cluster.Problem) {
+	for _, h := range s.HangingRequests {
+		all = append(all, cluster.Problem{
+			Code:     cluster.QuorateSourceDown,
+			Severity: cluster.Warning,
+			Subject:  h.Node,
+			Since:    h.Since,
+			Text:     fmt.Sprintf("%s has not answered the request for %s, so the exporter sends it no more of that kind", h.Node, h.What),
+			Next:     h.Repair,
+		})
+	}
+	return all
+}

@@ -1,0 +1,23 @@
+package exporter
+
+import (
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodefacts"
+)
+
+// haManagerProcesses lists the processes of the unit. Everybody may read it, and the kernel answers from memory.
+const haManagerProcesses = "/sys/fs/cgroup/system.slice/" + pve.UnitHAManager + ".service/cgroup.procs"
+
+// openServices lets an exporter on a node ask the API for the states of services.
+func (s *Sources) openServices(client *pve.Client, log *slog.Logger) {
+	managerRuns := func() bool {
+		pids, err := os.ReadFile(haManagerProcesses)
+		return err == nil && len(pids) > 0
+	}
+	s.Services = nodefacts.NewLocal(client, s.Node, managerRuns, time.Now, log)
+	s.Loop(s.Services.Run)
+}

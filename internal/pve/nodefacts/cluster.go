@@ -1,0 +1,38 @@
+package nodefacts
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A Cluster has the facts that an exporter with only a token reads from each node.
+type Cluster struct {
+	*Reader
+
+	Services  Services
+	ZFSPools  *Values[[]ZFSPool]
+	ThinPools *Values[[]ThinPool]
+	Disks     *Values[[]Disk] // nil if SMART is not read
+}
+
+// NewCluster returns a Cluster. It reads nothing yet.
+func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger) *Cluster {
+	r := NewReader(api, now, log)
+	c := &Cluster{
+		Reader: r,
+		Services: Services{
+			pve.UnitPVEStatd:  Add(r, pvestatd()),
+			pve.UnitHAManager: Add(r, haManager()),
+			pve.UnitScheduler: Add(r, service(pve.UnitScheduler, 10*time.Minute)),
+			pve.UnitChrony:    Add(r, service(pve.UnitChrony, 10*time.Minute)),
+		},
+		ZFSPools:  Add(r, ZFSPools()),
+		ThinPools: Add(r, ThinPools()),
+	}
+	if readsSMART {
+		c.Disks = Add(r, Disks())
+	}
+	return c
+}

@@ -1,0 +1,150 @@
+package nodefacts
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
+)
+
+// A Disk is what SMART says about a disk.
+type Disk struct {
+	Path    string   `json:"path"`
+	Model   string   `json:"model"`
+	Serial  string   `json:"serial"`
+	Type    string   `json:"type"` // hdd, ssd, nvme, usb or unknown
+	Use     string   `json:"use"`
+	Failing *bool    `json:"failing"` // nil if it is unknown
+	Wear    *float64 `json:"wear"`    // the used fraction of the rated endurance; nil if it is unknown
+}
+
+// doubtfulWear is the wear from which the attributes of a SATA disk are read.
+const doubtfulWear = 0.5
+
+// Disks returns the fact of smartctl. It is rare, because Proxmox VE runs smartctl so that it wakes a disk in standby.
+func Disks() Fact[[]Disk] {
+	return Fact[[]Disk]{Name: "the health of disks", Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
+}
+
+// A diskRow is a row of disks/list.
+type diskRow struct {
+	Path                      pve.Text `json:"devpath"`
+	Model, Serial, Type, Used pve.Text
+	Health                    pve.Text
+	Wearout                   pve.Text   // the life that is left in percent, or N/A
+	OSDs                      []pve.Text `json:"osdid-list"`
+}
+
+func readDisks(ctx context.Context, api pve.API, node string, last []Disk) (disks []Disk, err error) {
+	rows, err := pve.Read[[]diskRow](ctx, api, pve.NodePath(node, "disks/list"))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		d := row.disk()
+		if d.needsDetails() {
+			details, err := pve.Read[smartDetails](ctx, api, pve.NodePath(node, "disks/smart?disk="+url.QueryEscape(d.Path)))
+			if ctx.Err() != nil {
+				return nil, ctx.Err()
+			}
+			if err == nil { // otherwise the list counts
+				d.correct(details)
+			}
+		}
+
+		// A disk that no longer answers has not become better.
+		i := slices.IndexFunc(last, func(before Disk) bool { return before.identity() == d.identity() })
+		if i >= 0 && d.Failing == nil {
+			d.Wear = cmp.Or(d.Wear, last[i].Wear)
+			if last[i].IsFailing() {
+				d.Failing = new(true)
+			}
+		}
+		disks = append(disks, d)
+	}
+	return disks, nil
+}
+
+func (row diskRow) disk() Disk {
+	d := Disk{Path: string(row.Path), Type: string(row.Type), Use: string(row.Used), Failing: failing(string(row.Health))}
+	if row.Model != "unknown" {
+		d.Model = string(row.Model)
+	}
+	if row.Serial != "unknown" {
+		d.Serial = string(row.Serial)
+	}
+	if left, err := strconv.Atoi(string(row.Wearout)); err == nil && left <= 100 {
+		d.Wear = new(float64(100-left) / 100)
+	}
+
+	var osds []string
+	for _, id := range row.OSDs {
+		osds = append(osds, "osd."+string(id))
+	}
+	d.Use = cmp.Or(strings.Join(osds, ", "), d.Use)
+	return d
+}
+
+// failing translates the verdict of `smartctl -H`. A SAS disk gives the text of its sense code, and 5d is the prediction of a failure.
+func failing(health string) *bool {
+	switch {
+	case health == "PASSED", health == "OK":
+		return new(false)
+	case strings.HasPrefix(health, "FAILED"), strings.Contains(health, "asc=5d"), strings.Contains(health, "FAILURE"):
+		return new(true)
+	}
+	return nil // UNKNOWN, SMART Disabled, or a warning about the temperature
+}
+
+// IsFailing reports whether the disk is known to fail.
+func (d Disk) IsFailing() bool { return d.Failing != nil && *d.Failing }
+
+func (d Disk) identity() string { return cmp.Or(d.Serial, d.Path) }
+
+// needsDetails reports whether the list may give a false alarm. An NVMe disk also fails there while it is too hot. And the wear of a SATA
+// disk is from an attribute that counts upwards on some models.
+func (d Disk) needsDetails() bool {
+	if d.Type == "nvme" {
+		return d.IsFailing()
+	}
+	return d.Wear != nil && *d.Wear >= doubtfulWear
+}
+
+// smartDetails is the answer to disks/smart. It has attributes for a SATA disk, and otherwise text.
+type smartDetails struct {
+	Text       pve.Text
+	Attributes []struct {
+		Name, Raw pve.Text
+		Value     pve.Float
+	}
+}
+
+var criticalWarning = lazyregexp.New(`Critical Warning:\s+0x([0-9a-fA-F]{2})`)
+
+// correct judges the disk as an exporter on its node would.
+func (d *Disk) correct(details smartDetails) {
+	if found := criticalWarning.FindStringSubmatch(string(details.Text)); found != nil {
+		warnings, _ := strconv.ParseUint(found[1], 16, 8) // the pattern has checked it
+		d.Failing = new(hardware.NVMeFails(int(warnings), *cmp.Or(d.Wear, new(0.0))))
+	}
+	if len(details.Attributes) == 0 {
+		return
+	}
+
+	var attributes []hardware.Attribute
+	for _, a := range details.Attributes {
+		attributes = append(attributes, hardware.Attribute{Name: string(a.Name), Value: a.Value.V, Raw: string(a.Raw)})
+	}
+	d.Wear = nil
+	if wear, known := hardware.WearOf(strings.ReplaceAll(d.Model, "_", " "), attributes); known {
+		d.Wear = &wear
+	}
+}

@@ -1,0 +1,240 @@
+package nodefacts
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A Lane is a group of requests that can hang for the same reason. Its value is the name of its source in quorate_source_up.
+type Lane string
+
+// The lanes.
+const (
+	// InProxy is for requests that pveproxy answers itself. They continue while pvedaemon hangs.
+	InProxy Lane = "node_status"
+	// OfSystemd is for requests that run systemctl in pvedaemon. They continue while a disk hangs.
+	OfSystemd Lane = "node_services"
+	// OfDisks is for requests that run zpool, lvs or smartctl in pvedaemon. They need a Store, and a node whose pvestatd works.
+	OfDisks Lane = "node_disks"
+)
+
+// A Fact is something that each online node is asked for in the background.
+type Fact[T any] struct {
+	Name  string // in the Store and in errors
+	Lane  Lane
+	Every time.Duration
+	// Read gets the last value of the node, or the zero value. Outside of the lane InProxy, T is stored as JSON.
+	Read func(ctx context.Context, api pve.API, node string, last T) (T, error)
+
+	// Wanted reports whether a node is asked. nil means each node.
+	Wanted func(Node) bool
+	// EveryAfter returns the interval after a certain value, or 0 for Every. It can be nil.
+	EveryAfter func(T) time.Duration
+	// RunByPVEStatd reports whether the node's report shows that pvestatd has completed the program of this fact. It can be nil.
+	RunByPVEStatd func(Node) bool
+}
+
+const (
+	// readSlack is the time that a read can need after it is due: until the next scrape, and for the answer.
+	readSlack = time.Minute
+	// dueSlack keeps a read from slipping to the next scrape.
+	dueSlack = 2 * time.Second
+	// joinShare is the part of its interval by which a fact is read early if its node is asked anyway. So the facts share one probe.
+	joinShare = 10
+)
+
+// A Reading is the last value that a node has given.
+type Reading[T any] struct {
+	Value T
+	At    time.Time
+	// IsRecent is false for an offline node, after two intervals, and after a boot. Such a value shows at most that a fault was there.
+	IsRecent bool
+}
+
+// Values has the readings of one fact. It is safe for concurrent use.
+type Values[T any] struct {
+	fact   Fact[T]
+	reader *Reader
+	byNode map[string]*reading[T] // reader.mu guards it
+}
+
+type reading[T any] struct {
+	Value T      `json:"value"`
+	Read  moment `json:"read"` // zero until a read has worked
+
+	triedAt time.Time // of the last read, if that has failed
+	err     error
+}
+
+// A task is a Values without its type. Except for read, its methods need the lock of the Reader.
+type task interface {
+	name() string
+	lane() Lane
+	isDue(n Node, joins bool) bool
+	read(ctx context.Context, api pve.API, n Node, now time.Time)
+	fail(node string, now time.Time, err error)
+	result(node string) (wasAsked bool, err error)
+	isRunByPVEStatd(Node) bool
+	follow(nodes map[string]Node)
+	save() (json.RawMessage, error)
+	load(json.RawMessage) error
+}
+
+// Add registers a fact. Call it before Keep and Run.
+func Add[T any](r *Reader, f Fact[T]) *Values[T] {
+	v := &Values[T]{fact: f, reader: r, byNode: map[string]*reading[T]{}}
+	r.tasks = append(r.tasks, v)
+	return v
+}
+
+// Last returns the last reading of each node, however old it is. v can be nil.
+func (v *Values[T]) Last() map[string]Reading[T] {
+	if v == nil {
+		return nil
+	}
+	v.reader.mu.Lock()
+	defer v.reader.mu.Unlock()
+
+	now := v.reader.now()
+	all := make(map[string]Reading[T], len(v.byNode))
+	for name, last := range v.byNode {
+		if last.Read.At.IsZero() {
+			continue
+		}
+		n := v.reader.nodes[name]
+		isYoung := now.Sub(last.Read.At).Abs() < 2*v.interval(last.Value)+readSlack
+		isOffline := n.Name != "" && !n.Online
+		all[name] = Reading[T]{Value: last.Value, At: last.Read.At, IsRecent: isYoung && !isOffline && !n.hasBootedSince(last.Read)}
+	}
+	return all
+}
+
+// Recent returns the value of each node that has a recent one. v can be nil.
+func (v *Values[T]) Recent() map[string]T {
+	all := map[string]T{}
+	for node, last := range v.Last() {
+		if last.IsRecent {
+			all[node] = last.Value
+		}
+	}
+	return all
+}
+
+func (v *Values[T]) name() string { return v.fact.Name }
+func (v *Values[T]) lane() Lane   { return v.fact.Lane }
+
+func (v *Values[T]) interval(last T) time.Duration {
+	if v.fact.EveryAfter != nil {
+		if every := v.fact.EveryAfter(last); every > 0 {
+			return every
+		}
+	}
+	return v.fact.Every
+}
+
+func (v *Values[T]) isWanted(n Node) bool { return v.fact.Wanted == nil || v.fact.Wanted(n) }
+
+// isDue reports whether the fact is read in the round of n. joins says whether that round has a request for the node anyway.
+func (v *Values[T]) isDue(n Node, joins bool) bool {
+	now := n.listedAt
+	last := v.byNode[n.Name]
+	switch {
+	case !v.isWanted(n):
+		return false
+	case last == nil:
+		return true
+	case !last.triedAt.IsZero():
+		return now.Sub(last.triedAt) >= v.retryAfter(last.err)-dueSlack
+	}
+
+	every := v.interval(last.Value)
+	if joins {
+		every -= min(every/joinShare, readSlack)
+	}
+	// The age is negative if our clock was set back.
+	return now.Sub(last.Read.At).Abs() >= every-dueSlack || n.hasBootedSince(last.Read)
+}
+
+// retryAfter returns the pause after a failed read. If the node has run the program, a rare fact is not repeated often either.
+func (v *Values[T]) retryAfter(err error) time.Duration {
+	switch {
+	case err == nil: // the node lacks this request
+		return v.fact.Every
+	case pve.IsKind(err, pve.Server), pve.IsKind(err, pve.Type):
+		return max(time.Minute, v.fact.Every/12)
+	}
+	return time.Minute
+}
+
+func (v *Values[T]) read(ctx context.Context, api pve.API, n Node, now time.Time) {
+	last := v.Last()[n.Name].Value
+	value, err := v.fact.Read(ctx, api, n.Name, last)
+
+	v.reader.mu.Lock()
+	defer v.reader.mu.Unlock()
+	switch {
+	case err == nil:
+		v.byNode[n.Name] = &reading[T]{Value: value, Read: moment{At: now, Uptime: n.Uptime}}
+	case pve.IsKind(err, pve.NotImplemented):
+		v.fail(n.Name, now, nil)
+	default:
+		v.fail(n.Name, now, err)
+	}
+}
+
+func (v *Values[T]) fail(node string, now time.Time, err error) {
+	if v.byNode[node] == nil {
+		v.byNode[node] = &reading[T]{}
+	}
+	v.byNode[node].triedAt = now
+	v.byNode[node].err = err
+}
+
+func (v *Values[T]) result(node string) (wasAsked bool, err error) {
+	last := v.byNode[node]
+	if last == nil {
+		return false, nil
+	}
+	return last.err != nil || !last.Read.At.IsZero(), last.err
+}
+
+func (v *Values[T]) isRunByPVEStatd(n Node) bool {
+	return v.fact.RunByPVEStatd != nil && v.fact.RunByPVEStatd(n)
+}
+
+// follow drops the readings of nodes that have left the cluster, or for which the fact is no longer wanted.
+func (v *Values[T]) follow(nodes map[string]Node) {
+	for name, last := range v.byNode {
+		n, isMember := nodes[name]
+		switch {
+		case !isMember, n.Online && !v.isWanted(n):
+			delete(v.byNode, name)
+		case n.hasBootedSince(last.Read):
+			last.Read.HasEnded = true
+		}
+	}
+}
+
+func (v *Values[T]) save() (json.RawMessage, error) {
+	read := map[string]*reading[T]{}
+	for node, last := range v.byNode {
+		if !last.Read.At.IsZero() {
+			read[node] = last
+		}
+	}
+	return json.Marshal(read)
+}
+
+func (v *Values[T]) load(text json.RawMessage) error {
+	var stored map[string]reading[T]
+	if err := json.Unmarshal(text, &stored); err != nil {
+		return err
+	}
+	for node, last := range stored {
+		v.byNode[node] = &last
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package nodefacts
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// Local has the facts that an exporter on a node reads through the API: its own pvestatd, and the HA managers.
+//
+// The forecast only needs one manager that runs and is not the master. So an exporter whose own manager is such a one asks no node, and
+// in a healthy cluster only the exporter of the master asks.
+type Local struct {
+	*Reader
+
+	self        string
+	managerRuns func() bool
+	services    Services
+	master      atomic.Pointer[string]
+	isStandby   atomic.Bool
+}
+
+// NewLocal returns the Local of the node self. managerRuns reports whether pve-ha-crm certainly runs there, and must not block.
+func NewLocal(api API, self string, managerRuns func() bool, now func() time.Time, log *slog.Logger) *Local {
+	l := &Local{Reader: NewReader(api, now, log), self: self, managerRuns: managerRuns}
+	l.SetMaster("")
+
+	statistics := pvestatd()
+	statistics.Wanted = func(n Node) bool { return n.Silent && n.Name == self }
+	managers := haManager()
+	managers.Wanted = func(n Node) bool {
+		master := *l.master.Load()
+		return master != "" && n.Name != master && !l.isStandby.Load()
+	}
+
+	l.services = Services{pve.UnitPVEStatd: Add(l.Reader, statistics), pve.UnitHAManager: Add(l.Reader, managers)}
+	return l
+}
+
+// SetMaster takes the node of the HA master, or "" if there is none.
+func (l *Local) SetMaster(node string) { l.master.Store(&node) }
+
+// Services calls Observe, and returns the recent states by unit and node.
+func (l *Local) Services(members []Node) map[string]map[string]pve.ServiceState {
+	runs := l.managerRuns()
+	l.isStandby.Store(runs && *l.master.Load() != l.self)
+	l.Observe(members)
+
+	states := l.services.Recent()
+	if runs {
+		states[pve.UnitHAManager][l.self] = pve.ServiceRunning
+	}
+	return states
+}

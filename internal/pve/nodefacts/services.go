@@ -1,0 +1,49 @@
+package nodefacts
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// service returns the fact of one unit. After a failure it is read each minute, so that its start shows soon.
+func service(unit string, every time.Duration) Fact[pve.ServiceState] {
+	return Fact[pve.ServiceState]{
+		Name:  "the service " + unit,
+		Lane:  OfSystemd,
+		Every: every,
+		Read: func(ctx context.Context, api pve.API, node string, _ pve.ServiceState) (pve.ServiceState, error) {
+			return pve.ReadServiceState(ctx, api, node, unit)
+		},
+		EveryAfter: func(state pve.ServiceState) time.Duration {
+			isDoubtfulManager := unit == pve.UnitHAManager && state != pve.ServiceRunning
+			if state == pve.ServiceFailed || isDoubtfulManager {
+				return min(every, time.Minute)
+			}
+			return 0
+		},
+	}
+}
+
+// haManager returns the fact of pve-ha-crm. On a node that is not the HA master, nothing else shows that it is dead.
+func haManager() Fact[pve.ServiceState] { return service(pve.UnitHAManager, 5*time.Minute) }
+
+// pvestatd returns the fact that tells a dead pvestatd from one that waits for a storage.
+func pvestatd() Fact[pve.ServiceState] {
+	f := service(pve.UnitPVEStatd, 30*time.Second)
+	f.Wanted = func(n Node) bool { return n.Silent }
+	return f
+}
+
+// Services has the readings of units, by their names.
+type Services map[string]*Values[pve.ServiceState]
+
+// Recent returns the recent states by unit and node. Each unit has a map.
+func (s Services) Recent() map[string]map[string]pve.ServiceState {
+	all := make(map[string]map[string]pve.ServiceState, len(s))
+	for unit, values := range s {
+		all[unit] = values.Recent()
+	}
+	return all
+}

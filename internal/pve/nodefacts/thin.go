@@ -1,0 +1,47 @@
+package nodefacts
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A ThinPool is an active thin pool of LVM.
+type ThinPool struct {
+	Name     string  `json:"name"`     // pve/data
+	Metadata float64 `json:"metadata"` // the used fraction
+}
+
+// ThinPools returns the fact of `lvs`, for nodes with a storage in a thin pool.
+func ThinPools() Fact[[]ThinPool] {
+	return Fact[[]ThinPool]{
+		Name:  "thin pools",
+		Lane:  OfDisks,
+		Every: 10 * time.Minute,
+		Read:  readThinPools,
+		Wanted: func(n Node) bool {
+			_, has := n.Storages["lvmthin"]
+			return has
+		},
+		// For the status of such a storage, pvestatd runs the same command over all volume groups.
+		RunByPVEStatd: func(n Node) bool { return n.Storages["lvmthin"] },
+	}
+}
+
+func readThinPools(ctx context.Context, api pve.API, node string, _ []ThinPool) (pools []ThinPool, err error) {
+	rows, err := pve.Read[[]struct {
+		VG, LV pve.Text
+		State  pve.Text  `json:"lv_state"`
+		Size   pve.Float `json:"metadata_size"`
+		Used   pve.Float `json:"metadata_used"`
+	}](ctx, api, pve.NodePath(node, "disks/lvmthin"))
+
+	for _, row := range rows {
+		isInactive := row.State == "-" // Proxmox VE gives 0 for its unknown usage
+		if row.Size.V > 0 && row.Used.Known && !isInactive {
+			pools = append(pools, ThinPool{Name: string(row.VG + "/" + row.LV), Metadata: row.Used.V / row.Size.V})
+		}
+	}
+	return pools, err
+}
