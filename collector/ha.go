@@ -103,7 +103,7 @@ func HASpec() Spec {
 			for id, d := range v.Counts.InProgress {
 				m.Add(haInProgress, d.Seconds(), id)
 			}
-			for _, c := range v.Counts.Conditions {
+			for _, c := range withOpenFailovers(s.Open, v.Counts.Conditions) {
 				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)
 			}
 

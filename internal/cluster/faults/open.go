@@ -15,6 +15,7 @@ type Kind string
 const (
 	PausedInQEMU      Kind = "pausedInQEMU" // a VM is paused since its migration, as its QEMU shows it
 	PausedInAPI       Kind = "pausedInAPI"  // the same, as the API shows it
+	LostHAGuest       Kind = "lostHAGuest"  // an HA guest has not run since the loss of a node
 	SilentQEMU        Kind = "silentQEMU"
 	OverdueBackup     Kind = "overdueBackup"
 	FailedReplication Kind = "failedReplication"
