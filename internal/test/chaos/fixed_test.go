@@ -72,7 +72,7 @@ func TestFixedSeedsThatWereRepairedHaveNoHarm(t *testing.T) {
 	testkit.ReleaseOnly(t)
 
 	var plans []plan
-	for _, seed := range []uint64{930033, 7100031, 7100046, 7100078, 7100098, 7100127, 9100064, 9100087, 9100094, 10100038} {
+	for _, seed := range []uint64{930033, 1170037, 7100031, 7100046, 7100078, 7100098, 7100127, 9100064, 9100087, 9100094, 10100038} {
 		plans = append(plans, plansFrom(seed, 1)...)
 	}
 	results := explorer{}.playAll(t, plans)
