@@ -1,0 +1,101 @@
+package chaos
+
+import (
+	"context"
+	"path"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/text/measured"
+)
+
+// A headroom has the faults of a restartCase that the world lacks. They only change an answer, in the same way for token and package.
+type headroom struct {
+	tokenExpiry time.Time // zero if it never expires
+	withoutJob  *guest    // no backup job selects it
+	isUsedUp    bool      // the memory of all nodes and guests, the disks of the containers, and a Ceph pool without a storage
+}
+
+const (
+	usedUpShare        = 0.97
+	poolWithoutStorage = "kubernetes"
+)
+
+func (h *headroom) useUp(all []pve.Resource) {
+	for i, r := range all {
+		if !h.isUsedUp || !r.MaxMem.Known {
+			continue
+		}
+		all[i].Mem = known(int64(usedUpShare * float64(r.MaxMem.V)))
+		if r.Type == pve.KindContainer {
+			all[i].MaxDisk = r.MaxMem
+			all[i].Disk = all[i].Mem
+		}
+	}
+}
+
+// amend changes an answer to a token.
+func (h *headroom) amend(request string, answer any) any {
+	switch what := path.Base(request); {
+	case what == "not-backed-up" && h.withoutJob != nil:
+		return []object{{"vmid": h.withoutJob.vmid, "type": h.withoutJob.kind, "name": h.withoutJob.name}}
+	case what == "pool" && h.isUsedUp:
+		pool := answer.([]object)[0]
+		pool["pool_name"] = poolWithoutStorage
+		pool["percent_used"] = usedUpShare
+	}
+	return answer
+}
+
+// equip changes the sources of the package.
+func (h *headroom) equip(e *exporter, all *collector.Sources) {
+	api := headroomAPI{all.PVE.API, h}
+	all.PVE.API = api
+	all.PVE.Facts = collector.NewPVEFacts(api, nil)
+
+	all.Pools = func(ctx context.Context) (hardware.Pools, error) {
+		pools, err := e.localPools(ctx)
+		pools.ZFSCache.Known = true
+		return pools, err
+	}
+
+	readCeph := all.Ceph
+	all.Ceph = func(ctx context.Context) (ceph.Snapshot, error) {
+		s, err := readCeph(ctx)
+		if err == nil && h.isUsedUp {
+			s.Mon.OSDMap.Pools[0].Name = poolWithoutStorage
+			s.Mgr.Usage = &ceph.Usage{Pools: []ceph.PoolUsage{{ID: 1, Stats: map[string]measured.Number{"percent_used": usedUpShare}}}}
+		}
+		return s, err
+	}
+}
+
+// headroomAPI adds the requests of collector.PVEFacts to the API of a node.
+type headroomAPI struct {
+	collector.PVEAPI
+	headroom *headroom
+}
+
+func (a headroomAPI) Resources(ctx context.Context) ([]pve.Resource, error) {
+	all, err := a.PVEAPI.Resources(ctx)
+	a.headroom.useUp(all)
+	return all, err
+}
+
+func (a headroomAPI) NotBackedUp(context.Context) ([]pve.UncoveredGuest, error) {
+	if g := a.headroom.withoutJob; g != nil {
+		return []pve.UncoveredGuest{{VMID: known(g.vmid), Type: g.kind, Name: pve.Text(g.name)}}, nil
+	}
+	return nil, nil
+}
+
+func (a headroomAPI) TokenExpiry(context.Context) (time.Time, error) {
+	return a.headroom.tokenExpiry, nil
+}
+
+func (headroomAPI) Version(context.Context) (pve.Version, error) { return pve.Version{}, nil }
+
+func (headroomAPI) QDevice(context.Context) (map[string]pve.Text, error) { return nil, nil }

@@ -1,0 +1,250 @@
+package chaos
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/sites"
+)
+
+const (
+	// exporterAway is the gap that the core promises to bridge.
+	exporterAway = time.Minute
+	// restartWatched is longer than the longest time for which a rule of the core keeps its last state.
+	restartWatched = 40 * time.Minute
+	// restartFiresWithin is the time from the fault in which its alerts must fire.
+	restartFiresWithin = 90 * time.Minute
+	// restartEndsWithin is the time from the repair in which they must end, without their keep_firing_for. It is too short for an
+	// end by missing data.
+	restartEndsWithin = 10 * time.Minute
+	// restartStaysEnded is longer than a new exporter needs to find a fault again.
+	restartStaysEnded = 3 * time.Minute
+)
+
+// A restartCase is one or more faults that do not disturb each other, and the alerts that they fire.
+type restartCase struct {
+	name    string
+	cluster rowCluster
+	site    func() sites.Site // if it is set, the cluster is that of its ordinary week, without the work
+
+	// An alert is its name, and values of its labels if the case fires it for several objects, such as "VMStoppedByError 101".
+	alerts      []string
+	onlyPackage []string
+	onlyToken   []string
+
+	before func(*restartRun) // before the exporters start; it can be nil
+	begin  func(*restartRun) // after the warm-up; it can be nil
+	repair func(*restartRun) // what repairAll does not do; it can be nil
+
+	unscraped  time.Duration // after begin, for a fault that needs days. The exporters run, but Prometheus does not
+	lasts      time.Duration // replaces restartWatched for an event whose alert ends by itself
+	endsWithin time.Duration // replaces restartEndsWithin
+}
+
+func (c restartCase) alertsOf(w way) []string {
+	if w == tokenWay {
+		return slices.Concat(c.alerts, c.onlyToken)
+	}
+	return slices.Concat(c.alerts, c.onlyPackage)
+}
+
+func alertNameOf(alert string) string { return strings.Fields(alert)[0] }
+
+// run plays the case in each way that has alerts.
+func (c restartCase) run(t *testing.T, b *bundle) {
+	for _, w := range []way{tokenWay, packageWay} {
+		if len(c.alertsOf(w)) == 0 {
+			continue
+		}
+
+		play := func(name string, check func(*restartRun)) {
+			t.Run(string(w)+"/"+name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := c.start(t, b, w)
+					defer func() { t.Log(r.alerts.story()) }()
+					r.playUntilAllFire()
+					check(r)
+				})
+			})
+		}
+		play("lasts", (*restartRun).checkAlertsLast)
+		if c.lasts == 0 {
+			play("is repaired meanwhile", (*restartRun).checkRepairWhileAway)
+		}
+	}
+}
+
+// A restartRun is a case that is played in one way. It must run in a bubble of testing/synctest.
+type restartRun struct {
+	t *testing.T
+	c restartCase
+	*world
+	week *week // nil without a site
+
+	wanted      []string
+	exporters   restartExporters
+	alerts      *tokenRun // evaluates the rules of the wanted alerts
+	next        time.Duration
+	isUnscraped bool
+
+	headroom headroom
+	saveErr  error // of each write to the state directory
+}
+
+func (c restartCase) start(t *testing.T, b *bundle, w way) *restartRun {
+	time.Sleep(time.Until(epoch()))
+	r := &restartRun{t: t, c: c, wanted: c.alertsOf(w)}
+
+	var s *sequence
+	if c.site != nil {
+		r.week = newWeek(b, c.site(), outsidePlain, 2, options{})
+		s = r.week.sequence
+	} else {
+		s = newSequence(b, plan{seed: 2, shape: c.cluster.shape(outsidePlain)}, options{prepare: c.cluster.populate})
+	}
+	r.world = s.world
+	if c.before != nil {
+		c.before(r)
+	}
+
+	if w == tokenWay {
+		r.startWithToken(b)
+	} else {
+		r.startWithPackage(b, s)
+	}
+	r.alerts.core.rules = where(r.alerts.core.rules, func(rule *coreRule) bool {
+		return slices.ContainsFunc(r.wanted, func(alert string) bool { return alertNameOf(alert) == rule.Alert })
+	})
+	return r
+}
+
+// playUntil plays until isDone returns true after an evaluation of the core. It returns false if that has not happened within a time.
+func (r *restartRun) playUntil(limit time.Duration, isDone func() bool) bool {
+	for end := r.now + limit; r.next <= end; {
+		now := r.next
+		r.next += tick
+		time.Sleep(time.Until(r.origin.Add(now)))
+		r.exporters.step(func() {
+			r.now = now
+			r.world.step()
+			if r.week != nil {
+				r.week.replicate()
+			}
+			r.stepJournals(2)
+		})
+
+		if now%usualInterval == 0 && !r.isUnscraped {
+			r.exporters.scrape()
+			r.alerts.evaluate()
+			if isDone() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (r *restartRun) playFor(d time.Duration) { r.playUntil(d, func() bool { return false }) }
+
+func (r *restartRun) playUntilAllFire() {
+	r.playFor(warmUp)
+	if r.c.begin != nil {
+		r.after(tick, func() { r.c.begin(r) })
+	}
+	r.isUnscraped = true
+	r.playFor(r.c.unscraped)
+	r.isUnscraped = false
+
+	missing := func() []string {
+		return where(r.wanted, func(alert string) bool { return !slices.ContainsFunc(r.alerts.firing(), isAlert(alert)) })
+	}
+	if !r.playUntil(restartFiresWithin, func() bool { return missing() == nil }) {
+		r.t.Fatalf("before any restart, %q do not fire", missing())
+	}
+}
+
+// isAlert returns whether an alert of the core is one of a case.
+func isAlert(alert string) func(*tokenAlert) bool {
+	words := strings.Fields(alert)
+	return func(a *tokenAlert) bool {
+		return a.name == words[0] && !slices.ContainsFunc(words[1:], func(value string) bool { return !a.hasValue(value) })
+	}
+}
+
+// restart lets the exporters miss the scrapes of exporterAway.
+func (r *restartRun) restart() {
+	r.note("the exporters stop")
+	r.exporters.stop()
+	r.playFor(exporterAway)
+	r.note("the exporters start")
+	r.exporters.start()
+}
+
+func (r *restartRun) checkAlertsLast() {
+	firing, stoppedAt := r.alerts.firing(), r.now
+	r.restart()
+	r.playFor(cmp.Or(r.c.lasts, restartWatched))
+	for _, a := range where(firing, func(a *tokenAlert) bool { return a.endedAt > 0 }) {
+		r.t.Errorf("%s ends %s after the exporters have stopped, although its fault lasts", a.subject(), a.endedAt-stoppedAt)
+	}
+
+	r.after(tick, r.repairAll)
+	r.checkAlertsEnd()
+}
+
+func (r *restartRun) checkRepairWhileAway() {
+	r.after(2*tick, r.repairAll)
+	r.restart()
+	r.checkAlertsEnd()
+}
+
+// checkAlertsEnd checks that all alerts end, and that none is pending again soon.
+func (r *restartRun) checkAlertsEnd() {
+	limit := cmp.Or(r.c.endsWithin, restartEndsWithin)
+	repairedAt, activeAt := r.now, r.now
+	haveEnded := r.playUntil(limit+time.Hour, func() bool {
+		for _, a := range r.alerts.active {
+			activeAt = r.now
+			if a.lastSeenAt > repairedAt+limit {
+				r.t.Fatalf("%s is still true %s after the repair", a.subject(), limit)
+			}
+		}
+		return r.now-activeAt >= restartStaysEnded
+	})
+	if !haveEnded {
+		r.t.Error("an alert is kept for more than an hour after the repair")
+	}
+}
+
+// repairAll ends the faults that the world knows.
+func (r *restartRun) repairAll() {
+	r.note("all is repaired")
+	r.headroom = headroom{}
+	r.saveErr = nil
+	r.conditions = where(r.conditions, func(s subject) bool { return s.kind.in(migrationFailed, migrationPaused) }) // these end by themselves
+	for _, n := range r.nodes {
+		n.linkOff = false
+		n.unpowered = false
+		if !n.on {
+			r.boot(n)
+		}
+	}
+
+	if r.week == nil {
+		r.repairRow()
+	}
+	if r.c.repair != nil {
+		r.c.repair(r)
+	}
+}
+
+// beginCondition begins a condition that lasts until repairAll.
+func (r *restartRun) beginCondition(s subject) {
+	r.note("%s", s)
+	r.conditions = append(r.conditions, s)
+	r.changes++
+}

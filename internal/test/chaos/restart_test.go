@@ -1,0 +1,78 @@
+package chaos
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// A false "resolved" is the worst fault of an alert, and each upgrade restarts the exporters.
+func TestARestartEndsNoAlertOfTheCore(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+
+	b := coreAloneBundle(t)
+	for _, c := range restartCases() {
+		t.Run(c.name, func(t *testing.T) { c.run(t, b) })
+	}
+}
+
+// A missingCase says why an alert has no case in one way, or in both if the way is "".
+type missingCase struct {
+	alert  string
+	way    way
+	reason string
+}
+
+func missingRestartCases() []missingCase {
+	const ofPrometheus = "its fault is in the setup of Prometheus or in the version of the exporter, and needs no state"
+	return []missingCase{
+		{"CorosyncLinkDown", tokenWay, "a token does not have this alert: the API does not show the links"},
+		{"NodeClusterServiceDown", tokenWay, "a token does not have this alert: such a node is offline in the API"},
+		{"QuorateDown", tokenWay, "a token does not have this alert: it has only one exporter"},
+
+		{"NodeMemoryLow", tokenWay, "a token does not read the cache of ZFS"},
+		{"NodeCertificateExpires", "", "no exporter reads the certificates"},
+		{"HAMigrationFailed", "", "it reports a task that is over, and a restart only ends it before its 10 minutes have passed"},
+		{"QuorateClustersMixed", "", ofPrometheus},
+		{"QuorateExporterTooOld", "", ofPrometheus},
+		{"QuorateNoTargets", "", ofPrometheus},
+	}
+}
+
+func TestEachAlertOfTheCoreHasACaseWithARestart(t *testing.T) {
+	rules, err := parseCore(alerts.Core())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, w := range []way{tokenWay, packageWay} {
+		unknown := map[string]bool{}
+		hasCase, hasReason := map[string]bool{}, map[string]bool{}
+		for _, c := range restartCases() {
+			for _, alert := range c.alertsOf(w) {
+				hasCase[alertNameOf(alert)] = true
+				unknown[alertNameOf(alert)] = true
+			}
+		}
+		for _, m := range where(missingRestartCases(), func(m missingCase) bool { return slices.Contains([]way{w, ""}, m.way) }) {
+			hasReason[m.alert] = m.reason != ""
+			unknown[m.alert] = true
+		}
+
+		for _, r := range rules {
+			delete(unknown, r.Alert)
+			switch {
+			case hasCase[r.Alert] && hasReason[r.Alert]:
+				t.Errorf("%s has a case %s: remove it from missingRestartCases", r.Alert, w)
+			case !hasCase[r.Alert] && !hasReason[r.Alert]:
+				t.Errorf("%s has no case %s: add one to restartCases, or its reason to missingRestartCases", r.Alert, w)
+			}
+		}
+		for name := range unknown {
+			t.Errorf("the core has no alert %s", name)
+		}
+	}
+}
