@@ -341,7 +341,7 @@ groups:
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[260s:15s]) > 12)
         for: 0s
-        keep_firing_for: 2m
+        keep_firing_for: 5m # a longer gap than a minute leaves too few steps, until it is out of the window
         labels: {severity: critical, subject: backups}
         annotations:
           summary: Running guests have lost a storage, or it probably hangs

@@ -86,19 +86,14 @@ groups:
             unless (qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"})
           )
 
-      # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process. An exporter
-      # that has restarted reports only the status paused, which is no end.
+      # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process.
       - record: quorate:vm_paused:seconds
         expr: |-
           qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}
             unless timestamp(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
             unless on (cluster, vmid) quorate:vm_arrived
           or 0 * (last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_paused_after_migration_seconds:last_1d[2h]))
-            unless on (cluster, instance, vmid) (
-              quorate:vm_state_unknown
-              or qemu_vm_halted{status="paused", job=~"proxmox|ceph|quorate-ceph"}
-                unless timestamp(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
-            )
+            unless on (cluster, instance, vmid) quorate:vm_state_unknown
 
       # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
       - record: quorate:vm_left
@@ -118,15 +113,11 @@ groups:
             and on (cluster, vmid) (last_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:qemu_migration_source_paused_timestamp_seconds:last_30d[2h]))
 
       # A Prometheus that was off for long does not use its old value for 2 minutes.
-      # An exporter that has restarted counts from 0 for a VM on its old node. So a pause that has not ended keeps its earlier value,
-      # unless the exporter has seen the migration: then its count is right.
       # If the VM has already run on the node where it is paused, the node that it has left belongs to an earlier migration.
       - alert: VMPausedAfterMigration
         expr: |-
           max by (cluster, vmid) (
             quorate:vm_paused:seconds > 30
-            or last_over_time(quorate:vm_paused:seconds[2h] offset 1m) > 30 and min_over_time(quorate:vm_paused:seconds[1m]) > 0
-              unless qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or (last_over_time(quorate:vm_paused:seconds[2h]) or last_over_time(quorate:vm_paused:seconds:last_1d[2h])) > 30 and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
           )
           unless (last_over_time(quorate:vm_paused_on_purpose[2h]) or last_over_time(quorate:vm_paused_on_purpose:last_30d[2h])) == 1

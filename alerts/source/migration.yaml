@@ -105,19 +105,14 @@ groups:
             unless (qemu_migration_source_stopped_timestamp_seconds or qemu_migration_source_paused_timestamp_seconds or qemu_paused_after_migration_seconds)
           )
 
-      # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process. An exporter
-      # that has restarted reports only the status paused, which is no end.
+      # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process.
       - record: quorate:vm_paused:seconds
         expr: |
           qemu_paused_after_migration_seconds
             unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
             unless on (cluster, vmid) quorate:vm_arrived
           or 0 * $last_known(qemu_paused_after_migration_seconds, 1d)
-            unless on (cluster, instance, vmid) (
-              quorate:vm_state_unknown
-              or qemu_vm_halted{status="paused"}
-                unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
-            )
+            unless on (cluster, instance, vmid) quorate:vm_state_unknown
 
       # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
       - record: quorate:vm_left
@@ -138,13 +133,9 @@ groups:
 
       - alert: VMPausedAfterMigration
         # A Prometheus that was off for long does not use its old value for 2 minutes.
-        # An exporter that has restarted counts from 0 for a VM on its old node. So a pause that has not ended keeps its earlier value,
-        # unless the exporter has seen the migration: then its count is right.
         expr: |
           max by (cluster, vmid) (
             quorate:vm_paused:seconds > 30
-            or last_over_time(quorate:vm_paused:seconds[2h] offset 1m) > 30 and min_over_time(quorate:vm_paused:seconds[1m]) > 0
-              unless qemu_migration_source_stopped_timestamp_seconds
             or $last_known(quorate:vm_paused:seconds, 1d) > 30 and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
           )
           unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1

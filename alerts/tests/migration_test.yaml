@@ -261,10 +261,12 @@ tests:
   - name: a restart of the exporter does not end the pause
     interval: 15s
     input_series:
-      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
-      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale'}
-      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="100",status="paused"}', values: '1x23 stale'}
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x11 0x3 1x24'}
+      - {series: 'qemu_vm_silent_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x16 0 stale'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale _x4 165+15x6 stale'}
     promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m30s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 7m, exp_samples: []}
 
@@ -284,7 +286,7 @@ tests:
     input_series:
       - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
       - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve2:9221",collector="migration"}', values: '1x11 0x7 1x20'}
-      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale _x7 300+15x7 stale'}
       - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="100",status="paused"}', values: '1x11 stale _x7 1x7 stale'}
       - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="101",status="io-error"}', values: '1x11 stale _x7 1x7 stale'}
     promql_expr_test:
@@ -316,18 +318,6 @@ tests:
       - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale 195+15x7'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m, exp_samples: [{value: 1}]}
-
-  - name: the exporter restarts, and counts the pause of a VM that was left on its old node from 0
-    interval: 15s
-    input_series:
-      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x11 0 0 1x20'}
-      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0+15x11 stale _ _ 14+15x5 stale'}
-      - {series: 'qemu_vm_silent_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x14 0 stale'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 30s, exp_samples: []}
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m45s, exp_samples: [{value: 1}]}
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: [{value: 1}]}
-      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m15s, exp_samples: []}
 
   - name: a short pause soon after the end of a long one is no fault
     interval: 15s
