@@ -2,6 +2,8 @@ package watch
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/stored"
@@ -16,4 +18,23 @@ func TestStoredFailedBackupsOpenWhole(t *testing.T) {
 		}
 		stored.WantWhole(t, text, tracker.memory)
 	}
+}
+
+func TestStoredFailedBackupsOfATokenStayOpen(t *testing.T) {
+	_, text, _ := bytes.Cut(stored.Read(t, "6aba823f/faults.1"), []byte("\n"))
+	var file struct {
+		Sections struct{ NodeBackups json.RawMessage }
+	}
+	s := newAPISite(t)
+	if err := errors.Join(json.Unmarshal(text, &file), s.watch.Restore(file.Sections.NodeBackups)); err != nil {
+		t.Fatal(err)
+	}
+
+	s.scrape()
+	s.wantFailed("failed qemu/103")
+	saved, err := s.watch.Memory()
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored.WantWhole(t, file.Sections.NodeBackups, json.RawMessage(saved))
 }
