@@ -19,6 +19,7 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		kill       = func(n *node) { killSome(n); crash(n) }
 		rotate     = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
 		reset      = (*node).boot
+		replace    = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot, Replaced: n.now}; crash(n); n.restart() }
 		reboot     = func(n *node) { n.own.ShutDown = n.now; n.boot(); n.own.StartedAll = true }
 		bulkStop   = func(n *node) { n.own.ShutDown = n.now; n.mail.LeftRunning = true }
 		nextDay    = func(n *node) { n.now = n.now.Add(guestEndRetention) }
@@ -69,6 +70,10 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		"it survives a kill, and ends later":       {steps{killSome, crash}, Ended},
 		"it ran when its node was reset":           {steps{rotate, reset}, Interrupted},
 		"its node is reset twice":                  {steps{reset, reset}, Interrupted},
+		"a new guest gets its ID":                  {steps{onBoot, replace}, ""},
+		"the same, after it was killed":            {steps{kill, replace}, ""},
+		"the new guest is started, and crashes":    {steps{onBoot, crash, replace, start, crash}, StartsAtBoot},
+		"the new guest does not start at boot":     {steps{onBoot, replace, reboot}, StartsAtBoot},
 		"it is stopped while pvestatd hangs":       {steps{onBoot, stopTask, crash}, ""},
 		"it is stopped elsewhere, and moves back":  {steps{onBoot, leave, crash, arrive}, ""},
 		"it has moved here before the reset":       {steps{leave, reboot, runs, rotate, arrive, reset}, Interrupted},
