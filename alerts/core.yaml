@@ -337,11 +337,12 @@ groups:
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared storage also counts if
       # pvestatd has stopped reporting on several nodes together: the storage is then only the probable cause.
+      # The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
       # The subject is "backups", as for all storage alerts. It stays as released, because users route by it.
       - alert: GuestStorageLost
-        expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[260s:15s]) > 12)
+        expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[320s:15s]) > 12)
         for: 0s
-        keep_firing_for: 5m # a longer gap than a minute leaves too few steps, until it is out of the window
+        keep_firing_for: 1m
         labels: {severity: critical, subject: backups}
         annotations:
           summary: Running guests have lost a storage, or it probably hangs
