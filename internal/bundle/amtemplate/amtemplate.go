@@ -46,6 +46,8 @@ const (
 	mailLimit     = 60_000
 	// countsSize is kept free for the last lines, which count the alerts that are not listed.
 	countsSize = 85
+	// besideAdvice is what the first step and the link leave for the longest title, the time, and the start of the description and the list.
+	besideAdvice = 470
 )
 
 // Stages of template pipelines, which escape or format a text.
@@ -120,6 +122,7 @@ func (f format) expand(source, selected string) string {
 		isListed = `or (` + isListed + `) (and $more (ne $main.Status "firing"))`
 	}
 	room := f.limit - countsSize
+	linkLimit := room / 4
 
 	return strings.NewReplacer(
 		"@NAME@", f.name,
@@ -133,6 +136,7 @@ func (f format) expand(source, selected string) string {
 		"@IS_LISTED@", isListed,
 		"@FINISH@", f.finish,
 		"@LIMIT@", strconv.Itoa(room),
-		"@ADVICE_LIMIT@", strconv.Itoa(room/4), // the longest title, first step and link together still leave room in each format
+		"@LINK_LIMIT@", strconv.Itoa(linkLimit),
+		"@STEP_LIMIT@", strconv.Itoa(room-linkLimit-besideAdvice),
 	).Replace(strings.ReplaceAll(source, "@MAIN@", mainAlert))
 }

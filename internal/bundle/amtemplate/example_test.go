@@ -45,20 +45,24 @@ receivers:
 	am.wantMail(t, "WARNING pve: a", mailAbout("a"))
 }
 
-// A template cuts a first step that needs more than a quarter of the message.
+// A template cuts a first step that leaves no room for the rest. The default texts have the least room, and Discord has the most escapes.
 func TestEachChatGetsTheWholeFirstStepOfEachAlert(t *testing.T) {
+	const own = `route: {receiver: all, group_by: [alertname], group_wait: 0s}
+receivers:
+  - name: all
+    discord_configs: [{webhook_url: MOCK/discord}]
+    telegram_configs: [{bot_token: k, chat_id: 1, api_url: MOCK/telegram}]
+    slack_configs: [{api_url: MOCK/slack}]
+`
 	for _, set := range []bundle.RuleSet{bundle.CoreRules, bundle.FullRules} {
 		t.Run(string(set), func(t *testing.T) {
 			am := newAlertmanager(t)
-			am.start(t, "templates: ["+amtemplate.Path+"]\nroute: {receiver: all, group_by: [alertname], group_wait: 0s}\nreceivers:\n  - name: all\n"+
-				receiver("discord", "webhook_url: MOCK/discord")+
-				receiver("slack", "api_url: MOCK/slack")+
-				receiver("telegram", "bot_token: k, chat_id: 1, api_url: MOCK/telegram"))
+			am.start(t, "templates: [templates/slack.tmpl, templates/defaults/*.tmpl]\n"+own)
 
 			rules := bundleRules(set)
 			delete(rules, "") // a recording rule
 			for _, rule := range rules {
-				a := new(outage).fire(t, rule, map[string]string{"id": "qemu/100", "node": "pve1", "ceph_daemon": "osd.10"})
+				a := new(outage).fire(t, rule, map[string]string{"id": "qemu/999999999", "node": "pve1", "ceph_daemon": "osd.10"})
 				_, step, _ := strings.Cut(a.Annotations["description"], amtemplate.FirstStep)
 				if step = strings.Join(strings.Fields(step), " "); step == "" {
 					t.Errorf("%s has no first step", rule.Alert)

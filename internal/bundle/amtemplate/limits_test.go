@@ -3,6 +3,7 @@ package amtemplate_test
 import (
 	"context"
 	"fmt"
+	"html"
 	"maps"
 	"net/url"
 	"slices"
@@ -239,7 +240,7 @@ func (a *alertmanager) wantShort(t *testing.T, parts []string, fields ...string)
 		for _, name := range fields {
 			message += a.text(name)
 		}
-		shown := strings.NewReplacer(`\`, "", "&#34;", `"`, "&#39;", "'", "&lt;", "<", "&gt;", ">", "&amp;", "&").Replace(message)
+		shown := html.UnescapeString(strings.ReplaceAll(message, `\`, ""))
 		if i := slices.IndexFunc(parts, func(part string) bool { return !strings.Contains(shown, part) }); i >= 0 {
 			return fmt.Errorf("%v lack %q:\n%s", fields, parts[i], message)
 		}
