@@ -1,5 +1,11 @@
 package collector
 
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/pve/nodefacts"
+)
+
 var (
 	zfsCache = NewGauge("quorate_node_zfs_cache_bytes",
 		"Size of the cache of ZFS (ARC), which is a part of pve_memory_usage_bytes. 0 without ZFS. "+
@@ -8,3 +14,20 @@ var (
 		"Time when the certificate of the node's web interface expires, or the cluster's CA if that has issued it and ends earlier. "+
 			"Absent while the daily renewal by Proxmox VE is near, and not overdue.", "node")
 )
+
+func (m *Metrics) addCertificateEnd(node string, end time.Time) {
+	if !end.IsZero() {
+		m.Add(certificateExpiry, float64(end.Unix()), node)
+	}
+}
+
+// addRemoteHeadroom adds the caches and certificates of all nodes. An old date counts too: a node whose certificate has expired cannot
+// be asked.
+func (m *Metrics) addRemoteHeadroom(facts *nodefacts.Cluster) {
+	for node, bytes := range facts.ZFSCacheSizes() {
+		m.Add(zfsCache, float64(bytes), node)
+	}
+	for node, last := range facts.CertificateEnds.Last() {
+		m.addCertificateEnd(node, last.Value)
+	}
+}

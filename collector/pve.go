@@ -112,6 +112,8 @@ type PVENodeSource struct {
 	CephManager func(context.Context) (bool, error)
 	// Processes returns the guests that have a process on this node, or nil if that is unknown. It may be nil.
 	Processes func(context.Context) (map[pve.GuestID]bool, error)
+	// CertificateEnd returns when the certificate of this node expires, or the zero time. It may be nil.
+	CertificateEnd func() time.Time
 }
 
 // PVENodeSpec returns the collector of this node's onboot settings, replication jobs and subscription.
@@ -156,6 +158,10 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 		facts := s.Facts.current()
 		d.subscription = facts.subscription
 		err = errors.Join(err, facts.nodeErr)
+	}
+
+	if s.CertificateEnd != nil {
+		m.addCertificateEnd(members.Node, s.CertificateEnd())
 	}
 
 	m.onBoot = guests

@@ -25,6 +25,7 @@ func (r *RemoteNodes) collectNodeFacts(m *Metrics, d pveData, isCurrent bool) {
 	m.addRemoteServices(r.Facts.Services)
 	m.addRemoteZFSPools(r.Facts.ZFSPools)
 	m.addRemoteThinPools(r.Facts.ThinPools)
+	m.addRemoteHeadroom(r.Facts)
 	for node, last := range r.Facts.Disks.Last() {
 		m.addRemoteDisks(node, last)
 	}

@@ -12,7 +12,7 @@ import (
 // haManagerProcesses lists the processes of the unit. Everybody may read it, and the kernel answers from memory.
 const haManagerProcesses = "/sys/fs/cgroup/system.slice/" + pve.UnitHAManager + ".service/cgroup.procs"
 
-// openServices lets an exporter on a node ask the API for the states of services.
+// openServices lets an exporter on a node ask the API for the states of services, and for its certificate.
 func (s *Sources) openServices(client *pve.Client, log *slog.Logger) {
 	managerRuns := func() bool {
 		pids, err := os.ReadFile(haManagerProcesses)
@@ -20,4 +20,7 @@ func (s *Sources) openServices(client *pve.Client, log *slog.Logger) {
 	}
 	s.Services = nodefacts.NewLocal(client, s.Node, managerRuns, time.Now, log)
 	s.Loop(s.Services.Run)
+	if s.PVENode != nil {
+		s.PVENode.CertificateEnd = s.Services.CertificateEnd
+	}
 }

@@ -13,8 +13,11 @@ type Cluster struct {
 
 	Services  Services
 	ZFSPools  *Values[[]ZFSPool]
+	ZFSCaches *Values[ZFSCache]
 	ThinPools *Values[[]ThinPool]
 	Disks     *Values[[]Disk] // nil if SMART is not read
+
+	CertificateEnds *Values[time.Time]
 }
 
 // NewCluster returns a Cluster. It reads nothing yet.
@@ -29,7 +32,10 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 			pve.UnitChrony:    Add(r, service(pve.UnitChrony, 10*time.Minute)),
 		},
 		ZFSPools:  Add(r, ZFSPools()),
+		ZFSCaches: Add(r, ZFSCaches()),
 		ThinPools: Add(r, ThinPools()),
+
+		CertificateEnds: Add(r, CertificateEnd(now)),
 	}
 	if readsSMART {
 		c.Disks = Add(r, Disks())

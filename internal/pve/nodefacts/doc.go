@@ -1,4 +1,5 @@
-// Package nodefacts asks the nodes of a cluster for facts that change slowly: ZFS pools, thin pools, the health of disks, and services.
+// Package nodefacts asks the nodes of a cluster for facts that change slowly: ZFS pools and their cache, thin pools, the health of disks,
+// services, and certificates.
 //
 // A Fact is one file, and says what to read and how often. A Reader has the rules for all of them. Cluster has the facts of an exporter
 // with only a token, and Local those of an exporter on a node.

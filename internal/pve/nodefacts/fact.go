@@ -13,7 +13,7 @@ type Lane string
 
 // The lanes.
 const (
-	// InProxy is for requests that pveproxy answers itself. They continue while pvedaemon hangs.
+	// InProxy is for requests that run no program, and need no pvedaemon on the node that they are about. They continue while that hangs.
 	InProxy Lane = "node_status"
 	// OfSystemd is for requests that run systemctl in pvedaemon. They continue while a disk hangs.
 	OfSystemd Lane = "node_services"

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Local has the facts that an exporter on a node reads through the API: its own pvestatd, and the HA managers.
+// Local has the facts that an exporter on a node reads through the API: its own pvestatd and certificate, and the HA managers.
 //
 // The forecast only needs one manager that runs and is not the master. So an exporter whose own manager is such a one asks no node, and
 // in a healthy cluster only the exporter of the master asks.
@@ -18,6 +18,7 @@ type Local struct {
 	self        string
 	managerRuns func() bool
 	services    Services
+	certificate *Values[time.Time]
 	master      atomic.Pointer[string]
 	isStandby   atomic.Bool
 }
@@ -36,8 +37,15 @@ func NewLocal(api API, self string, managerRuns func() bool, now func() time.Tim
 	}
 
 	l.services = Services{pve.UnitPVEStatd: Add(l.Reader, statistics), pve.UnitHAManager: Add(l.Reader, managers)}
+
+	certificate := CertificateEnd(now)
+	certificate.Wanted = func(n Node) bool { return n.Name == self }
+	l.certificate = Add(l.Reader, certificate)
 	return l
 }
+
+// CertificateEnd returns the last value of that fact for this node, or the zero time.
+func (l *Local) CertificateEnd() time.Time { return l.certificate.Last()[l.self].Value }
 
 // SetMaster takes the node of the HA master, or "" if there is none.
 func (l *Local) SetMaster(node string) { l.master.Store(&node) }

@@ -48,7 +48,7 @@ func (d *Demo) Migrate(guest, target string) (string, error) {
 	case !k.canMigrate(g.node, to) || !k.canStart(to):
 		return "", fmt.Errorf("%s and %s need quorum and access to Ceph: run `bin/quorate-lab heal`, and wait a minute", g.node.name, to.name)
 	}
-	memory := guestRow(pve.Resource{MaxMem: known(0)}, k.described[g]).MaxMem.V
+	memory := memoryOf(k.described[g])
 	m := &demoMigration{guest: g, from: g.node, to: to, memory: float64(memory), task: len(g.node.tasks)}
 	d.migrations = append(d.migrations, m)
 	g.node.tasks = append(g.node.tasks, task{kind: g.migrateTask(), vmid: g.vmid, start: k.now})

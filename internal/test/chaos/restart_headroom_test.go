@@ -42,6 +42,8 @@ func (h *headroom) amend(request string, answer any) any {
 	switch what := path.Base(request); {
 	case what == "not-backed-up" && h.withoutJob != nil:
 		return []object{{"vmid": h.withoutJob.vmid, "type": h.withoutJob.kind, "name": h.withoutJob.name}}
+	case what == "not-backed-up": // the cases leave out most jobs of their site
+		return []object{}
 	case what == "pool" && h.isUsedUp:
 		pool := answer.([]object)[0]
 		pool["pool_name"] = poolWithoutStorage

@@ -151,6 +151,9 @@ func (a *tokenAPI) answer(v viewpoint, u *url.URL) (any, error) {
 	if rest, isOfNode := strings.CutPrefix(u.Path, "/nodes/"); isOfNode {
 		name, what, _ := strings.Cut(rest, "/")
 		n := v.nodeNamed(name)
+		if what == "rrddata" { // each node has the histories of all
+			return a.historyRows(n), nil
+		}
 		if !n.proxyAnswers() || !reaches(v.self, n) {
 			return nil, refusal(595, "Connection refused")
 		}
@@ -173,8 +176,10 @@ func (a *tokenAPI) answer(v viewpoint, u *url.URL) (any, error) {
 		return object{"/": object{"Sys.Audit": 1, "VM.Audit": 1, "Datastore.Audit": 1}}, nil
 	case "/access/users/monitor@pve":
 		return object{"tokens": object{"quorate": object{"expire": max(a.tokenExpiry.Unix(), 0)}}}, nil
-	case "/access/acl", "/cluster/backup-info/not-backed-up", "/cluster/replication":
+	case "/access/acl", "/cluster/replication":
 		return []object{}, nil
+	case "/cluster/backup-info/not-backed-up":
+		return a.rowsWithoutJob(), nil
 	case "/cluster/backup":
 		return a.backupJobs(), nil
 	case "/cluster/resources":
@@ -259,6 +264,8 @@ func (a *tokenAPI) backupJobs() []object {
 		row := object{"id": job.ID, "schedule": job.Schedule, "storage": job.Storage, "all": job.VMIDs == nil}
 		if job.VMIDs != nil {
 			row["vmid"] = joinNumbers(job.VMIDs, ",")
+		} else {
+			row["exclude"] = strconv.Itoa(newVMID)
 		}
 		rows = append(rows, row)
 	}
@@ -279,6 +286,8 @@ func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, 
 		return wholeCephAnswer(v, what)
 	case listsGuests:
 		return processRows(v, what), nil
+	case what == "certificates/info":
+		return a.certificateRows(v.self), nil
 	case what == "subscription":
 		return object{"status": "notfound"}, nil
 	case strings.HasPrefix(what, "tasks/"):

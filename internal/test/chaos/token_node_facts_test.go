@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -74,10 +73,6 @@ func (a *tokenAPI) diskRows(v viewpoint) []object {
 		rows = append(rows, row)
 	}
 	return rows
-}
-
-func (k *week) lacksZFS(n *node) bool {
-	return n == k.nodes[len(k.nodes)-1] && !slices.ContainsFunc(k.site.Storages, func(s sites.Storage) bool { return s.Type == "zfspool" })
 }
 
 // scrubDelay returns the time that a request takes because ZFS scrubs its pools. Debian begins that on a Sunday at 00:24. The pools stay

@@ -36,6 +36,9 @@ type week struct {
 	unsavable *guest             // its backups fail
 	targetOff bool               // the machine with the backups
 
+	cachesAreFull bool          // see planFullMemory
+	renewedAt     time.Duration // the certificates; 0 before that
+
 	etcMu      sync.Mutex // the collectors run at the same time
 	etc        fstest.MapFS
 	etcVersion int // of the sequence

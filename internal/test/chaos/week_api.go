@@ -20,12 +20,12 @@ type siteAPI struct {
 
 func (k *week) machineOf(n *node) sites.Node { return k.site.Nodes[n.id-1] }
 
-// usedMemory returns that of the system, the OSDs and the guests.
+// usedMemory returns that of the system, the OSDs and the guests, without the cache of ZFS.
 func (k *week) usedMemory(n *node) int64 {
 	used := int64(2+3*k.shape.osdsPerNode) * sites.GiB
 	for _, g := range k.guestsOn(n) {
 		if g.running {
-			used += k.described[g].Used
+			used += k.usedBy(k.described[g])
 		}
 	}
 	return used
@@ -43,7 +43,7 @@ func (a siteAPI) Resources(ctx context.Context) (all []pve.Resource, err error) 
 		case "node":
 			all = append(append(all, a.nodeRow(row)), a.storageRows(a.nodeNamed(row.Node))...)
 		default:
-			all = append(all, guestRow(row, guests[row.VMID.V]))
+			all = append(all, a.guestRow(row, guests[row.VMID.V]))
 		}
 	}
 	return all, err
@@ -52,24 +52,28 @@ func (a siteAPI) Resources(ctx context.Context) (all []pve.Resource, err error) 
 func (a siteAPI) nodeRow(row pve.Resource) pve.Resource {
 	if n := a.nodeNamed(row.Node); row.MaxMem.Known {
 		row.MaxMem = known(a.machineOf(n).Memory)
-		row.Mem = known(a.usedMemory(n))
+		row.Mem = known(a.usedMemory(n) + a.zfsCacheOf(n))
 		row.CPU = pve.Float{V: a.valueOn(n, sites.Range{Idle: 0.1, Busy: 0.4}), Known: true}
 		row.MaxCPU = pve.Float{V: float64(a.machineOf(n).CPU.Threads), Known: true}
 	}
 	return row
 }
 
-func guestRow(row pve.Resource, g sites.Guest) pve.Resource {
+// memoryOf returns the limit of a guest in bytes.
+func memoryOf(g sites.Guest) int64 {
+	memory, _ := strconv.ParseInt(pve.ParseGuestFile(g.Config)["memory"], 10, 64) // each guest has it
+	return memory << 20
+}
+
+func (k *week) guestRow(row pve.Resource, g sites.Guest) pve.Resource {
 	if !row.MaxMem.Known {
 		return row
 	}
-	config := pve.ParseGuestFile(g.Config)
-	memory, _ := strconv.Atoi(config["memory"]) // each guest has it
-	row.MaxMem = known(memory << 20)
-	row.Template.V = config["template"] == "1"
+	row.MaxMem = known(memoryOf(g))
+	row.Template.V = strings.Contains(g.Config, "\ntemplate: 1\n")
 	row.Mem = known(0)
 	if row.Status == "running" {
-		row.Mem = known(g.Used)
+		row.Mem = known(k.usedBy(g))
 	}
 	return row
 }
@@ -147,6 +151,8 @@ func (a siteAPI) nodeAnswer(n *node, what string) (any, error) {
 	case "status":
 		cpu := object{"model": machine.CPU.Model, "flags": machine.CPU.Flags, "cpus": machine.CPU.Threads}
 		return object{"cpuinfo": cpu, "current-kernel": object{"machine": "x86_64"}}, nil
+	case "certificates/info":
+		return a.certificateRows(n), nil
 	case "network":
 		rows = append(rows, object{"iface": a.site.Networks[0].Bridge, "active": 1})
 		for _, name := range machine.Paths {

@@ -29,7 +29,7 @@ func (k *week) planBackups() error {
 }
 
 func selects(job sites.BackupJob, g *guest) bool {
-	return job.VMIDs == nil || slices.Contains(job.VMIDs, g.vmid)
+	return job.VMIDs == nil && g.vmid != newVMID || slices.Contains(job.VMIDs, g.vmid)
 }
 
 func (k *week) guestsOf(n *node, job sites.BackupJob) []*guest {

@@ -67,7 +67,7 @@ func (k *week) storageNamed(id string) sites.Storage {
 
 func (k *week) jobsConfig() (text string) {
 	for _, job := range k.site.Jobs {
-		guests := "all 1"
+		guests := fmt.Sprint("all 1\n\texclude ", newVMID)
 		if job.VMIDs != nil {
 			guests = "vmid " + joinNumbers(job.VMIDs, ",")
 		}

@@ -52,7 +52,8 @@ func (k *week) addSources(e *exporter, all *collector.Sources) error {
 	all.Network = s.readNetworks
 	all.Disks = s.readDisks
 	all.Sensors = s.readSensors
-	all.Pools = e.localPools
+	all.Pools = s.readPools
+	all.PVENode.CertificateEnd = certificateEndOf(api)
 	return trackBackups(e, all, func(context.Context) (watch.BackupSetup, error) {
 		return watch.ReadBackupSetup(s.files(), s.clock(s.now))
 	})

@@ -50,7 +50,8 @@ func wantWatched(t *testing.T, k *week) {
 	for query, want := range map[string]int{
 		`quorate_scrape_collector_success == 0`:                           0,
 		`group by (id) (quorate_guest_failover_info{outcome!="unknown"})`: len(where(k.guests, func(g *guest) bool { return g.ha })),
-		`group by (id) (quorate_guest_backup_due_timestamp_seconds)`:      len(k.guests),
+		`group by (id) (quorate_guest_backup_due_timestamp_seconds)`:      len(where(k.guests, func(g *guest) bool { return g.vmid != newVMID })),
+		`group by (node) (quorate_node_memory_used_ratio)`:                len(k.nodes),
 		`group by (node) (quorate_node_backup_failed)`:                    len(k.nodes),
 		`group by (node) (quorate:link_rtt:p95)`:                          len(k.nodes),
 		`group by (node) (quorate_boot_id)`:                               len(k.nodes),
@@ -75,7 +76,7 @@ func wantNoMessage(t *testing.T, k *week) {
 	}
 }
 
-// wantNoCriticalCoreAlert also logs the warnings of the core. Those about scheduled jobs are errors too.
+// wantNoCriticalCoreAlert also logs the warnings of the core. Those about scheduled jobs, and the early warnings, are errors too.
 func wantNoCriticalCoreAlert(t *testing.T, k *week) {
 	t.Helper()
 	if k.sequence.monitors[0].coreWatch == nil {
@@ -83,7 +84,7 @@ func wantNoCriticalCoreAlert(t *testing.T, k *week) {
 	}
 
 	for _, a := range k.sequence.coreAlerts {
-		if a.severity == "critical" || isAboutScheduledJob(a) || a.name == "QuorateNoTargets" { // without data, silence proves nothing
+		if a.severity == "critical" || isAboutScheduledJob(a) || isEarlyWarning(a) || a.name == "QuorateNoTargets" { // without data, silence proves nothing
 			t.Errorf("the core fires %s", a)
 		} else {
 			t.Logf("the core fires %s", a)

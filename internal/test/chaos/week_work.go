@@ -23,6 +23,7 @@ func (k *week) planWork() error {
 	k.after(on(time.Thursday, 18), k.stopOverNight)
 	k.after(on(time.Saturday, 10), func() { k.eachNode(k.updateKernel) })
 	k.after(on(time.Sunday, 12), k.collectGarbage)
+	k.planFullMemory()
 	return k.planBackups()
 }
 

@@ -331,7 +331,7 @@ func (n *node) numbers() obj {
 	wave := math.Sin(float64(n.c.unix()%900)/143 + float64(n.id))
 	root := n.c.rootSpace()
 	return obj{
-		"cpu": 0.25 + 0.1*wave, "maxcpu": n.spec.CPUs, "maxmem": n.spec.MemoryBytes, "mem": n.usedMemory(wave),
+		"cpu": 0.25 + 0.1*wave, "maxcpu": n.spec.CPUs, "maxmem": n.spec.MemoryBytes, "mem": min(n.usedMemory(wave)+n.zfsCache, n.spec.MemoryBytes),
 		"maxdisk": root.total, "disk": root.used, "uptime": int64(n.c.since(n.booted) / time.Second),
 	}
 }

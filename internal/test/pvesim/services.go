@@ -23,6 +23,7 @@ type ThinPool struct {
 type programs struct {
 	zfsPools  []ZFSPool
 	lacksZFS  bool
+	zfsCache  int64
 	thinPools []ThinPool
 	hanging   []string // the programs that do not end
 	blocked   []string // the program for which each blocked worker waits
