@@ -241,6 +241,20 @@ func earlyRestartCases() []restartCase {
 				r.breakUnit(r.faultyNode(), unitLRM, unitDead)
 			},
 		},
+		{
+			name: "pools fail, and a standby HA manager is dead", hasThinPools: true,
+			alerts: []string{"ZFSPoolDegraded", "ThinPoolMetadataNearFull", "NodeServiceDown"},
+			begin: func(r *restartRun) {
+				r.beginCondition(subject{kind: zfsSuspended, node: r.nodes[0]})
+				r.beginCondition(subject{kind: thinPoolFull, node: r.nodes[2]})
+				r.breakUnit(r.faultyNode(), unitCRM, unitDead)
+			},
+		},
+		{
+			// A disk that was replaced has no series, so its alerts end when the rules drop their last value.
+			name: "disks fail", alerts: []string{"DiskFailing", "DiskWearOut"}, readAfter: 12 * time.Hour, endsWithin: restartWatched,
+			before: func(r *restartRun) { r.headroom.hasBadDisk = true },
+		},
 	}
 }
 

@@ -2,7 +2,9 @@ package chaos
 
 import (
 	"context"
+	"encoding/json"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/collector"
@@ -16,6 +18,7 @@ import (
 type headroom struct {
 	tokenExpiry time.Time // zero if it never expires
 	withoutJob  *guest    // no backup job selects it
+	hasBadDisk  bool      // each node has an SSD that fails, and is worn out
 	isUsedUp    bool      // the memory of all nodes and guests, the disks of the containers, and a Ceph pool without a storage
 }
 
@@ -44,6 +47,8 @@ func (h *headroom) amend(request string, answer any) any {
 		return []object{{"vmid": h.withoutJob.vmid, "type": h.withoutJob.kind, "name": h.withoutJob.name}}
 	case what == "not-backed-up": // the cases leave out most jobs of their site
 		return []object{}
+	case strings.HasSuffix(request, "/disks/list") && h.hasBadDisk:
+		return append(answer.([]object), object{"devpath": "/dev/nvme9n1", "serial": "bad", "type": "nvme", "health": "FAILED!", "wearout": 10})
 	case what == "pool" && h.isUsedUp:
 		pool := answer.([]object)[0]
 		pool["pool_name"] = poolWithoutStorage
@@ -62,6 +67,18 @@ func (h *headroom) equip(e *exporter, all *collector.Sources) {
 		pools, err := e.localPools(ctx)
 		pools.ZFSCache.Known = true
 		return pools, err
+	}
+
+	all.Disks = func(context.Context) ([]hardware.Disk, error) {
+		if !h.hasBadDisk {
+			return nil, nil
+		}
+		report, err := json.Marshal(object{
+			"serial_number": "bad", "device": object{"type": "nvme", "protocol": "NVMe"}, "smart_status": object{"passed": false},
+			"nvme_smart_health_information_log": object{"critical_warning": 4, "percentage_used": 90},
+		})
+		disk := hardware.Disk{Node: e.self.name, Device: "nvme9n1", Serial: "bad", State: "ok", ReadAt: e.clock(e.now), Report: report}
+		return []hardware.Disk{disk}, err
 	}
 
 	readCeph := all.Ceph

@@ -27,9 +27,10 @@ const (
 
 // A restartCase is one or more faults that do not disturb each other, and the alerts that they fire.
 type restartCase struct {
-	name    string
-	cluster rowCluster
-	site    func() sites.Site // if it is set, the cluster is that of its ordinary week, without the work
+	name         string
+	cluster      rowCluster
+	site         func() sites.Site // if it is set, the cluster is that of its ordinary week, without the work
+	hasThinPools bool              // the storage local is of the type lvmthin, so a token reads the thin pools
 
 	// An alert is its name, and values of its labels if the case fires it for several objects, such as "VMStoppedByError 101".
 	alerts      []string
@@ -41,6 +42,7 @@ type restartCase struct {
 	repair func(*restartRun) // what repairAll does not do; it can be nil
 
 	unscraped  time.Duration // after begin, for a fault that needs days. The exporters run, but Prometheus does not
+	readAfter  time.Duration // the same after the repair, for a fact that a token reads seldom
 	lasts      time.Duration // replaces restartWatched for an event whose alert ends by itself
 	endsWithin time.Duration // replaces restartEndsWithin
 }
@@ -80,8 +82,9 @@ func (c restartCase) run(t *testing.T, b *bundle) {
 
 // A restartRun is a case that is played in one way. It must run in a bubble of testing/synctest.
 type restartRun struct {
-	t *testing.T
-	c restartCase
+	t   *testing.T
+	c   restartCase
+	way way
 	*world
 	week *week // nil without a site
 
@@ -97,7 +100,7 @@ type restartRun struct {
 
 func (c restartCase) start(t *testing.T, b *bundle, w way) *restartRun {
 	time.Sleep(time.Until(epoch()))
-	r := &restartRun{t: t, c: c, wanted: c.alertsOf(w)}
+	r := &restartRun{t: t, c: c, way: w, wanted: c.alertsOf(w)}
 
 	var s *sequence
 	if c.site != nil {
@@ -150,14 +153,18 @@ func (r *restartRun) playUntil(limit time.Duration, isDone func() bool) bool {
 
 func (r *restartRun) playFor(d time.Duration) { r.playUntil(d, func() bool { return false }) }
 
+func (r *restartRun) playUnscraped(d time.Duration) {
+	r.isUnscraped = true
+	r.playFor(d)
+	r.isUnscraped = false
+}
+
 func (r *restartRun) playUntilAllFire() {
 	r.playFor(warmUp)
 	if r.c.begin != nil {
 		r.after(tick, func() { r.c.begin(r) })
 	}
-	r.isUnscraped = true
-	r.playFor(r.c.unscraped)
-	r.isUnscraped = false
+	r.playUnscraped(r.c.unscraped)
 
 	missing := func() []string {
 		return where(r.wanted, func(alert string) bool { return !slices.ContainsFunc(r.alerts.firing(), isAlert(alert)) })
@@ -204,6 +211,10 @@ func (r *restartRun) checkRepairWhileAway() {
 
 // checkAlertsEnd checks that all alerts end, and that none is pending again soon.
 func (r *restartRun) checkAlertsEnd() {
+	if r.way == tokenWay {
+		r.playUnscraped(r.c.readAfter)
+	}
+
 	limit := cmp.Or(r.c.endsWithin, restartEndsWithin)
 	repairedAt, activeAt := r.now, r.now
 	haveEnded := r.playUntil(limit+time.Hour, func() bool {

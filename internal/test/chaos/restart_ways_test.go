@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	statestore "github.com/quorate/quorate/internal/exporter/store"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // A way is one of the two ways to run Quorate with the core.
@@ -44,7 +45,14 @@ type tokenExporter struct {
 func (r *restartRun) startWithToken(b *bundle) {
 	token := startTokenRun(r.t, b, r.world, r.week)
 	token.api.step(func() {
-		token.api.addLoad = r.headroom.useUp
+		token.api.addLoad = func(all []pve.Resource) {
+			r.headroom.useUp(all)
+			for i := range all {
+				if r.c.hasThinPools && all[i].Storage == "local" {
+					all[i].PluginType = "lvmthin"
+				}
+			}
+		}
 		token.api.amend = func(path string, answer any) any {
 			if r.week != nil {
 				answer = r.week.amendReplications(path, answer)
