@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
-	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -76,7 +75,7 @@ type Sources struct {
 	Sensors    func(context.Context) ([]hardware.Sensor, error)
 	Updates    func(context.Context) (n int, known bool, err error) // packages with an update
 	Faults     *faults.Tracker
-	Services   *nodefacts.Local
+	Services   LocalServices
 
 	Certificate   func(context.Context) (CertificateState, error)
 	RebootPending func(context.Context) (pending, known bool, err error) // read only if Updates is set

@@ -2,8 +2,15 @@ package collector
 
 import (
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodefacts"
 )
+
+// LocalServices are the states of units that an exporter on a node reads through the API, as nodefacts.Local does. No method waits.
+type LocalServices interface {
+	SetMaster(node string)
+	Services(members []nodefacts.Node) map[string]map[string]pve.ServiceState
+}
 
 // failedServices returns the services that have failed and have not started since.
 func (f Facts) failedServices() (all []cluster.FailedService) {

@@ -18,9 +18,10 @@ func (s *Sources) openServices(client *pve.Client, log *slog.Logger) {
 		pids, err := os.ReadFile(haManagerProcesses)
 		return err == nil && len(pids) > 0
 	}
-	s.Services = nodefacts.NewLocal(client, s.Node, managerRuns, time.Now, log)
-	s.Loop(s.Services.Run)
+	local := nodefacts.NewLocal(client, s.Node, managerRuns, time.Now, log)
+	s.Services = local
+	s.Loop(local.Run)
 	if s.PVENode != nil {
-		s.PVENode.CertificateEnd = s.Services.CertificateEnd
+		s.PVENode.CertificateEnd = local.CertificateEnd
 	}
 }

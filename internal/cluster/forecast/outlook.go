@@ -75,16 +75,14 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 	worst, _ := lookup.First(forecast.Reasons, func(i Issue) bool { return i.outcome == forecast.Outcome })
 	reason := strings.ReplaceAll(worst.Text, "%", "%%") // Outlook.Next is a format string
 	began := failoverBegan(f.State, v.Node)
+	noMaster, isCertain := WhyNoNewMaster(f.State)
+	unknown := Outlook{Outcome: OutcomeUnknown, Code: cluster.NodeDown, Next: "it is unknown whether HA restarts %s: check `ha-manager status`"}
 
 	switch {
 	case f.IsDisarmed():
 		return Outlook{Outcome: Disarmed, Code: cluster.HAFailoverDisarmed, Next: "nothing restarts %s while HA is disarmed"}
 	case v.IsUnlisted():
-		return Outlook{
-			Outcome: OutcomeUnknown,
-			Code:    cluster.NodeDown,
-			Next:    "it is unknown whether HA restarts %s: check `ha-manager status`",
-		}
+		return unknown
 	case v.State == pve.HAServiceFreeze:
 		return Outlook{Outcome: StaysOff, Code: cluster.HAServiceFrozenOnDeadNode, Next: "HA has frozen %s until the node is back"}
 	case v.State == pve.HAServiceRecovery:
@@ -95,6 +93,8 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 		}
 	case forecast.Outcome == StaysOff:
 		return Outlook{Outcome: StaysOff, Code: cluster.NodeDown, Next: "HA cannot start %s on another node: " + reason}
+	case noMaster != "" && isCertain:
+		return Outlook{Outcome: StaysOff, Code: cluster.NodeDown, Next: "HA cannot start %s on another node: " + noMaster}
 	case managerStoppedBefore(f.State, v.Node):
 		return Outlook{Outcome: MayNotStart, Code: cluster.NodeDown, Next: "nothing restarts %s before a node has become HA master"}
 	case !began.IsZero() && f.At.Sub(began) > FailoverLimit:
@@ -125,6 +125,9 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 		}
 	}
 
+	if noMaster != "" {
+		return unknown
+	}
 	if worst.unseen != "" && !f.HasPager() {
 		// A path or device on the target was not read. Only the target's own exporter can check it, and without a pager its answer is not
 		// available here. So the sentence states the condition.

@@ -43,3 +43,12 @@ func masterLoss(s cluster.State, f Failure) (reasons []cluster.Problem, unknown 
 		Code:   cluster.HAWouldNotRestart,
 	}}, ""
 }
+
+// WhyNoNewMaster says why no online node is known to have an HA manager that works, or returns "". isCertain is false if one may have.
+func WhyNoNewMaster(s cluster.State) (why string, isCertain bool) {
+	reasons, unknown := masterLoss(s, Failure{})
+	if reasons != nil {
+		return reasons[0].Text, true
+	}
+	return unknown, false
+}

@@ -112,6 +112,13 @@ func managerProblems(s cluster.State) []cluster.Problem {
 		p.Severity = cluster.Warning
 		p.Cause = nodeDown(s.HA.Master)
 		p.Text = "the HA master was on " + s.HA.Master
+		if why, isCertain := forecast.WhyNoNewMaster(s); why != "" {
+			if isCertain {
+				p.Severity = cluster.Critical
+				p.Next = why
+			}
+			break
+		}
 		p.Next = "another node becomes HA master"
 		if !s.HA.Updated.IsZero() && age >= 0 && age < forecast.MasterTakeoverTime {
 			p.Next += " " + forecast.InAbout(forecast.MasterTakeoverTime-age)

@@ -24,6 +24,7 @@ func readRisks(ctx context.Context, c *operation.Cluster, s *cluster.State) (unr
 	}
 	c.LocateQDevice(ctx, s)
 	c.ReadFailover(ctx, s)
+	c.ReadHAManagers(ctx, s)
 	if err := c.ReadLayout(ctx, s.Ceph); err != nil {
 		unread = append(unread, err.Error())
 	}

@@ -84,6 +84,7 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 	})
 	if s.Guests != nil {
 		c.ReadFailover(ctx, &s)
+		c.ReadHAManagers(ctx, &s)
 	}
 	reads.Wait()
 

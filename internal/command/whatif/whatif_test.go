@@ -127,3 +127,16 @@ func TestDevicesAreReadOnEachNode(t *testing.T) {
 	l.Fake.SetFile(3, "/sys/bus/pci/devices/0000:00:02.0/device", "0x3e92\n")
 	want("starts on pve3", "starts on pve3")
 }
+
+func TestTheLossOfTheMasterIsNotSurvivedWithoutAStandbyManager(t *testing.T) {
+	l := operatelab.New(t, pvesim.V92)
+	l.Fake.FailService(2, "pve-ha-crm")
+	if r := run(t, l, "pve1"); !r.OK() {
+		t.Errorf("with one standby manager:\n%s", r.Text())
+	}
+
+	l.Fake.FailService(3, "pve-ha-crm")
+	if r := run(t, l, "pve1"); r.OK() || !strings.Contains(r.Text(), "pve-ha-crm does not run on pve2, pve3") {
+		t.Errorf("without one:\n%s", r.Text())
+	}
+}

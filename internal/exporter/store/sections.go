@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
@@ -35,8 +36,8 @@ func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 	src.Selections = &watch.Selections{}
 	errs := []error{s.keep(openFaults, src.Open), s.keep(selections, src.Selections)}
 
-	if src.Services != nil {
-		errs = append(errs, src.Services.Keep(s.Record(nodeFacts)))
+	if local, isLocal := src.Services.(*nodefacts.Local); isLocal {
+		errs = append(errs, local.Keep(s.Record(nodeFacts)))
 	}
 
 	api := src.PVE

@@ -66,6 +66,7 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 		},
 	}
 	sources.ShutdownSigns = v.shutdownSigns
+	sources.Services = ownServices{v}
 	if v.shape.watchesPorts {
 		sources.Network = v.networkState
 	}

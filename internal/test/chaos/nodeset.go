@@ -225,6 +225,8 @@ func (v viewpoint) nodeAnswer(what string, query url.Values) (any, error) {
 	switch {
 	case strings.HasPrefix(what, "ceph/"):
 		return v.cephAnswer(what)
+	case what == "services/pve-ha-crm/state":
+		return v.self.serviceAnswer(unitCRM), nil
 	case what == "time":
 		return object{"time": v.clock(v.now).Unix(), "localtime": v.clock(v.now).Unix(), "timezone": "UTC"}, nil
 	case what == "tasks":

@@ -24,10 +24,8 @@ func (a *tokenAPI) factAnswer(v viewpoint, what string) (any, error) {
 		return nil, errHangs
 	case !n.apiAnswers():
 		return nil, refusal(595, "Connection refused")
-	case isService && n.lacks(unit(name)):
-		return object{"state": "failed", "active-state": "failed", "unit-state": "enabled"}, nil
 	case isService:
-		return object{"state": "running", "active-state": "active", "unit-state": "enabled"}, nil
+		return n.serviceAnswer(unit(name)), nil
 	}
 
 	pools := v.pools()
@@ -115,4 +113,36 @@ func TestOrdinaryPoolsAndDisksFireNoAlertWithAToken(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestATokenPromisesNoRestartWithoutAStandbyManager(t *testing.T) {
+	testkit.Slow(t)
+	const failsAt, end = 8 * time.Minute, 10 * time.Minute
+	prepare := func(r *forecastRun) {
+		r.after(2*time.Minute, func() {
+			r.breakUnit(r.nodes[1], unitCRM, unitDead)
+			r.breakUnit(r.nodes[2], unitCRM, unitDead)
+		})
+		r.after(failsAt+tick, func() { r.cutPower(r.nodes[0], never) })
+	}
+
+	playForecast(t, sites.Demo(3), end, prepare, func(r *forecastRun) {
+		if r.now != time.Minute+usualInterval && r.now != failsAt && r.now != end {
+			return
+		}
+		families, _ := r.exporter.Scrape(t.Context(), collector.Filter{}).Gather() // never fails
+		facts := collector.NewFacts(families)
+		tolerated := facts.By("quorate_node_loss_tolerated", "node")
+		outcomes := facts.By("quorate_guest_lost_info", "outcome")
+
+		switch survives, isKnown := tolerated["pve1"]; {
+		case r.now < failsAt && survives != 1, r.now == failsAt && (survives != 0 || !isKnown || tolerated["pve2"] != 1):
+			r.t.Errorf("at %s, the losses that are tolerated: %v", r.now, tolerated)
+		case r.now == end && (outcomes["starts"] > 0 || outcomes["stays-off"] == 0):
+			r.t.Errorf("after the loss of the master, its guests have the outcomes %v", outcomes)
+		}
+		if _, head := r.page(); r.now == end && (strings.Contains(head, "becomes HA master") || !strings.Contains(head, "does not run on pve2, pve3")) {
+			r.t.Errorf("the page says: %s", head)
+		}
+	})
 }
