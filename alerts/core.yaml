@@ -680,10 +680,10 @@ groups:
           summary: Running guests are in no backup job
           description: >-
             {{ $cluster := or $labels.cluster "" -}}
-            {{ $guests := printf "group by (id, name, node) (quorate_guest_not_backed_up_info{cluster=%q})" $cluster | query | sortByLabel "id" -}}
+            {{ $guests := printf "group by (id, name) (quorate_guest_not_backed_up_info{cluster=%q})" $cluster | query | sortByLabel "id" -}}
             No enabled backup job saves {{ $value }} running guest{{ if gt $value 1.0 }}s{{ end }}
             {{- range $i, $guest := $guests }}{{ if lt $i 5 }}{{ if $i }},{{ else }}:{{ end }}
-            {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ .Labels.name }}) on {{ .Labels.node }}
+            {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ .Labels.name }})
             {{- end }}{{ end }}{{ if gt (len $guests) 5 }} and {{ slice $guests 5 | len }} more{{ end }}. Lost data cannot be restored.
             First step: Add each guest to an enabled job (Datacenter > Backup). If one needs no backup, give it the tag no-backup.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md

@@ -104,7 +104,7 @@ func namingCases() []namingCase {
 				`quorate_guest_not_backed_up_info{node="pve1", id="qemu/101", name="db"}`,
 				`quorate_guest_not_backed_up_info{node="pve2", id="lxc/102", name="dns"}`,
 			},
-			want: "No enabled backup job saves 2 running guests: ct:102 (dns) on pve2, vm:101 (db) on pve1. Lost data cannot be restored.",
+			want: "No enabled backup job saves 2 running guests: ct:102 (dns), vm:101 (db). Lost data cannot be restored.",
 		},
 		{
 			name: "the guest without a job is unknown", alert: "GuestNotBackedUp", value: 1,
