@@ -15,8 +15,8 @@ import (
 // shownEvents is the number of history rows that are visible until the user asks for more.
 const shownEvents = 15
 
-// historyTable has one row for each event together with its effects, newest first. events and err come from history.Read, which returns the
-// oldest event first and puts the effects of an event directly after it.
+// historyTable has one row for each event together with its effects, newest first. events and err come from history.Recent, which returns
+// the oldest event first.
 func historyTable(events []history.Event, err error, now time.Time) table {
 	t := table{
 		Title:   "History",
@@ -37,26 +37,13 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 		t.Note = "Nothing has happened in the last 24 hours."
 	}
 
-	for _, group := range eventGroups(events) {
+	for _, group := range history.Groups(events) {
 		t.Rows = append(t.Rows, eventRow(group, now))
 	}
 
 	slices.Reverse(t.Rows)
 	t.dropEmptyColumns()
 	return t
-}
-
-// eventGroups splits events into groups. Each has an event, followed by its effects.
-func eventGroups(events []history.Event) (groups [][]history.Event) {
-	for len(events) > 0 {
-		end := 1
-		for end < len(events) && events[end].Effect {
-			end++
-		}
-		groups = append(groups, events[:end])
-		events = events[end:]
-	}
-	return groups
 }
 
 // worstAlertOf returns the highest severity of the alerts among events, or Info if there is no alert.

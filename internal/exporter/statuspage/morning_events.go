@@ -19,7 +19,7 @@ import (
 func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
 	c := card{Title: "Events of the last 24 hours", Tab: "history", Severity: cluster.Info}
 
-	groups := eventGroups(day.Events)
+	groups := history.Groups(day.Events)
 	slices.Reverse(groups)
 	slices.SortStableFunc(groups, compareEvents)
 
@@ -155,7 +155,7 @@ func recentBoots(s cluster.State) (lines []verdict.Line) {
 		text := n.Name + " booted"
 		switch last, known := s.LastBoot(n); {
 		case known && !s.Remote:
-			text += ": " + last.Why.Sentence()
+			text = last.Why.BootOf(n.Name)
 		case known && last.Why.Unexpected(): // the tasks show no more than that
 			text += " without a shutdown"
 		}

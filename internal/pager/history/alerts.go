@@ -32,7 +32,8 @@ func (b *builder) addAlerts() error {
 		return err
 	}
 
-	for _, group := range groupSpans(firing, "alertname") {
+	// Only alerts of the same step share an event. Otherwise one could stand above the fault that it reports.
+	for _, group := range groupSpans(firing, "alertname", 0) {
 		s := mergeSpans(group)
 		name := s.label("alertname")
 		services := servicesThatSent(s, sent)
@@ -117,7 +118,7 @@ func nodesOfAlerts(alerts []span) (names []string) {
 			names = append(names, node)
 		}
 	}
-	slices.Sort(names)
+	slices.SortFunc(names, human.CompareNames)
 	return slices.Compact(names)
 }
 

@@ -41,7 +41,7 @@ func (b *builder) addBoots() error {
 			Start:       at,
 			Kind:        "boot",
 			Cluster:     s.label("cluster"),
-			Text:        s.label("node") + " booted: " + why.Sentence(),
+			Text:        why.BootOf(s.label("node")),
 			node:        s.label("node"),
 			independent: true,
 		}

@@ -15,6 +15,7 @@ type builder struct {
 	pagers      []reader // one for each pager, each for the whole period and with that pager's steady periods for the nodes
 	steadyNodes []period // the periods in which the metrics about nodes did not change
 	dataGaps    []span   // the times in which Prometheus did not run, or had no targets
+	withRules   []span   // the times in which the recording rules had data
 	switchedOff []span   // the times in which a cluster was switched off by `quorate shutdown`
 
 	withoutQuorum []span // the times in which Prometheus saw no node with quorum
@@ -26,6 +27,7 @@ type builder struct {
 	outages         []span        // the times in which a node was not in the cluster, or was off after a crash
 	missedByCluster []span        // the times in which nodes with quorum reported a node as offline
 	crashOutages    []crashOutage // the outages that began with a crash
+	fences          []int         // the indexes in events of the fences that HA has completed
 
 	bootIDs   []span // the runs of the boot ID of each node, from each pager
 	bootTimes map[bootKey]time.Time

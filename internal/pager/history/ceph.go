@@ -85,7 +85,7 @@ func (b *builder) addMonitorFaults(silent []span) error {
 		return err
 	}
 
-	for _, group := range groupSpans(down, "cluster") {
+	for _, group := range groupSpans(down, "cluster", accuracy) {
 		b.add("ceph", mergeSpans(group), "Ceph: %s not in quorum", labelList(group, "ceph_daemon"))
 		// Proxmox VE names a monitor after its node.
 		b.lastEvent().node = strings.TrimPrefix(labelList(group, "ceph_daemon"), "mon.")
@@ -100,7 +100,7 @@ func (b *builder) addOSDFaults(silent []span) error {
 		return err
 	}
 
-	for _, group := range groupSpans(down, "node") {
+	for _, group := range groupSpans(down, "node", accuracy) {
 		switch s := mergeSpans(group); {
 		case s.label("node") != "":
 			b.add("ceph", s, "Ceph: %s on %s down", labelList(group, "ceph_daemon"), s.label("node"))

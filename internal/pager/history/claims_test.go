@@ -39,7 +39,7 @@ func (n *night) guest(vmid int, name, node, to string, minute float64, up ...[2]
 func (n *night) expect(t *testing.T, want string) {
 	t.Helper()
 	end := n.begin.Add(time.Hour)
-	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, end)
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), n.begin, end)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,9 +75,11 @@ func TestOnlyWhatRanAgainUnderHAWasRestarted(t *testing.T) {
 02:08  23m 0s       pve3 was in maintenance mode
 02:10  20m 0s       pve3 lost contact with the cluster
 02:10  50m 0s …       guests still off: vm:200 (build) (not under HA)
-02:10  10m 0s         guests off: vm:103 (db) (HA moved them, but they did not start in time)
-02:10  2m 45s         HA restarted vm:100 (web) on pve1
+02:10  2m 45s         guests off or unreachable: vm:100 (web) (under HA)
+02:10  10m 0s         guests off: vm:103 (db) (under HA)
 02:11  15m 0s       alert CephOSDDown for pve1
+02:12               HA moved vm:103 (db) away from pve3, but the start failed or was late
+02:12               HA restarted vm:100 (web) on pve1
 `)
 }
 

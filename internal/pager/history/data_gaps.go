@@ -14,19 +14,35 @@ func (b *builder) addDataGaps() error {
 		return err
 	}
 
-	gapStart := b.from
-	for _, s := range scraped {
-		gap := span{from: gapStart, to: s.from}
+	b.addGapsBetween(scraped)
+	return nil
+}
+
+// addGapsBetween fills b.dataGaps with the times before and between some spans, and adds events for the long gaps.
+func (b *builder) addGapsBetween(withData []span) {
+	for _, gap := range b.gapsBetween(withData) {
+		if gap.lasts {
+			if b.to.Sub(gap.from) > detectionDelay {
+				b.add("data", gap, "no data: Prometheus does not run, or has no targets")
+			}
+			continue
+		}
+
 		b.dataGaps = append(b.dataGaps, gap)
 		if gap.length() > detectionDelay {
 			b.add("data", gap, "%s", b.gapText(gap))
 		}
-		gapStart = s.to
 	}
-	if b.to.Sub(gapStart) > detectionDelay {
-		b.add("data", span{from: gapStart, lasts: true}, "no data: Prometheus does not run, or has no targets")
+}
+
+// gapsBetween returns the times before, between and after the sorted spans of one series. The first and the last one can be empty.
+func (r reader) gapsBetween(withData []span) (gaps []span) {
+	start := r.from
+	for _, s := range withData {
+		gaps = append(gaps, span{from: start, to: s.from})
+		start = s.to
 	}
-	return nil
+	return append(gaps, span{from: start, to: r.to.Add(r.step), lasts: true})
 }
 
 // gapText returns the text of the event for a gap in the data that has ended.
@@ -51,6 +67,7 @@ func (b *builder) checkRules() error {
 	if len(recorded) == 0 {
 		return errNoRules
 	}
+	b.withRules = recorded
 	return nil
 }
 

@@ -1,5 +1,6 @@
 // Package history finds out from Prometheus what has happened in a cluster: outages of nodes, links, Ceph and guests, failovers,
-// migrations, failed tasks, and the alerts with their messages. It needs the recording rules of package alerts.
+// migrations, failed tasks, and the alerts with their messages. That needs the recording rules of package alerts. With the
+// core, which has none, it finds only the alerts.
 //
 // The input is a period, and one or more pagers. A pager is the Prometheus, Alertmanager and relay that Quorate installs on a node; the
 // user's own Prometheus can take its place. The output is a sorted list of [Event]. [Read] and [ReadAll] serve `quorate history`.
@@ -23,5 +24,6 @@
 //   - outage: a time in which a node was not in the cluster. The node need not have been off.
 //   - loss: an outage or a time without quorum, with the start that the exporters have recorded.
 //   - absence: a time in which a guest did not run.
-//   - effect: an event that the loss of a node explains. It is listed below that loss.
+//   - effect: an event that the loss of a node explains. It has its own time, and is marked if it directly follows that loss.
+//   - episode: a time from the start of an alert of the core until its fault is known to be over.
 package history

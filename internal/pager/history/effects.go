@@ -3,50 +3,98 @@ package history
 import (
 	"cmp"
 	"slices"
-	"time"
+
+	"github.com/quorate/quorate/internal/text/human"
 )
 
-// ordered sorts the events by their start, and marks the effects of a lost node. The effects come right after the loss of their node, even
-// if Prometheus saw them first.
+// accuracy is how much later than another one Prometheus can see an event of the same moment: one scrape and one rule evaluation.
+const accuracy = 2 * scrapeInterval
+
+// ordered sorts the events by their start, and marks the effects of a lost node.
 func ordered(events []Event) []Event {
-	type entry struct {
-		Event
-		sortTime time.Time // the start of the event or, for an effect, the start of its cause
-	}
-	entries := make([]entry, len(events))
+	all := slices.Clone(events)
 	for i, e := range events {
-		entries[i] = entry{Event: e, sortTime: e.Start}
+		if e.Kind == "node" {
+			all[i].loss = e.asLoss()
+		}
 		if loss, ok := causingNodeLoss(e, events); ok {
-			entries[i].sortTime = loss.Start
-			entries[i].Effect = true
-			entries[i].node = loss.node
+			all[i].loss = loss.asLoss()
+			all[i].Start = later(e.Start, loss.Start) // Prometheus can see an effect before its cause
 		}
 	}
 
-	slices.SortStableFunc(entries, func(x, y entry) int {
+	slices.SortStableFunc(all, func(x, y Event) int {
 		return cmp.Or(
-			x.sortTime.Compare(y.sortTime),
-			// The reset of a node can have the same time as the boot that follows it. The boot must come last.
-			falseFirst(x.Kind == "boot", y.Kind == "boot"),
-			cmp.Compare(x.nodeLossKey(), y.nodeLossKey()),
-			falseFirst(x.Effect, y.Effect),
 			x.Start.Compare(y.Start),
+			cmp.Compare(x.phase(), y.phase()),
+			cmp.Compare(x.loss.cluster, y.loss.cluster),
+			human.CompareNames(x.loss.node, y.loss.node),
+			falseFirst(x.isOfLoss(), y.isOfLoss()),
 		)
 	})
 
-	all := make([]Event, len(entries))
-	for i, e := range entries {
-		all[i] = e.Event
+	// An effect that follows another event is not marked, because it would look like an effect of that one.
+	for i := 1; i < len(all); i++ {
+		previous := all[i-1]
+		followsLoss := previous.Effect || previous.Kind == "node"
+		all[i].Effect = all[i].isOfLoss() && followsLoss && all[i].loss == previous.loss
 	}
 	return all
 }
 
-// nodeLossKey returns a sort key that the loss of a node shares with its effects. It is "" for all other events.
-func (e Event) nodeLossKey() string {
-	if e.Effect || e.Kind == "node" {
-		return e.Cluster + "/" + e.node
+// Groups splits ordered events into groups, in the order of their start. Each has an event, followed by all its effects.
+func Groups(events []Event) (groups [][]Event) {
+	indexOf := map[lossKey]int{}
+	for _, e := range events {
+		i, hasCause := indexOf[e.loss]
+		switch {
+		case hasCause && e.isOfLoss():
+			groups[i] = append(groups[i], e)
+		case e.Effect:
+			last := len(groups) - 1
+			groups[last] = append(groups[last], e)
+		default:
+			indexOf[e.loss] = len(groups)
+			groups = append(groups, []Event{e})
+		}
 	}
-	return ""
+	return groups
+}
+
+// A lossKey identifies one loss of a node.
+type lossKey struct {
+	cluster, node string
+	start         int64 // Unix time
+}
+
+func (e Event) asLoss() lossKey { return lossKey{e.Cluster, e.node, e.Start.Unix()} }
+
+// isOfLoss reports whether the event is an effect of the loss of a node.
+func (e Event) isOfLoss() bool { return e.loss != lossKey{} && e.Kind != "node" }
+
+// A phase orders the events that have the same time.
+type phase int
+
+const (
+	phaseLateEffect phase = iota // of an earlier loss, such as a fence
+	phaseOther
+	phaseLoss  // with the effects of its first moment
+	phaseBoot  // the reset of a node can have the time of the boot that follows it
+	phaseAlert // it reports one of the others
+)
+
+func (e Event) phase() phase {
+	switch {
+	case e.loss != lossKey{} && e.Start.Unix() == e.loss.start:
+		return phaseLoss
+	case e.loss != lossKey{}:
+		return phaseLateEffect
+	case e.Kind == "boot":
+		return phaseBoot
+	case e.Kind == "alert":
+		return phaseAlert
+	}
+	return phaseOther
 }
 
 // falseFirst compares two booleans for sorting, with false before true.
@@ -89,6 +137,9 @@ func mayBeEffectOf(e, loss Event) bool {
 	if e.node != "" && e.node != loss.node {
 		return false
 	}
+	if !e.lostAt.IsZero() {
+		return e.lostAt.Equal(loss.Start)
+	}
 
 	beganAfterReturn := loss.End != nil && e.Start.After(*loss.End)
 	endedBeforeLoss := e.End != nil && e.End.Before(loss.Start)
@@ -99,7 +150,7 @@ func mayBeEffectOf(e, loss Event) bool {
 	delay := e.Start.Sub(loss.Start)
 	if delay < 0 {
 		// Prometheus can see an effect shortly before it sees the loss. An alert that fired before the loss has another cause.
-		return e.Kind != "alert" && delay > -detectionDelay
+		return e.Kind != "alert" && delay >= -accuracy
 	}
 	return delay < 2*detectionDelay
 }

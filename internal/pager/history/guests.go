@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -77,7 +78,7 @@ type absence struct {
 	toNode   string    // the node of the guest when the absence ended
 	ha       bool      // the guest is under HA
 	movedAt  time.Time // when the guest got another node; zero if it did not
-	ranAgain bool      // the guest was seen running on its new node
+	ranAt    time.Time // when the guest was first seen running on its new node; zero if it was not
 }
 
 func compareVMIDs(a, b absence) int {
@@ -177,7 +178,7 @@ func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []a
 			}
 			if !a.movedAt.IsZero() {
 				a.toNode = facts.placements[a.id].at(a.to) // if the start fails on the first node, HA tries another one
-				a.ranAgain = facts.ranAfter(a.id, a.to, b.step)
+				a.ranAt = facts.firstRunAfter(a.id, a.to, b.step)
 			}
 			lost = append(lost, a)
 		}
@@ -406,60 +407,6 @@ func (b *builder) addHaltedVMs() error {
 	return nil
 }
 
-// addLostGuests adds the events for the guests that ran on a node when its outage began, grouped by what happened to them.
-func (b *builder) addLostGuests(node span, guests []absence) {
-	var (
-		restarted   = map[string][]absence{} // under HA, and running again on the node that is the key
-		haFailed    []absence                // under HA and moved, but not running in time
-		haNotMoved  []absence                // under HA, and still on the lost node
-		stillOff    []absence                // not under HA, and off although the node is back
-		othersNotHA []absence
-	)
-	for _, a := range guests {
-		startedInTime := a.ranAgain && !a.lasts && a.to.Sub(a.movedAt) <= detectionDelay
-		switch {
-		case a.ha && startedInTime:
-			restarted[a.toNode] = append(restarted[a.toNode], a)
-		case a.ha && !a.movedAt.IsZero():
-			haFailed = append(haFailed, a)
-		case a.ha:
-			haNotMoved = append(haNotMoved, a)
-		case a.lasts && !node.lasts:
-			stillOff = append(stillOff, a)
-		default:
-			othersNotHA = append(othersNotHA, a)
-		}
-	}
-
-	// Each group is one event, which lasts until the last of its guests is back.
-	report := func(group []absence, kind, text string) {
-		if len(group) == 0 {
-			return
-		}
-		longest := slices.MaxFunc(group, func(a, b absence) int { return a.to.Compare(b.to) })
-		var names []string
-		for _, a := range slices.SortedFunc(slices.Values(group), compareVMIDs) {
-			names = append(names, a.name)
-		}
-		b.add(kind, longest.span, text, strings.Join(names, ", "))
-	}
-
-	state := "guests off"
-	switch b.powerDuring(node) {
-	case keptRunning:
-		state = "guests on the node, which kept running"
-	case powerUnknown:
-		state = "guests off or unreachable"
-	}
-	report(othersNotHA, "guest", state+": %s (not under HA)")
-	report(stillOff, "guest", "guests still off: %s (not under HA)")
-	report(haNotMoved, "ha", state+": %s (under HA)")
-	report(haFailed, "ha", "guests off: %s (HA moved them, but they did not start in time)")
-	for _, to := range slices.Sorted(maps.Keys(restarted)) {
-		report(restarted[to], "ha", "HA restarted %s on "+to)
-	}
-}
-
 // addMigrations adds events for migrations. A change of node during an absence of the guest is left out: it is a failover or an offline
 // move.
 func (b *builder) addMigrations(stays map[string]placementList, names map[string]string, absences []absence) {
@@ -476,7 +423,9 @@ func (b *builder) addMigrations(stays map[string]placementList, names map[string
 		}
 	}
 
-	byNodes := func(x, y route) int { return cmp.Or(cmp.Compare(x.from, y.from), cmp.Compare(x.to, y.to)) }
+	byNodes := func(x, y route) int {
+		return cmp.Or(human.CompareNames(x.from, y.from), human.CompareNames(x.to, y.to))
+	}
 	for _, r := range slices.SortedFunc(maps.Keys(arrivals), byNodes) {
 		for _, batch := range splitIntoBatches(arrivals[r]) {
 			b.addMigrationBatch(batch, r.from, r.to, names)

@@ -199,13 +199,16 @@ func (f *guestFacts) continues(a absence, off span) bool {
 	return off.from.Sub(a.to) <= maxStatusDelay
 }
 
-// ranAfter reports whether a guest was seen running soon after a time.
-func (f *guestFacts) ranAfter(id string, t time.Time, step time.Duration) bool {
-	return slices.ContainsFunc(f.on, func(s span) bool {
+// firstRunAfter returns the first time from t on at which a guest was seen running, or zero if that was not soon.
+func (f *guestFacts) firstRunAfter(id string, t time.Time, step time.Duration) time.Time {
+	for _, s := range f.on {
 		beganInTime := s.from.Before(t.Add(detectionDelay))
 		outlastsStep := s.lasts || s.to.After(t.Add(step))
-		return s.label("id") == id && beganInTime && outlastsStep
-	})
+		if s.label("id") == id && beganInTime && outlastsStep {
+			return later(t, s.from)
+		}
+	}
+	return time.Time{}
 }
 
 // setPlaces fills f.placements and f.names from the spans of pve_guest_info.

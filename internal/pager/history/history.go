@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // An Event is something that happened in a cluster, at one moment or during a time.
@@ -19,7 +20,7 @@ type Event struct {
 	Kind    string `json:"kind"`
 	Cluster string `json:"cluster,omitempty"`
 	Text    string `json:"text"`
-	Effect  bool   `json:"effect,omitempty"` // an effect of the node loss that precedes it in the list
+	Effect  bool   `json:"effect,omitempty"` // an effect of the node loss above it, with only other effects in between
 
 	Severity   string `json:"-"` // of an alert: critical or warning
 	IsCrash    bool   `json:"-"` // a node was off without a shutdown; it has no alert if the pagers were off too
@@ -30,19 +31,22 @@ type Event struct {
 	alert        string // the name of the alert, if the event is one
 	maybeEarlier bool   // Start is only the time at which Prometheus first saw the event
 	sent         bool   // a message about the alert was sent
+
+	isFailoverStep bool      // a fence, a move or a restart by HA
+	lostAt         time.Time // the start of the loss of node, if the event is known to be its effect
+	loss           lossKey   // that the event is, or follows from; set by ordered
 }
 
-// errNoRules means that Prometheus lacks the recording rules.
-var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wait two minutes if it has just started, else install the full set of rules: with `quorate pager install`, or with `quorate bundle write` for your own Prometheus")
+// errNoRules means that Prometheus has neither the full set of rules nor the core.
+var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wait two minutes if it has just started. Otherwise check that its page Rules lists them: either core.yaml, or the rules of `quorate bundle write`")
 
 // detectionDelay is the longest time until Prometheus shows all effects of one fault: the timeout of corosync, two scrapes and two rule
 // evaluations. Changes that are closer to each other than this can have happened at the same time.
 const detectionDelay = 90 * time.Second
 
-// Read returns the events that one Prometheus has of a period, in the order of their start.
-func Read(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, error) {
-	report, err := ReadAll(ctx, []Source{{Pager: p}}, from, to)
-	return report.Events, err
+// Read returns the events that one Prometheus has of a period.
+func Read(ctx context.Context, p client.Pager, from, to time.Time) (Report, error) {
+	return ReadAll(ctx, []Source{{Pager: p}}, from, to)
 }
 
 // ReadAll returns the events of a period from all pagers that answer. The order of the sources does not matter.
@@ -53,14 +57,11 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 		return Report{}, err
 	}
 	for {
-		events, err := readEvents(ctx, apis, from, to)
-		if err == nil {
-			slices.Sort(unread)
-			return Report{Events: events, Unread: unread}, nil
-		}
+		report, err := readEvents(ctx, apis, from, to)
 		failed := slices.IndexFunc(apis, func(m *pagerAPI) bool { return m.failed })
-		if failed < 0 || len(apis) == 1 || ctx.Err() != nil {
-			return Report{Events: events, Unread: unread}, err
+		if err == nil || failed < 0 || len(apis) == 1 || ctx.Err() != nil {
+			report.Unread = slices.SortedFunc(slices.Values(unread), human.CompareNames)
+			return report, err
 		}
 		unread = append(unread, apis[failed].node)
 		apis = slices.Delete(apis, failed, failed+1)
@@ -68,16 +69,27 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 }
 
 // readEvents makes one attempt to read the events of a period from the given pagers.
-func readEvents(ctx context.Context, apis []*pagerAPI, from, to time.Time) ([]Event, error) {
+func readEvents(ctx context.Context, apis []*pagerAPI, from, to time.Time) (Report, error) {
 	b, err := newBuilder(ctx, apis, from, to)
 	if err != nil {
-		return nil, err
+		return Report{}, err
 	}
 
 	// After an error, the status page shows the events that were read until then.
 	err = b.addEvents()
 	b.markUncertainTimes()
-	return ordered(b.withoutShutdownEffects()), err
+	report := Report{Events: b.withoutShutdownEffects()}
+
+	mayHaveCore := len(apis) == 1 // a pager has the full set
+	switch {
+	case mayHaveCore && errors.Is(err, errNoRules):
+		events, err := readCore(ctx, apis[0], from, to)
+		return Report{Events: events, HasCore: err == nil}, err
+	case mayHaveCore && err == nil:
+		report.Events, report.HasCore, err = b.withCoreTimes(report.Events)
+	}
+	report.Events = ordered(report.Events)
+	return report, err
 }
 
 // addEvents adds the events of each kind, and stops at the first error. The order matters: a step uses what earlier steps have read.

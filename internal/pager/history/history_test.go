@@ -90,6 +90,11 @@ func serveData(t *testing.T, data string, flags ...string) string {
 	return "http://" + address
 }
 
+func eventsOf(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, error) {
+	report, err := Read(ctx, p, from, to)
+	return report.Events, err
+}
+
 func TestEventsOfANight(t *testing.T) {
 	testkit.Slow(t)
 	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
@@ -137,7 +142,7 @@ func TestEventsOfANight(t *testing.T) {
 	n.add(`quorate:link_down:share{cluster="home",node="pve1",link="1"}`, [2]float64{0, 0}, [2]float64{12, 1}, [2]float64{12.5, 0})
 	n.add(`quorate:link_down:share{cluster="home",node="pve2",link="0"}`, [2]float64{0, 0}, [2]float64{45, 1}, [2]float64{48, 0})
 
-	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), from, from.Add(time.Hour))
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), from, from.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,10 +154,11 @@ func TestEventsOfANight(t *testing.T) {
 02:12  30s          corosync link 1 of pve1 was down
 02:13  11m 0s       pve3 lost contact with the cluster
 02:13  12m 0s         guests off: vm:103 (mail), ct:107 (wiki) (not under HA)
-02:13  2m 45s         HA restarted vm:101 (web) on pve1
+02:13  2m 45s         guests off: vm:101 (web) (under HA)
 02:13  11m 30s        Ceph: osd.4, osd.5 on pve3 down
 02:15  9m 0s          alert NodeDown for pve3, sent by ntfy
 02:15               vm:106 (dns) moved from pve1 to pve2
+02:15               HA restarted vm:101 (web) on pve1
 02:30  3m 0s        vm:104 (db) on pve1 did not run, and no task had stopped it
 02:40               a backup failed on pve1
 02:45  3m 0s        corosync link 0 of pve2 was down
@@ -189,7 +195,7 @@ func TestManyGuestsThatMovedNeedFewSamplesAtOnce(t *testing.T) {
 			}
 		}
 	}
-	events, err := Read(t.Context(), client.Direct(n.serve(t, "--query.max-samples=2500"), ""), from, from.Add(time.Hour))
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t, "--query.max-samples=2500"), ""), from, from.Add(time.Hour))
 	if err != nil || len(events) != 1 {
 		t.Fatalf("%v, %+v", err, events)
 	}
@@ -217,7 +223,7 @@ func TestTimesOfGuestsAreExactInALongPeriod(t *testing.T) {
 	n.add(`quorate_guest_stop_timestamp_seconds{cluster="home",id="qemu/101"}`, stop(5), stop(35))
 	url := n.serve(t)
 	for _, end := range []time.Duration{60 * time.Minute, 63*time.Minute + 45*time.Second, 64 * time.Minute, 65 * time.Minute, 80 * time.Minute} {
-		events, err := Read(t.Context(), client.Direct(url, ""), begin.Add(-3*time.Hour), begin.Add(end))
+		events, err := eventsOf(t.Context(), client.Direct(url, ""), begin.Add(-3*time.Hour), begin.Add(end))
 		events = slices.DeleteFunc(events, func(e Event) bool { return e.Kind != "guest" })
 		if err != nil || len(events) != 1 || !events[0].Start.Equal(begin.Add(4*time.Minute)) || !events[0].End.Equal(begin.Add(56*time.Minute)) {
 			t.Errorf("until %s: %v, %+v", end, err, events)
@@ -230,7 +236,7 @@ func TestShortEventInAWeek(t *testing.T) {
 	n := night{begin: time.Now().Add(-72 * time.Hour).Truncate(time.Minute)}
 	n.add(`up{job="proxmox",cluster="home",instance="pve1:9921"}`, [2]float64{0, 1})
 	n.add(`quorate:node_up{cluster="home",node="pve3"}`, [2]float64{0, 1}, [2]float64{13, 0}, [2]float64{13.75, 1})
-	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin.Add(-96*time.Hour), n.begin.Add(72*time.Hour))
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), n.begin.Add(-96*time.Hour), n.begin.Add(72*time.Hour))
 	lost := func(e Event) bool {
 		return e.Kind == "node" && e.Start.Equal(n.begin.Add(13*time.Minute)) && e.End != nil && e.End.Sub(e.Start) == 45*time.Second
 	}
@@ -250,7 +256,7 @@ func TestShutdownIsOneEvent(t *testing.T) {
 	n.add(`quorate:node_up{cluster="home",node="pve2"}`, on, [2]float64{13, 0}, off, [2]float64{40, 0}, [2]float64{42, 1})
 	n.add(`quorate_source_up{cluster="home",source="ceph"}`, on, [2]float64{13, 0}, off, [2]float64{40, 0}, [2]float64{43, 1})
 	n.add(`quorate_shutdown_timestamp_seconds{cluster="home",state="off"}`, [2]float64{10.25, start}, off, [2]float64{40, start}, [2]float64{44, nan})
-	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), from, from.Add(time.Hour))
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), from, from.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

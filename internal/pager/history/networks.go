@@ -19,7 +19,7 @@ func (b *builder) addNetworkFaults() error {
 	if err != nil {
 		return err
 	}
-	for _, group := range groupSpans(down, "network") {
+	for _, group := range groupSpans(down, "network", accuracy) {
 		s := mergeSpans(group)
 		nodes := labelList(group, "node")
 		why := labelList(group, "text")
@@ -33,7 +33,8 @@ func (b *builder) addNetworkFaults() error {
 	if err != nil {
 		return err
 	}
-	for _, group := range groupSpans(silent, "network") {
+	// The nodes at both ends of a broken path belong together, however long their probes take to fail.
+	for _, group := range groupSpans(silent, "network", detectionDelay) {
 		switch s := mergeSpans(group); {
 		case s.length() <= 2*b.step:
 			// No event: when a node is lost, the network probes fail shortly before its scrape does.

@@ -134,27 +134,6 @@ func (b *builder) outageFormat(l loss, reasons outageReasons) string {
 	return "%s lost contact with the cluster"
 }
 
-// addFences adds events for the times in which the HA state of a node was "fence".
-func (b *builder) addFences() error {
-	fences, err := b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`)
-	if err != nil {
-		return err
-	}
-
-	for _, s := range fences {
-		end := span{labels: s.labels, from: s.to}
-		text := "HA fenced %s"
-		switch {
-		case s.lasts:
-			text = "HA waits until %s is fenced"
-		case startsDuring(b.withoutQuorum, end, 2*b.step):
-			text = "HA waited to fence %s until quorum was lost"
-		}
-		b.add("ha", s, text, s.label("node"))
-	}
-	return nil
-}
-
 // wasMissedByCluster reports whether nodes with quorum reported the node as offline during any part of its outage.
 func (b *builder) wasMissedByCluster(outage span) bool {
 	return slices.ContainsFunc(b.missedByCluster, func(s span) bool { return sameNode(s, outage) && s.overlaps(outage) })
@@ -220,7 +199,7 @@ func (b *builder) addLinkFaults() error {
 	}
 
 	faults := bridgePauses(b.extendOverUnknown(down, unknown), isBrief) // a link that flaps is one fault
-	for _, group := range groupSpans(faults, "link") {
+	for _, group := range groupSpans(faults, "link", accuracy) {
 		s := mergeSpans(group)
 		n, err := b.readLinkDownCount(s)
 		if err != nil {

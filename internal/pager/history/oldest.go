@@ -23,7 +23,7 @@ func skipEmpty(ctx context.Context, api v1.API, from, to time.Time) time.Time {
 	empty, filled := from, to
 	for filled.Sub(empty) > precision {
 		middle := empty.Add(filled.Sub(empty) / 2)
-		jobs, _, _, err := api.LabelValues(ctx, "job", []string{`up{job="proxmox"}`}, from, middle)
+		jobs, _, _, err := api.LabelValues(ctx, "job", []string{`up{job="proxmox"}`, coreSources}, from, middle)
 		if err != nil {
 			break // if Prometheus is down, the next query reports that; other servers may only lack this request
 		}

@@ -20,7 +20,7 @@ func TestAVeryLongPeriodShowsAShortEvent(t *testing.T) {
 		return e.Kind == "node" && e.Start.Equal(n.begin.Add(13*time.Minute)) && e.End != nil && e.End.Sub(e.Start) == 10*time.Minute
 	}
 	for _, years := range []int{10, 290} {
-		events, err := Read(t.Context(), client.Direct(url, ""), time.Now().AddDate(-years, 0, 0), time.Now())
+		events, err := eventsOf(t.Context(), client.Direct(url, ""), time.Now().AddDate(-years, 0, 0), time.Now())
 		if err != nil || !slices.ContainsFunc(events, lost) {
 			t.Errorf("%d years: %v, %+v", years, err, events)
 		}

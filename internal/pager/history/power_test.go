@@ -84,7 +84,7 @@ func TestOnlyAnOutageWithoutAShutdownIsACrash(t *testing.T) {
 	n.bootWithJournal("read", "orderly", 34, 35, 50)
 	n.bootWithJournal("read", "panic", 50.5, 51, 60) // the cluster does not miss the node
 
-	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour))
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour))
 	var got []bool
 	for _, e := range events {
 		if e.Kind == "node" {

@@ -162,8 +162,8 @@ func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event,
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), localReadTimeout)
 		defer cancel()
 	}
-	events, err = Read(ctx, r.Pager, from, now)
-	return events, note, err
+	local, err := Read(ctx, r.Pager, from, now)
+	return local.Events, strings.TrimSpace(note + " " + local.Note()), err
 }
 
 // readCluster reads the events from all pagers. The result is nil if there are no other nodes.

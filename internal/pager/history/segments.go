@@ -37,6 +37,13 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
 // whileRunning limits an expression to the times in which Prometheus ran. Without it, a query repeats the last values for the first 5
 // minutes in which Prometheus was off.
 func (r reader) whileRunning(expr string) string {

@@ -23,16 +23,21 @@ type Source struct {
 
 // A Report has the events of a period in the order of their start.
 type Report struct {
-	Events []Event
-	Unread []string // nodes that could not be read, and that may have a pager with further data
+	Events  []Event
+	Unread  []string // nodes that could not be read, and that may have a pager with further data
+	HasCore bool     // Prometheus had only the core rules, in the whole period or in a part of it
 }
 
-// Note returns a sentence about the nodes that were not read, or "".
+// Note returns the sentences that say what the events lack, or "".
 func (r Report) Note() string {
-	if len(r.Unread) == 0 {
-		return ""
+	var notes []string
+	if len(r.Unread) > 0 {
+		notes = append(notes, fmt.Sprintf("No pager could be read on %s, so events can be missing.", human.ShortList(r.Unread)))
 	}
-	return fmt.Sprintf("No pager could be read on %s, so events can be missing.", human.ShortList(r.Unread))
+	if r.HasCore {
+		notes = append(notes, "With the core rules, only alerts are listed. Each has the time at which it fired: its fault began earlier.")
+	}
+	return strings.Join(notes, " ")
 }
 
 // connect returns the pagers that answer, sorted by node, and the names of the other nodes that may have a pager. It fails if no pager

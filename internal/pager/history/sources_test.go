@@ -106,7 +106,7 @@ func TestABatchOfMigrationsIsOneEventWithTheirNumber(t *testing.T) {
 	n.guest(104, "db", "pve2", "pve1", 10, at(0, 1))
 	n.guest(105, "mail", "pve2", "pve1", 11, at(0, 1))
 
-	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour))
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour))
 	if err != nil || len(events) != 1 || events[0].Migrations != 2 {
 		t.Errorf("the events are %+v (%v), want one with 2 migrations", events, err)
 	}

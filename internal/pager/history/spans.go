@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // overlapping returns the spans of the same cluster that overlap s.
@@ -56,11 +57,12 @@ func startsDuring(spans []span, s span, slack time.Duration) bool {
 	})
 }
 
-// groupSpans groups the spans that have the same cluster and the same value of a label, and that start at about the same time.
-func groupSpans(spans []span, label string) (all [][]span) {
+// groupSpans groups the spans that have the same cluster and the same value of a label, and that start at most within after the first of
+// their group. The event of a group has the time of that first span.
+func groupSpans(spans []span, label string, within time.Duration) (all [][]span) {
 	for _, s := range spans {
 		i := slices.IndexFunc(all, func(g []span) bool {
-			return g[0].label(label) == s.label(label) && g[0].label("cluster") == s.label("cluster") && g[0].startsNear(s.from, detectionDelay)
+			return g[0].label(label) == s.label(label) && g[0].label("cluster") == s.label("cluster") && g[0].startsNear(s.from, within)
 		})
 		if i < 0 {
 			all = append(all, []span{s})
@@ -89,6 +91,6 @@ func labelList(group []span, label string) string {
 	for _, s := range group {
 		all = append(all, s.label(label))
 	}
-	slices.Sort(all)
+	slices.SortFunc(all, human.CompareNames)
 	return strings.Join(slices.Compact(all), ", ")
 }

@@ -121,8 +121,9 @@ func (b *builder) readHealthy(rule string) ([]span, error) {
 	return slices.DeleteFunc(healthy, isFromBeforeRestart), nil
 }
 
-// markUncertainTimes adds a note to the events whose time is uncertain. These include migrations and failed tasks that were first seen
-// right after a time without data, or without quorum in their cluster: they can have happened at any moment of that time.
+// markUncertainTimes adds a note to the events whose time is uncertain. These include migrations, failed tasks and steps of a failover
+// that were first seen right after a time without data: they can have happened at any moment of that time. For migrations and tasks, a time
+// without quorum in their cluster counts too.
 func (b *builder) markUncertainTimes() {
 	for i, e := range b.events {
 		isAfter := func(s span) bool {
@@ -130,9 +131,9 @@ func (b *builder) markUncertainTimes() {
 		}
 		isAfterOwn := func(s span) bool { return s.label("cluster") == e.Cluster && isAfter(s) }
 		isMigrationOrTask := e.Kind == "migration" || e.Kind == "task"
-		followsGap := slices.ContainsFunc(b.dataGaps, isAfter) || slices.ContainsFunc(b.withoutQuorum, isAfterOwn)
-		mayBeSeenLate := isMigrationOrTask && followsGap
-		if e.maybeEarlier || mayBeSeenLate {
+		followsGap := (isMigrationOrTask || e.isFailoverStep) && slices.ContainsFunc(b.dataGaps, isAfter)
+		followsOutage := isMigrationOrTask && slices.ContainsFunc(b.withoutQuorum, isAfterOwn)
+		if e.maybeEarlier || followsGap || followsOutage {
 			b.events[i].Text += " (it may have happened earlier)"
 		}
 	}

@@ -81,7 +81,7 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 
 	read := func(url string) ([]Event, int64) {
 		counter := &stepCounter{metric: "ceph_osd_up"}
-		events, err := Read(t.Context(), client.Pager{Prometheus: url, Client: &http.Client{Transport: counter}}, n.begin, n.begin.Add(length-time.Minute))
+		events, err := eventsOf(t.Context(), client.Pager{Prometheus: url, Client: &http.Client{Transport: counter}}, n.begin, n.begin.Add(length-time.Minute))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 	want, allSteps := read(plain)
 	n.record(t, plain, "quorate-history", length)
 	got, fewerSteps := read(n.serve(t))
-	if d := cmp.Diff(want, got, cmp.AllowUnexported(Event{})); d != "" || len(want) < 13 || fewerSteps > allSteps/3 {
+	if d := cmp.Diff(want, got, cmp.AllowUnexported(Event{}, lossKey{})); d != "" || len(want) < 13 || fewerSteps > allSteps/3 {
 		t.Errorf("%d events in %d instead of %d steps\n%s", len(want), fewerSteps, allSteps, d)
 	}
 }

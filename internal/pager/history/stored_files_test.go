@@ -31,7 +31,7 @@ func TestTheStoredDataOfAPagerHasItsHistory(t *testing.T) {
 	}
 
 	from := time.Date(2027, 1, 5, 9, 2, 0, 0, time.UTC)
-	events, err := Read(t.Context(), client.Direct(serveData(t, data), ""), from, from.Add(5*time.Minute))
+	events, err := eventsOf(t.Context(), client.Direct(serveData(t, data), ""), from, from.Add(5*time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}

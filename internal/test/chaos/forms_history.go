@@ -28,13 +28,14 @@ func historyForms() []form {
 		says(`{N} was (shut down or rebooted|off for maintenance)`, nodesAreOutside, nodesLeftOnPurpose),
 		says(`{N} (was|went offline) in maintenance mode`, nodesHold(inMaintenance)),
 		says(`{N} was added to the cluster, and was not online yet`, nodesAreOutside),
-		says(`HA (fenced {N}|waits until {N} is fenced|waited to fence {N} until quorum was lost)`, whileItLasted(nodesAreOutside)),
+		says(`HA fenced {N}`, nodesHold(haStateIs("fence"))),
+		says(`HA (waits until {N} is fenced|waited to fence {N} until quorum was lost)`, whileItLasted(nodesAreOutside)),
 		// checkBootsInHistory compares these with the journal.
 		says(`{N} booted: .*|before that, the (node lost quorum|kernel logged a hardware error)|the HA watchdog of {N} nearly expired`),
 		says(`corosync link {X} of {N} (was down|went down {X} times)`, linkWasDown),
 
 		says(`guests (still )?off: {G} \(not under HA\)`, whileItLasted(guestsAreOff), whileItLasted(guestsShouldRun), underHA(false)),
-		says(`guests (still )?off: {G} \((under HA|HA moved them, but they did not start in time)\)`, whileItLasted(guestsAreOff), underHA(true)),
+		says(`guests (still )?off: {G} \(under HA\)`, whileItLasted(guestsAreOff), underHA(true)),
 		says(`guests off or unreachable: {G} \(not under HA\)`, guestsWereUnreachable, whileItLasted(guestsShouldRun), underHA(false)),
 		says(`guests off or unreachable: {G} \(under HA\)`, guestsWereUnreachable, underHA(true)),
 		says(`guests on the node, which kept running: {G} \(not under HA\)`, guestsAreOfLostNodes, guestsKeptTheirNode, underHA(false)),
@@ -42,7 +43,8 @@ func historyForms() []form {
 		says(`{G}( on {N})? did not run`, guestsAreOff, guestsShouldRun),
 		says(`{G} on {N} was off or unreachable`, guestsAreOn, guestsWereUnreachable, guestsShouldRun),
 		says(`{G} on {N} did not run, and no task had stopped it`, guestsHave(guestOff, guestLost)),
-		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, atItsEnd(guestsAreOn)),
+		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, guestsAreOn),
+		says(`HA moved {G} away from {N}, but the start failed or was late`, underHA(true), guestsAreOff),
 		says(`HA restarted {G} on {N}( several times)? after it had ended without a task`, underHA(true), guestsAreOn, guestsStartedThen),
 		says(`{G} moved from {N} to {N}`, guestsHaveMoved),
 		says(`(the migration of {G}|a migration) from {N} failed or was cancelled|the task \w+ failed on {N}`, nodesHave(migrationFailed, taskFailed)),
@@ -73,19 +75,6 @@ func whileItLasted(a assertion) assertion {
 		if s.event.End != nil {
 			s.in.to = max(start.to, s.event.End.Sub(s.start))
 		}
-		a(s)
-		s.in = start
-	}
-}
-
-// atItsEnd asserts something about the end of an event.
-func atItsEnd(a assertion) assertion {
-	return func(s *sentence) {
-		if s.event.End == nil {
-			return
-		}
-		start, end := s.in, s.event.End.Sub(s.start)
-		s.in = span{end - tick, end + s.scrape}
 		a(s)
 		s.in = start
 	}
@@ -200,14 +189,14 @@ func linkWasDown(s *sentence) {
 	}
 }
 
-// guestsRanAgain asserts that the guests were started during an event, or shortly after.
+// guestsRanAgain asserts that the guests were started at about the time of an event.
 func guestsRanAgain(s *sentence) {
-	from := s.event.Start.Sub(s.start)
-	if s.monitor.missed(from-time.Minute, from) { // what happens while Prometheus is off has the time of its start
-		from -= longestPagerReboot + time.Minute
+	in := s.in
+	if s.monitor.missed(in.from, in.to) { // what happens while Prometheus is off has the time of its start
+		in.from -= longestPagerReboot
 	}
 	for _, g := range s.guests {
-		if s.event.End == nil || !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return at > from && at < s.event.End.Sub(s.start)+settleTime }) {
+		if !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return in.from < at && at < in.to }) {
 			s.isFalse("HA restarted a guest that it did not", g.name+" did not start then")
 		}
 	}

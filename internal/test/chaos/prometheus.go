@@ -34,6 +34,7 @@ type prometheus struct {
 	groups    []*ruleGroup
 	send      func(sentAlert, time.Time)
 	sightings []sighting
+	firings   []sighting // when each alert began to fire
 }
 
 type ruleGroup struct {
@@ -208,6 +209,7 @@ func (p *prometheus) alert(ctx context.Context, g *ruleGroup, r *rule, result pr
 		case a.seenAt.Equal(t):
 			if a.firedAt.IsZero() && t.Sub(a.activeAt) >= r.hold {
 				a.firedAt = t
+				p.firings = append(p.firings, sighting{a.labels.Map(), t.Sub(p.origin)})
 			}
 			if g.rounds > 2 {
 				outputs = append(outputs, p.writeAlert(a, t)...)

@@ -257,7 +257,7 @@ func (s viewer) checkBootsInHistory(report history.Report) {
 		shown := where(report.Events, func(e history.Event) bool { return strings.HasPrefix(e.Text, n.name+" booted: ") })
 		for _, b := range n.journal.history {
 			i := slices.IndexFunc(shown, func(e history.Event) bool {
-				return e.Start.Equal(s.world.clock(b.at)) && strings.Contains(e.Text, b.sentence())
+				return e.Start.Equal(s.world.clock(b.at)) && strings.Contains(e.Text, strings.TrimPrefix(b.sentence(), "unknown: "))
 			})
 			if i >= 0 {
 				shown = slices.Delete(shown, i, i+1)

@@ -77,9 +77,9 @@ func TestMessagesNameTheReason(t *testing.T) {
 				if tt.event == "" {
 					return nil
 				}
-				events, err := history.Read(t.Context(), s.monitors[0].pager(), s.start, time.Now())
-				if len(where(events, func(e history.Event) bool { return e.Text == tt.event })) != 1 {
-					t.Errorf("the history does not have %q once: %+v", tt.event, events)
+				report, err := history.Read(t.Context(), s.monitors[0].pager(), s.start, time.Now())
+				if len(where(report.Events, func(e history.Event) bool { return e.Text == tt.event })) != 1 {
+					t.Errorf("the history does not have %q once: %+v", tt.event, report.Events)
 				}
 				return err
 			})

@@ -2,6 +2,7 @@ package bootreason
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -124,6 +125,11 @@ func (s Summary) Sentence() string {
 		return s.Reason.Sentence() + "; before that, " + s.Before.Sentence()
 	}
 	return s.Reason.Sentence()
+}
+
+// BootOf returns the sentence that a node has booted, with the reason.
+func (s Summary) BootOf(node string) string {
+	return node + " booted: " + strings.TrimPrefix(s.Sentence(), "unknown: ")
 }
 
 // SummaryOf builds a Summary from the labels reason, before and journal of a metric.
