@@ -193,7 +193,7 @@ func (b *builder) addGuestsOfOutages(outages []span, facts *guestFacts) (all []a
 // and still start no guest, while Proxmox VE repeats the status from before the loss. A further outage has an event of its own.
 func (f *guestFacts) untilSeenRunning(id string, absent span, outages []span) span {
 	for _, off := range f.recordedOff {
-		if off.label("id") != id || !off.overlaps(absent) || off.to.Sub(absent.to) < detectionDelay {
+		if off.label("id") != id || !f.isOneAbsence(absent, off) || off.to.Sub(absent.to) < detectionDelay {
 			continue
 		}
 
@@ -204,6 +204,14 @@ func (f *guestFacts) untilSeenRunning(id string, absent span, outages []span) sp
 		}
 	}
 	return absent
+}
+
+// isOneAbsence reports whether a guest did not run between an absence and a time in which the rule quorate:guest_off has it. After a planned
+// reboot, the rule has a guest only when its start has failed.
+func (f *guestFacts) isOneAbsence(absent, recorded span) bool {
+	return absent.overlaps(recorded) || slices.ContainsFunc(f.off, func(s span) bool {
+		return s.label("id") == recorded.label("id") && s.overlaps(absent) && s.overlaps(recorded)
+	})
 }
 
 // hadLeftNode reports whether a guest that seems to be lost in the outage of a node had in fact migrated away before the outage.
@@ -401,10 +409,25 @@ func (b *builder) addHaltedVMs() error {
 		if err != nil {
 			return err
 		}
+		if s.from, err = b.startOfPause(s); err != nil {
+			return err
+		}
 		b.add("guest", s, "%s stayed paused after its migration", name)
 		b.lastEvent().independent = true
 	}
 	return nil
+}
+
+// startOfPause returns the first step at which a VM was paused after its migration. The alert about that begins only after a wait.
+func (b *builder) startOfPause(alert span) (time.Time, error) {
+	expr := fmt.Sprintf(`max(quorate:vm_paused:seconds{cluster=%q, vmid=%q})`, alert.label("cluster"), alert.label("vmid"))
+	found, err := b.vector(b.ctx, expr, alert.from)
+	if err != nil || len(found) == 0 {
+		return alert.from, err
+	}
+
+	lasted := time.Duration(found[0].Value) * time.Second
+	return later(alert.from.Add(-lasted.Truncate(b.step)), b.from), nil
 }
 
 // addMigrations adds events for migrations. A change of node during an absence of the guest is left out: it is a failover or an offline

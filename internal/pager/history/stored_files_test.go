@@ -43,8 +43,9 @@ func TestTheStoredDataOfAPagerHasItsHistory(t *testing.T) {
 	want := []string{
 		"09:03 pve3 lost contact with the cluster",
 		"09:03 guests off or unreachable: vm:105 (ci-runner), ct:201 (dns2) (not under HA)",
-		"09:03 HA restarted vm:103 (db1) on pve1",
-		"09:04 HA fenced pve3",
+		"09:03 guests off or unreachable: vm:103 (db1) (under HA)",
+		"09:05 HA fenced pve3",
+		"09:05 HA restarted vm:103 (db1) on pve1",
 		"09:05 alert NodeDown for pve3, no message recorded in this time",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
