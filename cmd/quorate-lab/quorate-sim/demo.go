@@ -29,7 +29,7 @@ Tour:
 
 func (p *program) demoCommands(app *kingpin.Application) {
 	var s simdemo.Settings
-	c := app.Command("demo", "Start the simulated cluster in place of an earlier one, and print a tour.")
+	c := app.Command("demo", "Start the simulated cluster in place of an earlier one on the same ports, and print a tour.")
 	c.Flag("nodes", "Number of nodes, 3 to 20.").Default("3").IntVar(&s.Nodes)
 	c.Flag("port", "The status page of node N gets this port plus N, on loopback. 0: any free ports.").Default("19920").IntVar(&s.Port)
 	c.Flag("healthy", "Do not begin with a lost node.").BoolVar(&s.Healthy)
@@ -84,6 +84,10 @@ func (p *program) start(ctx context.Context, s simdemo.Settings) error {
 		}
 	}
 
+	if running, err := p.demo.State(ctx); err == nil && running.Port != s.Port {
+		return fmt.Errorf("a simulated demo runs with --port %d: remove it with `make demo-down`, or set %s to a new directory for a second one",
+			running.Port, simdemo.DirVariable)
+	}
 	if err := p.remove(ctx); err != nil {
 		return err
 	}

@@ -224,7 +224,11 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	c.run(tour[3], exitError, "no fault is active")
 
 	port := c.takePort()
-	printed = c.run(start(fmt.Sprint("--healthy --port ", port-1)), 0, "Removed the running", fmt.Sprint("Another program uses port ", port))
+	onOtherPorts := start(fmt.Sprint("--healthy --port ", port-1))
+	c.run(onOtherPorts, 2, "runs with --port 0", "make demo-down")
+	c.run("bin/quorate-lab status", 0, first)
+	c.run(start("--healthy --port 0"), 0, "Removed the running")
+	printed = c.run("make demo-down && "+onOtherPorts, 0, fmt.Sprint("Another program uses port ", port))
 	c.get(c.addressOf("status page of pve1", printed), http.StatusOK, "lab: healthy")
 	c.run("bin/quorate-lab fault failover-failed", 0, "Expect the alert HAFailoverFailed within")
 	c.run("make demo-down && test ! -e state", 0, "Removed the running")

@@ -25,6 +25,7 @@ type Addresses struct {
 
 // listenForPages opens the ports that the demo with real daemons has for the same pages.
 func (s *server) listenForPages(all *endpoints, first int) (err error) {
+	s.port = first
 	listen := func(offset int, h http.Handler) (string, error) {
 		port := 0
 		if first != 0 {

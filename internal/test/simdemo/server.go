@@ -30,6 +30,7 @@ type Settings struct {
 type server struct {
 	endsAt    time.Time
 	addresses Addresses
+	port      int               // as in Settings
 	links     *strings.Replacer // from the simulated network to loopback
 
 	mu      sync.Mutex
