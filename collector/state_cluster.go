@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -32,6 +33,9 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.FailedRoots = f.failedRoots()
 	r.RootUse = f.By(metricname.RootUsedRatio, "node")
 	r.BadPorts = f.ClusterBadPorts()
+	if r.Ceph.Runs() {
+		r.Ceph.Fill = f.osdFill()
+	}
 	r.FailedReplications = f.failedReplications()
 	r.OverdueBackups = f.overdueBackups()
 	return r.State
@@ -156,7 +160,7 @@ func (r *stateReader) readNodes() {
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(online)) {
+	for _, name := range slices.SortedFunc(maps.Keys(online), human.CompareNames) {
 		id := "node/" + name
 		memory, memoryUsed := cluster.Usage(lookUp(r.memory, id), lookUp(r.memoryUsed, id))
 		r.Nodes = append(r.Nodes, cluster.Node{
@@ -196,7 +200,7 @@ func (r *stateReader) readPartition() {
 		return
 	}
 
-	slices.SortFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(nodes, func(a, b cluster.Node) int { return human.CompareNames(a.Name, b.Name) })
 	r.Nodes = nodes
 }
 

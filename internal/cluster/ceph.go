@@ -52,8 +52,16 @@ type Ceph struct {
 	Needed map[string]bool `json:"-"`
 	Unsure string          `json:"-"`
 
+	Fill OSDFill `json:"-"` // only the exporter sets it
+
 	Layout   *crush.Layout `json:"-"`                  // nil if it was not read; the exporter sets only Rebuilds
 	Rebuilds []Rebuild     `json:"rebuilds,omitempty"` // see forecast.WorstRebuilds
+}
+
+// An OSDFill says how full the OSDs are. All values are from 0 to 1.
+type OSDFill struct {
+	Used           map[int]float64 // by the ID of an OSD
+	Full, NearFull float64         // the limits of Ceph; 0 if they are unknown
 }
 
 // A Check is a health check of Ceph that is raised.

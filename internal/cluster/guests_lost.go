@@ -12,6 +12,7 @@ import (
 // five minutes later.
 type LastSeen struct {
 	VMID int    `json:"vmid"`
+	Kind string `json:"kind,omitempty"` // qemu or lxc; only in Pager.Lost
 	Name string `json:"name"`
 	Ran  bool   `json:"ran"`
 	// Stopped is when the exporter saw it stop. It is zero if the guest runs, or if that is unknown.

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // An exporter can read paths and USB devices only on its own node, so no exporter has the whole forecast for a guest that needs them. Each
@@ -128,7 +129,7 @@ func (r *failover) simulateWithNeededNodes(v *service, needs pve.GuestNeeds, fir
 		return start
 	}
 
-	asked := slices.Sorted(maps.Keys(r.remote))
+	asked := slices.SortedFunc(maps.Keys(r.remote), human.CompareNames)
 	var possible []string // the asked nodes on which nothing else prevents the start
 	for _, node := range asked {
 		if r.remote[node] {

@@ -225,7 +225,7 @@ func (r *failover) noNode(v *service) Issue {
 		issue.Text = "no other node is online and not in maintenance mode"
 		issue.Fix = "start a node, or end its maintenance"
 	case len(r.rules.preferred(v.SID, r.survivors)) == 0:
-		issue.Text = fmt.Sprintf("the HA rule or group %s allows it only on %s", rule.Name, human.ShortList(slices.Sorted(maps.Keys(rule.Nodes))))
+		issue.Text = fmt.Sprintf("the HA rule or group %s allows it only on %s", rule.Name, human.ShortList(slices.SortedFunc(maps.Keys(rule.Nodes), human.CompareNames)))
 		issue.Fix = "add a node to " + rule.Name
 	default:
 		var others []string

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Start says whether a guest can start on a node after it has moved there with its local disks.
@@ -128,7 +129,7 @@ func nodeRuleAgainst(s cluster.State, rules haRules, sid, node string) string {
 	case r.Avoids():
 		return fmt.Sprintf("the HA rule %s keeps %s away from %s", r.Name, s.NamedGuest(sid), node)
 	case r.Strict.V:
-		allowedNodes := slices.Sorted(maps.Keys(r.Nodes))
+		allowedNodes := slices.SortedFunc(maps.Keys(r.Nodes), human.CompareNames)
 		return fmt.Sprintf("the HA rule %s allows %s only on %s", r.Name, s.NamedGuest(sid), strings.Join(allowedNodes, ", "))
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -43,6 +44,9 @@ func prefersTimeOf(p cluster.Problem, a cluster.Alert) bool {
 		return false
 	case isLossOfGuests && a.Guest.ID == "" && a.OnlySeen:
 		// The problem began when the guests were lost with their node. The alert has only the time at which a later fault was first seen.
+		return false
+	case p.Code == cluster.HAFailoverFailed && a.Code == cluster.HAServiceError:
+		// The time of a failed failover is that since which its guest is off. With that of the error, it would later jump back.
 		return false
 	case a.Inhibited && a.Code != p.Code:
 		// The alert is inhibited, so neither Problem.Note nor a message mentions it. Users could not tell where its time comes from.
@@ -144,6 +148,10 @@ func unnamedGuestProblems(s cluster.State, problems []cluster.Problem) (all []cl
 	var unseen []cluster.Guest
 	for _, seen := range s.Pager.Lost {
 		g, known := s.Guest(seen.VMID)
+		if s.Guests == nil && !s.HasQuorum() && seen.Kind != "" { // after a boot, the API waits for quorum
+			g = pve.Guest{VMID: seen.VMID, Kind: seen.Kind, Name: seen.Name}
+			known = true
+		}
 		runsAgain := g.IsOn() && !s.IsOffline(g.Node)
 		if !known || named[g.SID()] || runsAgain || !s.Shutdown.IsZero() {
 			continue

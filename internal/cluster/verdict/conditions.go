@@ -123,13 +123,15 @@ func OSDCondition(s cluster.State, o pve.OSD) Condition {
 		return Condition{cluster.Warning, "down"}
 	}
 	c := daemonCondition(s, pve.OSDID(o.ID).String(), o.Node, "up")
-	switch {
+	switch fill := FillCondition(s.Ceph, o); {
+	case fill.Severity == cluster.Critical, fill.Severity != "" && c.Severity == cluster.OK:
+		return fill
 	case c.Severity != cluster.OK:
 		return c
 	case !o.In:
 		return Condition{cluster.Info, "up and out"}
 	case s.Ceph.HasCheck(cephhealth.OSDFull, cephhealth.OSDBackfillFull, cephhealth.OSDNearFull):
-		return Condition{cluster.Info, "up"} // not OK: the checks do not say which OSD is full, so it can be this one
+		return Condition{cluster.Info, "up"} // not OK: its usage can be old or missing, so the checks can be about it too
 	}
 	return c
 }

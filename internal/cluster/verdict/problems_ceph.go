@@ -102,7 +102,7 @@ func osdProblems(s cluster.State) (all []cluster.Problem) {
 		}
 	}
 
-	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.disk, b.disk)) })
+	slices.SortFunc(places, func(a, b place) int { return cmp.Or(human.CompareNames(a.node, b.node), cmp.Compare(a.disk, b.disk)) })
 	for _, at := range slices.Compact(places) {
 		all = append(all, osdProblem(s, at.node, at.disk, down[at]))
 	}
@@ -339,7 +339,7 @@ func checkProblems(s cluster.State, found []cluster.Problem) (all []cluster.Prob
 		case len(flags) > 0 && messageLacksFlags:
 			p.Text += ": " + flagList(flags)
 		default:
-			p.Text += ": " + k.Explanation()
+			p.Text += ": " + k.Explanation() + fullestOSDText(c, k.Code)
 		}
 		if k.Code == cluster.FlagsCheck {
 			p.Cause = afterShutdown(s)

@@ -61,7 +61,7 @@ func StorageConditions(s cluster.State) (all []StorageCondition) {
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b StorageCondition) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node))
+		return cmp.Or(cmp.Compare(a.Name, b.Name), human.CompareNames(a.Node, b.Node))
 	})
 	return all
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // Timeouts of Read. They are short, because a person waits for the result.
@@ -121,7 +122,7 @@ func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.
 				a.Reaches = append(a.Reaches, n.Name)
 			}
 		}
-		slices.Sort(a.Reaches)
+		slices.SortFunc(a.Reaches, human.CompareNames)
 		return a, m, nil
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A diagram is the picture of the cluster: a box for each node, and a line for each corosync link and each network of Ceph.
@@ -116,7 +117,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 		CephUnknown:   cephIsUnknown(s),
 		GuestsUnknown: s.Guests == nil,
 	}
-	for _, name := range slices.SortedFunc(maps.Keys(boxes), compareNames) {
+	for _, name := range slices.SortedFunc(maps.Keys(boxes), human.CompareNames) {
 		d.Boxes = append(d.Boxes, boxes[name])
 	}
 	if d.Dense { // not all boxes fit on the screen, so those with a fault come first

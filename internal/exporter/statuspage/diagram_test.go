@@ -62,9 +62,9 @@ func TestTheDiagramMarksTheFault(t *testing.T) {
 			},
 			want: []string{strings.Replace(pve1, "osd.0=ok", "osd.0=critical", 1), pve2, "pve3=warning link0=info link1=info vm:102=ok mon.pve3=ok osd.4=ok osd.5=ok"},
 		},
-		"an OSD is full, and Ceph's check does not name it": {
+		"an OSD is nearly full, and only its usage shows which one": {
 			metrics: with(good, `ceph_health_detail{name="OSD_NEARFULL",severity="HEALTH_WARN"} 1`),
-			want:    strings.Split(regexp.MustCompile(`(osd.\d)=ok`).ReplaceAllString(pve1+"\n"+pve2+"\n"+pve3, "$1=info"), "\n"),
+			want:    strings.Split(regexp.MustCompile(`(osd.\d)=ok`).ReplaceAllString(pve1+"\n"+pve2+"\n"+strings.Replace(pve3, "osd.5=ok", "osd.5=warning", 1), "$1=info"), "\n"),
 		},
 		"an OSD has never started": {
 			metrics: with(good, `ceph_osd_up{ceph_daemon="osd.9"} 0`),

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/pager/history"
 )
@@ -60,16 +61,26 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		state, facts := h.cfg.readState(ctx)
 		migrations := h.migrations.read(ctx, state, facts)
 		state.Migrations = migrations.progress()
+		name := h.clusterName(ctx, state)
 		wg.Wait()
 
 		return webpage.Compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			v := newView(state, facts, day, historyErr)
+			v.Cluster = name
 			v.Version = h.cfg.Version
 			v.Operations = running
 			v.Migrations = migrations
 			h.write(w, v)
 		}))
 	}, nil
+}
+
+// clusterName returns the name of the cluster. While the API does not answer, a node still has it in its cluster file system.
+func (h home) clusterName(ctx context.Context, s cluster.State) string {
+	if s.Name != "" || s.Guests != nil || s.Remote || h.cfg.History.ClusterName == nil {
+		return s.Name
+	}
+	return h.cfg.History.ClusterName(ctx)
 }
 
 func (h home) write(w http.ResponseWriter, v view) {

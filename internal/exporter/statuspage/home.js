@@ -10,6 +10,7 @@ const search = document.getElementById("search");
 const collator = new Intl.Collator("en", {numeric: true});
 const choices = new Map(); // by the ID of a table
 const folds = new Map(); // whether a fold is open, by its ID
+const savedView = "quorate " + location.pathname; // the key in sessionStorage
 let answer = readAnswer(document.body.cloneNode(true), document.title);
 let refreshing = new AbortController(); // ends the current series of refreshes
 
@@ -31,8 +32,34 @@ function readRow(element) {
 }
 
 function choiceOf(id) {
-  if (!choices.has(id)) choices.set(id, {column: "", descending: false, filters: new Map(), unfolded: false});
+  if (!choices.has(id)) choices.set(id, {column: "", descending: false, filters: new Map(), isOfLink: false, unfolded: false});
   return choices.get(id);
+}
+
+// dropFilters removes the filters of some tables. isOfLink marks a filter that a click in the diagram has set.
+function dropFilters(isMeant) {
+  for (const [id, choice] of choices) {
+    if (isMeant(choice, id)) Object.assign(choice, {filters: new Map(), isOfLink: false});
+  }
+}
+
+// saveView keeps what the reader has chosen, for the way back from a runbook.
+function saveView() {
+  const tables = [...choices].map(([id, choice]) => [id, {...choice, filters: [...choice.filters]}]);
+  sessionStorage.setItem(savedView, JSON.stringify({search: search.value, tables, folds: [...folds]}));
+}
+
+// restoreView does nothing on a new visit: a link in a message must show the whole page.
+function restoreView() {
+  if (!["back_forward", "reload"].includes(performance.getEntriesByType("navigation")[0]?.type)) return;
+  try {
+    const saved = JSON.parse(sessionStorage.getItem(savedView));
+    for (const [id, choice] of saved.tables) choices.set(id, {...choice, filters: new Map(choice.filters)});
+    for (const [id, isOpen] of saved.folds) folds.set(id, isOpen);
+    search.value = saved.search;
+  } catch {
+    // Nothing was saved, or the browser allows no storage.
+  }
 }
 
 // compareCells puts empty cells last in both directions.
@@ -126,11 +153,28 @@ function arrange(page) {
     const matching = tab === tabs[0] ? 0 : arrangeTable(tab, words, searchesAll || tab === current);
     const count = link.querySelector("small");
     if (count && matching !== Number(count.textContent)) count.prepend(matching + " of ");
-    tab.hidden = searchesAll ? matching === 0 : tab !== current;
+    const isFiltered = tab !== tabs[0] && [...choiceOf(tab.id).filters.values()].some(Boolean); // its menu must stay visible
+    tab.hidden = searchesAll ? matching === 0 && !isFiltered : tab !== current;
   }
   page.querySelector("#nothing").hidden = tabs.some(tab => !tab.hidden);
   page.querySelector("header").classList.toggle("short", tabs[0].hidden);
+  arrangeHeader(page);
   addLinks(page);
+}
+
+// arrangeHeader folds similar problems. It also replaces the verdict if the exporter does not answer: its node may be the one that failed.
+function arrangeHeader(page) {
+  for (const line of page.querySelectorAll("header li[data-fold]")) {
+    const isOpen = folds.get(line.dataset.fold) ?? false;
+    if (line.dataset.summary) {
+      const summary = line.cloneNode(false), button = summary.appendChild(document.createElement("button"));
+      button.textContent = line.dataset.summary;
+      button.setAttribute("aria-expanded", isOpen);
+      line.before(summary);
+    }
+    line.hidden = !isOpen;
+  }
+  if (document.body.classList.contains("stale")) page.querySelector("h1").textContent = page.querySelector("#old").dataset.headline;
 }
 
 // withHost returns a URL with another host, or null if the name is not that of a host.
@@ -179,7 +223,7 @@ function update(shown, next) {
 function draw() {
   const page = answer.page.cloneNode(true);
   arrange(page);
-  for (const part of ["nav", "main"]) update(document.querySelector(part), page.querySelector(part));
+  for (const part of ["#old", "nav", "main"]) update(document.querySelector(part), page.querySelector(part));
   for (const menu of document.querySelectorAll("select")) {
     const chosen = choiceOf(menu.closest(".list").id).filters.get(menu.name) ?? "";
     if (menu.value !== chosen) menu.value = chosen;
@@ -206,14 +250,15 @@ async function refresh(signal) {
     if (signal.aborted && !document.body.classList.contains("paused")) return;
     if (!page.querySelector("main #overview")) throw new Error("not the status page");
     answer = readAnswer(page.body, page.title);
+    if (!signal.aborted) document.body.classList.remove("stale");
     draw();
     if (signal.aborted) return;
     document.title = answer.title;
-    document.body.classList.remove("stale");
   } catch {
     if (signal.aborted) return;
     replaceVerdict("OUTDATED");
     document.body.classList.add("stale");
+    draw();
   }
   document.body.classList.remove("paused");
   setTimeout(refresh, refreshDelay(), signal);
@@ -240,18 +285,23 @@ function restartAfterSleep() {
 
 document.addEventListener("visibilitychange", restart);
 document.addEventListener("click", event => {
-  const target = event.target.closest("th, .more, summary, a[data-column]");
+  const target = event.target.closest("th, .more, summary, a[data-column], header button");
   if (!target) return;
   if (target.matches("a")) { // of the diagram: the browser opens its tab
-    choiceOf(target.hash.slice(1)).filters = new Map([[target.dataset.column, target.textContent]]);
+    Object.assign(choiceOf(target.hash.slice(1)), {filters: new Map([[target.dataset.column, target.textContent]]), isOfLink: true});
     return;
+  }
+  if (target.matches("header button")) {
+    const id = target.parentNode.dataset.fold;
+    folds.set(id, !folds.get(id));
+    return draw();
   }
   const choice = choiceOf(target.closest(".list").id);
   if (target.matches("summary")) {
     event.preventDefault();
     folds.set(target.parentNode.id, !target.parentNode.open);
   } else if (target.matches("th")) {
-    choice.descending = choice.column === target.textContent && !choice.descending;
+    choice.descending = choice.column === target.textContent ? !choice.descending : target.hasAttribute("data-descending");
     choice.column = target.textContent;
   } else {
     choice.unfolded = true;
@@ -259,17 +309,28 @@ document.addEventListener("click", event => {
   draw();
 });
 document.addEventListener("input", ({target}) => {
-  if (target.matches("select")) choiceOf(target.closest(".list").id).filters.set(target.name, target.value);
-  if (target === search) for (const choice of choices.values()) choice.unfolded = false;
+  if (target.matches("select")) {
+    const choice = choiceOf(target.closest(".list").id);
+    choice.filters.set(target.name, target.value);
+    choice.isOfLink = false;
+  }
+  if (target === search) {
+    // A search keeps only the filters that the reader has chosen on this tab.
+    dropFilters((choice, id) => choice.isOfLink || "#" + id !== location.hash);
+    for (const choice of choices.values()) choice.unfolded = false;
+  }
   draw();
 });
+addEventListener("pagehide", saveView);
 addEventListener("hashchange", () => {
+  dropFilters((choice, id) => choice.isOfLink && "#" + id !== location.hash);
   draw();
   scrollTo(0, 0);
 });
 
 search.hidden = false;
 document.body.classList.add("scripted");
+restoreView();
 draw();
 setTimeout(refresh, refreshDelay(), refreshing.signal);
 restartAfterSleep();

@@ -51,10 +51,10 @@ func TestBrowserSortsByValue(t *testing.T) {
 	b.expect(texts(guestNames), "vm:102 (db1),vm:100 (gateway1),vm:103 (mail1),vm:101 (web1),ct:104 (dns1)")
 	// 256.0 MiB is less than 1.2 GiB. 102 has no value, and is last in both directions.
 	b.click("th button", "Memory")
-	b.expect(texts(guestNames), "vm:100 (gateway1),ct:104 (dns1),vm:101 (web1),vm:103 (mail1),vm:102 (db1)")
-	b.click("th button", "Memory")
 	b.expect(texts(guestNames), "vm:103 (mail1),vm:101 (web1),ct:104 (dns1),vm:100 (gateway1),vm:102 (db1)")
 	b.expect(texts("th[aria-sort=descending]"), "Memory")
+	b.click("th button", "Memory")
+	b.expect(texts(guestNames), "vm:100 (gateway1),ct:104 (dns1),vm:101 (web1),vm:103 (mail1),vm:102 (db1)")
 	b.click("th button", "Guest")
 	b.expect(texts(guestNames), "vm:100 (gateway1),vm:101 (web1),vm:102 (db1),vm:103 (mail1),ct:104 (dns1)")
 }
@@ -217,7 +217,7 @@ func TestBrowserShowsNoOldStateAsCurrentAfterAPause(t *testing.T) {
 	// The computer was suspended for an hour, and the exporter has failed.
 	page.view.Store(nil)
 	resume(func() { b.eval(`Date.now = () => new Date().getTime() + 3600e3`) })
-	b.expect(state, "visible,OUTDATED: lab,grayscale(1),The exporter does not answer. The values below are outdated.")
+	b.expect(state, "visible,OUTDATED: lab,grayscale(1),The exporter does not answer. The values below are outdated. Try the page of pve2.")
 }
 
 func TestBrowserWithoutJavaScriptShowsAllTables(t *testing.T) {

@@ -78,7 +78,11 @@ func (b *browser) checkFirstScreen(name string, c sample) {
 }
 
 func (b *browser) checkEachTab(name string, draws bool) {
-	const tabs = "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware,Alerts,History"
+	b.checkTabs(name, "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware,Alerts,History", draws)
+}
+
+// checkTabs checks that the page has these tabs, separated by commas, and that each fits the screen.
+func (b *browser) checkTabs(name, tabs string, draws bool) {
 	b.expect(texts("nav a")+`.map(text => text.split(" ")[0])`, tabs)
 	for tab := range strings.SplitSeq(tabs, ",") {
 		id := strings.ToLower(tab)

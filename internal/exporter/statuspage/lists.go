@@ -75,7 +75,7 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 		Filters: []string{"State"},
 	}
 
-	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
+	byName := func(a, b cluster.Node) int { return human.CompareNames(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
 		state := verdict.NodeCondition(s, n)
 		cpu, memory := load.ofNode(n.Name, state)
@@ -113,13 +113,21 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 			memory,
 			root,
 			running,
-			plain(n.HA),
+			haCell(s, n.HA),
 			formattedCell(latest.Temperature, n.Name, "%.0f °C"),
 			updates,
 			uptime,
 		})
 	}
 	return t
+}
+
+// haCell shows the state of a node or a guest in HA. Without quorum, that is only the last one before the loss, so the cell is empty.
+func haCell(s cluster.State, state string) cell {
+	if !s.HasQuorum() {
+		return cell{}
+	}
+	return plain(state)
 }
 
 // mayHavePage reports whether a link to the status page of a node can work. If this node has no quorum, a node that looks offline from here
@@ -139,7 +147,7 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 		Filters: []string{"Type", "Node", "State", "HA"},
 	}
 
-	byNode := func(a, b verdict.GuestCondition) int { return compareNames(a.Node, b.Node) }
+	byNode := func(a, b verdict.GuestCondition) int { return human.CompareNames(a.Node, b.Node) }
 	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
 		id := g.ID().Label()
 		kind := "VM"
@@ -171,7 +179,7 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 			memory,
 			disk,
 			uptime,
-			plain(ha[id]),
+			haCell(s, ha[id]),
 			plain(strings.ReplaceAll(g.Tags, ";", " ")),
 		})
 	}
@@ -181,14 +189,6 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 // guestCell names a guest, and links to one of its tabs in Proxmox VE.
 func guestCell(s cluster.State, g verdict.GuestCondition, tab string) cell {
 	return number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
-}
-
-// compareNames orders names by their trailing number, so that pve2 comes before pve10.
-func compareNames(a, b string) int {
-	const digits = "0123456789"
-	byPrefix := cmp.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits))
-	byLength := len(a) - len(b) // with equal prefixes, the longer name has the larger number
-	return cmp.Or(byPrefix, byLength, cmp.Compare(a, b))
 }
 
 // storageTable lists the storages. It has no column for free space: /cluster/resources has only the size and the used bytes, and their
@@ -250,12 +250,14 @@ func osdTable(f collector.Facts, s cluster.State) table {
 
 	for _, o := range osdsByID(s) {
 		name := osdName(o)
+		fill := fullnessCell(used[name], total[name])
+		fill.Severity = verdict.FillCondition(s.Ceph, o).Severity
 		t.Rows = append(t.Rows, []cell{
 			plain(name).at(placeOfNode(s, o.Node, osdsTab)),
 			plain(classes[name]),
 			plain(o.Node),
 			condition(verdict.OSDCondition(s, o)),
-			fullnessCell(used[name], total[name]),
+			fill,
 		})
 	}
 	return t

@@ -26,10 +26,10 @@ func (b backups) card() card {
 		return c
 	}
 
-	var stopped []verdict.Line   // stopped guests without any backup
-	var undecided []verdict.Line // guests with an older backup that the rules cannot check
-	var times []float64          // of the backups that are recent
-	faults := map[string]int{}   // the number of guests with each fault
+	var stopped []verdict.Line          // stopped guests without any backup
+	var undecided []verdict.Line        // guests with an older backup that the rules cannot check
+	var recent []verdict.GuestCondition // guests with a recent backup
+	faults := map[string]int{}          // the number of guests with each fault
 	for _, g := range b.worstFirst() {
 		at, isKnown := b.lastBackup[g.ID().Label()]
 		fault := b.fault(g)
@@ -48,7 +48,7 @@ func (b backups) card() card {
 		case !isKnown:
 			c.add(cluster.Warning, g.Guest.String(), "no backup known")
 		case b.recent[g.ID().Label()] > 0:
-			times = append(times, at)
+			recent = append(recent, g)
 		default:
 			text := "last good one " + ago(at, b.state.At).Text + "; unknown if a newer one is due"
 			undecided = append(undecided, verdict.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: text})
@@ -81,22 +81,23 @@ func (b backups) card() card {
 	if len(c.lines) > 0 {
 		c.Severity = c.lines[0].Severity
 	}
-	c.Note = b.cardNote(times)
+	c.Note = b.cardNote(recent)
 	if n := faults[noBackupJob]; n > 0 && c.More() > 0 {
 		c.Note = strings.TrimSpace("No backup job: " + human.Count(n, "running guest") + ". " + c.Note)
 	}
 	return c
 }
 
-// cardNote describes the guests that have no line on the card. recent has the Unix times of the recent backups.
-func (b backups) cardNote(recent []float64) string {
+// cardNote describes the guests that have no line on the card. recent has those with a recent backup, the oldest first.
+func (b backups) cardNote(recent []verdict.GuestCondition) string {
 	switch {
 	case !b.agesJudged:
 		return needsPrometheus(b.state, "Old backups, and those of other nodes,")
 	case recent == nil:
 		return ""
 	}
-	return "Recent backups: " + human.Count(len(recent), "guest") + ", the oldest " + ago(slices.Min(recent), b.state.At).Text + "."
+	oldest := recent[0]
+	return "Recent backups: " + human.Count(len(recent), "guest") + ", the oldest " + b.lastGood(oldest).Text + ", of " + oldest.Guest.String() + "."
 }
 
 // worstFirst orders the guests by their faults, and then by their last backups. Guests without a job are last: they are

@@ -37,7 +37,7 @@ func TestGuestsWithoutAJobDoNotHideAFailedBackup(t *testing.T) {
 [warning] vm:136 (web6): too old; last good one 3d 9h ago
 [warning] vm:171 (web11): too old; last good one 3d 9h ago
 and 38 more
-No backup job: 35 running guests. Recent backups: 71 guests, the oldest 9h 0m ago.`
+No backup job: 35 running guests. Recent backups: 71 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`
 	if d := cmp.Diff(want, textOfCard(neglectedMorning(t, sevenOClock()).Cards[ofBackups])); d != "" {
 		t.Error(d)
 	}

@@ -110,7 +110,18 @@ func spaces(s cluster.State, latest history.Latest) (all []space, unknown []stri
 	for _, name := range slices.Sorted(maps.Keys(pools)) {
 		all = append(all, pools[name])
 	}
-	return all, unknown
+	return append(all, fullOSDs(s)...), unknown
+}
+
+// fullOSDs returns the OSDs that are full or nearly full. One of them stops the writes of a pool that still has space on others.
+func fullOSDs(s cluster.State) (all []space) {
+	for _, o := range osdsByID(s) {
+		if fill := verdict.FillCondition(s.Ceph, o); fill.Severity != "" {
+			usage := verdict.StorageUsage{Severity: fill.Severity, Used: s.Ceph.Fill.Used[o.ID], IsFull: fill.Severity == cluster.Critical}
+			all = append(all, newSpace(osdName(o)+" on "+o.Node, usage, 0))
+		}
+	}
+	return all
 }
 
 // poolOf returns the pool with the data of an RBD storage in the cluster's own Ceph, or "" for any other storage.

@@ -22,7 +22,7 @@ func updatesCard(f collector.Facts, s cluster.State, latest history.Latest) card
 	byUnknown := map[string][]string{}
 	var toReboot []string
 	var waiting, undecided int
-	for _, node := range slices.SortedFunc(slices.Values(s.NodeNames()), compareNames) {
+	for _, node := range slices.SortedFunc(slices.Values(s.NodeNames()), human.CompareNames) {
 		unknown := unknownText(node, updates, reboots)
 		if unknown != "" {
 			byUnknown[unknown] = append(byUnknown[unknown], node)

@@ -52,6 +52,13 @@ func (t table) ID() string { return strings.ToLower(t.Title) }
 // HasFilter reports whether the user can filter the rows by the values of a column.
 func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters, column) }
 
+// SortsDown reports whether the first click on a column puts its largest values first, because those are the ones that people look for.
+func (table) SortsDown(column string) bool {
+	return slices.Contains([]string{
+		"CPU", "Memory", "Disk", "Root disk", "Used", "Temperature", "Wear", "Updates", "Running guests", "Last backup task", "For", "Duration",
+	}, column)
+}
+
 // Fault returns the severity with which the table's tab is marked, or "" for no mark. The rows of the history table do not count, because
 // they are past events. That table is recognized by Shown, which no other table sets.
 func (t table) Fault() cluster.Severity {

@@ -44,7 +44,7 @@ func newUnjudgedGuests(s cluster.State, problems []cluster.Problem) *unjudgedGue
 		return nil
 	}
 
-	slices.Sort(u.Nodes)
+	slices.SortFunc(u.Nodes, human.CompareNames)
 	u.Nodes = slices.Compact(u.Nodes)
 	return &u
 }

@@ -110,13 +110,17 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
 	v.Diagram.listLostGuests(s, saved)
 
+	guestList := guestTable(s, guests, f.States(metricname.PVEHAState), load)
+	if s.Guests == nil {
+		guestList = lastKnownGuests(s, v.Problems)
+	}
 	v.Lists = shownTables(
-		nodeTable(s, found, load, latest),
-		guestTable(s, guests, f.States(metricname.PVEHAState), load),
-		storageTable(s, latest),
+		unlessUnread(s, nodeTable(s, found, load, latest)),
+		guestList,
+		unlessUnread(s, storageTable(s, latest)),
 		poolTable(f, s),
 		osdTable(f, s),
-		saved.table(),
+		unlessUnread(s, saved.table()),
 		hardwareTable(f, s),
 		alertTable(s),
 	)

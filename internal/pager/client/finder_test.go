@@ -59,7 +59,7 @@ func TestAlertsHaveTheStartFromPrometheusAndTheSilenceFromAlertmanager(t *testin
 			{Code: "NewAlert", Severity: "warning", Guest: cluster.Guest{ID: "ct:7", Name: "dns"}, Summary: "NewAlert", Since: time.Unix(1100, 0), OnlySeen: true},
 			{Code: "CephMonDown", Severity: "warning", Daemon: "mon.pve3", Summary: "A monitor is down", Since: time.Unix(1200, 0), OnlySeen: true, Firing: true, Inhibited: true},
 		},
-		Lost:     []cluster.LastSeen{{VMID: 104, Name: "db", Ran: true}},
+		Lost:     []cluster.LastSeen{{VMID: 104, Kind: "qemu", Name: "db", Ran: true}},
 		Shutdown: time.Unix(900, 0),
 	}
 	if d := cmp.Diff(want, got); d != "" || err != nil {

@@ -86,7 +86,7 @@ func (e *evidence) resetNodes(ctx context.Context, losses []Alert) (names []stri
 			}
 		}
 	}
-	slices.Sort(names)
+	slices.SortFunc(names, human.CompareNames)
 	return slices.Compact(names)
 }
 
@@ -96,7 +96,7 @@ func (e *evidence) nodesOf(ctx context.Context, query string) (names []string) {
 	for _, s := range all {
 		names = append(names, string(s.Metric["node"]))
 	}
-	slices.Sort(names)
+	slices.SortFunc(names, human.CompareNames)
 	return names
 }
 

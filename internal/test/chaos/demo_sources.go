@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/collector"
@@ -149,6 +150,10 @@ func (d *Demo) addLoad(rows []pve.Resource) {
 	}
 
 	for i, row := range rows {
+		// For Proxmox VE, the size of an RBD storage is the data of its pool, and what the pool can still take.
+		if row.Type == "storage" && strings.HasSuffix(row.ID, "/rbd") && d.week.has(osdFull) {
+			rows[i].MaxDisk = row.Disk
+		}
 		if row.Type == "node" && row.CPU.Known {
 			rows[i].CPU.V += busyCores[row.Node] / row.MaxCPU.V
 			rows[i].Mem.V += moreMemory[row.Node]

@@ -35,6 +35,7 @@ func (d *Demo) Exporter(node string) (http.Handler, error) {
 	}
 	config := simulatedViews{d.week.sequence}.serverConfig(h)
 	config.History.Cluster = func(context.Context) ([]history.Source, error) { return d.historySources(), nil }
+	config.History.ClusterName = func(context.Context) string { return clusterName }
 	config.API = d.apiOf(n)
 	config.Version = "on a simulated cluster"
 	pages, err := server.New(config)

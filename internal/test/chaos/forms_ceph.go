@@ -38,6 +38,7 @@ func cephForms() []form {
 		says(unknownLoss + `Ceph was not asked whether its OSDs can stop`),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
+		says(`the fullest is {D} with {X} %`, thereIs(osdFull, backfillFull, osdNearFull)),
 		says(`Reads and writes in Ceph are paused`, alert("CephIOPaused")),
 
 		says(`{D}( on {N})? (is|are) down( and out)?`, daemonsAreDown),

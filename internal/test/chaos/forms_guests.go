@@ -71,6 +71,7 @@ func guestForms() []form {
 		says(`HA tries to start it`, underHA(true), guestsHold(haStateIs("started"))),
 		says(`HA should have restarted (it|them) by now: check {C}`, guestsAreOff),
 
+		says(`{G} should run, but is reported as off`, alert("GuestDown")),
 		says(`Guest {G} does not run|{G} does not run(, although no task has stopped it)?`, guestsAreOff, guestsShouldRun),
 		says(`It should run on {N}, and no task has stopped it`, guestsAreOn),
 		says(`Guest {G} is still off after the failure of {N}`, guestsAreOff, guestsShouldRun),
