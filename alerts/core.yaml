@@ -295,7 +295,7 @@ groups:
             {{ if $inError }}HA could not start it{{ with $off }} on {{ . | first | label "node" }}{{ end }}, and has given up (state error).
             {{- else }}HA has not started it on another node.{{ end }}
             First step: {{ if $inError }}Remove the cause, which the status page or the log of its last failed task shows. Then run
-            {{- else }}Open the exporter's status page, which shows why the guest does not run. Or run `ha-manager status` on a node.
+            {{- else }}Open the exporter's status page, which shows why. Or run `ha-manager status`.
             If it has the HA state error, remove the cause, run{{ end }}
             `ha-manager set {{ $sid }} --state disabled`, wait until `ha-manager status` shows that state,
             and run `ha-manager set {{ $sid }} --state started`.
@@ -336,7 +336,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared storage also counts if
-      # pvestatd has stopped reporting on several nodes together: the storage is then only the probable cause.
+      # pvestatd runs but reports nothing, or has stopped reporting on several nodes together: the storage is then only the probable cause.
       # The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
       # The subject is "backups", as for all storage alerts. It stays as released, because users route by it.
       - alert: GuestStorageLost

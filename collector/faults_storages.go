@@ -13,8 +13,8 @@ var (
 		"1 if the node is online, but its pvestatd has sent nothing for 5 minutes, else 0. It is 0 for a node that shuts down. "+
 			"An exporter on a node has another node only while that is silent, and the value is 0. Absent without quorum.", "node")
 	storageHangs = NewGauge("quorate_storage_probably_hangs",
-		"1 for a shared storage if running guests of the node have disks there, and pvestatd has stopped reporting on this node and "+
-			"on others together. Else absent.", "node", "storage")
+		"1 for a shared storage if running guests of the node have disks there, and pvestatd has stopped reporting on this node: "+
+			"although it runs, or together with that of other nodes. Else absent.", "node", "storage")
 	storageUnavailable = NewGauge("quorate_storage_unavailable",
 		"1 if a storage is not available on the node, else 0. Absent without quorum, while pvestatd sends nothing, "+
 			"and while a fault of Ceph or of a local pool explains it.", "node", "storage")

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// addSilences adds to a state why its silent nodes report nothing: they shut down, or they may wait for the same storage.
+// addSilences adds to a state why its silent nodes report nothing: they shut down, or they may wait for a storage.
 func (s *Scrape) addSilences(state *cluster.State) {
 	for i, n := range state.Nodes {
 		state.Nodes[i].ShutsDown = n.Silent && s.shutsDown(*state, n.Name)
@@ -54,6 +54,6 @@ func (f Facts) AddSilentNodes(s *cluster.State) {
 		n := &s.Nodes[i]
 		inMetrics, _ := seen.Node(n.Name)
 		n.Silent = n.Silent || n.Online && inMetrics.Silent
-		n.SilentWithOthers = n.SilentWithOthers || n.Silent && hangs[n.Name] == 1
+		n.WaitsForStorage = n.WaitsForStorage || n.Silent && hangs[n.Name] == 1
 	}
 }

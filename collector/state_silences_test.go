@@ -2,16 +2,20 @@ package collector
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodefacts"
 )
 
 // A silentCluster has three nodes with the storages local, nas and rbd. The VM 10N runs on pveN. Only vm:101 has its disk on nas. The
@@ -21,6 +25,7 @@ type silentCluster struct {
 	t        *testing.T
 	exporter *testExporter
 	nasType  string
+	services *nodefacts.Local // may be nil
 
 	boot, now time.Time
 	offline   map[string]bool
@@ -56,6 +61,7 @@ func (c *silentCluster) startExporter() {
 	sources := Sources{
 		Node:     "pve1",
 		Faults:   tracker,
+		Services: c.services,
 		PVE:      &PVESource{API: c, Silences: faults.NewSilences(now)},
 		Failover: func(context.Context) (*pve.Failover, error) { return failover, nil },
 	}
@@ -213,7 +219,7 @@ func TestNodesThatGoSilentTogetherBlameTheirSharedStorage(t *testing.T) {
 		c.wantHang()
 	}
 
-	const want = "storage nas probably hangs: pvestatd has stopped reporting on several nodes together, and 1 running guest has disks there: vm:101"
+	const want = "storage nas probably hangs on pve1: pvestatd has stopped reporting, and 1 running guest has disks there: vm:101"
 	isHang := func(p cluster.Problem) bool {
 		return p.Severity == cluster.Critical && strings.HasPrefix(p.Sentence(), want)
 	}
@@ -327,6 +333,38 @@ func TestWhichTypesOfSharedStorageAreBlamed(t *testing.T) {
 			} else {
 				c.want()
 			}
+		})
+	}
+}
+
+// unitStates is an API that answers each request with one active-state of systemd.
+type unitStates string
+
+func (state unitStates) Do(ctx context.Context, _, path string, _ pve.Params, out any) error {
+	return state.GetOnce(ctx, path, out)
+}
+
+func (state unitStates) GetOnce(_ context.Context, _ string, out any) error {
+	if out == nil { // the test whether pvedaemon answers
+		return nil
+	}
+	return json.Unmarshal(fmt.Appendf(nil, `{"active-state": %q, "unit-state": "enabled"}`, state), out)
+}
+
+func TestOneSilentNodeBlamesItsStorageIfPvestatdRuns(t *testing.T) {
+	for state, want := range map[unitStates][]string{"active": {"nas on pve1", "qemu/101 web"}, "failed": nil, "inactive": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newSilentCluster(t)
+			c.services = nodefacts.NewLocal(state, "pve1", func() bool { return true }, func() time.Time { return c.now }, slog.New(slog.DiscardHandler))
+			c.startExporter()
+			go c.services.Run(t.Context()) // it returns no error
+
+			c.hang("pve1")
+			for range 6 {
+				synctest.Wait()
+				c.wait(15 * time.Second)
+			}
+			c.want(want...)
 		})
 	}
 }

@@ -366,7 +366,7 @@ groups:
         title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have $if_storage_hangs()probably {{ end }}lost their storage {{ $labels.storage }}'
         end: storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}, or is no longer used
         description: >-
-          Storage {{ $labels.storage }} $if_storage_hangs()probably hangs: pvestatd has stopped reporting on several nodes together.
+          Storage {{ $labels.storage }} $if_storage_hangs()probably hangs: pvestatd has stopped reporting.
           {{- else }}is not available on {{ or $labels.node "several nodes" }}.{{ end }}
           {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
           {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
@@ -402,7 +402,8 @@ groups:
           {{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }}
           no access to storage {{ $labels.storage }}
           {{- if not $labels.node }}
-          {{- with printf "quorate:storage_away{cluster=%q, storage=%q}" (or $labels.cluster "") $labels.storage | query | sortByLabel "node" }}: $nodes(){{ end }}
+          {{- $away := printf "group by (node) (quorate:storage_away{cluster=%q, storage=%q})" (or $labels.cluster "") $labels.storage }}
+          {{- with $away | query | sortByLabel "node" }}: $nodes(){{ end }}
           {{- end }}. Guests with disks there may hang, and backups to it fail.
 
   # Which guest needs which storage changes seldom.

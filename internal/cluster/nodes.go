@@ -27,8 +27,8 @@ type Node struct {
 	Silent bool `json:"silent,omitempty"`
 	// ShutsDown is true for a silent node whose shutdown has stopped pvestatd.
 	ShutsDown bool `json:"-"`
-	// SilentWithOthers is true for a silent node if several nodes have gone silent together, as they do when a shared storage hangs.
-	SilentWithOthers bool `json:"-"`
+	// WaitsForStorage is true for a silent node whose pvestatd probably waits for a storage: it still runs, or other nodes are silent too.
+	WaitsForStorage bool `json:"-"`
 	// OnlyInCorosync is true if the node is not online, but a member of corosync: it runs and votes, and its pve-cluster does not work.
 	OnlyInCorosync bool `json:"onlyInCorosync,omitempty"`
 }

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -18,11 +17,6 @@ const (
 	// maxRoundDelay is the most by which slow rounds extend silentAfter. Each backup server that is off costs a round 7 s, and each NFS
 	// server 10 s.
 	maxRoundDelay = 3 * time.Minute
-	// maxSilenceSpread is the longest time between the last reports of nodes that wait for the same storage. An NFS client answers from
-	// its cache for up to a minute.
-	maxSilenceSpread = 2 * time.Minute
-	// lastingSilence is the time after which a common silence stays one for each of its nodes, also if the others leave or report again.
-	lastingSilence = 4 * time.Minute
 )
 
 // Silences finds the online nodes whose pvestatd reports nothing. Proxmox VE repeats the last report of such a node for five minutes, so
@@ -43,6 +37,8 @@ type nodeReport struct {
 	isSilent   bool
 	hasResumed bool // the node is silent, although its uptime has changed once
 	wasCommon  bool // its silence has lasted beside that of another node
+
+	daemon pve.ServiceState // the last known state of pvestatd in this silence
 }
 
 // NewSilences returns Silences that have seen no node yet.
@@ -149,45 +145,4 @@ func (s *Silences) WasSilentAt(node string, at time.Time) bool {
 
 	report := s.reports[node]
 	return report != nil && report.isSilent && report.isOldAt(at)
-}
-
-// AddTo sets SilentWithOthers for the nodes of a state. Their fields Silent and ShutsDown must be set.
-func (s *Silences) AddTo(state *cluster.State) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	// If its corosync or pmxcfs fails, a node gets no reports from any other.
-	if !state.HasQuorum() || len(state.Down) > 0 {
-		return
-	}
-
-	silent := map[string]*nodeReport{}
-	for _, n := range state.Nodes {
-		if report := s.reports[n.Name]; n.Silent && !n.ShutsDown && report != nil && report.isSilent {
-			silent[n.Name] = report
-		}
-	}
-
-	hasCommon := false
-	for _, report := range silent {
-		isCommon := report.beganWithAnotherOf(silent)
-		if isCommon && s.now().Sub(report.changedAt) >= lastingSilence {
-			report.wasCommon = true
-		}
-		hasCommon = hasCommon || isCommon || report.wasCommon
-	}
-
-	// The cause of a common silence also hits a node whose pvestatd was dead before.
-	for i, n := range state.Nodes {
-		state.Nodes[i].SilentWithOthers = hasCommon && silent[n.Name] != nil
-	}
-}
-
-func (r *nodeReport) beganWithAnotherOf(silent map[string]*nodeReport) bool {
-	for _, other := range silent {
-		if other != r && other.changedAt.Sub(r.changedAt).Abs() <= maxSilenceSpread {
-			return true
-		}
-	}
-	return false
 }

@@ -13,6 +13,8 @@ type savedSilence struct {
 	Since      time.Time `json:"since"`            // shows which silences began together
 	HasResumed bool      `json:"resumed,omitempty"`
 	WasCommon  bool      `json:"common,omitempty"`
+
+	Daemon pve.ServiceState `json:"daemon,omitempty"`
 }
 
 // Memory returns the silent nodes as JSON, for Restore.
@@ -23,7 +25,7 @@ func (s *Silences) Memory() ([]byte, error) {
 	all := map[string]savedSilence{}
 	for node, r := range s.reports {
 		if r.isSilent {
-			all[node] = savedSilence{Uptime: r.uptime.V, Since: r.changedAt, HasResumed: r.hasResumed, WasCommon: r.wasCommon}
+			all[node] = savedSilence{Uptime: r.uptime.V, Since: r.changedAt, HasResumed: r.hasResumed, WasCommon: r.wasCommon, Daemon: r.daemon}
 		}
 	}
 	return json.Marshal(all)
@@ -54,6 +56,7 @@ func (s *Silences) Restore(saved []byte) error {
 			isSilent:   true,
 			hasResumed: silence.HasResumed,
 			wasCommon:  silence.WasCommon,
+			daemon:     silence.Daemon,
 		}
 	}
 	return nil

@@ -6,10 +6,12 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A storage that hangs has no status: pvestatd waits for it, and then reports nothing at all. A request for its status would hang too, and
-// block one of the three API workers of the node. So the only evidence is that several nodes have gone silent together.
+// block one of the three API workers of the node. So the only evidence is a silent node whose pvestatd still runs, or that
+// several nodes have gone silent together.
 
 // A HangingStorage is a storage for which a silent node probably waits, and on which running guests of that node have disks.
 type HangingStorage struct{ Name, Node string }
@@ -27,7 +29,7 @@ func HangingStorages(s cluster.State) (all []HangingStorage) {
 // guestsOnHangingStorage returns the running guests of the node of a storage that have disks there, if that storage probably hangs.
 func guestsOnHangingStorage(s cluster.State, v cluster.Storage) (all []pve.Guest) {
 	n, _ := s.Node(v.Node)
-	if !n.SilentWithOthers || !v.CanBlockPvestatd() || waitsForCephFS(s) {
+	if !n.WaitsForStorage || !v.CanBlockPvestatd() || waitsForCephFS(s) {
 		return nil
 	}
 
@@ -67,5 +69,6 @@ func (c *StorageCondition) addHang(s cluster.State, reports []cluster.Storage) {
 
 // hangText returns the text of the problem of a storage that probably hangs.
 func (c StorageCondition) hangText() string {
-	return fmt.Sprintf("%s probably hangs: pvestatd has stopped reporting on several nodes together, and %s disks there", c.title(), c.guestsHave())
+	nodes := human.ShortList(c.hangsOn)
+	return fmt.Sprintf("%s probably hangs on %s: pvestatd has stopped reporting, and %s disks there", c.title(), nodes, c.guestsHave())
 }

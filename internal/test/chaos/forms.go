@@ -91,7 +91,7 @@ func otherForms() []form {
 
 		says(`Guests (on {N} )?have lost their storage nas|Storage nas is not available( on (several nodes|{N}))?`+withGuests, thereIs(storageAway)),
 		says(`Guests (on {N} )?have probably lost their storage (nas|rbd)`, thereIs(storageAway), thereIs(statusStale)),
-		says(`Storage (nas|rbd) probably hangs(: pvestatd has stopped reporting on several nodes together)?`+withGuests, thereIs(storageAway), thereIs(statusStale)),
+		says(`Storage (nas|rbd) probably hangs(( on {N})?: pvestatd has stopped reporting)?`+withGuests, thereIs(storageAway), thereIs(statusStale)),
 		says(`({N} has|Nodes have) no access to storage nas(: {N})?`, thereIs(storageAway)),
 		says(`Guests with disks there may hang, and backups to it fail`, guestStorageIsAway),
 		says(`{X} nodes have no access to storage nas(: {N})?`, thereIs(storageAway), countsNodesWithoutStorage),

@@ -121,6 +121,9 @@ func (s standIn) query(_ context.Context, expr string, _ time.Time) (promql.Vect
 		if sample.F < 0 && strings.HasSuffix(expr, "> 0") {
 			continue
 		}
+		if sample.Metric.Get("node") == "" && strings.HasPrefix(expr, "group by (node) (") { // only the alert can lack its node
+			continue
+		}
 		if sample.Metric.Get("name") != "" || !strings.Contains(expr, "name!~") { // that query finds only guests with a name
 			answer = append(answer, sample)
 		}

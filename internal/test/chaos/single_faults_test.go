@@ -141,15 +141,16 @@ func pmxcfsRows() []singleFault {
 	}
 }
 
-// Proxmox VE repeats the last status of pvestatd for 5 minutes. Neither HA nor the start of a guest needs it.
+// Proxmox VE repeats the last status of pvestatd for 5 minutes. Neither HA nor the start of a guest needs it. The guests are
+// in Ceph where it hangs, because on a NAS that is the sign of a storage that hangs.
 func pvestatdRows() []singleFault {
-	c := rowCluster{}
+	c, inCeph := rowCluster{}, rowCluster{ceph: true}
 	unknown := warns("NodeStatusUnknown", 10, "pve2", "pvestatd")
 	return []singleFault{
 		c.breaks(unitPvestatd, unitDead).gives(keepsRunning, keepsRunning, unknown),
-		c.breaks(unitPvestatd, unitHangs).gives(keepsRunning, keepsRunning, unknown),
+		inCeph.breaks(unitPvestatd, unitHangs).gives(keepsRunning, keepsRunning, unknown),
 		c.breaks(unitPvestatd, failsAtBoot).gives(startsAgain, startsAgain, unknown),
-		c.breaks(unitPvestatd, unitHangs).withCrash().gives(keepsRunning, remainsOff, pages("GuestDown", 5, plainGuestName), unknown),
+		inCeph.breaks(unitPvestatd, unitHangs).withCrash().gives(keepsRunning, remainsOff, pages("GuestDown", 5, plainGuestName), unknown),
 	}
 }
 

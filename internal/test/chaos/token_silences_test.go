@@ -60,3 +60,17 @@ func endsNoAlert(r *tokenRun) {
 		r.t.Fatalf("an alert has ended:\n%s", r.story())
 	}
 }
+
+func TestATokenTellsANASThatHangsOneNodeFromADeadPvestatd(t *testing.T) {
+	hangs := func(r *tokenRun) { r.breakUnit(r.faultyNode(), unitPvestatd, unitHangs) }
+	allDie := func(r *tokenRun) {
+		for _, n := range r.nodes {
+			r.breakUnit(n, unitPvestatd, unitDead)
+		}
+	}
+
+	playTokenCases(t, []tokenCase{
+		{name: "it waits on one node", begin: hangs, look: endsNoAlert, want: []string{"GuestStorageLost", "NodeStatusUnknown pve2"}},
+		{name: "it is dead on all nodes", begin: allDie, want: []string{"NodeStatusUnknown pve1", "NodeStatusUnknown pve2", "NodeStatusUnknown pve3"}},
+	})
+}

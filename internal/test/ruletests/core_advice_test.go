@@ -119,7 +119,7 @@ func guestOffCases() []namingCase {
 		{
 			name: "a failover that hangs", alert: "HAFailoverFailed", labels: byID, series: []string{lostGuest("qemu/101", "db", "starts")},
 			want: "Guest vm:101 (db) was lost with node pve3. HA has not started it on another node.",
-			step: "Open the exporter's status page, which shows why the guest does not run. Or run `ha-manager status` on a node." + ifGivenUp,
+			step: "Open the exporter's status page, which shows why. Or run `ha-manager status`." + ifGivenUp,
 		},
 	}
 }
