@@ -251,6 +251,11 @@ func earlyRestartCases() []restartCase {
 			},
 		},
 		{
+			name: "a pool fails, and its node is then no longer asked", onlyToken: []string{"ZFSPoolDegraded", "NodeStatusUnknown"},
+			before: func(r *restartRun) { r.beginCondition(subject{kind: zfsSuspended, node: r.faultyNode()}) },
+			begin:  func(r *restartRun) { r.breakUnit(r.faultyNode(), unitPvestatd, unitDead) },
+		},
+		{
 			// A disk that was replaced has no series, so its alerts end when the rules drop their last value.
 			name: "disks fail", alerts: []string{"DiskFailing", "DiskWearOut"}, readAfter: 12 * time.Hour, endsWithin: restartWatched,
 			before: func(r *restartRun) { r.headroom.hasBadDisk = true },

@@ -13,6 +13,7 @@ var untypedReturns = map[string]string{
 	"GET /nodes/{node}/ceph/mon[] host":         "the schema of 8.4 says boolean",
 	"GET /nodes/{node}/disks/list[] osdid-list": "null on a disk without an OSD",
 	"GET /nodes/{node}/ceph/pool/{name}/status": "the settings that nothing reads are left out",
+	"GET /cluster/ceph/metadata":                "the daemons and fields that nothing reads are left out",
 }
 
 // publishedReturns are what the schema says of the answers to GET, by path.
