@@ -235,11 +235,15 @@ func earlyRestartCases() []restartCase {
 	return []restartCase{
 		{
 			name: "memory and space are used up, and an HA agent is dead", cluster: rowCluster{containers: true, ceph: true, idle: true},
-			alerts: []string{"ContainerMemoryLow", "ContainerDiskNearFull", "CephPoolNearFull", "HALRMDead"}, onlyPackage: []string{"NodeMemoryLow"},
+			alerts: []string{"ContainerMemoryLow", "ContainerDiskNearFull", "CephPoolNearFull", "HALRMDead", "NodeMemoryLow"},
 			begin: func(r *restartRun) {
 				r.headroom.isUsedUp = true
 				r.breakUnit(r.faultyNode(), unitLRM, unitDead)
 			},
+		},
+		{
+			name: "the certificates expire", alerts: []string{"NodeCertificateExpires"}, endsWithin: 13 * time.Minute, // a token reads them every 10
+			before: func(r *restartRun) { r.headroom.certificateExpires = true },
 		},
 		{
 			name: "pools fail, and a standby HA manager is dead", hasThinPools: true,

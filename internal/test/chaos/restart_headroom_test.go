@@ -16,10 +16,11 @@ import (
 
 // A headroom has the faults of a restartCase that the world lacks. They only change an answer, in the same way for token and package.
 type headroom struct {
-	tokenExpiry time.Time // zero if it never expires
-	withoutJob  *guest    // no backup job selects it
-	hasBadDisk  bool      // each node has an SSD that fails, and is worn out
-	isUsedUp    bool      // the memory of all nodes and guests, the disks of the containers, and a Ceph pool without a storage
+	tokenExpiry        time.Time // zero if it never expires
+	certificateExpires bool      // that of each node, and Proxmox VE has not renewed it
+	withoutJob         *guest    // no backup job selects it
+	hasBadDisk         bool      // each node has an SSD that fails, and is worn out
+	isUsedUp           bool      // the memory of all nodes and guests, the disks of the containers, and a Ceph pool without a storage
 }
 
 const (
@@ -40,6 +41,13 @@ func (h *headroom) useUp(all []pve.Resource) {
 	}
 }
 
+func (h *headroom) certificateEnd() time.Time {
+	if h.certificateExpires {
+		return epoch().Add(3 * day)
+	}
+	return epoch().Add(365 * day)
+}
+
 // amend changes an answer to a token.
 func (h *headroom) amend(request string, answer any) any {
 	switch what := path.Base(request); {
@@ -49,6 +57,8 @@ func (h *headroom) amend(request string, answer any) any {
 		return []object{}
 	case strings.HasSuffix(request, "/disks/list") && h.hasBadDisk:
 		return append(answer.([]object), object{"devpath": "/dev/nvme9n1", "serial": "bad", "type": "nvme", "health": "FAILED!", "wearout": 10})
+	case strings.HasSuffix(request, "/certificates/info"):
+		return []object{{"filename": "pve-ssl.pem", "notbefore": epoch().Add(-700 * day).Unix(), "notafter": h.certificateEnd().Unix()}}
 	case what == "pool" && h.isUsedUp:
 		pool := answer.([]object)[0]
 		pool["pool_name"] = poolWithoutStorage
@@ -62,6 +72,7 @@ func (h *headroom) equip(e *exporter, all *collector.Sources) {
 	api := headroomAPI{all.PVE.API, h}
 	all.PVE.API = api
 	all.PVE.Facts = collector.NewPVEFacts(api, nil)
+	all.PVENode.CertificateEnd = h.certificateEnd
 
 	all.Pools = func(ctx context.Context) (hardware.Pools, error) {
 		pools, err := e.localPools(ctx)

@@ -90,7 +90,7 @@ type restartRun struct {
 
 	wanted      []string
 	exporters   restartExporters
-	alerts      *tokenRun // evaluates the rules of the wanted alerts
+	alerts      *coreStates // evaluates the rules of the wanted alerts
 	next        time.Duration
 	isUnscraped bool
 

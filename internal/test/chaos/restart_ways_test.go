@@ -61,7 +61,7 @@ func (r *restartRun) startWithToken(b *bundle) {
 		}
 	})
 	r.exporters = &tokenExporter{run: r, token: token}
-	r.alerts = token
+	r.alerts = token.coreStates
 }
 
 func (e *tokenExporter) step(change func()) {
@@ -120,12 +120,7 @@ func (r *restartRun) startWithPackage(b *bundle, s *sequence) {
 	}
 	r.t.Cleanup(s.stopExporters)
 	r.exporters = e
-
-	r.alerts = &tokenRun{t: r.t, world: r.world, engine: newEngine(newStore(false), usualInterval), active: map[string]*tokenAlert{}}
-	var err error
-	if r.alerts.core, err = newCoreWatch(r.alerts.engine); err != nil {
-		r.t.Fatal(err)
-	}
+	r.alerts = newCoreStates(r.t, r.world)
 }
 
 func (e *nodeExporters) equip(one *exporter, all *collector.Sources) error {
