@@ -18,7 +18,7 @@ func nodeRestartCases() []restartCase {
 	device := rowCluster{qdevice: true}
 	return []restartCase{
 		{
-			name: "a node loses power, and a failover fails", cluster: rowCluster{ceph: true},
+			name: "a node loses power, and a failover fails", needsState: true, cluster: rowCluster{ceph: true},
 			alerts: []string{"NodeDown", "ClusterQuorumAtRisk", "HAFailoverFailed", "CephMonDown", "CephOSDDown", "CephPGsDegraded"}, onlyPackage: []string{"QuorateDown"},
 			begin: func(r *restartRun) {
 				r.haGuest().broken = true
@@ -62,7 +62,7 @@ func nodeRestartCases() []restartCase {
 			begin: func(r *restartRun) { r.qdeviceOff = true },
 		},
 		{
-			name: "corosync-qdevice is dead on all nodes", cluster: device, alerts: []string{"CorosyncQdeviceLost"},
+			name: "corosync-qdevice is dead on all nodes", needsState: true, cluster: device, alerts: []string{"CorosyncQdeviceLost"},
 			begin: func(r *restartRun) {
 				for _, n := range r.nodes {
 					r.breakUnit(n, unitQDevice, unitDead)
@@ -70,7 +70,7 @@ func nodeRestartCases() []restartCase {
 			},
 		},
 		{
-			name: "corosync-qdevice hangs", cluster: device, alerts: []string{"CorosyncQdeviceLost"}, endsWithin: tokenAftermath,
+			name: "corosync-qdevice hangs", needsState: true, cluster: device, alerts: []string{"CorosyncQdeviceLost"}, endsWithin: tokenAftermath,
 			begin: func(r *restartRun) { r.breakUnit(r.faultyNode(), unitQDevice, unitHangs) },
 		},
 	}
@@ -120,7 +120,7 @@ func guestRestartCases() []restartCase {
 			},
 		},
 		{
-			name:   "one VM is paused after its migration, one is halted, and one hangs",
+			name: "one VM is paused after its migration, one is halted, and one hangs", needsState: true,
 			alerts: []string{"VMPausedAfterMigration", "VMStoppedByError 102"}, onlyPackage: []string{"VMStoppedByError 100"},
 			begin: func(r *restartRun) {
 				g := r.plainGuest()
@@ -181,7 +181,7 @@ func (r *restartRun) migrateWithLongPause() {
 func storageRestartCases() []restartCase {
 	return []restartCase{
 		{
-			name: "the NAS hangs", alerts: []string{"GuestStorageLost", "NodeStatusUnknown"},
+			name: "the NAS hangs", needsState: true, alerts: []string{"GuestStorageLost", "NodeStatusUnknown"},
 			begin: func(r *restartRun) { r.hangStorage() },
 		},
 		{
@@ -200,7 +200,7 @@ func jobRestartCases() []restartCase {
 	return []restartCase{
 		{
 			// At the first start, a token looks back for 8 days, and the package for one. Both failures are older at the restart.
-			name: "backups have failed long ago", site: sites.OldServers,
+			name: "backups have failed long ago", needsState: true, site: sites.OldServers,
 			alerts: []string{"BackupFailed pve1"}, onlyToken: []string{"BackupFailed pve2"},
 			before: func(r *restartRun) {
 				r.week.site.Jobs = []sites.BackupJob{{ID: "monthly", Schedule: "monthly", Storage: "nas", Mode: "snapshot", VMIDs: job.VMIDs}}
@@ -213,7 +213,7 @@ func jobRestartCases() []restartCase {
 			},
 		},
 		{
-			name: "a backup job does not run, a guest has none, and a replication fails", site: sites.OldServers, unscraped: day,
+			name: "a backup job does not run, a guest has none, and a replication fails", needsState: true, site: sites.OldServers, unscraped: day,
 			alerts: []string{"GuestBackupOld qemu/102", "GuestBackupOld qemu/103", "ReplicationFailed", "GuestNotBackedUp"},
 			before: func(r *restartRun) {
 				r.week.site.Jobs = []sites.BackupJob{job}

@@ -45,6 +45,7 @@ type restartCase struct {
 	readAfter  time.Duration // the same after the repair, for a fact that a token reads seldom
 	lasts      time.Duration // replaces restartWatched for an event whose alert ends by itself
 	endsWithin time.Duration // replaces restartEndsWithin
+	needsState bool          // an alert ends without the saved state, so each sample has the case
 }
 
 func (c restartCase) alertsOf(w way) []string {

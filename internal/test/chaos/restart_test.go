@@ -8,13 +8,22 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
+// restartSample is the number of cases that CI plays beside those which need the saved state.
+const restartSample = 3
+
 // A false "resolved" is the worst fault of an alert, and each upgrade restarts the exporters.
 func TestARestartEndsNoAlertOfTheCore(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 
+	cases := restartCases()
+	if !testkit.InReleaseCheck() {
+		others := where(cases, func(c restartCase) bool { return !c.needsState })
+		cases = append(where(cases, func(c restartCase) bool { return c.needsState }), testkit.Sample(t, others, restartSample)...)
+	}
+
 	b := coreAloneBundle(t)
-	for _, c := range restartCases() {
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) { c.run(t, b) })
 	}
 }
