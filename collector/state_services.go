@@ -40,7 +40,11 @@ func (s *Scrape) addServices(state *cluster.State) {
 		nodes = append(nodes, nodefacts.Node{Name: n.Name, Online: n.Online, Silent: n.Silent, Uptime: n.Uptime})
 	}
 	if s.hasCollector("ha") && state.HA != nil {
-		local.SetMaster(state.HA.Master)
+		master := state.HA.Master
+		if len(state.HA.Services) == 0 { // the status keeps the last master, also if the managers were turned off since
+			master = ""
+		}
+		local.SetMaster(master)
 	}
 	state.Services = local.Services(nodes)
 }

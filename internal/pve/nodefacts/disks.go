@@ -25,12 +25,14 @@ type Disk struct {
 	Wear    *float64 `json:"wear"`    // the used fraction of the rated endurance; nil if it is unknown
 }
 
+const smartFact = "the health of disks"
+
 // doubtfulWear is the wear from which the attributes of a SATA disk are read.
 const doubtfulWear = 0.5
 
 // Disks returns the fact of smartctl. It is rare, because Proxmox VE runs smartctl so that it wakes a disk in standby.
 func Disks() Fact[[]Disk] {
-	return Fact[[]Disk]{Name: "the health of disks", Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
+	return Fact[[]Disk]{Name: smartFact, Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
 }
 
 // A diskRow is a row of disks/list.
@@ -81,8 +83,8 @@ func (row diskRow) disk() Disk {
 	if row.Serial != "unknown" {
 		d.Serial = string(row.Serial)
 	}
-	if left, err := strconv.Atoi(string(row.Wearout)); err == nil && left <= 100 {
-		d.Wear = new(float64(100-left) / 100)
+	if left, err := strconv.ParseFloat(string(row.Wearout), 64); err == nil && left <= 100 {
+		d.Wear = new((100 - left) / 100)
 	}
 
 	var osds []string

@@ -31,8 +31,8 @@ type Fact[T any] struct {
 
 	// Wanted reports whether a node is asked. nil means each node.
 	Wanted func(Node) bool
-	// EveryAfter returns the interval after a certain value, or 0 for Every. It can be nil.
-	EveryAfter func(T) time.Duration
+	// EveryAfter returns the interval after a certain value of a node, or 0 for Every. It can be nil.
+	EveryAfter func(Node, T) time.Duration
 	// RunByPVEStatd reports whether the node's report shows that pvestatd has completed the program of this fact. It can be nil.
 	RunByPVEStatd func(Node) bool
 }
@@ -105,7 +105,7 @@ func (v *Values[T]) Last() map[string]Reading[T] {
 			continue
 		}
 		n := v.reader.nodes[name]
-		isYoung := now.Sub(last.Read.At).Abs() < 2*v.interval(last.Value)+readSlack
+		isYoung := now.Sub(last.Read.At).Abs() < 2*v.interval(n, last.Value)+readSlack
 		isOffline := n.Name != "" && !n.Online
 		all[name] = Reading[T]{Value: last.Value, At: last.Read.At, IsRecent: isYoung && !isOffline && !n.hasBootedSince(last.Read)}
 	}
@@ -126,9 +126,9 @@ func (v *Values[T]) Recent() map[string]T {
 func (v *Values[T]) name() string { return v.fact.Name }
 func (v *Values[T]) lane() Lane   { return v.fact.Lane }
 
-func (v *Values[T]) interval(last T) time.Duration {
+func (v *Values[T]) interval(n Node, last T) time.Duration {
 	if v.fact.EveryAfter != nil {
-		if every := v.fact.EveryAfter(last); every > 0 {
+		if every := v.fact.EveryAfter(n, last); every > 0 {
 			return every
 		}
 	}
@@ -150,7 +150,7 @@ func (v *Values[T]) isDue(n Node, joins bool) bool {
 		return now.Sub(last.triedAt) >= v.retryAfter(last.err)-dueSlack
 	}
 
-	every := v.interval(last.Value)
+	every := v.interval(n, last.Value)
 	if joins {
 		every -= min(every/joinShare, readSlack)
 	}

@@ -61,6 +61,19 @@ func TestTheRequestsOfAQuietHour(t *testing.T) {
 		"services/chrony/state:6 services/pve-ha-crm/state:12 services/pvescheduler/state:6]")
 }
 
+// Many people without HA turn its daemons off.
+func TestAStoppedManagerIsReadOftenOnlyIfHAHasGuests(t *testing.T) {
+	members := pve.Members{Nodes: []pve.Member{{Name: "pve2"}}}
+	for haState, requests := range map[string]int{"started": 10, "": 2} {
+		s := newSite(t, pvesim.Options{})
+		s.run("systemctl stop pve-ha-crm")
+		resources := []pve.Resource{{Type: "node", Node: "pve2", HAState: "online"}, {Type: "qemu", Node: "pve1", HAState: haState}}
+		s.node.UsesHA = nodefacts.Nodes(members, resources, nil)[0].UsesHA
+		s.play(10 * time.Minute)
+		want(t, "requests with the HA state "+haState, s.requests("services/pve-ha-crm/state"), requests)
+	}
+}
+
 func TestARestartWakesNoDiskAndKeepsItsHealth(t *testing.T) {
 	s := newSite(t, pvesim.Options{})
 	for range 3 {
@@ -108,6 +121,7 @@ func TestTheHealthAndTheWearOfADisk(t *testing.T) {
 		want               string
 	}{
 		{"SATA", `"type": "ssd", "health": "PASSED", "wearout": 93`, "", nil, "false 0.07"},
+		{"SAS with decimals", `"type": "ssd", "health": "OK", "wearout": 87.5`, "", nil, "false 0.125"},
 		{"SAS", `"type": "hdd", "health": "OK", "wearout": "N/A"`, "", nil, "false null"},
 		{"RAID volume", `"health": "UNKNOWN", "wearout": "N/A"`, "", nil, "null null"},
 		{"SMART is off", `"health": "SMART Disabled"`, "", nil, "null null"},

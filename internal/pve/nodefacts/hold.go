@@ -49,7 +49,21 @@ func (Hang) Reason() string { return "hang" }
 
 // Repair says how the lane is opened again.
 func (h Hang) Repair() string {
-	return fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", h.Node)
+	repair := fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", h.Node)
+	if h.Fact == smartFact { // Proxmox VE wakes one disk after the other, and pveproxy waits for only 30 s
+		repair += "; if its disks sleep or are slow, first start the exporter with --pve.skip-smart"
+	}
+	return repair
+}
+
+// closedBy returns the hold that closes a lane, or nil. r.mu must be locked.
+//
+// What hangs systemctl, such as a dead system disk, can hang each program. So it also closes the lane of the disks.
+func (r *Reader) closedBy(of nodeLane) *hold {
+	if h := r.holds[of]; h != nil || of.lane != OfDisks {
+		return h
+	}
+	return r.holds[nodeLane{of.node, OfSystemd}]
 }
 
 // setHold closes a lane, or opens it with nil.
@@ -66,8 +80,9 @@ func (r *Reader) setHold(of nodeLane, h *hold) {
 // followHolds ends the holds for which the last scrape has evidence. The next request saves that. r.mu must be locked.
 func (r *Reader) followHolds() {
 	for of, h := range r.holds {
-		n, isMember := r.nodes[of.node]
-		if h.isAwaited {
+		// A node that is not listed keeps its hold: a pmxcfs that has started without corosync lists only its own node.
+		n, isListed := r.nodes[of.node]
+		if h.isAwaited || !isListed {
 			continue
 		}
 
@@ -76,7 +91,7 @@ func (r *Reader) followHolds() {
 		hasCompleted := h.WasSilent && n.hasNewReport && slices.ContainsFunc(r.tasks, func(t task) bool {
 			return t.name() == h.Fact && t.isRunByPVEStatd(n)
 		})
-		if !isMember || n.hasBootedSince(h.Sent) || hasCompleted {
+		if n.hasBootedSince(h.Sent) || hasCompleted {
 			delete(r.holds, of)
 		}
 	}

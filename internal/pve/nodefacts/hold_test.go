@@ -34,6 +34,31 @@ func TestAProgramThatHangsBlocksOneWorkerAcrossRestarts(t *testing.T) {
 	}
 }
 
+func TestANodeOnWhichAllProgramsHangLosesOneWorker(t *testing.T) {
+	for _, healthy := range []time.Duration{0, 3 * time.Minute, 8 * time.Minute} {
+		s := newSite(t, pvesim.Options{})
+		s.sim.SetZFSPools(2, pvesim.ZFSPool{Name: "rpool", Health: "ONLINE"})
+		s.play(healthy)
+		s.sim.HangPrograms(2, "systemctl", "zpool", "lvs", "smartctl")
+		s.play(12 * time.Minute)
+		s.restart()
+		s.play(3 * time.Minute)
+		want(t, "blocked workers", s.sim.BlockedWorkers(2), 1)
+		want(t, "the source of the disks", s.source(nodefacts.OfDisks), "down")
+
+		s.sim.HangPrograms(2)
+		s.run(strings.Split(s.Hangs()[0].Repair(), "`")[1])
+		s.play(3 * time.Minute)
+		want(t, "the source of the disks after the repair", s.source(nodefacts.OfDisks), "up")
+	}
+}
+
+func TestTheAdviceAfterSlowSMARTNamesItsSwitch(t *testing.T) {
+	for program, namesSwitch := range map[string]bool{"smartctl": true, "zpool": false} {
+		want(t, program, strings.Contains(hangingSite(t, program).Hangs()[0].Repair(), "--pve.skip-smart"), namesSwitch)
+	}
+}
+
 // hangingSite returns a site in which a request has hung, and its program works again.
 func hangingSite(t *testing.T, program string) *site {
 	s := newSite(t, pvesim.Options{})
@@ -61,6 +86,7 @@ func TestOnlyEvidenceEndsAHang(t *testing.T) {
 			s.play(5 * time.Minute)
 			s.node.Online = true
 		}, "down"},
+		{"a scrape does not list the node", "zpool", func(s *site) { s.Observe([]nodefacts.Node{{Name: "pve1", Online: true}}) }, "down"},
 		{"another service is restarted", "zpool", func(s *site) { s.run("pvesh create /nodes/pve2/services/pvestatd/restart") }, "down"},
 		{"pvestatd reports again, but runs no zpool list", "zpool", silence, "down"},
 		{"pvestatd reports again, without the thin pool", "lvs", func(s *site) {

@@ -47,13 +47,16 @@ func NewLocal(api API, self string, managerRuns func() bool, now func() time.Tim
 // CertificateEnd returns the last value of that fact for this node, or the zero time.
 func (l *Local) CertificateEnd() time.Time { return l.certificate.Last()[l.self].Value }
 
-// SetMaster takes the node of the HA master, or "" if there is none.
+// SetMaster takes the node of the HA master, or "" if there is none, or HA has no guests.
 func (l *Local) SetMaster(node string) { l.master.Store(&node) }
 
 // Services calls Observe, and returns the recent states by unit and node.
 func (l *Local) Services(members []Node) map[string]map[string]pve.ServiceState {
 	runs := l.managerRuns()
 	l.isStandby.Store(runs && *l.master.Load() != l.self)
+	for i := range members {
+		members[i].UsesHA = *l.master.Load() != ""
+	}
 	l.Observe(members)
 
 	states := l.services.Recent()

@@ -1,6 +1,7 @@
 package nodefacts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -12,6 +13,7 @@ type Node struct {
 	Online bool
 	Silent bool  // it is online, and its pvestatd reports nothing
 	Uptime int64 // in seconds; 0 if it is unknown
+	UsesHA bool  // its cluster has a guest under HA
 	// Storages has the types of its storages, such as lvmthin. A value is true if a storage of that type is available.
 	Storages map[string]bool
 
@@ -21,11 +23,12 @@ type Node struct {
 
 // Nodes returns the members of a cluster with quorum. silent has a key for each node whose pvestatd reports nothing.
 func Nodes(members pve.Members, resources []pve.Resource, silent map[string]bool) []Node {
+	usesHA := slices.ContainsFunc(resources, func(r pve.Resource) bool { return r.Type != "node" && r.HAState != "" })
 	all := make([]Node, len(members.Nodes))
 	byName := make(map[string]*Node, len(all))
 	for i, m := range members.Nodes {
 		_, isSilent := silent[m.Name]
-		all[i] = Node{Name: m.Name, Online: m.Online.V, Silent: isSilent, Storages: map[string]bool{}}
+		all[i] = Node{Name: m.Name, Online: m.Online.V, Silent: isSilent, UsesHA: usesHA, Storages: map[string]bool{}}
 		byName[m.Name] = &all[i]
 	}
 

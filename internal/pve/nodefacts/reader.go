@@ -155,7 +155,7 @@ func (r *Reader) mayRead(t task, n Node, joins bool) bool {
 	if t.lane() == OfDisks && (r.store == nil || !n.hasNewReport) {
 		return false
 	}
-	return r.holds[nodeLane{n.Name, t.lane()}] == nil && t.isDue(n, joins)
+	return r.closedBy(nodeLane{n.Name, t.lane()}) == nil && t.isDue(n, joins)
 }
 
 // dueTasks returns the tasks of a lane for which a node is asked now.
@@ -180,7 +180,7 @@ func (r *Reader) askProxy(ctx context.Context, n Node) {
 
 // result reports whether a node was asked in a lane, and returns the first error. r.mu must be locked.
 func (r *Reader) result(of nodeLane) (wasAsked bool, err error) {
-	if h := r.holds[of]; h != nil && !h.isAwaited {
+	if h := r.closedBy(of); h != nil && !h.isAwaited {
 		return true, h.hang()
 	}
 

@@ -16,8 +16,8 @@ func service(unit string, every time.Duration) Fact[pve.ServiceState] {
 		Read: func(ctx context.Context, api pve.API, node string, _ pve.ServiceState) (pve.ServiceState, error) {
 			return pve.ReadServiceState(ctx, api, node, unit)
 		},
-		EveryAfter: func(state pve.ServiceState) time.Duration {
-			isDoubtfulManager := unit == pve.UnitHAManager && state != pve.ServiceRunning
+		EveryAfter: func(n Node, state pve.ServiceState) time.Duration {
+			isDoubtfulManager := unit == pve.UnitHAManager && n.UsesHA && state != pve.ServiceRunning
 			if state == pve.ServiceFailed || isDoubtfulManager {
 				return min(every, time.Minute)
 			}

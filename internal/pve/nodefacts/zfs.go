@@ -21,7 +21,7 @@ func ZFSPools() Fact[[]ZFSPool] {
 		Lane:  OfDisks,
 		Every: 5 * time.Minute,
 		Read:  readZFSPools,
-		EveryAfter: func(pools []ZFSPool) time.Duration {
+		EveryAfter: func(_ Node, pools []ZFSPool) time.Duration {
 			if len(pools) == 0 {
 				return time.Hour
 			}

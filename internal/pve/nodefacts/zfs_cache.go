@@ -45,7 +45,7 @@ func ZFSCaches() Fact[ZFSCache] {
 			defer asking.Unlock()
 			return readZFSCache(ctx, api, node)
 		},
-		EveryAfter: func(c ZFSCache) time.Duration {
+		EveryAfter: func(_ Node, c ZFSCache) time.Duration {
 			switch {
 			case c.IsNotRecorded:
 				return time.Hour
