@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -141,17 +140,11 @@ func (all outages) noteHalted(f Facts) {
 // noteOffSinceLoss adds the guests that have not run since the loss of their node, although that node is back or HA has moved them.
 // The tag no-alert does not excuse an HA guest, because it does not stop the alert HAFailoverFailed.
 func (all outages) noteOffSinceLoss(now time.Time, f Facts, tracked []faults.OffGuest) {
-	inFailover := map[string]bool{}
-	for c, seconds := range f.Each(haCondition.Name) {
-		if c.Label("condition") == string(hawatch.KindLost) && seconds > 0 {
-			inFailover[c.Label("id")] = true
-		}
-	}
-
+	failovers := f.failovers()
 	for _, g := range tracked {
 		isOff := !g.Since.IsZero() && now.Sub(g.Since) > faults.GuestDownDelay
 		isLostWithoutHA := g.Cause == faults.NodeLost && !g.NoAlert
-		if isOff && (isLostWithoutHA || inFailover[g.ID.Label()]) {
+		if _, inFailover := failovers[g.ID.Label()]; isOff && (isLostWithoutHA || inFailover) {
 			all.note(g.ID.Label(), g.Node, outageOff)
 		}
 	}

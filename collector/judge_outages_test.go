@@ -134,3 +134,15 @@ func TestATokenKnowsTheGuestsOnlyIfTheirTasksStatesAndSettingsAreRead(t *testing
 		}
 	}
 }
+
+func TestANodeThatOmitsTheCopiesKeepsOnlyTheOutagesThatItHasWitnessed(t *testing.T) {
+	var m Metrics
+	m.Add(nodeFailed, 1, "pve2")
+	m.Add(guestOutage, 1, "pve1", "qemu/100", "", string(outageHalted))
+	m.Add(guestOutage, 1, "pve2", "qemu/200", "", string(outageStaysOff))
+	m.Add(guestOutage, 1, "pve3", "qemu/300", "", string(outageRestartUnknown))
+
+	f := factsOf(&m)
+	(&ring{self: "pve1"}).omitFaultsOfOthers(f)
+	wantJudged(t, f, guestOutage, "id", map[string]float64{"qemu/100": 1, "qemu/200": 1})
+}

@@ -222,6 +222,10 @@ func (r *ring) omitFaultsOfOthers(facts Facts) {
 		_, isSeen := seen[s.Label("node")]
 		return !isSeen
 	})
+	facts.omit(guestOutage, func(s Series) bool {
+		_, isSeen := seen[s.Label("node")]
+		return !isSeen && s.Label("node") != r.self
+	})
 	for _, f := range []*Family{guestOffAt, guestDown} {
 		facts.omit(f, func(s Series) bool { return s.Label("node") != r.self })
 	}
