@@ -17,12 +17,21 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// coreWithAToken measures the cores on the series of the real exporter, for a simulated cluster with 100 OSDs.
+const (
+	largeTokenOSDs = 100
+	scrapedJob     = "quorate" // of the series of scrapeOnce
+)
+
+// coreWithAToken measures the cores on the series of the real exporter.
 func (b *bench) coreWithAToken(t *testing.T) {
-	const osds = 100
+	b.compareCores(t, scrapeLargeTokenSite(t), fmt.Sprintf("core with a token, %d guests, %d OSDs", mediumSize().guests, largeTokenOSDs))
+}
+
+// scrapeLargeTokenSite returns the series of an exporter with only a token, for a simulated cluster with half of its guests under HA.
+func scrapeLargeTokenSite(t *testing.T) *steadyState {
 	size := mediumSize()
 	site := newTokenSiteWithHA(t, pvesim.Options{Nodes: size.nodes}, size.guests, func(guest int) bool { return guest%2 == 0 })
-	if err := site.SpreadCeph(osds / size.nodes); err != nil {
+	if err := site.SpreadCeph(largeTokenOSDs / size.nodes); err != nil {
 		t.Fatal(err)
 	}
 	site.startExporter(t)
@@ -30,9 +39,9 @@ func (b *bench) coreWithAToken(t *testing.T) {
 	var state *steadyState
 	polling.Until(t, "the exporter to read all OSDs and tasks", func() bool {
 		state = scrapeOnce(t, site.exporter.url+"/metrics")
-		return len(state.scraped["ceph_osd_up"]) == osds && len(state.scraped["quorate_boot_timestamp_seconds"]) == size.nodes
+		return len(state.scraped["ceph_osd_up"]) == largeTokenOSDs && len(state.scraped["quorate_boot_timestamp_seconds"]) == size.nodes
 	})
-	b.compareCores(t, state, fmt.Sprintf("core with a token, %d guests, %d OSDs", size.guests, osds))
+	return state
 }
 
 // coreWithThePackage measures the cores on the series of made-up exporters, as the job of chapter 4 scrapes them.
@@ -63,7 +72,7 @@ func scrapeOnce(t *testing.T, urls ...string) *steadyState {
 
 			name := own.Get(model.MetricNameLabel)
 			if !strings.HasPrefix(name, "ceph_disk_occupation") { // the job drops them
-				stored := labels.NewBuilder(own).Set("job", "quorate").Set("instance", nodeName(i)+":9921").Labels()
+				stored := labels.NewBuilder(own).Set("job", scrapedJob).Set("instance", nodeName(i)+":9921").Labels()
 				s.scraped[name] = append(s.scraped[name], steadySeries{stored, pattern{every: scrapeInterval, value: value}})
 			}
 		}
@@ -84,8 +93,7 @@ func (b *bench) compareCores(t *testing.T, state *steadyState, what string) {
 
 	p := installedPager{root: t.TempDir(), ports: map[int]string{pager.PrometheusPort: testkit.Address(t)}}
 	end := p.writeMonth(t, state, slices.Concat(cores...))
-	prometheus := startProgram(t, nil, testkit.Program(t, "prometheus", "prometheus"), noCompaction,
-		"--config.file="+write(t, "prometheus.yml", ""), "--storage.tsdb.path="+p.dataDir(), "--web.listen-address="+p.ports[pager.PrometheusPort])
+	prometheus := p.startIdlePrometheus(t)
 	awaitResult(t, p.prometheus(), "count(up)")
 	if got := p.query(t, "count(group by (id) (pve_guest_info))", end); len(got) != 1 || int(got[0].Value) != mediumSize().guests {
 		t.Fatalf("Prometheus has %v guests", got)
@@ -105,6 +113,12 @@ func (b *bench) compareCores(t *testing.T, state *steadyState, what string) {
 	if b.profile {
 		printProfile(t, costs)
 	}
+}
+
+// startIdlePrometheus starts one without jobs and rules on the pager's data.
+func (p installedPager) startIdlePrometheus(t *testing.T) *unitRun {
+	return startProgram(t, nil, testkit.Program(t, "prometheus", "prometheus"), noCompaction,
+		"--config.file="+write(t, "prometheus.yml", ""), "--storage.tsdb.path="+p.dataDir(), "--web.listen-address="+p.ports[pager.PrometheusPort])
 }
 
 func coreOf(t *testing.T, commit string) []byte {

@@ -3,17 +3,23 @@ package acceptance
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // loadDashboards measures the CPU time of Prometheus for the open rows of each dashboard. Those of both releases read the same
@@ -30,17 +36,115 @@ func (b *bench) loadDashboards(t *testing.T) {
 	prometheus := p.start(t, "quorate-prometheus", true, noCompaction)
 	awaitResult(t, p.prometheus(), "vector(1)")
 
+	names := rulegen.DefaultNames()
 	for _, span := range []time.Duration{time.Hour, week} {
-		loader := dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span}
+		loader := dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span, names}
 		for _, d := range dashboards.All() {
-			file := "dashboards/json/" + d.UID + ".json"
-			last, _ := loader.load(t, runIn(t, "../../..", `git show `+lastCommit+`:`+file+` >"$0"`)) // NaN if a query is refused
-			now, err := loader.load(t, runIn(t, "../../..", `cp `+file+` "$0"`))
+			files := dashboardFiles(t, d)
+			last, _ := loader.load(t, files.last) // NaN if a query is refused
+			now, err := loader.load(t, files.now)
 			if err != nil { // on a busy machine, a query can exceed the pager's timeout
 				fmt.Printf("  %s: %v\n", d.Title, err)
 			}
-			costRow{fmt.Sprintf("dashboard %s, %s, CPU seconds", d.Title, model.Duration(span)), "%.2f", last, now}.print()
+			costRow{fmt.Sprintf("dashboard %s, %s, CPU seconds", d.Title, model.Duration(span)), "%.2f", last.sum() / 1000, now.sum() / 1000}.print()
 		}
+	}
+}
+
+// dashboardsWithAToken measures one refresh of each dashboard, on the series of the real exporter. The goal is a third of what the dearest
+// dashboard of 0.13.0 needs.
+func (b *bench) dashboardsWithAToken(t *testing.T) {
+	const rounds = 3
+	state := scrapeLargeTokenSite(t)
+	p := installedPager{root: t.TempDir(), ports: map[int]string{pager.PrometheusPort: testkit.Address(t)}}
+	end := time.Now().Truncate(time.Minute)
+	writeDashboardPast(t, p.dataDir(), state, end)
+	prometheus := p.startIdlePrometheus(t)
+	awaitResult(t, p.prometheus(), "count(up)")
+
+	loader := dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, time.Hour, rulegen.Names{NodeJob: scrapedJob}}
+	mean := func(sum panelCosts, dashboard []byte) {
+		costs, err := loader.load(t, dashboard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for title, cost := range costs {
+			sum[title] += cost / rounds
+		}
+	}
+
+	all := dashboards.All()
+	costs := make([]pair[panelCosts], len(all))
+	var dearest float64
+	for i, d := range all {
+		files := dashboardFiles(t, d)
+		costs[i] = pair[panelCosts]{panelCosts{}, panelCosts{}}
+		for range rounds {
+			mean(costs[i].last, files.last)
+			mean(costs[i].now, files.now)
+		}
+		dearest = max(dearest, costs[i].last.sum())
+	}
+
+	goal := dearest
+	if lastVersion == "0.13.0" {
+		goal /= 3
+	}
+	for i, d := range all {
+		what := fmt.Sprintf("dashboard %s, token, %d guests", d.Title, mediumSize().guests)
+		costRow{what, "%.0f ms", costs[i].last.sum(), costs[i].now.sum()}.printAtMost(goal)
+		if b.profile {
+			costs[i].now.print()
+		}
+	}
+}
+
+// writeDashboardPast writes two hours of each series, and of seven alerts. The series that a panel reads further back get three days.
+func writeDashboardPast(t *testing.T, data string, state *steadyState, end time.Time) {
+	recent := end.Add(-headLength)
+	for i := range 7 {
+		alert := labels.NewBuilder(labels.FromStrings("alertname", "NodeDown", "node", nodeName(i), "severity", "critical", "subject", "quorum"))
+		add := func(name string, value float64) {
+			series := steadySeries{alert.Set(model.MetricNameLabel, name).Labels(), pattern{every: scrapeInterval, value: value}}
+			state.scraped[name] = append(state.scraped[name], series)
+		}
+		add("ALERTS_FOR_STATE", float64(recent.Unix()))
+		alert.Set("alertstate", "firing")
+		add("ALERTS", 1)
+	}
+
+	isReadForDays := labels.MustNewMatcher(labels.MatchRegexp, model.MetricNameLabel,
+		"up|pve_disk_usage_bytes|ceph_pool_percent_used|quorate_guest_backup_timestamp_seconds")
+	err := errors.Join(
+		writeSteadyBlock(t, data, 0, state.series(), recent, end),
+		writeSteadyBlock(t, data, 1, state.series(isReadForDays), end.Add(-3*24*time.Hour), recent),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// dashboardFiles returns the JSON of a dashboard in the last release and in the checkout.
+func dashboardFiles(t *testing.T, d dashboards.Dashboard) pair[[]byte] {
+	file := "dashboards/json/" + d.UID + ".json"
+	return pair[[]byte]{runIn(t, "../../..", `git show `+lastCommit+`:`+file+` >"$0"`), runIn(t, "../../..", `cp `+file+` "$0"`)}
+}
+
+// panelCosts has the CPU time of each panel in milliseconds, by its title.
+type panelCosts map[string]float64
+
+func (c panelCosts) sum() (sum float64) {
+	for _, cost := range c {
+		sum += cost
+	}
+	return sum
+}
+
+// print lists the five dearest panels.
+func (c panelCosts) print() {
+	titles := slices.SortedFunc(maps.Keys(c), func(a, b string) int { return cmp.Compare(c[b], c[a]) })
+	for _, title := range titles[:min(5, len(titles))] {
+		fmt.Printf("    %4.0f ms  %s\n", c[title], title)
 	}
 }
 
@@ -50,9 +154,18 @@ type dashboardLoader struct {
 	api        v1.API
 	end        time.Time
 	span       time.Duration
+	names      rulegen.Names
 }
 
-func (l dashboardLoader) load(t *testing.T, dashboard []byte) (seconds float64, _ error) {
+// A dashboardQuery is a query that Grafana sends for each refresh.
+type dashboardQuery struct {
+	title, expr string
+	points      int // 0 for an instant query
+}
+
+// refreshQueries returns the queries of the open rows, of the annotations that are on, and of the variables that run PromQL.
+func refreshQueries(t *testing.T, dashboard []byte) (all []dashboardQuery) {
+	const screen = 1920
 	var page struct {
 		Panels []struct {
 			Title         string
@@ -63,34 +176,69 @@ func (l dashboardLoader) load(t *testing.T, dashboard []byte) (seconds float64, 
 				Instant bool
 			}
 		}
+		Annotations struct {
+			List []struct {
+				Expr   string
+				Enable bool
+			}
+		}
+		Templating struct{ List []struct{ Query string } }
 	}
 	if err := json.Unmarshal(dashboard, &page); err != nil {
 		t.Fatal(err)
 	}
 
-	_, before, _ := l.prometheus.usage()
 	for _, p := range page.Panels {
 		for _, q := range p.Targets {
-			if err := l.query(t, q.Expr, q.Instant, cmp.Or(p.MaxDataPoints, p.GridPos.W*1920/24)); err != nil {
-				return math.NaN(), fmt.Errorf("%s: %w", p.Title, err)
+			query := dashboardQuery{title: p.Title, expr: q.Expr}
+			if !q.Instant {
+				query.points = cmp.Or(p.MaxDataPoints, p.GridPos.W*screen/24)
 			}
+			all = append(all, query)
 		}
 	}
-	_, after, _ := l.prometheus.usage()
-	return (after - before).Seconds(), nil
+	for _, a := range page.Annotations.List {
+		if a.Enable {
+			all = append(all, dashboardQuery{"annotations", a.Expr, screen})
+		}
+	}
+	for _, v := range page.Templating.List {
+		if expr, is := strings.CutPrefix(v.Query, "query_result"); is {
+			all = append(all, dashboardQuery{title: "variables", expr: expr})
+		}
+	}
+	return all
 }
 
-func (l dashboardLoader) query(t *testing.T, expr string, instant bool, points int) (err error) {
-	const scrape = 15 * time.Second
-	step := max(scrape, l.span/time.Duration(points)).Round(scrape)
-	names := rulegen.DefaultNames()
-	expr = strings.NewReplacer(
-		"$__interval", step.String(), "$__rate_interval", max(step+scrape, 4*scrape).String(), "$__range", l.span.String(),
-		"$main_job", names.NodeJob, "$job", strings.Join(names.Jobs(), "|"),
-		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
-	).Replace(expr)
+// load returns NaN for a panel whose query fails, and then sends no further one.
+func (l dashboardLoader) load(t *testing.T, dashboard []byte) (panelCosts, error) {
+	costs := panelCosts{}
+	_, before, _ := l.prometheus.usage()
+	for _, q := range refreshQueries(t, dashboard) {
+		if err := l.query(t, q); err != nil {
+			return panelCosts{q.title: math.NaN()}, fmt.Errorf("%s: %w", q.title, err)
+		}
 
-	if instant {
+		_, after, _ := l.prometheus.usage()
+		costs[q.title] += ms(after - before)
+		before = after
+	}
+	return costs, nil
+}
+
+func (l dashboardLoader) query(t *testing.T, q dashboardQuery) (err error) {
+	const (
+		scrape    = 15 * time.Second
+		widePanel = 1920 // pixels, from which an instant query gets its $__interval
+	)
+	step := max(scrape, l.span/time.Duration(cmp.Or(q.points, widePanel))).Round(scrape)
+	expr := strings.NewReplacer(
+		"$__interval", step.String(), "$__rate_interval", max(step+scrape, 4*scrape).String(), "$__range", l.span.String(),
+		"$main_job", l.names.NodeJob, "$job", strings.Join(l.names.Jobs(), "|"),
+		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
+	).Replace(q.expr)
+
+	if q.points == 0 {
 		_, _, _, err = l.api.Query(t.Context(), expr, l.end)
 	} else {
 		_, _, _, err = l.api.QueryRange(t.Context(), expr, v1.Range{Start: l.end.Add(-l.span), End: l.end, Step: step})

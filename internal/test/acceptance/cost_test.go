@@ -29,7 +29,7 @@ func TestLabCost(t *testing.T) {
 		return
 	}
 
-	b := &bench{releases: pair[release]{lastRelease(t), thisRelease(t)}, quick: os.Getenv("QUORATE_QUICK") != "", profile: profile != ""}
+	b := &bench{releases: pair[release]{release{name: lastVersion}, thisRelease(t)}, quick: os.Getenv("QUORATE_QUICK") != "", profile: profile != ""}
 	for _, name := range []string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG"} {
 		t.Setenv(name, "") // the measured programs would inherit it
 	}
@@ -38,24 +38,27 @@ func TestLabCost(t *testing.T) {
 	}
 	fmt.Printf(rowFormat, "", b.releases.last.name, b.releases.now.name, "goal", "")
 
-	// These need a small part of the machine.
-	together(t, subtests{"vms": b.idleVMs, "scrape": b.scrapes})
-	t.Run("pve", b.dropIn)
-	t.Run("token", b.token)
-	t.Run("provision", b.provisioning)
-	t.Run("node", b.pagerNode)
-	t.Run("core-30", b.coreRules(smallSize()))
-	t.Run("core-500", b.coreRules(mediumSize()))
+	// These need only files of the last release, and so do not wait for its build.
 	t.Run("core-token", b.coreWithAToken)
 	t.Run("core-package", b.coreWithThePackage)
-	t.Run("pager-30", b.pager30)
-	t.Run("pager-500", b.pager500)
-	t.Run("pager-5000", b.pager5000)
+	t.Run("dashboards-token", b.dashboardsWithAToken)
+
+	// These need a small part of the machine.
+	together(t, subtests{"vms": b.built(b.idleVMs), "scrape": b.built(b.scrapes)})
+	t.Run("pve", b.built(b.dropIn))
+	t.Run("token", b.built(b.token))
+	t.Run("provision", b.built(b.provisioning))
+	t.Run("node", b.built(b.pagerNode))
+	t.Run("core-30", b.built(b.coreRules(smallSize())))
+	t.Run("core-500", b.built(b.coreRules(mediumSize())))
+	t.Run("pager-30", b.built(b.pager30))
+	t.Run("pager-500", b.built(b.pager500))
+	t.Run("pager-5000", b.built(b.pager5000))
 	t.Run("dashboards", b.loadDashboards)
 	// These count events and bytes, not time.
-	together(t, subtests{"migrations": b.migrations, "ceph": b.ceph})
-	t.Run("history", b.history)
-	t.Run("monitors", b.monitorWrites)
+	together(t, subtests{"migrations": b.built(b.migrations), "ceph": b.built(b.ceph)})
+	t.Run("history", b.built(b.history))
+	t.Run("monitors", b.built(b.monitorWrites))
 }
 
 // A bench measures two releases.
@@ -64,6 +67,22 @@ type bench struct {
 	quick    bool
 	profile  bool
 	samples  pair[model.Vector] // that pager500 leaves for history
+	building sync.Mutex
+}
+
+// built returns a measurement that first builds the last release, unless an earlier one has.
+func (b *bench) built(measure func(*testing.T)) func(*testing.T) {
+	build := func(t *testing.T) {
+		b.building.Lock()
+		defer b.building.Unlock()
+		if b.releases.last.program == "" {
+			b.releases.last = lastRelease(t)
+		}
+	}
+	return func(t *testing.T) {
+		build(t)
+		measure(t)
+	}
 }
 
 // span is how long a measurement takes. A quick run takes a quarter, in whole scrape intervals.
