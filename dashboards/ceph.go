@@ -1,17 +1,19 @@
 package dashboards
 
+import "slices"
+
 // ceph returns the page about Ceph: whether the data is available and safe, and how much a recovery slows down the guests.
 func ceph() Dashboard {
 	return Dashboard{
 		UID: uidCeph, Title: "Ceph",
-		Question: "Is all data available and safe, and are the disks of the guests fast enough?",
+		Question: "Is all data available and safe, when is Ceph full, and are the disks of the guests fast enough?",
 		First:    "Can write",
 		Variables: []Variable{
 			nodeMenu(),
 			{Name: "pool", Label: "Pool", Query: `label_values(ceph_pool_metadata{CLUSTER}, name)`},
 		},
 		Rows: []Row{
-			tileRow("Current state", sized(4, 3, append(cephFaultTiles(), cephOtherTiles()...)...)...),
+			tileRow("Current state", slices.Concat(cephFaultTiles(), cephLoadTiles(), cephSpaceTiles())...),
 			{Title: "Data", Panels: sized(8, 7,
 				recoveryGraph(),
 				iopsGraph(),
@@ -119,16 +121,19 @@ func daemonsDown(title, about, metric string) Panel {
 func cephFaultTiles() []Panel {
 	allPGs := sumOfPools(`ceph_pg_total{CLUSTER}` + withCeph)
 	return []Panel{
-		cephTile("Health"),
-		canWriteTile(),
-		daemonsDown("OSDs down", "OSDs that are down, including those that are out.", "ceph_osd_up").steps(fromOne(orange, "CephOSDDown")),
+		cephTile("Health").size(3, 3),
+		canWriteTile().size(3, 3),
+		daemonsDown("OSDs down", "OSDs that are down, including those that are out.", "ceph_osd_up").steps(fromOne(orange, "CephOSDDown")).size(3, 3),
 		tile("PGs inactive", "Placement groups whose data guests cannot read or write.", sumOfPools(inactivePGs+withCeph)).
-			of(allPGs).steps(fromOne(red, "CephPGsInactive")),
+			of(allPGs).steps(fromOne(red, "CephPGsInactive")).size(4, 3),
 		tile("PGs degraded", "Placement groups with missing or old copies of their data. As in the alert, undersized ones count too.",
 			sumOfPools(`(ceph_pg_degraded{CLUSTER} > ceph_pg_undersized or ceph_pg_undersized{CLUSTER})`+withCeph)).
-			of(allPGs).steps(fromOne(orange, "CephPGsDegraded")),
+			of(allPGs).steps(fromOne(orange, "CephPGsDegraded")).size(4, 3),
 		daemonsDown("Monitors down", "Monitors that are not in quorum.", "ceph_mon_quorum_status").
-			steps(fromOne(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk"),
+			steps(fromOne(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").size(4, 3),
+		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.",
+			`max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}`+unlessDown+`)`).
+			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data").size(3, 3),
 	}
 }
 
@@ -157,23 +162,18 @@ func canLoseHostsTile() Panel {
 		words(Word{0, "0", red, "CephNextHostLossInactive"}, Word{1, "1", green, ""}, Word{2, "2 or more", green, ""}).size(24, 3)
 }
 
-func cephOtherTiles() []Panel {
+func cephLoadTiles() []Panel {
 	ofClients := func(metric string) string {
 		return `sum by (cluster) (max by (cluster, operation) (` + metric + `{CLUSTER}` + unlessDown + `))`
 	}
 
 	return []Panel{
-		tile("Throughput now", "Data that guests and other clients read and write now.", ofClients("quorate_ceph_client_bytes_per_second")).unit("Bps"),
-		tile("IOPS now", "Reads and writes per second of guests and other clients.", ofClients("quorate_ceph_client_operations_per_second")).unit("short"),
+		tile("Throughput now", "Data that guests and other clients read and write now.", ofClients("quorate_ceph_client_bytes_per_second")).
+			unit("Bps").size(4, 3),
+		tile("IOPS now", "Reads and writes per second of guests and other clients.", ofClients("quorate_ceph_client_operations_per_second")).
+			unit("short").size(3, 3),
 		tile("Slowest OSD", "Write time of the slowest OSD. "+oldWithToken, `max by (cluster) (ceph_osd_commit_latency_ms{CLUSTER}`+unlessDown+`)`).
-			unit("ms").runbooks("CephOSDSlow"),
-		tile("Space used", "Used share of the total disk space.",
-			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit").withDecimals(1),
-		tile("Fullest pool", "How full the fullest pool is.", `max by (cluster) (ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).
-			unit("percentunit").withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")),
-		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.",
-			`max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}`+unlessDown+`)`).
-			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
+			unit("ms").runbooks("CephOSDSlow").size(3, 3),
 	}
 }
 

@@ -6,7 +6,7 @@ import "strings"
 func cluster() Dashboard {
 	return Dashboard{
 		UID: uidCluster, Title: "Cluster",
-		Question: "What is wrong, which guests does it hit, what is busy, and do backups, storages or updates need attention?",
+		Question: "What is wrong, which guests does it hit, what happened last night, what is busy, and do backups, storages or updates need attention?",
 		First:    "Alerts",
 		Rows: []Row{
 			tileRow("Now", sized(4, 3,
@@ -25,9 +25,9 @@ func cluster() Dashboard {
 				cephTrafficGraph().size(5, 7).detail(uidCeph),
 				fullestStoragesTable().size(9, 7),
 			}},
-			{Title: "Guests that are down, and backups", Panels: []Panel{
-				reportedOffTable().size(12, 6),
-				oldestBackupsTable().size(12, 6),
+			{Title: "Past alerts, and backups", Panels: []Panel{
+				pastAlertsTable().size(16, 11),
+				oldestBackupsTable().size(8, 11),
 			}},
 			{Title: "Selected time range", Panels: []Panel{
 				nodeTimeline("Nodes", ".+").size(8, 7).detail(uidQuorum),
@@ -37,47 +37,6 @@ func cluster() Dashboard {
 			fullSetRow(),
 		},
 	}
-}
-
-// ourSubjects matches the alerts of both sets of rules, and not the user's own.
-const ourSubjects = `subject=~"backups|boot|ceph|exporter|guests|ha|hardware|links|migration|network|quorum"`
-
-// ourAlerts has the pending and the firing alerts.
-const ourAlerts = `ALERTS{CLUSTER, ` + ourSubjects + `}`
-
-// rulesAreLoaded has the exporters that the full set of rules reads. The core records no series, so it cannot be shown.
-const rulesAreLoaded = `quorate:instance_node`
-
-// lowestSeverity stands for info. Grafana sorts by the value of a label, and info would come before warning.
-const lowestSeverity = "z-info"
-
-func alertTable() Panel {
-	const about = "The alerts of the core or of the full set, also silenced ones. pending: the fault has not yet lasted long enough for a message. " +
-		"No alerts: the full set is loaded, and all exporters answer and have quorum. Only `quorate check` shows whether the core is loaded."
-	alerts := `max by (cluster, severity, alertname, id, where) (` + withWhere(`
-  label_replace(label_replace(label_replace(ALERTS{CLUSTER, alertstate="firing", `+ourSubjects+`}
-    or 0 * `+ourAlerts+`,
-    "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)"), "severity", "`+lowestSeverity+`", "severity", "info")`) + `)`
-	keys := []Key{
-		{
-			Label: "severity", Title: "Severity", Width: 75,
-			Texts:   func() map[string]string { return map[string]string{lowestSeverity: "info"} },
-			Colours: map[string]string{"critical": red, "warning": orange, lowestSeverity: blue},
-		},
-		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
-		{Label: "id", Title: "Guest", Width: 70, guest: true},
-		{Label: "where", Title: "Where", Width: 125},
-	}
-
-	// The first query only carries the all-clear, for which the second is too long. Without "> 0", VictoriaMetrics keeps an
-	// empty series for an alert that has just ended, and that series takes the place of the all-clear.
-	return table("Alerts", about, keys,
-		Column{Expr: `group by (cluster) (` + ourAlerts + ` > 0)`},
-		Column{Title: "State", Expr: alerts, Words: []Word{{0, "pending", grey, ""}, {1, "firing", grey, ""}}, Plain: true},
-	).
-		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1 and on (cluster, instance) `+rulesAreLoaded)).
-		orNote("No alerts, if core.yaml is loaded", allAnswer(`pve_cluster_quorum == 1`)).
-		none("none listed; rules or data may be missing").ascending("Severity").thenDescending("State").shows(WhileAlerting)
 }
 
 // busiestGuestsTable is full on a healthy day, and begins with the affected guests in an outage.
@@ -153,11 +112,15 @@ func oldestBackupsTable() Panel {
 }
 
 func fullestStoragesTable() Panel {
-	const about = "The used share of each storage, on the node where it is the highest. " +
-		"Ceph, all OSDs: its raw space, with all copies. A pool is full before that space is."
+	const about = "Each storage, with the worst value of all nodes. " + aboutDaysLeft +
+		" Ceph, all OSDs: its raw space, with all copies. A pool is full before that space is."
 	const cephSpace = `label_replace(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes),
   "storage", "Ceph, all OSDs", "", "")`
+	least := func(expr string) string { return `min by (cluster, storage) (` + storageFromID(expr) + `)` }
+
 	return table("Fullest storages", about, []Key{{Label: "storage", Title: "Storage"}},
-		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true, Steps: storageSteps()},
+		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true, Steps: storageSteps(), pixels: 68},
+		Column{Title: "Free", Expr: least(storageFree(".+")), Unit: "bytes", pixels: 76},
+		daysLeftColumn(least(storageDaysLeft(".+"))),
 	).none("unknown").descending("Used").detail(uidGuests)
 }

@@ -104,19 +104,3 @@ func byPlace(expr string) string {
 	}
 	return `max by (cluster, place) (` + expr + `)`
 }
-
-// lastDayTable lists the problems of the last 24 hours, whatever the time range of the dashboard is.
-func lastDayTable() Panel {
-	keys := []Key{
-		{Label: "what", Title: "Where", Width: 110},
-		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
-	}
-	const about = "All problems that existed for more than 45 seconds in the last 24 hours, the newest first. " +
-		"Those that still exist are also in What is wrong."
-	starts := `max by (cluster, what, alertname) (` + namingGuests(pastProblems("max_over_time", "1d")) + `) * 1000`
-
-	// The problems are older than 45 s, so the column needs no room for "a few seconds ago".
-	began := Column{Title: "Began", Expr: starts, Unit: "dateTimeFromNow", pixels: 116}
-	return table("Problems of the last 24 hours, also ended ones", about, keys, began).
-		none("no problem is reported, or the rules give no data").descending("Began").shows(WhileAlerting)
-}

@@ -194,17 +194,6 @@ func TestUpdatesThatWereNotReadAreUnknown(t *testing.T) {
 	})
 }
 
-func TestTheLastDayHasProblemsFromBeforeTheTimeRange(t *testing.T) {
-	inputs := []input{
-		{`quorate:cluster_quorate{cluster="a"}`, "1+0x250"},
-		{`quorate:problem{cluster="a",severity="critical",alertname="NodeDown",node="pve2",what="pve2"}`, "2+0x25 stale"},
-		{`quorate:problem{cluster="a",severity="critical",alertname="NodeDown",node="pve3",what="pve3"}`, "2+0x5 stale"},
-	}
-	test := columnTest(lastDayTable(), 0, sample{`{alertname="NodeDown",what="pve2"}`, 2000})
-	test.At = at(250)
-	promtool(t, inputs, []exprTest{test})
-}
-
 func TestALostNodeKeepsItsMovedGuestsWithTheirLastBackup(t *testing.T) {
 	inputs := append(constant(map[string]string{
 		`quorate:node_up{cluster="a",node="pve2"}`:                               "1",

@@ -11,14 +11,12 @@ const (
 
 // fullSetRow has the only panels that read recording rules.
 func fullSetRow() Row {
-	return Row{Title: "Causes, forecasts and past problems (need the full set of rules)", Collapsed: true, Panels: []Panel{
+	return Row{Title: "Causes and forecasts (need the full set of rules)", Collapsed: true, Panels: []Panel{
 		problemTable().size(24, 6),
 		guestsOffTable().size(20, 6),
 		rulesTile().size(4, 6),
 		backupTable().size(12, 7),
 		fullFirstTable().size(12, 7),
-		lastDayTable().size(24, 6),
-		pastProblemTable(),
 	}}
 }
 
@@ -97,24 +95,6 @@ or 0 * ` + movedGuests + ` + 2`,
 		},
 		ageColumn("Last backup", `0 * `+rows+` + on (cluster, id) group_left () `+backupAge+` or 0 * `+rows+` - 1`),
 	).none("no guest is reported, or the rules give no data").ascending("State").thenDescending("Last backup").shows(WhileAlerting)
-}
-
-// pastProblems applies a PromQL function, such as max_over_time, to the samples of each problem in a period, such as 1d.
-func pastProblems(function, period string) string {
-	// Omit a problem that lasted 45 s or less. The duration is measured in samples, and a remote store may keep fewer of them. So the limit
-	// is the number of samples that quorate:cluster_quorate has in 45 s, because both series have the same interval in any store.
-	return `(` + function + `(quorate:problem{CLUSTER}[` + period + `])
-  unless count_over_time(quorate:problem{CLUSTER}[` + period + `]) <= on (cluster) group_left ()
-    max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s])))`
-}
-
-// pastProblemTable lists the problems of the dashboard's time range.
-func pastProblemTable() Panel {
-	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
-		problemKeys(),
-		Column{Title: "Seen since", Expr: namingGuests(pastProblems("max_over_time", "$__range") + ` * 1000`), Unit: "time:MM-DD HH:mm"},
-		Column{Title: "Times", Expr: namingGuests(pastProblems("changes", "$__range") + ` + 1`)}).
-		none("no problem is reported, or the rules give no data").descending("Seen since").shows(WhileAlerting)
 }
 
 func problemKeys() []Key {

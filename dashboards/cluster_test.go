@@ -178,3 +178,25 @@ func TestInfoSortsAfterWarning(t *testing.T) {
 	expr := "group by (severity) (" + of(alertTable().Columns[1].Expr, "a") + ")"
 	withoutRules(t, inputs, exprTest{expr, at(5), []sample{{`{severity="` + lowestSeverity + `"}`, 1}}})
 }
+
+func TestAQuietClusterHasNoRowBetweenTheAlertsOfAnother(t *testing.T) {
+	quiet := constant(map[string]string{
+		`up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1",
+		`up{cluster="b"}`: "1", `pve_cluster_quorum{cluster="b"}`: "1", `quorate:instance_node{cluster="b"}`: "1",
+	})
+	rows := func(want ...sample) exprTest {
+		return exprTest{"group by (cluster, all_clear) (" + ofAll(alertTable().Queries[0].Expr) + ")", at(5), want}
+	}
+
+	withoutRules(t, quiet, rows(sample{`{cluster="a",all_clear="No alerts, if core.yaml is loaded"}`, 1}, sample{`{cluster="b",all_clear="No alerts"}`, 1}))
+	withoutRules(t, append(quiet, input{`ALERTS{cluster="b",subject="ha"}`, "1"}), rows(sample{`{cluster="b"}`, 1}))
+}
+
+func TestWhereNamesEachPlaceOnce(t *testing.T) {
+	inputs := constant(map[string]string{
+		`ALERTS{cluster="a",subject="ceph",ceph_daemon="osd.0",hostname="pve1",node="pve1"}`: "1",
+		`ALERTS{cluster="a",subject="exporter",instance="pve2:9921",node="pve2"}`:            "1",
+	})
+	words := `label_replace(` + of(alertTable().Columns[1].Expr, "a") + `, "words", "$1,$2", "where", " *([^ ]+) *([^ ]*) *")`
+	withoutRules(t, inputs, exprTest{"group by (words) (" + words + ")", at(5), []sample{{`{words="osd.0,pve1"}`, 1}, {`{words="pve2,"}`, 1}}})
+}

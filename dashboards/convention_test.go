@@ -47,6 +47,7 @@ func metrics() map[string]*collector.Family {
 		self("quorate_build_info", collector.Gauge, "version", "revision", "branch", "goversion", "goos", "goarch", "tags"),
 		self("process_resident_memory_bytes", collector.Gauge), self("process_cpu_seconds_total", collector.Counter),
 		self("process_open_fds", collector.Gauge), self("go_goroutines", collector.Gauge),
+		self("ALERTS_FOR_STATE", collector.Gauge, "alertname", "severity", "subject"),
 		self("ALERTS", collector.Gauge, "alertname", "alertstate", "severity", "subject", "node", "id", "vmid"),
 	}
 	all = append(all, collector.SelfFamilies()...)
@@ -160,7 +161,7 @@ func TestQueriesUseWhatExists(t *testing.T) {
 
 // plain replaces the variables of Grafana by text that the parser of PromQL accepts.
 var plain = strings.NewReplacer("{CLUSTER, ", "{", "{CLUSTER}", "{}", "[$__rate_interval]", "[1111111ms]", "[$__range]", "[2222222ms]",
-	"offset $__range", "offset 1h", "$__interval", "3333333ms", "[$__range:", "[1h:", "$__rate_interval", "1111111", "$__range", "2222222")
+	pastPeriod, "1d1h", "offset $__range", "offset 1h", "$__interval", "3333333ms", "[$__range:", "[2222222ms:", "$__rate_interval", "1111111", "$__range", "2222222")
 
 // queryResult is a function of Grafana around an expression of one line.
 var queryResult = regexp.MustCompile(`^query_result\((.+)\)$`)
@@ -239,7 +240,7 @@ func TestQueriesKeepToTheChosenClusters(t *testing.T) {
 		if !strings.Contains(q.expr, "{CLUSTER") {
 			t.Errorf("%s: no selector is of the chosen clusters: %s", q.where, q.expr)
 		}
-		for _, g := range reading(t, q.expr).Groupings {
+		for _, g := range reading(t, strings.ReplaceAll(q.expr, orSummaries, " or (")).Groupings {
 			if (g.Word == "by" || g.Word == "on") && !slices.Contains(g.Labels, "cluster") {
 				t.Errorf("%s: %s (%s) mixes clusters", q.where, g.Word, strings.Join(g.Labels, ", "))
 			}

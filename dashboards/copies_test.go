@@ -187,6 +187,7 @@ type sample struct {
 
 // of fills in a cluster, and for the page's variables all values.
 func of(expr, cluster string) string {
+	expr = strings.ReplaceAll(expr, pastPeriod, "2h") // promtool allows too few samples for a day
 	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", `=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
 	for _, name := range []string{"node", "guest", "pool", "vmid"} {
 		expr = strings.ReplaceAll(expr, "$"+name, ".*")
@@ -298,7 +299,7 @@ func scraped(inputs []input) []input {
 	inputs = slices.Clone(inputs)
 	for i, in := range inputs {
 		name, labels, hasLabels := strings.Cut(in.Series, "{")
-		if hasLabels && !strings.Contains(name, ":") && name != "ALERTS" && !strings.Contains(labels, "job=") {
+		if hasLabels && !strings.Contains(name, ":") && !strings.HasPrefix(name, "ALERTS") && !strings.Contains(labels, "job=") {
 			inputs[i].Series = name + `{job="proxmox",` + labels
 		}
 	}

@@ -2,6 +2,8 @@
 // and a tile is a panel that shows one number or word.
 //
 //	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds
+//	cluster_alerts.go        the tables of current and past alerts
+//	space.go                 free space, and the days until it is used up
 //	cluster_rules.go         the one row that needs the full set of rules
 //	pages.go jobs.go         All, which lists the pages, and the menus with which they find the scrape jobs
 //	ids.go                   the fixed id of each row and panel

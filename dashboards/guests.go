@@ -22,21 +22,22 @@ func guestsAndNodes() Dashboard {
 			{Title: "Nodes", Panels: []Panel{nodeTable()}},
 			{Title: "Guests", Panels: []Panel{guestTable()}},
 			{Title: "Load", Panels: []Panel{
-				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeLoad("$node", "pve_cpu_usage_ratio", ""), "{{node}}")),
+				graph("CPU of nodes", "Used share of all CPUs of the node.", "percentunit", line(nodeLoad("$node", "pve_cpu_usage_ratio", ""), "{{node}}")).
+					atMostPoints(fewPoints),
 				graph("Memory of nodes", "Used share of the memory. If a node fails, the other nodes need memory for its HA guests.", "percentunit",
-					line(nodeLoad("$node", "pve_memory_usage_bytes", "pve_memory_size_bytes"), "{{node}}")),
-				topGuests("CPU of guests", "Number of used CPUs", "none", `pve_cpu_usage_ratio{CLUSTER} * pve_cpu_usage_limit`),
-				topGuests("Memory of guests", "Used memory", "bytes", `pve_memory_usage_bytes{CLUSTER}`),
-				topGuests("Network of guests", "Received and sent data", "Bps",
-					`(rate(pve_network_receive_bytes_total{CLUSTER}[$__rate_interval]) + rate(pve_network_transmit_bytes_total[$__rate_interval]))`),
-				topGuests("Disks of guests", "Read and written data", "Bps",
-					`(rate(pve_disk_read_bytes_total{CLUSTER}[$__rate_interval]) + rate(pve_disk_written_bytes_total[$__rate_interval]))`),
+					line(nodeLoad("$node", "pve_memory_usage_bytes", "pve_memory_size_bytes"), "{{node}}")).atMostPoints(fewPoints),
+				guestCPUGraph(),
+				guestMemoryGraph(),
+			}},
+			{Title: "Traffic of guests", Collapsed: true, Panels: []Panel{
+				guestTrafficGraph("Network of guests", "Received and sent data", "pve_network_receive_bytes_total", "pve_network_transmit_bytes_total"),
+				guestTrafficGraph("Disks of guests", "Read and written data", "pve_disk_read_bytes_total", "pve_disk_written_bytes_total"),
 			}},
 			{Title: "Storages and backups", Panels: []Panel{
 				storageTable(),
 				graph("Use of storages", "The used share of each storage, on the node where it is the highest.", "percentunit",
-					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).runbooks("StorageGrowth"),
-				withoutBackupTable().size(12, 6),
+					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).atMostPoints(fewPoints).runbooks("StorageGrowth"),
+				withoutBackupTable().size(12, 8),
 			}},
 			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
 				replicationTable(),
@@ -44,10 +45,8 @@ func guestsAndNodes() Dashboard {
 					line(`sum by (cluster, node, type) ((`+newEvents(`pve_task_failed_total{CLUSTER}`, "$__interval")+`)`+onChosenNodesOrAll+`) > 0`, "{{node}} {{type}}")).
 					bars().runbooks("BackupFailed").shows(AfterTaskFailure),
 			}},
-			Row{Title: "Disks and temperatures", Collapsed: true, Panels: []Panel{
-				diskTable(),
-				zfsPoolTable(),
-				thinPoolTable(),
+			{Title: "Disks and pools", Collapsed: true, Panels: []Panel{diskTable(), zfsPoolTable(), thinPoolTable()}},
+			Row{Title: "RAID and temperatures", Panels: []Panel{
 				mdArrayTable(),
 				graph("Temperatures of nodes", "Hottest sensor of each node, without disks.", "celsius",
 					line(`max by (cluster, node) (node_hwmon_temp_celsius{CLUSTER}`+onChosenNodes+`)`, "{{node}}")).
@@ -72,17 +71,11 @@ const (
 	withGuestLabels = `
   * ignoring (node, name, type, template, tags) group_right () `
 
-	// ofOnlineGuests keeps the series of the chosen guests whose node is online, and adds their labels.
-	ofOnlineGuests = withGuestLabels + chosenGuests + onOnlineNodes
+	// ofOnlineGuests keeps the series of the chosen guests whose node is online.
+	ofOnlineGuests = ` and on (cluster, instance, id) (` + chosenGuests + onOnlineNodes + `)`
 
 	notBackedUp = `pve_guest_info{CLUSTER, template!="1"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0)`
 )
-
-// topGuests returns a graph with a line for each of the ten guests with the largest values.
-func topGuests(title, what, unit, expr string) Panel {
-	return graph(title, what+", for the ten guests with the highest values.", unit,
-		line(`topk(10, max by (cluster, id, name) (`+expr+ofOnlineGuests+`))`, guestLegend)).atMostPoints(fewPoints)
-}
 
 func guestTiles() []Panel {
 	// While pvestatd reports nothing, pve_up is absent, and the process of a guest counts.
@@ -186,33 +179,6 @@ or on (cluster, id) group by (cluster, id) (` + chosenGuests + `)`
 
 func causeTexts() map[string]string {
 	return map[string]string{"oom_kill": "out of memory", "interrupted": "node failure", "node_lost": "node lost"}
-}
-
-// storageUse has the highest used share of each storage on the nodes that match a regular expression.
-func storageUse(nodes string) string {
-	return `max by (cluster, storage) (label_replace(
-  pve_disk_usage_bytes{CLUSTER, id=~"storage/` + nodes + `/.+"} / (pve_disk_size_bytes{id=~"storage/.+"} > 0), "storage", "$1", "id", ".+/(.+)"
-))`
-}
-
-func storageSteps() []Step {
-	return []Step{from(nearlyFullShare, orange, "StorageNearFull"), from(fullShare, red, "StorageFull")}
-}
-
-func storageTable() Panel {
-	const storages = `pve_storage_info{CLUSTER, node=~"$node"}`
-	const chosen = `{CLUSTER, id=~"storage/$node/.+"}`
-	return table("Storages", "All storages of each node.",
-		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 70}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 60}},
-		Column{
-			Title: "State", Words: append(upWords("available", "offline", orange, ""), unknownWord()),
-			Expr: `min by (cluster, id) (pve_up and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
-or -group by (cluster, id) (` + storages + `)`,
-		},
-		Column{Title: "Used", Expr: `max by (cluster, id) (pve_disk_usage_bytes` + chosen + ` / (pve_disk_size_bytes > 0))`, Unit: "percentunit", Bar: true, Steps: storageSteps()},
-		Column{Title: "Size", Expr: `max by (cluster, id) (pve_disk_size_bytes` + chosen + `)`, Unit: "bytes"},
-		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
-	).size(12, 14).none("unknown").ascending("State").thenDescending("Used").runbooks("StorageUnavailable")
 }
 
 func withoutBackupTable() Panel {

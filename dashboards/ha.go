@@ -21,7 +21,7 @@ func ha() Dashboard {
 			{Title: "Forecast and history of each HA guest", Panels: []Panel{
 				forecastTable().size(14, 9),
 				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.", haHistory(), guestLegend, haWords()...).
-					size(10, 9).atMostPoints(fewPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
+					size(10, 9).atMostPoints(guestPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
 			}},
 			tileRow("Selected time range", haRangeTiles()...),
 			{Title: "HA guests", Panels: []Panel{haTable().size(24, 9)}},
@@ -40,42 +40,53 @@ func ha() Dashboard {
 // haNodes has the HA state of each node, as a number that haNodeWords translates. The highest value wins. An offline node is "unknown" at
 // once, because the last status of a lost HA master stays until there is a new master.
 const haNodes = `max by (cluster, node) (label_replace((
-  3 * max_over_time(pve_ha_state{CLUSTER, id=~"node/.+", state="fence"}[$__rate_interval])
-  or 2 * max_over_time(pve_ha_state{CLUSTER, id=~"node/.+", state=~"unknown|gone"}[$__rate_interval])
+  3 * (max_over_time(pve_ha_state{CLUSTER, id=~"node/.+", state="fence"}[$__rate_interval]) > 0)
+  or 2 * (max_over_time(pve_ha_state{CLUSTER, id=~"node/.+", state=~"unknown|gone"}[$__rate_interval]) > 0)
   or 2 - 2 * pve_up{CLUSTER, id=~"node/.+"} and ignoring (state) pve_ha_state{state="online"} == 1
-  or max_over_time(pve_ha_state{CLUSTER, state="maintenance"}[$__rate_interval])
+  or max_over_time(pve_ha_state{CLUSTER, state="maintenance"}[$__rate_interval]) > 0
 )` + quorumInStep + `, "node", "$1", "id", "node/(.+)"))`
 
-// haStates has series for each HA guest that is not stopped. The highest value is its state, which haWords translates. HA's own state is
-// not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. Without a
-// master, HA has no node for a guest. read is current or highest.
-func haStates(read func(selector string) string) string {
+// haFaults has series for each HA guest that neither works nor is stopped. The highest value is its state, which haWords translates. HA's
+// own state is not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. Without
+// a master, HA has no node for a guest. read is current or highest. Each line filters before it calculates, which makes a timeline cheap.
+func haFaults(read func(selector string) string) string {
 	return `
-  6 * ` + read(`pve_ha_state{CLUSTER, state="error"}`) + ` > 0
+  6 * (` + read(`pve_ha_state{CLUSTER, state="error"}`) + ` > 0)
   or 5 * ` + read(`quorate_ha_failover_failed{CLUSTER}`) + `
   or 3 * clamp_max(` + read(`quorate_ha_condition_seconds{CLUSTER, condition="lost"}`) + ` > 0, 1)
-  or 4 * pve_ha_state{CLUSTER, state="freeze"} > 0
-  or 2 * pve_ha_state{CLUSTER, state=~"migrate|relocate"} > 0
-  or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 - 2 * pve_up{CLUSTER}
-    or 5 * pve_ha_service_node_info{CLUSTER} and on (cluster, id) (` + haltedVMs + `)
-    or 3 * (pve_ha_service_node_info or on (cluster, instance, id) pve_guest_info)` + onOfflineNodes + `
-  ) and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1
+  or 4 * (pve_ha_state{CLUSTER, state="freeze"} > 0)
+  or 2 * (pve_ha_state{CLUSTER, state=~"migrate|relocate"} > 0)
+  or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 + (pve_up{CLUSTER} == 0)
+    or 5 * (pve_ha_service_node_info{CLUSTER} and on (cluster, id) (` + haltedVMs + `))
+    or 3 * ((pve_ha_service_node_info or pve_guest_info unless on (cluster, instance) pve_ha_service_node_info)` + onOfflineNodes + `)
+  )` + ifHAShouldRun + `
 `
 }
 
+// ifHAShouldRun keeps the guests that HA is asked to run.
+const ifHAShouldRun = ` and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1`
+
+// haRunning has 1 for each HA guest that runs. It is OK unless haFaults has it too.
+const haRunning = `pve_up{CLUSTER} == 1` + ifHAShouldRun
+
 // onOfflineNodes keeps the guests whose node is offline. HA itself notices the loss of its master only after two minutes.
-const onOfflineNodes = ` and on (cluster, instance, node) label_replace(pve_up{CLUSTER} == 0, "node", "$1", "id", "node/(.+)")`
+const onOfflineNodes = ` and on (cluster, instance, node) label_replace(pve_up{CLUSTER, id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`
 
 // haStopped has 1 for each HA guest that is stopped.
 const haStopped = `(pve_ha_state{CLUSTER, state="stopped"} == 1)`
 
-// haHistory has the worst state of each chosen guest in a step. The last known name keeps the bar of a guest whose node is lost.
+// haHistory has the worst state of each chosen guest in a step. It lists the guests that exist at the start or near the end of the time
+// range, so that their names are read only once. The last known name keeps the bar of a guest whose node is lost.
 func haHistory() string {
-	return `max by (cluster, id) ((` + haStates(highest) + `  or ` + haStopped + `
+	const names = `group by (cluster, id, name) (topk by (cluster, id) (1,
+  3 * last_over_time(pve_guest_info{CLUSTER, id=~"$guest", name!=""}[1h:1m] @ end()) or 2 * pve_guest_info{CLUSTER, id=~"$guest"} @ end()
+  or pve_guest_info{CLUSTER, id=~"$guest"} @ start()))`
+
+	return `max by (cluster, id) ((` + haFaults(highest) + `  or ` + haStopped + `
 )` + quorumInStep + `)
-* on (cluster, id) group_left (name) clamp_max(topk by (cluster, id) (1,
-  2 * last_over_time(pve_guest_info{CLUSTER, id=~"$guest", name!=""}[1h] @ end()) or pve_ha_service_node_info{CLUSTER, id=~"$guest"}
-), 1)`
+* on (cluster, id) group_left (name) ` + names + `
+or 0 * ` + names + `
+and on (cluster, id) (` + haRunning + quorumInStep + `)`
 }
 
 func worstHAGuestTile(title string) Panel {
@@ -86,7 +97,7 @@ func worstHAGuestTile(title string) Panel {
 	words := haWords()
 	words[1] = Word{1, "unknown", purple, ""}
 
-	return tile(title, about, `max by (cluster) ((`+haStates(current)+`  or 0 * `+haStopped+`
+	return tile(title, about, `max by (cluster) ((`+haFaults(current)+`  or 0 * (`+haStopped+` or `+haRunning+`)
   or `+tooOld+`
 )`+withQuorum+`)`).words(words...).none("no HA data")
 }

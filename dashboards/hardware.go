@@ -11,7 +11,7 @@ func diskTable() Panel {
 	ioErrors := `4 * clamp_max(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0, 1)`
 	states := failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + ` or ` + failing + ` or ` + state("3", "no_data")
 
-	return table("Disks", "Disks of each node, also those that are lost or have no health data.",
+	return table("Disks", "Disks of each node, also those that are lost or have no health data. With only a token, it has the state and the wear.",
 		[]Key{
 			{Label: "node", Title: "Node", Width: 90}, {Label: "device", Title: "Disk", Width: 80}, {Label: "use", Title: "Used for"},
 			{Label: "model", Title: "Model"}, {Label: "serial", Title: "Serial"},
@@ -32,7 +32,7 @@ func zfsPoolTable() Panel {
 		return code + ` * max by (cluster, node, pool) (quorate_zfs_pool_state{CLUSTER, node=~"$node", ` + matcher + `})`
 	}
 	states := state("3", `state=~"suspended|faulted|unavail"`) + ` or ` + state("2", `state!="online"`) + ` or ` + state("1", `state="online"`)
-	return table("ZFS pools", "Imported ZFS pools of each node.",
+	return table("ZFS pools", "Imported ZFS pools of each node. With only a token, it has their state.",
 		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
 		Column{Title: "State", Expr: states, Words: []Word{
 			{1, "online", green, ""}, {2, "degraded", orange, "ZFSPoolDegraded"}, {3, "not available", red, "ZFSPoolUnavailable"},
@@ -72,7 +72,7 @@ func thinPoolTable() Panel {
 	pool := func(metric string) string {
 		return `max by (cluster, node, pool) (quorate_thin_pool_` + metric + `{CLUSTER, node=~"$node"})`
 	}
-	return table("Thin pools", "LVM thin pools of each node. Their metadata can be full while there is space for data.",
+	return table("Thin pools", "LVM thin pools of each node. Their metadata can be full while there is space for data. With only a token, it has the metadata.",
 		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
 		Column{Title: "State", Expr: pool("failed"), Words: []Word{{0, "OK", green, ""}, {1, "failed", red, "ThinPoolMetadataFull"}}},
 		poolSpaceColumn("quorate_thin_pool_failed"),

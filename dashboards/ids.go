@@ -9,6 +9,9 @@ import (
 // rowKind is Grafana's type of a row, which has an id like a panel.
 const rowKind Kind = "row"
 
+// deleted marks the id of a row or panel that a release has had, so that no other one gets it.
+const deleted Kind = "deleted"
+
 // A panelName identifies a row or a panel on its page.
 type panelName struct {
 	kind  Kind
@@ -83,7 +86,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			7:  {Tile, "Ceph"},
 			8:  {rowKind, "Alerts, guests and nodes"},
 			9:  {Table, "Alerts"},
-			10: {Table, "Guests that are down"},
+			10: {deleted, "Guests that are down"},
 			11: {Table, "State and load of nodes"},
 			12: {Table, "Oldest backups"},
 			13: {Table, "Fullest storages"},
@@ -91,18 +94,18 @@ func fixedIDs() map[string]map[uint32]panelName {
 			15: {Timeline, "Nodes"},
 			16: {Graph, "PGs with problems"},
 			17: {Graph, "Ceph traffic"},
-			18: {rowKind, "Causes, forecasts and past problems (need the full set of rules)"},
+			18: {rowKind, "Causes and forecasts (need the full set of rules)"},
 			19: {Table, "What is wrong"},
 			20: {Table, "Restarts of guests"},
 			21: {Tile, "Full rules"},
 			22: {Table, "Backups, the worst first"},
 			23: {Table, "Storage that is full first"},
-			24: {Table, "Problems of the last 24 hours, also ended ones"},
-			25: {Table, "Problems in this time range"},
+			24: {deleted, "Problems of the last 24 hours, also ended ones"},
+			25: {Table, "Alerts of this time range and the day before"},
 			26: {Graph, "Highest load of a node"},
 			27: {Table, "Guests: down first, then the busiest"},
 			28: {Graph, "Guest IOPS"},
-			29: {rowKind, "Guests that are down, and backups"},
+			29: {rowKind, "Past alerts, and backups"},
 		},
 		uidQuorum: {
 			1:  {rowKind, "Current state"},
@@ -176,6 +179,8 @@ func fixedIDs() map[string]map[uint32]panelName {
 			34: {Tile, "Slowest OSD"},
 			35: {Table, "Sizes of OSDs"},
 			36: {rowKind, "Placement groups"},
+			37: {Tile, "Free for guests"},
+			38: {Tile, "Full in"},
 		},
 		uidHA: {
 			1:  {rowKind, "Current state"},
@@ -207,7 +212,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			1:  {rowKind, "Current state"},
 			2:  {Tile, "Migrations"},
 			3:  {Tile, "Without progress"},
-			4:  {Tile, "Paused after migration"},
+			4:  {deleted, "Paused after migration"},
 			5:  {rowKind, "Selected time range"},
 			6:  {Tile, "Completed"},
 			7:  {Tile, "Failed"},
@@ -220,7 +225,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			14: {Table, "Finished migrations"},
 			15: {Graph, "Transfer rate"},
 			16: {rowKind, "Progress in QEMU"},
-			17: {rowKind, "Target nodes"},
+			17: {deleted, "Target nodes"},
 			18: {Graph, "Data sent"},
 			19: {rowKind, "Changed memory"},
 			20: {Table, "Passes over the memory"},
@@ -235,7 +240,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			7:  {Table, "Nodes"},
 			8:  {Graph, "CPU of nodes"},
 			9:  {Graph, "Memory of nodes"},
-			10: {rowKind, "Disks and temperatures"},
+			10: {rowKind, "Disks and pools"},
 			11: {Table, "Disks"},
 			12: {Table, "ZFS pools"},
 			13: {Table, "Thin pools"},
@@ -256,6 +261,8 @@ func fixedIDs() map[string]map[uint32]panelName {
 			28: {Graph, "Failed tasks"},
 			29: {Tile, "Nodes down"},
 			30: {rowKind, "Load"},
+			31: {rowKind, "Traffic of guests"},
+			32: {rowKind, "RAID and temperatures"},
 		},
 		uidSelf: {
 			1:  {rowKind, "Current state"},

@@ -24,6 +24,9 @@ func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
 		"table Offline nodes", "table Nodes",
 		"row Offline guests", "row Nodes and offline guests",
 		"stat Not backed up", "stat No backup job",
+		"table Problems in this time range", "table Alerts of this time range and the day before",
+		"row Causes, forecasts and past problems", "row Causes and forecasts",
+		"row Disks and temperatures", "row Disks and pools",
 		"20 row Forecast", "20 row Forecast and history of each HA guest",
 	)
 
@@ -41,7 +44,8 @@ func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(renamed.Replace(string(released))) {
-		if want := strings.TrimSpace(line); !strings.HasPrefix(want, "#") && !slices.Contains(have, want) {
+		want := strings.TrimSpace(line)
+		if !strings.HasPrefix(want, "#") && !slices.Contains(have, want) && !isDeleted(want) {
 			t.Errorf("the JSON lacks %q", want)
 		}
 	}
@@ -63,5 +67,23 @@ func TestPanelsOfAChangedPageKeepTheirIDsAndShareNone(t *testing.T) {
 	first := uint32(len(fixedIDs()[uidSelf])) + 1
 	if got, want := d.ids(), []uint32{first, 16, first + 1}; !slices.Equal(got, want) {
 		t.Errorf("the ids are %v, want %v", got, want)
+	}
+}
+
+// isDeleted reports whether a line of released_ids.txt names a deleted row or panel.
+func isDeleted(line string) bool {
+	var uid string
+	var id uint32
+	_, err := fmt.Sscan(line, &uid, &id)
+	return err == nil && fixedIDs()[uid][id].kind == deleted
+}
+
+func TestTheIDOfADeletedPanelIsNotUsedAgain(t *testing.T) {
+	for uid, ids := range map[string][]uint32{uidCluster: {10, 24}, uidMigration: {4, 17}} {
+		for _, id := range ids {
+			if name := fixedIDs()[uid][id]; name.kind != deleted {
+				t.Errorf("%s: the id %d belongs to %v", uid, id, name)
+			}
+		}
 	}
 }

@@ -18,7 +18,6 @@ func migration() Dashboard {
 				transferGraph(),
 			}},
 			tileRow("Selected time range", migrationRangeTiles()...),
-			tileRow("Target nodes", pausedTile()),
 			{Title: "Changed memory", Collapsed: true, Panels: []Panel{convergenceGraph()}},
 			Row{Title: "Progress in QEMU", Panels: []Panel{qemuTable().size(24, 5), remainingMemoryGraph()}}.needsPackage(),
 		},
@@ -110,13 +109,6 @@ or on (cluster) 0 * group by (cluster) (quorate_guest_tasks_running{CLUSTER}) un
 			`count by (cluster) (`+ofVM(withoutProgress)+`)`+orZeroIfAllAnswer(`(`+qemuIsRead+` or `+allLogsAreRead+`)`)).
 			steps(fromOne(orange, "MigrationNotConverging")).size(8, 3),
 	}
-}
-
-func pausedTile() Panel {
-	return tile("Paused after migration", "How long a guest has waited to be resumed after its migration. 0 means that no guest waits.",
-		`max by (cluster) (qemu_paused_after_migration_seconds{CLUSTER} or quorate_migration_paused_seconds{CLUSTER})`+
-			orZeroIfAllAnswer(`(`+qemuIsRead+` or `+allTasksAreRead+` unless on (cluster) quorate_node_status_unknown == 1)`)).
-		unit("s").steps(from(30, red, "VMPausedAfterMigration")).size(24, 3)
 }
 
 // runningKeys returns the keys of a table of running migrations, and then the further ones.

@@ -155,10 +155,3 @@ func TestNoMigrationsIsOnlyAboutTheNodesThatAnswer(t *testing.T) {
 	want := sample{`{cluster="a",note="nodes that answer have"}`, 0}
 	withoutRules(t, inputs, exprTest{of(panelQuery(t, uidMigration, "Migrations"), "a"), at(5), []sample{want}})
 }
-
-func TestATokenShowsAVMThatStaysPausedAfterItsMigration(t *testing.T) {
-	const title = "Paused after migration"
-	withoutRules(t, withToken("pve1"), wantTile(t, uidMigration, title, "a", 0))
-	withoutRules(t, append(withToken("pve1"), input{`quorate_migration_paused_seconds{cluster="a"}`, "40"}), wantTile(t, uidMigration, title, "a", 40))
-	withoutRules(t, append(withToken("pve1"), input{`quorate_node_status_unknown{cluster="a"}`, "1"}), wantNoValue(t, uidMigration, title))
-}

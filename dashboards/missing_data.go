@@ -28,8 +28,3 @@ func (r Row) needsPackage() Row {
 func orZeroIfAllAnswer(proof string) string {
 	return "\nor 0 * (" + allAnswer(proof) + ")"
 }
-
-// allTasksAreRead is a proof for orZeroIfAllAnswer. It has an exporter with only a token, if the tasks of each node are current. Those of
-// an offline node are not.
-const allTasksAreRead = `quorate_remote_node_up
-  unless on (cluster) (quorate_remote_node_up unless ignoring (kind) quorate_guest_tasks_running)`

@@ -3,6 +3,7 @@ package dashboards
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -92,14 +93,17 @@ func lostNode() []input {
 func TestALostNodeHasNoLoadAndNoRunningGuests(t *testing.T) {
 	inputs := append(lostNode(),
 		guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
-		guestInfo(`cluster="a",id="qemu/300",node="pve3"`, "1"), input{`pve_up{cluster="a",id="qemu/300"}`, "1"})
+		guestInfo(`cluster="a",id="qemu/300",node="pve3"`, "1"))
 	for id, load := range map[string]string{"node/pve1": "0.1", "qemu/100": "0.1", "node/pve3": "0.3", "qemu/300": "0.3"} {
 		labels := `{cluster="a",id="` + id + `"}`
 		inputs = append(inputs, input{"pve_cpu_usage_limit" + labels, "1"}, input{"pve_memory_size_bytes" + labels, "1"},
 			input{"pve_cpu_usage_ratio" + labels, load}, input{"pve_memory_usage_bytes" + labels, load}, input{"pve_uptime_seconds" + labels, load})
 	}
 
-	tests := []exprTest{wantTile(t, uidGuests, "Guests running", "a", 1), wantTile(t, uidCluster, "Nodes down", "a", 1)}
+	withOldStatus := append(slices.Clone(inputs), input{`pve_up{cluster="a",id="qemu/300"}`, "1"})
+	withoutRules(t, withOldStatus, wantTile(t, uidGuests, "Guests running", "a", 1), wantTile(t, uidCluster, "Nodes down", "a", 1))
+
+	var tests []exprTest
 	readsLoad := regexp.MustCompile(`pve_(cpu_usage_ratio|memory_usage_bytes|uptime_seconds)`)
 	for _, q := range queries() {
 		if readsLoad.MatchString(q.expr) {
@@ -107,22 +111,6 @@ func TestALostNodeHasNoLoadAndNoRunningGuests(t *testing.T) {
 		}
 	}
 	withoutRules(t, inputs, tests...)
-}
-
-// A store can keep fewer samples than the rules write.
-func TestPastProblemsDependOnTimeAndNotOnSamples(t *testing.T) {
-	var inputs []input
-	var tests []exprTest
-	for cluster, per15s := range map[string]string{"dense": "1 1 1 1 1 ", "sparse": "1 _ _ _ _ "} {
-		inputs = append(inputs,
-			input{`quorate:cluster_quorate{cluster="` + cluster + `"}`, strings.Repeat(per15s, 8) + "1"},
-			input{`quorate:problem{cluster="` + cluster + `",what="long"}`, strings.Repeat(per15s, 4) + "stale"},
-			input{`quorate:problem{cluster="` + cluster + `",what="short"}`, strings.Repeat(per15s, 2) + "stale"},
-		)
-		expr := "group by (what) (" + of(pastProblemTable().Queries[0].Expr, cluster) + ")"
-		tests = append(tests, exprTest{Expr: expr, At: "100s", Samples: []sample{{`{what="long"}`, 1}}})
-	}
-	promtool(t, inputs, tests)
 }
 
 func TestAProblemWithoutCurrentDataIsMarked(t *testing.T) {

@@ -249,7 +249,7 @@ func Annotations() []Annotation {
 	const failovers = `group by (cluster, id) (max_over_time(pve_ha_failover_in_progress_seconds{CLUSTER}[$__rate_interval]))`
 	// Mark only the start of an alert. A mark for its whole duration would also tint the graphs of all that is healthy.
 	starts := func(severity string) string {
-		firing := `ALERTS{CLUSTER, alertstate="firing", severity="` + severity + `", ` + ourSubjects + `}`
+		firing := `ALERTS{CLUSTER, alertstate="firing", severity="` + severity + `", ` + hasSubject + `}`
 		return `group by (cluster, alertname, where) (` + withWhere(`
   last_over_time(`+firing+`[$__interval])
   unless `+firing+` offset $__interval`) + `)`

@@ -8,6 +8,7 @@ import "slices"
 const (
 	timelinePoints = 240 // so that a single step is wide enough to be seen
 	fewPoints      = 100 // for a query with many series, because a pager limits the samples of a query
+	guestPoints    = 60  // for a query that reads all guests in each step
 )
 
 // noteLegend makes a tile show the label note beside its value.

@@ -31,10 +31,10 @@ const onChosenNodesOrAll = ` * on (cluster, instance) group_left (node)
   topk by (cluster, instance) (1, quorate_node_info{node=~"$node"} or quorate_remote_up >= bool 0)`
 
 // withWhere adds the label where to alerts. It has the labels that name their object, or "-". A mark cannot list these labels itself,
-// because Grafana prints the name of one that is missing.
+// because Grafana prints the name of one that is missing. An alert with the label hostname or instance also has the label node.
 func withWhere(alerts string) string {
 	return `label_replace(label_join(` + alerts + `,
-  "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "link", "source", "node", "hostname", "instance"
+  "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "link", "source", "node"
 ), "where", "-", "where", " +")`
 }
 

@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -158,4 +159,27 @@ func TestAMigrationThatTwoTargetsListIsCountedOnce(t *testing.T) {
 		v.input(counter+`"pve2"}`, changes{0: "0", 80: "2"}),
 	}
 	v.check(t, inputs, v.want(panelQuery(t, uidMigration, "Completed"), sample{"{}", 3}))
+}
+
+func TestATokenFillsTheTablesOfDisksAndPools(t *testing.T) {
+	for _, row := range guestsAndNodes().Rows {
+		isOfDisks := slices.ContainsFunc(row.Panels, func(p Panel) bool {
+			return slices.Contains([]string{"Disks", "ZFS pools", "Thin pools"}, p.Title)
+		})
+		if isOfDisks && row.onlyOnNodes {
+			t.Errorf("the row %q names the package", row.Title)
+		}
+	}
+
+	inputs := constant(map[string]string{
+		`quorate_disk_failing{cluster="a",node="pve1",device="sda"}`:                    "1",
+		`quorate_disk_failing{cluster="a",node="pve2",device="sda"}`:                    "0",
+		`quorate_zfs_pool_state{cluster="a",node="pve1",pool="rpool",state="degraded"}`: "1",
+		`quorate_zfs_pool_state{cluster="a",node="pve2",pool="rpool",state="online"}`:   "1",
+		`quorate_thin_pool_metadata_ratio{cluster="a",node="pve1",pool="pve/data"}`:     "0.5",
+	})
+	withoutRules(t, append(withToken("pve1", "pve2"), inputs...),
+		columnTest(diskTable(), 0, sample{`{node="pve1",device="sda"}`, 1}, sample{`{node="pve2",device="sda"}`, 0}),
+		columnTest(zfsPoolTable(), 0, sample{`{node="pve1",pool="rpool"}`, 2}, sample{`{node="pve2",pool="rpool"}`, 1}),
+		columnTest(thinPoolTable(), 2, sample{`{node="pve1",pool="pve/data"}`, 0.5}))
 }

@@ -64,7 +64,7 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 	for _, q := range plainQueries(t) {
 		for _, s := range reading(t, q.expr).Selectors {
 			hasChosenJob := slices.ContainsFunc(s.Matchers, func(m testkit.Matcher) bool { return m.Value == "$job" || m.Value == "$main_job" })
-			isAboutRules := s.Name == "ALERTS" || q.where == uidCluster+": Alerts" && s.Name == rulesAreLoaded
+			isAboutRules := strings.HasPrefix(s.Name, "ALERTS") || q.where == uidCluster+": Alerts" && s.Name == rulesAreLoaded
 			if !hasChosenJob && !isAboutRules {
 				t.Errorf("%s reads %s with %v", q.where, s.Name, s.Matchers)
 			}
@@ -73,12 +73,16 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 }
 
 func TestQueriesAreShort(t *testing.T) {
-	// The queries that read these metrics have to join the reports of several exporters.
-	longer := map[string]int{"quorate_guest_outage_info": 3500, "qemu_migration_resume_wait_seconds": 2000}
+	longer := map[string]int{
+		"quorate_guest_outage_info":          3500, // it joins the reports of all exporters
+		"qemu_migration_resume_wait_seconds": 2000, // it joins those of two nodes
+		"ALERTS_FOR_STATE":                   1600, // it finds the episodes of alerts
+		"offset 2d":                          1100, // it compares three days
+	}
 	for _, q := range plainQueries(t) {
 		limit := 800
-		for metric, length := range longer {
-			if strings.Contains(q.expr, metric) {
+		for part, length := range longer {
+			if strings.Contains(q.expr, part) {
 				limit = length
 			}
 		}
@@ -101,7 +105,7 @@ func TestNoPanelJudgesWhetherAGuestIsDown(t *testing.T) {
 }
 
 func TestTheOverviewListsEachAlertOfBothSetsAndNoOthers(t *testing.T) {
-	subjects := map[string]bool{}
+	subjects := map[string]bool{"of-the-user": true}
 	for _, set := range []fs.FS{alerts.Core(), alerts.Rules()} {
 		groups, err := alerts.Load(set)
 		if err != nil {

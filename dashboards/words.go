@@ -56,7 +56,7 @@ func checkWords() []Word {
 	return []Word{{0, "OK", green, ""}, {1, "warning", orange, "CephHealthWarning"}, {2, "error", red, "CephHealthError"}}
 }
 
-// haWords are the texts for the values of haStates.
+// haWords are the texts for the values of haFaults, haStopped and haRunning.
 func haWords() []Word {
 	return []Word{
 		{0, "OK", green, ""}, {1, "stopped", grey, ""}, {2, "starting/moving", blue, ""}, {3, "recovering", orange, "HAFailoverSlow"},

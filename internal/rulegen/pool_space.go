@@ -20,10 +20,15 @@ or label_replace(%s, "limit", "quota", "", ""))`
 	return fmt.Sprintf(earlier, secondsUntilFull(poolSpaceUsed), secondsUntilFull(poolQuotaUsed))
 }
 
-// secondsUntilFull returns a query for the time until a share is 1. Like the forecast for storages, it takes the
-// smaller growth of the last two days, so that a single import does not count.
+// secondsUntilFull returns a query for the time until a share is 1.
 func secondsUntilFull(share string) string {
-	lastDay := fmt.Sprintf("(%s - %[1]s offset 1d)", share)
-	dayBefore := fmt.Sprintf("(%s offset 1d - %[1]s offset 2d)", share)
-	return fmt.Sprintf("86400 * (1 - %s) / ((%s < %s or %[3]s) > 0)", share, lastDay, dayBefore)
+	return fmt.Sprintf("86400 * (1 - %s) / %s", share, DailyGrowth(share))
+}
+
+// DailyGrowth returns a query for the growth of a selector in a day, if it has grown on each of the last two. Like the forecast for
+// storages, it takes the smaller growth, so that a single import does not count.
+func DailyGrowth(selector string) string {
+	lastDay := fmt.Sprintf("(%s - %[1]s offset 1d)", selector)
+	dayBefore := fmt.Sprintf("(%s offset 1d - %[1]s offset 2d)", selector)
+	return fmt.Sprintf("((%s < %s or %[2]s) > 0)", lastDay, dayBefore)
 }

@@ -69,6 +69,8 @@ func healthyPanels() paneltext.Texts {
 		"ceph: Monitors down":                     "0 (green); of 3",
 		"ceph: Manager":                           "OK (green)",
 		"ceph: Space used":                        "+",
+		"ceph: Free for guests":                   "+",
+		"ceph: Full in":                           "too little data (transparent)",
 		"ceph: Fullest pool":                      "# (green)",
 		"ceph: PGs with problems":                 "degraded = 0; inactive = 0; remapped = 0; undersized = 0",
 		"ceph: Health checks":                     "health = OK (green)",
@@ -110,7 +112,6 @@ func healthyPanels() paneltext.Texts {
 
 		"migration: Migrations":                       "0",
 		"migration: Without progress":                 "0 (green)",
-		"migration: Paused after migration":           "0 (green)",
 		"migration: Failed":                           "0",
 		"migration: Running now":                      "",
 		"migration: Memory left to send":              "",
@@ -194,10 +195,9 @@ func failedFailoverPanels() paneltext.Texts {
 		"ha: If its node fails":          "",
 		"ha: Fenced nodes and failovers": "failed = 1; failovers = 0; fenced nodes = 1",
 
-		"migration: Completed":              "2", // HA has relocated the guest after its failed start
-		"migration: Paused after migration": "",
-		"migration: Without progress":       "",
-		"migration: Migrations":             "nodes that answer have = 0",
+		"migration: Completed":        "2", // HA has relocated the guest after its failed start
+		"migration: Without progress": "",
+		"migration: Migrations":       "nodes that answer have = 0",
 	}
 }
 

@@ -361,7 +361,7 @@ var (
 // withoutAnExporter adds the tiles that must be empty while an exporter does not answer: their 0 would be a false all-clear.
 func withoutAnExporter(says map[string]string) map[string]string {
 	for _, tile := range []string{
-		"Live migration / Without progress", "Live migration / Paused after migration",
+		"Live migration / Without progress",
 		"Exporters / Sources down", "Exporters / Collectors failed", "Exporters / Hanging request",
 	} {
 		says[tile] = ""
@@ -379,7 +379,7 @@ var boardStates = []boardState{
 	{name: "migration, OSD out", begin: []func(*testing.T, *boards){rebalance, migrate}, shows: []dashboards.When{dashboards.WhileMigrating},
 		says: map[string]string{"Live migration / Migrations": "1"}, stays: true, passes: true},
 	{name: "migrated", choose: true, shows: []dashboards.When{dashboards.AfterMigration, dashboards.WhileRecovering},
-		says: map[string]string{"Live migration / Migrations": "0", "Live migration / Paused after migration": "0"}},
+		says: map[string]string{"Live migration / Migrations": "0"}},
 	{name: "link, OSD, HA, tasks", enter: []string{"backup-fail 2", "ha-error 102", "link-down 3 1", "osd-down 0"},
 		shows: []dashboards.When{dashboards.WhilePaging, dashboards.WhileAlerting, dashboards.WhileWarned, dashboards.WhileLinkDown, dashboards.AfterTaskFailure},
 		says:  map[string]string{"Quorum and links / Links down": "4", "Cluster / Ceph": "1", "Cluster / Guests down": "1", "Cluster / HA guests": "6", "HA and failover / Guests in error": "1"}},

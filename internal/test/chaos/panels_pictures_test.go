@@ -58,6 +58,9 @@ func TestAllDashboardPictures(t *testing.T) {
 	}
 
 	t.Run("token", func(t *testing.T) { drawAll(t, "token", playTokenDemo(t)) })
+	t.Run("night", func(t *testing.T) {
+		newPainter(t, script, playNight(t).engine).draw(t, "cluster", nightLasts, filepath.Join(dir, "cluster-token-morning.png"), flags...)
+	})
 	t.Run("package", func(t *testing.T) { drawAll(t, "package", playPackageDemo(t)) })
 }
 
@@ -83,6 +86,7 @@ func playPackageDemo(t *testing.T) (e *engine) {
 				}
 			}
 		}
+		e.store.stop(d.clock.now.Add(tick).UnixMilli()) // else its series have samples in the future
 	})
 	return e
 }

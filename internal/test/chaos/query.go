@@ -39,6 +39,7 @@ func newEngine(s *store, scrapes time.Duration) *engine {
 		MaxSamples:               50_000_000,
 		Timeout:                  2 * time.Minute,
 		EnableAtModifier:         true,
+		EnableNegativeOffset:     true,
 		NoStepSubqueryIntervalFn: func(int64) int64 { return usualInterval.Milliseconds() },
 		Parser:                   p,
 	})}

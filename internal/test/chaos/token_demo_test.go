@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"path"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,6 +50,7 @@ func playTokenDemo(t *testing.T) (e *engine) {
 			writeProcess(r.engine.store, r.origin.Add(r.now), r.job.Name, r.target.instanceOf("up"))
 		})
 		e = r.engine
+		e.store.stop(r.origin.Add(r.now + tick).UnixMilli()) // else its series have samples in the future
 	})
 	return e
 }
@@ -102,7 +104,7 @@ func (d *Demo) addUsage(request string, answer any) any {
 	return answer
 }
 
-// writeAlerts writes the series ALERTS for the last evaluation.
+// writeAlerts writes the series ALERTS and ALERTS_FOR_STATE for the last evaluation.
 func (r *tokenRun) writeAlerts() {
 	subjects := map[string]string{}
 	for _, rule := range r.core.rules {
@@ -115,12 +117,14 @@ func (r *tokenRun) writeAlerts() {
 		if a.at == 0 {
 			state = "pending"
 		}
-		l := labels.NewBuilder(a.labels).Set("__name__", "ALERTS").Set("alertname", a.name).Set("alertstate", state).
-			Set("severity", a.severity).Set("subject", subjects[a.name])
+		l := labels.NewBuilder(a.labels).Set("alertname", a.name).Set("severity", a.severity).Set("subject", subjects[a.name])
+		l.Set("__name__", "ALERTS_FOR_STATE")
+		store.write(store.get(l.Labels(), usualInterval.Milliseconds()), at, float64(r.origin.Add(a.pendingAt).Unix()))
+		l.Set("__name__", "ALERTS").Set("alertstate", state)
 		store.write(store.get(l.Labels(), usualInterval.Milliseconds()), at, 1)
 	}
 
-	for _, one := range store.byName["ALERTS"] {
+	for _, one := range slices.Concat(store.byName["ALERTS"], store.byName["ALERTS_FOR_STATE"]) {
 		if one.written != at {
 			store.markStale(one, at)
 		}

@@ -22,23 +22,25 @@ func TestDashboardsWithAToken(t *testing.T) {
 	t.Run("only rows that name the package are empty", func(t *testing.T) { at(tokenDemoHealthy).checkRowsWithAToken(t) })
 	t.Run("healthy", func(t *testing.T) {
 		at(tokenDemoHealthy).checkTexts(t, usualInterval, paneltext.Texts{
-			"cluster: Can lose a node":          "yes (green)",
-			"cluster: Guests down":              "0 (green)",
-			"cluster: State and load of nodes":  "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
-			"cluster: Alerts":                   "No alerts, if core.yaml is loaded = - (transparent)",
-			"cluster: Guests that are down":     "State No guest is down; some are stopped or paused = OK (green)",
-			"cluster: Oldest backups":           "…Last backup qemu/100 = +;…",
-			"ha: If its node fails":             "Forecast lxc/105 = HA would restart it (green); …Forecast qemu/100 = HA would restart it (green); …qemu/100 probably on pve2 = 1…",
-			"quorum: Last boot":                 "Booted …pve1 …",
-			"quorum: Votes":                     "3; of 3",
-			"quorum: Links down":                "- (transparent)",
-			"migration: Without progress":       "0 (green)",
-			"migration: Completed":              "2",
-			"migration: Failed":                 "0",
-			"migration: Paused after migration": "0 (green)",
-			"ceph: Can write":                   "yes (transparent)",
-			"ceph: Throughput now":              "+",
-			"ceph: Guest IOPS":                  "read = +; write = +",
+			"cluster: Can lose a node":         "yes (green)",
+			"cluster: Guests down":             "0 (green)",
+			"cluster: State and load of nodes": "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
+			"cluster: Alerts":                  "1; State GuestNotBackedUp warning - = pending (text)",
+			"ha: Guests that are down":         "State No guest is down; some are stopped or paused = OK (green)",
+			"cluster: Oldest backups":          "…Last backup qemu/100 = +;…",
+			"ha: If its node fails":            "Forecast lxc/105 = HA would restart it (green); …Forecast qemu/100 = HA would restart it (green); …qemu/100 probably on pve2 = 1…",
+			"quorum: Last boot":                "Booted …pve1 …",
+			"quorum: Votes":                    "3; of 3",
+			"quorum: Links down":               "- (transparent)",
+			"migration: Without progress":      "0 (green)",
+			"migration: Completed":             "2",
+			"migration: Failed":                "0",
+			"ceph: Can write":                  "yes (transparent)",
+			"ceph: Free for guests":            "+",
+			"ceph: Full in":                    "too little data (transparent)",
+			"cluster: Fullest storages":        "Free … = +; …Full in … = too little data (text); …",
+			"ceph: Throughput now":             "+",
+			"ceph: Guest IOPS":                 "read = +; write = +",
 		})
 	})
 	t.Run("migration", func(t *testing.T) {
@@ -56,13 +58,12 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: Nodes down":      "1 (red); of 3",
 			"cluster: Guests down":     "+ (red)",
 			"cluster: HA guests":       "recovering (orange)",
-			"cluster: Guests that are down": "State lxc/106 dns2 pve3 = to be restarted by HA (orange); State qemu/103 db1 pve3 = to be restarted by HA (orange); " +
+			"ha: Guests that are down": "State lxc/106 dns2 pve3 = to be restarted by HA (orange); State qemu/103 db1 pve3 = to be restarted by HA (orange); " +
 				"State qemu/104 ci-runner pve3 = stays off (red)",
-			"quorum: Votes":                     "2; of 3",
-			"quorum: Nodes":                     "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
-			"migration: Without progress":       "0 (green)",
-			"migration: Paused after migration": "",
-			"ceph: OSDs":                        "…Up osd.4 = down (orange); Up osd.5 = down (orange); …Write time osd.3 = +; osd.0 …",
+			"quorum: Votes":               "2; of 3",
+			"quorum: Nodes":               "…Guests pve3 = +; Last contact pve1 = now (text); …Last contact pve3 = +; …State pve3 = down (red)",
+			"migration: Without progress": "0 (green)",
+			"ceph: OSDs":                  "…Up osd.4 = down (orange); Up osd.5 = down (orange); …Write time osd.3 = +; osd.0 …",
 		})
 	})
 }

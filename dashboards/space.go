@@ -1,0 +1,102 @@
+package dashboards
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/internal/rulegen"
+)
+
+// The values of daysLeft that are no number of days. Of several pools or nodes, the lowest value is shown. So one that is full in years
+// hides none without a trend, and an exporter that is new hides no other.
+const (
+	isFull     = -1
+	noTrend    = 366
+	overAYear  = 367
+	tooFewDays = 368
+)
+
+const aboutDaysLeft = "Full in: at the smaller growth of the last two days. no clear trend: it has not grown on both. " +
+	"too little data: Prometheus has no value from two days ago."
+
+// daysLeft returns the days until the selector used has grown to size, which is an expression with the same labels.
+func daysLeft(used, size string) string {
+	return fmt.Sprintf(`%[3]d * (%[1]s / %[2]s > bool %[4]g > 0)
+  or clamp_max(floor((%[2]s - %[1]s) / %[5]s), %[6]d)
+  or %[7]d + 0 * (%[1]s - %[1]s offset 2d)
+  or %[8]d + 0 * %[1]s`, used, size, isFull, fullShare, rulegen.DailyGrowth(used), overAYear, noTrend, tooFewDays)
+}
+
+func daysLeftWords(colour string) []Word {
+	return []Word{
+		{isFull, "full", colour, ""}, {0, "under a day", colour, ""}, {1, "1 day", colour, ""},
+		{noTrend, "no clear trend", colour, ""}, {overAYear, "over a year", colour, ""}, {tooFewDays, "too little data", colour, ""},
+	}
+}
+
+func daysLeftColumn(expr string) Column {
+	return Column{Title: "Full in", Expr: expr, Unit: "suffix: days", Words: daysLeftWords(grey), Plain: true, whole: true, pixels: 106}
+}
+
+const storageUsed = `pve_disk_usage_bytes{id=~"storage/.+"}`
+
+// storageSize has the storages of the nodes that match a regular expression. One that is not available has the size 0.
+func storageSize(nodes string) string {
+	return `(pve_disk_size_bytes{CLUSTER, id=~"storage/` + nodes + `/.+"} > 0)`
+}
+
+func storageFree(nodes string) string { return storageSize(nodes) + ` - ` + storageUsed }
+
+func storageDaysLeft(nodes string) string {
+	return `(` + daysLeft(storageUsed, storageSize(nodes)) + `
+) and ` + storageSize(nodes)
+}
+
+// storageFromID adds the label storage="local" to series with the label id="storage/pve1/local".
+func storageFromID(expr string) string {
+	return `label_replace(` + expr + `, "storage", "$1", "id", ".+/(.+)")`
+}
+
+// storageUse has the highest used share of each storage on the nodes that match a regular expression.
+func storageUse(nodes string) string {
+	return `max by (cluster, storage) (` + storageFromID(storageUsed+` / `+storageSize(nodes)) + `)`
+}
+
+func storageSteps() []Step {
+	return []Step{from(nearlyFullShare, orange, "StorageNearFull"), from(fullShare, red, "StorageFull")}
+}
+
+func storageTable() Panel {
+	const storages = `pve_storage_info{CLUSTER, node=~"$node"}`
+	return table("Storages", "All storages of each node. "+aboutDaysLeft,
+		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 70}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 80}},
+		Column{
+			Title: "State", Words: append(upWords("available", "offline", orange, ""), unknownWord()),
+			Expr: `min by (cluster, id) (pve_up{id=~"storage/.+"} and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
+or -group by (cluster, id) (` + storages + `)`,
+		},
+		Column{Title: "Used", Expr: `max by (cluster, id) (` + storageUsed + ` / ` + storageSize("$node") + `)`, Unit: "percentunit", Bar: true, Steps: storageSteps()},
+		Column{Title: "Size", Expr: `max by (cluster, id) ` + storageSize("$node"), Unit: "bytes"},
+		Column{Title: "Free", Expr: `min by (cluster, id) (` + storageFree("$node") + `)`, Unit: "bytes"},
+		daysLeftColumn(`min by (cluster, id) (`+storageDaysLeft("$node")+`)`),
+		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
+	).size(24, 10).none("unknown").ascending("State").thenDescending("Used").runbooks("StorageUnavailable")
+}
+
+func cephSpaceTiles() []Panel {
+	// A token gives no free space of a pool. Proxmox VE adds it to the used space for the size of a storage.
+	ofStorages := storageFree(".+") + ` and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs"}`
+	const aboutFree = "Data that guests can still write, in the pool with the least space. Copies are taken off, and quotas are not. " +
+		"With only a token, it is from the storages of the types RBD and CephFS, also those of an external Ceph."
+
+	return []Panel{
+		tile("Space used", "Used share of the total disk space.",
+			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit").withDecimals(1).size(3, 3),
+		tile("Fullest pool", "How full the fullest pool is.", `max by (cluster) (ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).
+			unit("percentunit").withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")).size(3, 3),
+		tile("Free for guests", aboutFree, `min by (cluster) (ceph_pool_max_avail{CLUSTER}`+withCeph+`)
+or min by (cluster) (`+ofStorages+withCeph+`)`).unit("bytes").size(4, 3),
+		tile("Full in", "When the first pool is full, without its quota. "+aboutDaysLeft,
+			`min by (cluster) ((`+daysLeft(`ceph_pool_percent_used{CLUSTER}`, "1")+`
+)`+withCeph+`)`).unit("suffix: days").words(daysLeftWords(transparent)...).runbooks("CephPoolGrowth").size(4, 3),
+	}
+}
