@@ -115,6 +115,9 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	if err := c.readLoss(ctx, &s, node, accept); err != nil {
 		return nil, forecast.Loss{}, err
 	}
+	if s.HA != nil && s.HA.Master == node {
+		c.ReadHAManagers(ctx, &s)
+	}
 	reasons, s := obstacleReasons(s, forecast.NodeFailure(s, node), accept, func(subject string) bool { return subject != node })
 	loss := forecast.NodeLoss(s, node)
 	reasons = reasons.merge(Unaccepted(loss.Reasons, accept))
