@@ -85,7 +85,7 @@ func DiskSpec() Spec {
 		Help:     "Health, wear and temperature of this node's disks, read every 5 minutes with smartctl. The names `smartctl_*` are those of smartctl_exporter.",
 		Families: families,
 		Has:      func(s Sources) bool { return s.Disks != nil },
-		Lacks:    "smartctl is not installed: install the package smartmontools",
+		Lacks:    "smartctl is not installed, or the exporter has only a token: run it on a node with the package smartmontools",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			disks, err := s.Disks(ctx)
 			errs := []error{err}

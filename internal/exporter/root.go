@@ -79,7 +79,7 @@ type machine struct {
 	Node  bool   // it is a node of Proxmox VE
 	VMs   bool   // it has VMs, or may get VMs
 	Boot  bool   // it is a node, has journalctl, and the collector boot is on
-	SMART bool   // it has smartctl, and the collector disk is on
+	SMART bool   // it has smartctl, the collector disk is on, and the exporter is not remote
 }
 
 // A topology has the data that the link probe needs from corosync's files.
@@ -165,7 +165,8 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		journal = f.watchJournal(s, name, log.With("component", "boot"))
 		all[readBoot] = handler("the journal", func() (bootwatch.View, error) { return journal.View(context.Background()) })
 	}
-	if smartctl, err := exec.LookPath("smartctl"); err == nil && on("disk") {
+	// A remote exporter has the disks of the nodes in the same metrics. Its own would count as those of a node, or appear twice.
+	if smartctl, err := exec.LookPath("smartctl"); err == nil && on("disk") && !f.IsRemote() {
 		m.SMART = true
 		all[readDisks] = f.diskHandler(s, smartctl, name, journal, log.With("component", "disk"))
 	}
