@@ -96,6 +96,38 @@ func TestAlertsOfTheUserKeepTheirLabelsInAChat(t *testing.T) {
 	a.want(t, "Down (and 1 more)\n"+since+"instance=printer\n\nOther alerts:\n- Down scanner", "telegram.text")
 }
 
+func TestAlertsOfTheUserWithOneSummaryKeepTheirLabels(t *testing.T) {
+	a := startAlertmanager(t)
+	down := func(instance string) alert {
+		return alert{
+			Labels:      map[string]string{"alertname": "Down", "instance": instance},
+			Annotations: map[string]string{"summary": "A host is down"},
+			StartsAt:    firing("", "", "").StartsAt,
+		}
+	}
+	printer, scanner := down("printer"), down("scanner")
+	scanner.StartsAt = scanner.StartsAt.Add(-time.Minute)
+
+	a.post(t, printer, scanner)
+	a.want(t, "A host is down (and 1 more)\n"+since+"instance=printer\n\nOther alerts:\n- A host is down scanner", "telegram.text")
+	a.post(t, printer.ended(), scanner.ended())
+	a.wantShort(t, []string{`No longer reported: "A host is down"`, "\ninstance=printer\n", "\n- A host is down scanner"}, "telegram.text")
+}
+
+// A user's route need not group by cluster, and two clusters can have nodes and guests of the same names.
+func TestAnAlertOfAnotherClusterHasThatName(t *testing.T) {
+	a := startAlertmanager(t)
+	inLab := func(summary string) alert {
+		other := firing("warning", summary, "")
+		other.Labels["cluster"] = "lab_1"
+		return other
+	}
+
+	a.post(t, firing("critical", "a", "A."), inLab("a").ended(), inLab("b"))
+	a.want(t, "CRITICAL pve: a (and 1 more)\n"+since+"A."+advice+"\n\nOther alerts:\n- lab_1: b\n\nNo longer reported:\n- lab_1: a", "telegram.text")
+	a.wantShort(t, []string{"- lab_1: b"}, "discord.embeds.description")
+}
+
 func TestMarkupStaysText(t *testing.T) {
 	const (
 		plain    = "<!here> & *a_b* [x](y) `c` \\ @all ü"

@@ -1,8 +1,10 @@
 package amtemplate_test
 
 import (
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
@@ -20,6 +22,28 @@ func TestAMessageLinksToThePageOfItsCluster(t *testing.T) {
 	am.wantShort(t, []string{"Status page: http://pve_1:9921/\n"}, "mail.text/plain")
 	am.post(t, labelled)
 	am.wantShort(t, []string{"Status page: https://proxy/lab/\n"}, "mail.text/plain")
+}
+
+func TestTheRunbookOfAUserIsNoStatusPage(t *testing.T) {
+	am := startWithTheExample(t)
+	own := firing("critical", "a", "A.")
+	delete(own.Labels, "subject")
+	own.Annotations["runbook_url"] = "https://wiki/runbooks/DiskFull"
+
+	am.post(t, own)
+	am.wantShort(t, []string{"Status page: http://" + must(os.Hostname()) + ":9921/\n"}, "mail.text/plain")
+}
+
+func TestAMailNamesTheClusterOfEachAlert(t *testing.T) {
+	am := startWithTheExample(t, "group_by: [cluster, alertname]", "group_by: [alertname]")
+	ended, other := ofTheCore("critical", "a").ended(), ofTheCore("critical", "b")
+	other.StartsAt = other.StartsAt.Add(-time.Minute)
+	ended.Labels["cluster"] = "lab"
+	other.Labels["cluster"] = "lab"
+
+	am.post(t, ofTheCore("critical", "a"), ended, other)
+	am.wantMail(t, "CRITICAL pve: a; lab: b (1 other no longer reported)",
+		mailAbout("a")+"\n\nOther alerts:\n- lab: More about b.\n\nNo longer reported:\n- lab: a")
 }
 
 // Users keep their alertmanager.yml when `make install` replaces the template.

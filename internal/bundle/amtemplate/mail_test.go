@@ -34,16 +34,17 @@ func TestTheExampleTemplateIsCurrent(t *testing.T) {
 }
 
 // startWithTheExample starts an Alertmanager with examples/alertmanager.yml. It sends at once, and has the templates of a bundle.
-func startWithTheExample(t *testing.T) *alertmanager {
+// edits are pairs of an old and a new text.
+func startWithTheExample(t *testing.T, edits ...string) *alertmanager {
 	t.Helper()
 	a := newAlertmanager(t)
-	a.start(t, strings.NewReplacer(
+	a.start(t, strings.NewReplacer(append(edits,
 		"/usr/local/share/quorate/quorate.tmpl", amtemplate.Path,
 		"group_wait: 30s", "group_wait: 0s",
 		"group_interval: 1m", "group_interval: 100ms",
 		"mail.example.com:587", mailserver.Server{Receive: a.storeMail}.Start(t),
 		"# require_tls", "require_tls",
-	).Replace(string(must(os.ReadFile(examplesDir+"alertmanager.yml")))))
+	)...).Replace(string(must(os.ReadFile(examplesDir+"alertmanager.yml")))))
 	return a
 }
 
