@@ -669,11 +669,11 @@ groups:
             First step: On {{ $labels.node }}, run `systemctl start pve-ha-lrm`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
 
-      # One alert for all running guests that no enabled job saves. The wait is the time to add a new guest to a job.
+      # One alert for all running guests that no enabled job saves. The exporter gives a new guest a day to get one.
       # The end is delayed, because such a guest is off while its node reboots.
       - alert: GuestNotBackedUp
         expr: last_over_time(max by (cluster) (quorate_guests_not_backed_up)[35m:15s]) > 0
-        for: 24h
+        for: 1h
         keep_firing_for: 30m
         labels: {severity: warning, subject: backups}
         annotations:

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
@@ -22,7 +21,8 @@ var (
 	cephPoolUsed = NewGauge("quorate_ceph_pool_used_ratio",
 		"ceph_pool_percent_used with the name of the pool. Absent for a pool whose storage is in quorate_storage_used_ratio.", "pool")
 	guestsNotBackedUp = NewGauge("quorate_guests_not_backed_up",
-		"Number of running guests that no enabled backup job saves, without those with the tag no-backup. "+
+		"Number of running guests that no enabled backup job saves, without those with the tag no-backup. A guest counts if its job is "+
+			"disabled, if it has run for a day, or if it has been without a job for a day. "+
 			"Absent in place of 0 if the status of a guest without a job is unknown.")
 	guestNotBackedUp = NewGauge("quorate_guest_not_backed_up_info",
 		"1 for each guest that quorate_guests_not_backed_up counts.", "node", "id", "name")
@@ -65,7 +65,7 @@ func (m *Metrics) addGuestsNotBackedUp(state cluster.State) {
 	}
 }
 
-// ClusterHeadroom returns the facts of the early warnings.
+// ClusterHeadroom returns the facts of the early warnings that the metrics have.
 func (f Facts) ClusterHeadroom() cluster.Headroom {
 	h := cluster.Headroom{ZFSCache: map[string]int64{}, CertificateEnds: map[string]time.Time{}}
 	for s, bytes := range f.Each(zfsCache.Name) {
@@ -73,14 +73,6 @@ func (f Facts) ClusterHeadroom() cluster.Headroom {
 	}
 	for s, end := range f.Each(certificateExpiry.Name) {
 		h.CertificateEnds[s.Label("node")] = time.Unix(int64(end), 0)
-	}
-
-	if _, isRead := f.One(pveNotBackedUp.Name); isRead {
-		h.WithoutBackupJob = map[int]bool{}
-		for s := range f.Each(pveNotBackedUpInfo.Name) {
-			id, _ := pve.ParseGuestID(s.Label("id")) // the exporter has made this label
-			h.WithoutBackupJob[id.VMID] = true
-		}
 	}
 
 	for s, seconds := range f.Each(haCondition.Name) {

@@ -77,6 +77,7 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics, open *faults.Open) 
 		facts := s.Facts.current()
 		d.version = facts.version
 		d.notBackedUp = facts.notBackedUp
+		m.withoutJob = facts.notBackedUp
 		d.qdevice = facts.qdevice
 		err = errors.Join(err, facts.clusterErr)
 		if !facts.at.IsZero() {

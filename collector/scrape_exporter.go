@@ -287,9 +287,7 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		s.addFailedReplications(&m, state)
 		s.addOverdueBackups(&m, state)
 		m.addHeadroom(state)
-		if !d.noCopies { // the scrape then lacks the guests without a job
-			m.addGuestsNotBackedUp(state)
-		}
+		m.addGuestsNotBackedUp(state)
 		e.guests.Store(new(s.faults.Guests))
 	}
 

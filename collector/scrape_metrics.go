@@ -76,6 +76,7 @@ type Metrics struct {
 
 	replications map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
 	schedules    *[]watch.GuestSchedule          // of the collector schedules
+	withoutJob   *[]pve.UncoveredGuest           // of the collector pve
 
 	shutdownSigns map[string]pve.ShutdownSigns // of the collector faults
 
@@ -103,6 +104,7 @@ func (m *Metrics) merge(other Metrics) {
 	m.remote = cmp.Or(m.remote, other.remote)
 	m.tasks = cmp.Or(m.tasks, other.tasks)
 	m.schedules = cmp.Or(m.schedules, other.schedules)
+	m.withoutJob = cmp.Or(m.withoutJob, other.withoutJob)
 	m.daemons = append(m.daemons, other.daemons...)
 	if other.replications != nil {
 		m.replications = other.replications

@@ -38,6 +38,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	}
 	s.addServices(&state)
 	s.addSilences(&state)
+	state.Headroom.WithoutBackupJob = s.guestsWithoutJob(f)
 
 	if use == forMetrics {
 		if slices.Contains(e.Names(), "ceph") {

@@ -5,7 +5,7 @@
 #         The real code of the exporter adds its judgements, such as quorate_osd_down. It restarts without memory while up is 0.
 # gone:   the nodes whose exporters answer only the first scrape.
 # fires:  each alert that fires, with its labels and the time at which it begins. No other alert may fire.
-#         A wait of more than an hour is played as 20 minutes.
+#         A wait of an hour or more is played as 20 minutes.
 # lasts:  a time until which no alert that has begun may end.
 # ends:   a time at which no alert is pending or fires any more.
 # brief:  the faults do not last. Without this, "lasts" or "ends", each alert also gets two gaps of a minute in all data.

@@ -15,7 +15,7 @@ type Headroom struct {
 	ContainerDisks map[int]float64  // the used share of the root disk, by VMID
 
 	// Only an exporter fills the next fields.
-	WithoutBackupJob map[int]bool         // the guests that no enabled job saves, by VMID; nil if the jobs were not read
+	WithoutBackupJob map[int]bool         // the guests that no enabled job saves and that are not new, by VMID; nil if the jobs were not read
 	DeadAgents       []string             // the online nodes whose HA agent has not reported for DeadAgentLimit
 	CertificateEnds  map[string]time.Time // the first end of a certificate that the web interface needs, by node
 }

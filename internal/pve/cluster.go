@@ -163,6 +163,8 @@ type UncoveredGuest struct {
 	VMID Int    `json:"vmid"`
 	Type string `json:"type"` // qemu or lxc
 	Name Text   `json:"name" allow:"wrong"`
+
+	HasDisabledJob bool `json:"-"`
 }
 
 // UnmarshalJSON refuses wrong values.
@@ -194,7 +196,7 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 			continue
 		}
 		if !slices.ContainsFunc(enabledJobs, func(j BackupJob) bool { return j.Includes(r) }) {
-			guests = append(guests, UncoveredGuest{VMID: r.VMID, Type: r.Type, Name: r.Name})
+			guests = append(guests, UncoveredGuest{VMID: r.VMID, Type: r.Type, Name: r.Name, HasDisabledJob: true})
 		}
 	}
 	return guests, err

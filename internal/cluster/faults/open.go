@@ -20,6 +20,7 @@ const (
 	OverdueBackup     Kind = "overdueBackup"
 	FailedReplication Kind = "failedReplication"
 	FailedService     Kind = "failedService"
+	NoBackupJob       Kind = "noBackupJob"
 )
 
 const (

@@ -68,8 +68,8 @@ func TestFullCachesAndDueCertificatesSendNothing(t *testing.T) {
 	} {
 		t.Run("Proxmox VE "+tt.site.Version+" with a token", func(t *testing.T) {
 			playTokenWeekThen(t, tt.site, fullMemoryLasts, planOnlyFullMemory, func(r *tokenRun) {
-				for _, a := range r.fired {
-					t.Errorf("%s fires", a.subject())
+				for _, a := range r.active {
+					t.Errorf("%s is pending or fires", a.subject())
 				}
 
 				state, facts := r.exporter.Scrape(t.Context(), collector.Filter{}).State(time.Now())
@@ -79,7 +79,7 @@ func TestFullCachesAndDueCertificatesSendNothing(t *testing.T) {
 				if got := slices.Sorted(maps.Keys(facts.By("quorate_node_memory_used_ratio", "node"))); !slices.Equal(got, tt.judged) {
 					t.Errorf("the memory of %q is judged, want %q", got, tt.judged)
 				}
-				if !facts.Is("quorate_guests_not_backed_up", 1) || state.Headroom.CertificateEnds["pve1"].IsZero() {
+				if !facts.Is("pve_not_backed_up_total", 1) || state.Headroom.CertificateEnds["pve1"].IsZero() {
 					t.Errorf("the new guest or the certificate of pve1 is not read: %+v", state.Headroom)
 				}
 			})

@@ -24,7 +24,7 @@ const (
 	coreSamples = 240              // of a constant: more than the longest case needs
 )
 
-// shortenedWait is played in place of a wait of more than an hour.
+// shortenedWait is played in place of a wait of an hour or more.
 const shortenedWait = "20m"
 
 // coreCases is the content of testdata/core_cases.yaml, which describes its format.
@@ -153,7 +153,7 @@ func (c coreTest) run(t *testing.T, only ...string) {
 
 	for _, g := range groups {
 		for i, r := range g.Rules {
-			if parseWait(t, r.For) > time.Hour {
+			if parseWait(t, r.For) >= time.Hour {
 				g.Rules[i].For = shortenedWait
 			}
 		}
