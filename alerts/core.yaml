@@ -666,7 +666,7 @@ groups:
           description: >-
             Node {{ $labels.node }} is online, but its HA agent has not reported for at least {{ $value | humanizeDuration }}.
             HA cannot start guests there, and may not restart its guests elsewhere if the node fails.
-            First step: On {{ $labels.node }}, run `systemctl start pve-ha-lrm`.
+            First step: On {{ $labels.node }}, run `systemctl start pve-ha-lrm`. If it runs already, check that `ls /etc/pve` does not hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
 
       # One alert for all running guests that no enabled job saves. The exporter gives a new guest a day to get one.

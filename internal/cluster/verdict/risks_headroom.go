@@ -21,8 +21,13 @@ func headroomRisks(s cluster.State) []cluster.Problem {
 	return slices.Concat(agentRisks(s), memoryRisks(s), containerRisks(s), poolSpaceRisks(s), certificateRisks(s), backupJobRisks(s))
 }
 
+// agentRisks leaves out a node whose pvestatd is silent too. Both report through pve-cluster, which is then the likely cause.
 func agentRisks(s cluster.State) (all []cluster.Problem) {
 	for _, node := range s.Headroom.DeadAgents {
+		if n, _ := s.Node(node); !n.Online || n.Silent {
+			continue
+		}
+
 		all = append(all, cluster.Problem{
 			Code:     cluster.HALRMDead,
 			Severity: cluster.Warning,

@@ -75,6 +75,10 @@ func TestEarlyWarningsAreRisks(t *testing.T) {
 		{"a dead agent", changes{func(s *cluster.State) { s.Headroom.DeadAgents = []string{"pve1"} }}, []string{
 			"the HA agent (pve-ha-lrm) of pve1 does not report; HA cannot start guests on pve1",
 		}},
+		{"an agent on a node that reports nothing at all", changes{func(s *cluster.State) {
+			s.Headroom.DeadAgents = []string{"pve1"}
+			s.Nodes[0].Silent = true
+		}}, nil},
 		{"a certificate", changes{func(s *cluster.State) { s.At = s.At.Add(10 * 24 * time.Hour) }}, []string{
 			"the certificate of pve1 expires in 5d 0h",
 		}},

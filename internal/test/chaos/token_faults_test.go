@@ -49,6 +49,7 @@ func tokenDifferences() map[string]tokenResult {
 func tokenNodeRows() map[string]tokenResult {
 	atRisk := warns("ClusterQuorumAtRisk", 16)
 	down := pages("NodeDown", 2, "pve2")
+	noAgent := warns("HALRMDead", 5, "pve2")
 	return map[string]tokenResult{
 		"node resets, and boots in 45 s":                          fires().because(isOnlyAReset),
 		"node resets, and boots in 45 s, and a VM does not start": fires(pages("GuestDown", 5, plainGuestName)),
@@ -60,7 +61,7 @@ func tokenNodeRows() map[string]tokenResult {
 		"pve-cluster is dead":                             fires(down),
 		"pve-cluster hangs":                               fires(pages("NodeDown", 3, "pve2")),
 		"pve-cluster is dead on a node without HA guests": fires(down, atRisk),
-		"pve-cluster hangs on a node without HA guests":   fires(warns("NodeStatusUnknown", 8, "pve2"), warns("QuorateSourceDown", 8, "pve_urls")),
+		"pve-cluster hangs on a node without HA guests":   fires(noAgent, warns("NodeStatusUnknown", 8, "pve2"), warns("QuorateSourceDown", 8, "pve_urls")),
 		"pve-cluster does not start at boot":              fires(warns("NodeNotBack", 14, "pve2"), warns("ClusterQuorumAtRisk", 14)).because(bootIsUnseen),
 		"pve-cluster does not start after a power loss":   fires(down, atRisk),
 
@@ -71,8 +72,8 @@ func tokenNodeRows() map[string]tokenResult {
 		"watchdog-mux is dead":                fires(down),
 		"watchdog-mux hangs":                  fires(down),
 
-		"pve-ha-lrm does not start at boot":   fires(pages("GuestDown", 6, haGuestName), warns("HALRMDead", 5, "pve2")),
-		"watchdog-mux does not start at boot": fires(pages("GuestDown", 6, haGuestName), warns("HALRMDead", 5, "pve2")),
+		"pve-ha-lrm does not start at boot":   fires(pages("GuestDown", 6, haGuestName), noAgent),
+		"watchdog-mux does not start at boot": fires(pages("GuestDown", 6, haGuestName), noAgent),
 	}
 }
 
