@@ -314,14 +314,14 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical, subject: guests}
         annotations:
-          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) does not run
+          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name }} ({{ . }}){{ end }} does not run
           description: >-
             {{ $sid := $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" -}}
             {{ $cluster := or $labels.cluster "" -}}
             {{ $off := printf "last_over_time(quorate_guest_off_timestamp_seconds{cluster=%q, id=%q}[90s]) > 0" $cluster $labels.id | query -}}
             {{ $error := printf "last_over_time(quorate_ha_condition_seconds{cluster=%q, id=%q, condition='error'}[90s])" $cluster $labels.id -}}
             {{ $inError := printf "%s > 0" $error | query -}}
-            Guest {{ $sid }} ({{ $labels.name }}){{ with $off }} on {{ . | first | label "node" }}{{ end }} should run, but
+            Guest {{ $sid }}{{ with $labels.name }} ({{ . }}){{ end }}{{ with $off }} on {{ . | first | label "node" }}{{ end }} should run, but
             {{ if $inError }}HA has given up on it (state error). Proxmox VE refuses to start it in that state.
             {{- else }}has crashed, was shut down from inside, or has not started.{{ end }}
             {{ $withoutHA := false }}{{ range $off }}{{ $withoutHA = ne .Labels.cause "ha" }}{{ end -}}
@@ -382,7 +382,7 @@ groups:
           description: >-
             {{ $cluster := or $labels.cluster "" -}}
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
-            VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}) on {{ .Labels.node }}{{ end }} is halted or hangs:
+            VM {{ $labels.vmid }}{{ range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }} on {{ .Labels.node }}{{ end }} is halted or hangs:
             QEMU {{ with $labels.status }}reports the status {{ . }}{{ else }}does not answer{{ end }}.
             First step: {{ if eq $labels.status "io-error" }}Make space on its storage or repair it, then resume the VM in the web interface.
             {{- else }}Look at its console in the web interface before you reset it.{{ end }}
@@ -403,7 +403,8 @@ groups:
             {{ $cluster := or $labels.cluster "" -}}
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
             {{ $newest := printf "topk(1, quorate_migration_start_timestamp_seconds{cluster=%q, vmid=%q})" $cluster $labels.vmid | query -}}
-            VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}){{ end }} has been paused for {{ $value | humanizeDuration }}, since its migration
+            VM {{ $labels.vmid }}{{ range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }}{{ end }}
+            has been paused for {{ $value | humanizeDuration }}, since its migration
             {{- range $newest }} from {{ .Labels.node }}{{ with .Labels.target }} to {{ . }}{{ end }}{{ end }}.
             It does not continue by itself.{{ range $guest }} Proxmox VE lists it on {{ .Labels.node }}.{{ end }}
             First step: Check that it does not run on another node before you resume it.
@@ -423,7 +424,7 @@ groups:
             {{ $cluster := or $labels.cluster "" -}}
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
             {{ $newest := printf "topk(1, quorate_migration_start_timestamp_seconds{cluster=%q, vmid=%q})" $cluster $labels.vmid | query -}}
-            The migration of VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}){{ end }}
+            The migration of VM {{ $labels.vmid }}{{ range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }}{{ end }}
             {{- range $newest }} from {{ .Labels.node }}{{ with .Labels.target }} to {{ . }}{{ end }}{{ end }} makes no progress:
             the VM changes its memory as fast as QEMU sends it, or nothing is sent.
             First step: If a long freeze is a problem for this VM, stop the migration task now.
@@ -442,7 +443,8 @@ groups:
           description: >-
             {{ $cluster := or $labels.cluster "" -}}
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id=%q} and on (job) quorate_source_up)" $cluster $labels.id | query -}}
-            The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ range $guest }} ({{ .Labels.name }}){{ end }}
+            The migration of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }}{{ end }}
             from {{ $labels.node }}{{ with $labels.target }} to {{ . }}{{ end }} has failed. The guest usually stays on {{ $labels.node }}.
             First step: Open the failed task of the node in the web interface. The last lines of its log show the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
@@ -462,7 +464,8 @@ groups:
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id='qemu/%s'} and on (job) quorate_source_up)" $cluster $labels.vmid | query -}}
             {{ $starts := printf "quorate_migration_start_timestamp_seconds{cluster=%q, vmid=%q}" $cluster $labels.vmid -}}
             {{ $recent := printf "group by (node, target) (%s + quorate_migration_duration_seconds > time() - 720)" $starts | query -}}
-            VM {{ $labels.vmid }}{{ range $guest }} ({{ .Labels.name }}){{ end }} was paused for at least {{ $value | humanizeDuration }} by its migration
+            VM {{ $labels.vmid }}{{ range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }}{{ end }}
+            was paused for at least {{ $value | humanizeDuration }} by its migration
             {{- range $i, $_ := sortByLabel "node" $recent }}{{ if $i }} or{{ end }} from {{ .Labels.node }}{{ with .Labels.target }} to {{ . }}{{ end }}{{ end }}.
             Clients may have lost their connections.
             First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
@@ -574,7 +577,7 @@ groups:
             {{ $cluster := or $labels.cluster "" -}}
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id=%q} and on (job) quorate_source_up)" $cluster $labels.id | query -}}
             The last two scheduled runs of a backup job have not saved {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- range $guest }} ({{ .Labels.name }}) on {{ .Labels.node }}{{ end }} to {{ $labels.storage }}.
+            {{- range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }} on {{ .Labels.node }}{{ end }} to {{ $labels.storage }}.
             If its data is lost, you can restore only an old state, or none.
             First step: In the web interface, check that pvescheduler runs on the node of the guest (node > System).
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
@@ -591,7 +594,7 @@ groups:
             {{ $vmid := $labels.id | reReplaceAll "-.*" "" -}}
             {{ $cluster := or $labels.cluster "" -}}
             {{ $guest := printf "topk(1, pve_guest_info{cluster=%q, id=~'.+/%s'} and on (job) quorate_source_up)" $cluster $vmid | query -}}
-            Replication job {{ $labels.id }} of guest {{ $vmid }}{{ range $guest }} ({{ .Labels.name }}) on {{ .Labels.node }}{{ end }}
+            Replication job {{ $labels.id }} of guest {{ $vmid }}{{ range $guest }}{{ with .Labels.name }} ({{ . }}){{ end }} on {{ .Labels.node }}{{ end }}
             fails, or is more than an hour behind its schedule.
             If the node of the guest fails, all data since the last successful run is lost.
             First step: Open the job in the web interface (guest > Replication), and read its log. If it shows no error, check that pvescheduler runs.
@@ -683,8 +686,9 @@ groups:
             {{ $guests := printf "group by (id, name) (quorate_guest_not_backed_up_info{cluster=%q})" $cluster | query | sortByLabel "id" -}}
             No enabled backup job saves {{ $value }} running guest{{ if gt $value 1.0 }}s{{ end }}
             {{- range $i, $guest := $guests }}{{ if lt $i 5 }}{{ if $i }},{{ else }}:{{ end }}
-            {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} ({{ .Labels.name }})
-            {{- end }}{{ end }}{{ if gt (len $guests) 5 }} and {{ slice $guests 5 | len }} more{{ end }}. Lost data cannot be restored.
+            {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len $guests) 5 }} and {{ slice $guests 5 | len }} more{{ end }}.
+            Data without a backup cannot be restored.
             First step: Add each guest to an enabled job (Datacenter > Backup). If one needs no backup, give it the tag no-backup.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
 
@@ -797,7 +801,8 @@ groups:
           description: >-
             {{ if lt $value 0.0 -}}
             The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
-            First step: Run `systemctl restart quorate@pve` on its machine, or start its container. If it runs, see the page Targets of Prometheus.
+            First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster if you have several.
+            Or start its container. If it runs, see the page Targets of Prometheus.
             {{- else -}}
             The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is unknown.
             With only an API token, the token or a certificate can also be the cause: see the exporter's status page.

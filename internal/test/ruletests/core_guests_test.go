@@ -104,11 +104,11 @@ func namingCases() []namingCase {
 				`quorate_guest_not_backed_up_info{node="pve1", id="qemu/101", name="db"}`,
 				`quorate_guest_not_backed_up_info{node="pve2", id="lxc/102", name="dns"}`,
 			},
-			want: "No enabled backup job saves 2 running guests: ct:102 (dns), vm:101 (db). Lost data cannot be restored.",
+			want: "No enabled backup job saves 2 running guests: ct:102 (dns), vm:101 (db). Data without a backup cannot be restored.",
 		},
 		{
 			name: "the guest without a job is unknown", alert: "GuestNotBackedUp", value: 1,
-			want: "No enabled backup job saves 1 running guest. Lost data cannot be restored.",
+			want: "No enabled backup job saves 1 running guest. Data without a backup cannot be restored.",
 		},
 		{
 			name: "a full root file system", alert: "StorageFull", value: 1, labels: map[string]string{"storage": "/"},

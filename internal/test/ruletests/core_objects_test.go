@@ -15,6 +15,8 @@ func singleObjectCases() []namingCase {
 		`quorate_migration_start_timestamp_seconds{vmid="101", task="new", node="pve3", target="pve1"}`,
 		`quorate_migration_duration_seconds{vmid="101", task="new", node="pve3", target="pve1"}`,
 	})
+	// Proxmox VE lists a guest without its name while pvestatd of its node reports nothing, as when a storage hangs.
+	nameless := []string{`quorate_source_up{source="pve"}`, `pve_guest_info{id="qemu/101", node="pve1"}`}
 	const (
 		noProgress = " makes no progress: the VM changes its memory as fast as QEMU sends it, or nothing is sent."
 		restartOSD = "If its node is up, look for disk errors there with `dmesg -T`. " +
@@ -26,6 +28,15 @@ func singleObjectCases() []namingCase {
 			name: "a halted VM", alert: "VMStoppedByError", labels: byVMID, series: guests,
 			want: "VM 101 (db) on pve1 is halted or hangs: QEMU does not answer.",
 			step: "Look at its console in the web interface before you reset it.",
+		},
+		{
+			name: "a halted VM without a name", alert: "VMStoppedByError", labels: byVMID, series: nameless,
+			want: "VM 101 on pve1 is halted or hangs: QEMU does not answer.",
+			step: "Look at its console in the web interface before you reset it.",
+		},
+		{
+			name: "a stuck migration without a name", alert: "MigrationNotConverging", labels: byVMID, series: nameless,
+			want: "The migration of VM 101" + noProgress,
 		},
 		{
 			name: "a paused VM", alert: "VMPausedAfterMigration", value: 45, labels: byVMID, series: migrations,

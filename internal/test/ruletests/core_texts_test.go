@@ -64,8 +64,8 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			alert:   "ClusterUnreachable",
 			summary: "The exporter does not answer, or reads no cluster",
 			description: "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
-				"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, or start its container. " +
-				"If it runs, see the page Targets of Prometheus.",
+				"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster " +
+				"if you have several. Or start its container. If it runs, see the page Targets of Prometheus.",
 		},
 		{
 			name:    "no URL of the API answers",
