@@ -113,7 +113,7 @@ func (w walk) inputs() []input {
 			put(alone, r)
 		}
 		switch {
-		case r.name == "pve_cluster_quorum", r.name == "quorate_source_up": // a copy is valid only while its original is
+		case r.name == "pve_cluster_quorum", r.name == "quorate_source_up", r.name == "quorate_guests_known": // a copy is valid only while its original is
 			if here {
 				putOnEachNode(oneCopy, r)
 				putOnEachNode(threeCopies, r)
@@ -187,7 +187,8 @@ type sample struct {
 
 // of fills in a cluster, and for the page's variables all values.
 func of(expr, cluster string) string {
-	expr = strings.ReplaceAll(expr, pastPeriod, "2h") // promtool allows too few samples for a day
+	expr = strings.ReplaceAll(expr, pastPeriod, "2h")            // promtool allows too few samples for a day
+	expr = strings.ReplaceAll(expr, inRange, "[10m:3s] @ end()") // the walk is healthy for less than two steps of 12 s
 	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", `=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
 	for _, name := range []string{"node", "guest", "pool", "vmid"} {
 		expr = strings.ReplaceAll(expr, "$"+name, ".*")
