@@ -31,7 +31,7 @@ func (p *silentPair) scrape() (silent int, together bool) {
 		state.Nodes = append(state.Nodes, cluster.Node{Name: name, Online: true, Silent: true})
 	}
 	p.silences.AddTo(&state)
-	return len(state.Nodes), len(state.Nodes) > 0 && state.Nodes[0].SilentWithOthers
+	return len(state.Nodes), len(state.Nodes) > 0 && state.Nodes[0].WaitsForStorage
 }
 
 func (p *silentPair) restart(after time.Duration) {
