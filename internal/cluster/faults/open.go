@@ -71,6 +71,15 @@ func (f Fault) saved() savedFault {
 	return savedFault{Node: f.Node, Instance: f.Instance, Seconds: int64(lasted / time.Second)}
 }
 
+// worthSaving returns that part of the saved form whose change causes a write. Only the faults of a VM show their duration. Many jobs can
+// fail for weeks, and their steps together would cause a write at each scrape.
+func (f Fault) worthSaving(kind Kind) savedFault {
+	if kind != PausedInQEMU && kind != PausedInAPI && kind != SilentQEMU {
+		f.Lasted = min(f.Lasted, exactDurationLimit).Truncate(durationStep)
+	}
+	return f.saved()
+}
+
 // NewOpen returns an Open without faults.
 func NewOpen(now func() time.Time) *Open {
 	return &Open{now: now, faults: map[Kind]map[string]*openFault{}}
@@ -90,7 +99,7 @@ func (o *Open) Follow(kind Kind, begun []Fault, symptom func(*Fault) pve.Bool) [
 	counts := map[string]bool{}
 	before := make(map[string]savedFault, len(open))
 	for object, f := range open {
-		before[object] = f.saved()
+		before[object] = f.worthSaving(kind)
 		switch lasts := symptom(&f.Fault); {
 		case !lasts.Known:
 		case lasts.V:
@@ -115,7 +124,7 @@ func (o *Open) Follow(kind Kind, begun []Fault, symptom func(*Fault) pve.Bool) [
 		if counts[object] {
 			all = append(all, f.Fault)
 		}
-		if saved, existed := before[object]; !existed || saved != f.saved() {
+		if saved, existed := before[object]; !existed || saved != f.worthSaving(kind) {
 			hasChanged = true
 		}
 	}
@@ -139,7 +148,7 @@ func (o *Open) of(kind Kind) map[string]*openFault {
 	return o.faults[kind]
 }
 
-// Changes returns a number that grows with each change of the Memory.
+// Changes returns a number that grows with each change of the Memory that is worth a write.
 func (o *Open) Changes() uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
