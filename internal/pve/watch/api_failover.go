@@ -137,7 +137,7 @@ func (c *ClusterWatch) Failover(v ClusterView, resources []pve.Resource) *pve.Fa
 
 	guests := pve.Guests(resources)
 	f := &pve.Failover{FailoverConfig: config.FailoverConfig}
-	f.Guests = c.failover.needs.recent(guests, c.now())
+	f.Guests = c.failover.needs.recent(guests, v.Nodes, c.now())
 	q := f.TokenQuestions()
 	c.failover.setQuestions(&q)
 

@@ -34,6 +34,9 @@ type haGuest struct {
 	triedAt time.Time
 	validTo time.Time // zero if the last read has failed
 	task    string    // the UPID of the guest's last task at triedAt
+	// ifLostTo replaces validTo while the guest's node is offline. A node that fails is still listed as online for some seconds, so a
+	// refresh often fails just before the needs are used.
+	ifLostTo time.Time
 }
 
 // follow takes the guests and the tasks of the cluster. A task can have changed its guest, as the move of a disk does.
@@ -88,13 +91,19 @@ func (h *haNeeds) next(guests []pve.Guest, now time.Time, mayRefresh bool) (due 
 // read reads the needs of a guest. They count until validTo.
 func (h *haNeeds) read(ctx context.Context, api pve.API, g pve.Guest, now, validTo time.Time) error {
 	h.mu.Lock()
+	last := h.byID[g.ID()]
 	result := haGuest{triedAt: now, task: h.lastTask[g.VMID].UPID}
 	h.mu.Unlock()
 
 	needs, err := pve.ReadNeeds(ctx, timedAPI{api}, g)
-	if err == nil {
+	switch {
+	case err == nil:
 		result.needs = needs
 		result.validTo = validTo
+		result.ifLostTo = validTo
+	case result.task == last.task: // after a second failure in a row, this time is zero too
+		result.needs = last.needs
+		result.ifLostTo = last.validTo
 	}
 
 	h.mu.Lock()
@@ -103,14 +112,19 @@ func (h *haNeeds) read(ctx context.Context, api pve.API, g pve.Guest, now, valid
 	return err
 }
 
-// recent returns the needs of those of the guests whose last read has succeeded and is not old, by VMID.
-func (h *haNeeds) recent(guests []pve.Guest, now time.Time) map[int]pve.GuestNeeds {
+// recent returns the needs of those of the guests for which they still count, by VMID.
+func (h *haNeeds) recent(guests []pve.Guest, nodes map[string]NodeView, now time.Time) map[int]pve.GuestNeeds {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
 	all := make(map[int]pve.GuestNeeds, len(h.byID))
 	for _, g := range guests {
-		if last := h.byID[g.ID()]; now.Before(last.validTo) {
+		last := h.byID[g.ID()]
+		validTo := last.validTo
+		if !nodes[g.Node].isOnline {
+			validTo = last.ifLostTo
+		}
+		if now.Before(validTo) {
 			all[g.VMID] = last.needs
 		}
 	}
