@@ -24,6 +24,7 @@ const (
 type voteState struct {
 	ring      map[string]nodelist.Node // nil until it was read
 	version   pve.Int                  // of corosync.conf, when ring was read
+	cluster   string                   // the name of the cluster with that file
 	changedAt time.Time                // when a new version was last seen
 	err       error                    // of the last read of ring
 	failures  int                      // of that read, in a row
@@ -131,10 +132,14 @@ func (c *Cluster) readRing(ctx context.Context, v View) {
 		}
 
 		state.failures = 0
-		if state.version.Known && state.version != v.Members.Version {
+		// A saved state can be that of another cluster, whose file has the same version.
+		isOtherCluster := state.cluster != "" && state.cluster != v.Members.Name
+		isNewVersion := state.version.Known && state.version != v.Members.Version
+		if isOtherCluster || isNewVersion {
 			state.changedAt = time.Now()
 		}
 		state.ring = ring
+		state.cluster = v.Members.Name
 		state.version = v.Members.Version
 	}
 

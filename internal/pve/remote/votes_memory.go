@@ -10,6 +10,7 @@ import (
 
 // savedDevice is what a Cluster remembers of the quorum device across a restart. The API shows none whose daemon is dead or hangs.
 type savedDevice struct {
+	Cluster   string   `json:"cluster,omitempty"`
 	Algorithm string   `json:"algorithm"`
 	Version   int64    `json:"configVersion"` // of corosync.conf; with another one, the device may have been removed
 	Failing   []string `json:"failing,omitempty"`
@@ -22,7 +23,12 @@ func (c *Cluster) Memory() ([]byte, error) {
 
 	var saved *savedDevice
 	if c.votes.device != nil {
-		saved = &savedDevice{Algorithm: c.votes.device["Algorithm"], Version: c.votes.version.V, Failing: slices.Sorted(maps.Keys(c.deviceFails))}
+		saved = &savedDevice{
+			Cluster:   c.votes.cluster,
+			Algorithm: c.votes.device["Algorithm"],
+			Version:   c.votes.version.V,
+			Failing:   slices.Sorted(maps.Keys(c.deviceFails)),
+		}
 	}
 	return json.Marshal(saved)
 }
@@ -37,6 +43,7 @@ func (c *Cluster) Restore(text []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.votes.device = pve.Settings{"Algorithm": saved.Algorithm}
+	c.votes.cluster = saved.Cluster
 	c.votes.version = pve.Int{V: saved.Version, Known: saved.Version != 0}
 	for _, node := range saved.Failing {
 		c.deviceFails[node] = true

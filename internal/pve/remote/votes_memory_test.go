@@ -28,6 +28,10 @@ func TestAFailedQuorumDeviceIsKnownAtTheFirstCheckAfterARestart(t *testing.T) {
 			sim.SetQDevice("")
 			return bytes.Replace(saved, []byte(`"configVersion":`), []byte(`"configVersion":1`), 1)
 		}, false, false},
+		"the state is that of another cluster": {func(sim *pvesim.Cluster, saved []byte) []byte {
+			sim.SetQDevice("")
+			return bytes.Replace(saved, []byte(`"cluster":"`), []byte(`"cluster":"other-`), 1)
+		}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			sim, c := simulate(t, 2)
