@@ -11,6 +11,9 @@ const (
 	apiLookBack = 8 * 24 * time.Hour
 	// firstCheckWait is how long the first check of a node's failed backups waits for the logs that can show their repair.
 	firstCheckWait = time.Minute
+	// savedBackupsWait is how long the saved failures wait for the first check. With a gap of a minute, it is still shorter than the time
+	// for which the core keeps BackupFailed.
+	savedBackupsWait = 20 * time.Second
 )
 
 // newBackupTracker returns the tracker of a node. It sends no request but that for the jobs, because each node's watch reads its logs.
@@ -74,6 +77,16 @@ func (n *nodeWatch) checkBackups(ctx context.Context) {
 	if err := n.backups.Update(ctx, now); ctx.Err() == nil {
 		n.backupLog.Report(err)
 	}
+	n.hasCheckedBackups.Store(true)
+}
+
+// failedBackups returns the failed backups of the node, or nil while they are unknown. A saved failure can have been repaired while no
+// exporter ran, so it counts only after the first check, or if that is late.
+func (n *nodeWatch) failedBackups() *FailedBackups {
+	if !n.hasCheckedBackups.Load() && n.cluster.now().Sub(n.begun) < savedBackupsWait {
+		return nil
+	}
+	return n.backups.Failed()
 }
 
 // awaitsLogs reports whether a backup from before the start of the exporter has failed, and an online node has not yet sent the logs since

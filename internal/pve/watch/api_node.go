@@ -69,6 +69,8 @@ type nodeWatch struct {
 	subscription slowFact[pve.Subscription]
 	hasUnreadLog atomic.Bool // its last read has failed
 
+	hasCheckedBackups atomic.Bool
+
 	// Each of the fields up to mu belongs to one of the steps.
 	refreshedAt     time.Time // of a configuration
 	backupLog       *source.ChangeLog
@@ -224,7 +226,7 @@ func (n *nodeWatch) identifyBoot() {
 // lastView returns what is known without a current list of tasks.
 func (n *nodeWatch) lastView() NodeView {
 	summary := n.reader.summary.Load()
-	v := NodeView{Tasks: *n.tasks.last.Load(), Signs: summary.signs, FailedBackups: n.backups.Failed(), knownTasks: summary.tasks}
+	v := NodeView{Tasks: *n.tasks.last.Load(), Signs: summary.signs, FailedBackups: n.failedBackups(), knownTasks: summary.tasks}
 	v.Replication, _, _ = n.replication.get(n.cluster.now())   // ReplicationStatus has the error
 	v.Subscription, _, _ = n.subscription.get(n.cluster.now()) // the error is logged
 

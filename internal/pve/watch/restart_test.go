@@ -46,6 +46,60 @@ func TestWithATokenAnOldFailedBackupOutlastsARestart(t *testing.T) {
 	}
 }
 
+func TestWithATokenASavedFailureThatWasRepairedIsNeverReported(t *testing.T) {
+	s := newJobSite(t, "*-*-05 02:00", "sun 04:00")
+	s.runJob(5, 2)
+	s.now = s.now.Add(24 * time.Hour)
+
+	s.restartWatch()
+	s.addBackup("pve1", "pbs", 0, 100, 101)
+	for range 12 {
+		s.pass(roundInterval)
+		if got := s.failedOfPVE1(); got != "unknown" && got != "none" {
+			t.Fatalf("the backups are %q", got)
+		}
+	}
+	s.wantFailed("none")
+}
+
+func TestWithATokenASavedFailureCountsSoonIfItCannotBeChecked(t *testing.T) {
+	s := newJobSite(t, "*-*-05 02:00", "sun 04:00")
+	s.runJob(5, 2)
+
+	s.restartWatch()
+	s.offline = "pve1"
+	s.pass(30 * time.Second)
+	s.wantFailed("failed qemu/100 qemu/101")
+}
+
+func TestAFailedMigrationOfTheLastTenMinutesIsFoundAfterARestart(t *testing.T) {
+	const starting = "starting migration of VM 100 to node 'pve2' (192.0.2.2)\n"
+	for name, tt := range map[string]struct {
+		endedAgo, uptime time.Duration
+		log              string
+		want             string // the target
+	}{
+		"it is recent":          {2 * time.Minute, time.Hour, starting, "pve2"},
+		"it is old":             {11 * time.Minute, time.Hour, starting, ""},
+		"it was cancelled":      {2 * time.Minute, time.Hour, starting + "ERROR: interrupted by signal\n", ""},
+		"it is before the boot": {5 * time.Minute, 3 * time.Minute, starting, ""},
+	} {
+		s := newAPISite(t)
+		s.boot = s.now.Add(-tt.uptime)
+		s.addTask("pve1", "qmigrate", "100", "migration problems", tt.endedAgo, tt.log)
+
+		s.pass(roundInterval)
+		if got := s.view.Nodes["pve1"].Tasks; got.NotMovedTo["qemu/100"] != tt.want || got.MigrationsFail != 0 {
+			t.Errorf("%s: the targets are %v, and %d are counted", name, got.NotMovedTo, got.MigrationsFail)
+		}
+
+		s.pass(notMovedRetention - time.Minute)
+		if got := s.view.Nodes["pve1"].Tasks.NotMoved; len(got) > 0 {
+			t.Errorf("%s: %v stay", name, got)
+		}
+	}
+}
+
 func TestTheStartOfASelectionOutlastsARestartWhileTheSelectionDoes(t *testing.T) {
 	read := func(schedule string, seenSince time.Time, isNew bool) map[string][]GuestSchedule {
 		job := JobSelection{Schedule: schedule, Storage: "pbs", SeenSince: seenSince, IsNew: isNew}

@@ -31,6 +31,8 @@ func TestStoredFailedBackupsOfATokenStayOpen(t *testing.T) {
 	}
 
 	s.scrape()
+	s.now = s.now.Add(savedBackupsWait)
+	s.scrape()
 	s.wantFailed("failed qemu/103")
 	saved, err := s.watch.Memory()
 	if err != nil {
