@@ -139,6 +139,10 @@ func migrationRestartCases() []restartCase {
 			name: "a migration fails to resume its VM", alerts: []string{"VMPausedAfterMigration"},
 			begin: func(r *restartRun) { r.migrateWithoutResume(r.plainGuest()) },
 		},
+		{
+			name: "a migration fails", alerts: []string{"HAMigrationFailed"}, lasts: 7 * time.Minute,
+			begin: func(r *restartRun) { r.migrateWith(r.plainGuest(), &r.plainGuest().cannotMove, func(bool) {}) },
+		},
 		{name: "a migration does not converge", alerts: []string{"MigrationNotConverging"}, begin: (*restartRun).migrateWithoutEnd},
 		{name: "a migration pauses its VM for long", alerts: []string{"MigrationLongPause"}, lasts: 7 * time.Minute, begin: (*restartRun).migrateWithLongPause},
 	}

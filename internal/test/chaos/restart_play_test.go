@@ -14,7 +14,7 @@ import (
 const (
 	// exporterAway is the gap that the core promises to bridge.
 	exporterAway = time.Minute
-	// restartWatched is longer than the longest time for which a rule of the core keeps its last state.
+	// restartWatched is longer than the time for which an expression of the core keeps the last value of a lasting fault.
 	restartWatched = 40 * time.Minute
 	// restartFiresWithin is the time from the fault in which its alerts must fire.
 	restartFiresWithin = 90 * time.Minute
@@ -196,8 +196,13 @@ func (r *restartRun) checkAlertsLast() {
 	firing, stoppedAt := r.alerts.firing(), r.now
 	r.restart()
 	r.playFor(cmp.Or(r.c.lasts, restartWatched))
-	for _, a := range where(firing, func(a *tokenAlert) bool { return a.endedAt > 0 }) {
-		r.t.Errorf("%s ends %s after the exporters have stopped, although its fault lasts", a.subject(), a.endedAt-stoppedAt)
+	for _, a := range firing {
+		switch {
+		case a.endedAt > 0:
+			r.t.Errorf("%s ends %s after the exporters have stopped, although its fault lasts", a.subject(), a.endedAt-stoppedAt)
+		case r.now-a.lastSeenAt > usualInterval:
+			r.t.Errorf("%s fires only because of its keep_firing_for, since %s after the exporters have stopped", a.subject(), a.lastSeenAt-stoppedAt)
+		}
 	}
 
 	r.after(tick, r.repairAll)

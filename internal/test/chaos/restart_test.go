@@ -42,7 +42,6 @@ func missingRestartCases() []missingCase {
 		{"NodeClusterServiceDown", tokenWay, "a token does not have this alert: such a node is offline in the API"},
 		{"QuorateDown", tokenWay, "a token does not have this alert: it has only one exporter"},
 
-		{"HAMigrationFailed", "", "it reports a task that is over, and a restart only ends it before its 10 minutes have passed"},
 		{"QuorateClustersMixed", "", ofPrometheus},
 		{"QuorateExporterTooOld", "", ofPrometheus},
 		{"QuorateNoTargets", "", ofPrometheus},
