@@ -13,11 +13,12 @@ type Cluster struct {
 
 	Services  Services
 	ZFSPools  *Values[[]ZFSPool]
-	ZFSCaches *Values[ZFSCache]
 	ThinPools *Values[[]ThinPool]
 	Disks     *Values[[]Disk] // nil if SMART is not read
 
 	CertificateEnds *Values[time.Time]
+
+	zfsCaches *Values[map[string]ZFSCache]
 }
 
 // NewCluster returns a Cluster. It reads nothing yet.
@@ -32,7 +33,7 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 			pve.UnitChrony:    Add(r, service(pve.UnitChrony, 10*time.Minute)),
 		},
 		ZFSPools:  Add(r, ZFSPools()),
-		ZFSCaches: Add(r, ZFSCaches()),
+		zfsCaches: Add(r, zfsCaches(r.onlineNodes)),
 		ThinPools: Add(r, ThinPools()),
 
 		CertificateEnds: Add(r, CertificateEnd(now)),

@@ -13,9 +13,9 @@ type Lane string
 
 // The lanes.
 const (
-	// InProxy is for requests that run no program, and need no pvedaemon on the node that they are about. They continue while that hangs.
+	// InProxy is for requests that pveproxy answers itself. They continue while pvedaemon hangs.
 	InProxy Lane = "node_status"
-	// OfSystemd is for requests that run systemctl in pvedaemon. They continue while a disk hangs.
+	// OfSystemd is for requests in which pvedaemon waits for systemd or rrdcached. They continue while a disk hangs.
 	OfSystemd Lane = "node_services"
 	// OfDisks is for requests that run zpool, lvs or smartctl in pvedaemon. They need a Store, and a node whose pvestatd works.
 	OfDisks Lane = "node_disks"

@@ -58,7 +58,7 @@ func (h Hang) Repair() string {
 
 // closedBy returns the hold that closes a lane, or nil. r.mu must be locked.
 //
-// What hangs systemctl, such as a dead system disk, can hang each program. So it also closes the lane of the disks.
+// What hangs systemd or rrdcached, such as a dead system disk, can hang each program. So it also closes the lane of the disks.
 func (r *Reader) closedBy(of nodeLane) *hold {
 	if h := r.holds[of]; h != nil || of.lane != OfDisks {
 		return h

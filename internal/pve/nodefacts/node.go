@@ -14,6 +14,8 @@ type Node struct {
 	Silent bool  // it is online, and its pvestatd reports nothing
 	Uptime int64 // in seconds; 0 if it is unknown
 	UsesHA bool  // its cluster has a guest under HA
+	// IsEndpoint is set for the node that gets the requests, and forwards those for the other nodes.
+	IsEndpoint bool
 	// Storages has the types of its storages, such as lvmthin. A value is true if a storage of that type is available.
 	Storages map[string]bool
 
@@ -29,6 +31,7 @@ func Nodes(members pve.Members, resources []pve.Resource, silent map[string]bool
 	for i, m := range members.Nodes {
 		_, isSilent := silent[m.Name]
 		all[i] = Node{Name: m.Name, Online: m.Online.V, Silent: isSilent, UsesHA: usesHA, Storages: map[string]bool{}}
+		all[i].IsEndpoint = m.Name == members.Node
 		byName[m.Name] = &all[i]
 	}
 

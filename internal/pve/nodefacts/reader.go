@@ -92,6 +92,13 @@ func (r *Reader) Observe(members []Node) {
 	}
 }
 
+// onlineNodes returns the sorted names of the nodes that were online at the last scrape.
+func (r *Reader) onlineNodes() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.nodes)), func(name string) bool { return !r.nodes[name].Online })
+}
+
 // Run makes the requests until ctx ends. It then waits up to stopGrace for the answers of pvedaemon.
 func (r *Reader) Run(ctx context.Context) error {
 	var rounds sync.WaitGroup

@@ -2,25 +2,21 @@ package nodefacts
 
 import (
 	"context"
-	"sync"
+	"errors"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
 )
 
-const (
-	// maxHistoryAge is how far the last row with values can be behind the end of the history, which has a row for each minute.
-	maxHistoryAge = 5 * 60 // in seconds
-	// historyTimeout is far longer than the read of a history takes.
-	historyTimeout = 10 * time.Second
-)
+// maxHistoryAge is how far the last row with values can be behind the end of the history, which has a row for each minute.
+const maxHistoryAge = 5 * 60 // in seconds
 
 // A ZFSCache is the size of the cache of ZFS (ARC) on a node.
 type ZFSCache struct {
-	Known bool
-	Bytes int64 // 0 without ZFS
+	Known bool  `json:"known"`
+	Bytes int64 `json:"bytes"` // 0 without ZFS
 	// IsNotRecorded is set if the history has the memory of the node, but not its cache, as in Proxmox VE 8.
-	IsNotRecorded bool
+	IsNotRecorded bool `json:"notRecorded,omitempty"`
 }
 
 // A historyRow is a row of rrddata. A minute without a report has only its time.
@@ -30,39 +26,44 @@ type historyRow struct {
 	Cache      pve.Measured `json:"arcsize"`
 }
 
-// ZFSCaches returns the fact of the cache's size. Only the history of a node has it, since Proxmox VE 9.
+// zfsCaches returns the fact of the caches of all nodes. Only the history of a node has that size, since Proxmox VE 9.
 //
-// The pvedaemon of the node that gets the request reads the history of any node from its own files, and runs no program. All these
-// requests go to one node, so they are sent one after the other.
-func ZFSCaches() Fact[ZFSCache] {
-	var asking sync.Mutex
-	return Fact[ZFSCache]{
-		Name:  "the cache of ZFS",
-		Lane:  InProxy,
-		Every: 5 * time.Minute,
-		Read: func(ctx context.Context, api pve.API, node string, _ ZFSCache) (ZFSCache, error) {
-			asking.Lock()
-			defer asking.Unlock()
-			return readZFSCache(ctx, api, node)
-		},
-		EveryAfter: func(_ Node, c ZFSCache) time.Duration {
-			switch {
-			case c.IsNotRecorded:
-				return time.Hour
-			case c.Known && c.Bytes == 0: // the cache of a new pool is seen before NodeMemoryLow has waited
-				return 10 * time.Minute
+// Such a request is not forwarded: the pvedaemon of the node that gets it reads the history from its own files, and waits for its rrdcached
+// without a limit. So this is a fact of that node. online returns the names of the online nodes.
+func zfsCaches(online func() []string) Fact[map[string]ZFSCache] {
+	return Fact[map[string]ZFSCache]{
+		Name:   "the cache of ZFS",
+		Lane:   OfSystemd,
+		Every:  5 * time.Minute,
+		Wanted: func(n Node) bool { return n.IsEndpoint },
+		Read: func(ctx context.Context, api pve.API, _ string, _ map[string]ZFSCache) (_ map[string]ZFSCache, err error) {
+			caches := map[string]ZFSCache{}
+			for _, node := range online() {
+				if caches[node], err = readZFSCache(ctx, api, node); err != nil {
+					return nil, err
+				}
 			}
-			return 0
+			return caches, nil
+		},
+		EveryAfter: func(_ Node, caches map[string]ZFSCache) time.Duration {
+			every := time.Hour
+			for _, c := range caches {
+				switch {
+				case c.IsNotRecorded:
+				case c.Known && c.Bytes == 0: // the cache of a new pool is seen before NodeMemoryLow has waited
+					every = 10 * time.Minute
+				default:
+					return 0
+				}
+			}
+			return every
 		},
 	}
 }
 
 func readZFSCache(ctx context.Context, api pve.API, node string) (ZFSCache, error) {
-	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
-	defer cancel()
-
 	rows, err := pve.Read[[]historyRow](ctx, api, pve.NodePath(node, "rrddata?timeframe=hour"))
-	if pve.IsKind(err, pve.Server) { // "RRD error": a new node has no file yet
+	if pve.IsKind(err, pve.Server) && !errors.Is(err, pve.ErrMayStillRun) { // "RRD error": a new node has no file yet
 		return ZFSCache{}, nil
 	}
 
@@ -85,9 +86,11 @@ func (c *Cluster) ZFSCacheSizes() map[string]int64 {
 		}
 	}
 
-	for node, cache := range c.ZFSCaches.Recent() {
-		if cache.Known {
-			sizes[node] = cache.Bytes
+	for _, caches := range c.zfsCaches.Recent() {
+		for node, cache := range caches {
+			if cache.Known {
+				sizes[node] = cache.Bytes
+			}
 		}
 	}
 	return sizes
