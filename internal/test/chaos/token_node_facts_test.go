@@ -98,9 +98,7 @@ func TestOrdinaryPoolsAndDisksFireNoAlertWithAToken(t *testing.T) {
 				r.play(20*time.Minute, k.step, func() {})
 
 				for _, a := range r.active {
-					if a.name != "GuestNotBackedUp" {
-						t.Errorf("%s is pending or fires", a.subject())
-					}
+					t.Errorf("%s is pending or fires", a.subject())
 				}
 
 				state, facts := r.exporter.Scrape(t.Context(), collector.Filter{}).State(time.Now())
