@@ -15,16 +15,18 @@ func TestGuestsOfDisabledJobsAreNotBackedUp(t *testing.T) {
 		{"id":"lxc/101","type":"lxc","vmid":101,"status":"stopped","node":"b"},
 		{"id":"qemu/102","type":"qemu","vmid":102,"status":"stopped","node":"b","template":1}]`
 	for _, tt := range []struct {
-		jobs string
-		want []int64
+		jobs     string
+		want     []int64
+		disabled []int64 // the guests with HasDisabledJob
 	}{
-		{`[]`, nil},
-		{`[{"id":"x","all":1}]`, nil},
-		{`[{"id":"x","all":1,"enabled":0}]`, []int64{100, 101, 102}},
-		{`[{"id":"x","all":1,"enabled":0},{"id":"y","all":1,"exclude":"101","enabled":1}]`, []int64{101}},
-		{`[{"id":"x","all":1,"enabled":0},{"id":"y","vmid":"100,102"}]`, []int64{101}},
-		{`[{"id":"x","all":1,"enabled":0},{"id":"y","pool":"prod"}]`, []int64{101, 102}},
-		{`[{"id":"x","all":1,"enabled":0},{"id":"y","all":1,"node":"b"}]`, []int64{100}},
+		{`[]`, nil, nil},
+		{`[{"id":"x","all":1}]`, nil, nil},
+		{`[{"id":"x","all":1,"enabled":0}]`, []int64{100, 101, 102}, []int64{100, 101, 102}},
+		{`[{"id":"x","all":1,"enabled":0},{"id":"y","all":1,"exclude":"101","enabled":1}]`, []int64{101}, nil},
+		{`[{"id":"x","all":1,"enabled":0},{"id":"y","vmid":"100,102"}]`, []int64{101}, nil},
+		{`[{"id":"x","all":1,"enabled":0},{"id":"y","pool":"prod"}]`, []int64{101, 102}, nil},
+		{`[{"id":"x","all":1,"enabled":0},{"id":"y","all":1,"node":"b"}]`, []int64{100}, nil},
+		{`[{"id":"x","vmid":"101,102","enabled":0},{"id":"y","vmid":"100,102"}]`, []int64{101}, []int64{101}},
 	} {
 		a := newAuthority(t)
 		server := a.serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -35,12 +37,15 @@ func TestGuestsOfDisabledJobsAreNotBackedUp(t *testing.T) {
 			_, _ = io.WriteString(w, fmt.Sprintf(`{"data":%s}`, data))
 		}))
 		all, err := a.client(t, nil, server).NotBackedUp(t.Context())
-		var got []int64
+		var got, disabled []int64
 		for _, g := range all {
 			got = append(got, g.VMID.V)
+			if g.HasDisabledJob {
+				disabled = append(disabled, g.VMID.V)
+			}
 		}
-		if err != nil || !slices.Equal(got, tt.want) {
-			t.Errorf("%s: got %v, %v, want %v", tt.jobs, got, err, tt.want)
+		if err != nil || !slices.Equal(got, tt.want) || !slices.Equal(disabled, tt.disabled) {
+			t.Errorf("%s: got %v and %v, %v, want %v and %v", tt.jobs, got, disabled, err, tt.want, tt.disabled)
 		}
 	}
 }

@@ -164,6 +164,8 @@ type UncoveredGuest struct {
 	Type string `json:"type"` // qemu or lxc
 	Name Text   `json:"name" allow:"wrong"`
 
+	// HasDisabledJob is set if a disabled job names the guest, or if all jobs are disabled. A disabled job for all guests or for a pool does
+	// not count beside an enabled one: people keep such a job to run it by hand, and it includes each new guest.
 	HasDisabledJob bool `json:"-"`
 }
 
@@ -188,7 +190,7 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 		return guests, err
 	}
 
-	enabledJobs := slices.DeleteFunc(jobs, disabled)
+	enabledJobs := slices.DeleteFunc(slices.Clone(jobs), disabled)
 	rows, err := c.Resources(ctx)
 	for _, r := range rows {
 		listed := slices.ContainsFunc(guests, func(g UncoveredGuest) bool { return g.VMID.V == r.VMID.V })
@@ -196,7 +198,8 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 			continue
 		}
 		if !slices.ContainsFunc(enabledJobs, func(j BackupJob) bool { return j.Includes(r) }) {
-			guests = append(guests, UncoveredGuest{VMID: r.VMID, Type: r.Type, Name: r.Name, HasDisabledJob: true})
+			isNamed := slices.ContainsFunc(jobs, func(j BackupJob) bool { return len(j.VMIDs) > 0 && j.Includes(r) })
+			guests = append(guests, UncoveredGuest{VMID: r.VMID, Type: r.Type, Name: r.Name, HasDisabledJob: isNamed || len(enabledJobs) == 0})
 		}
 	}
 	return guests, err
