@@ -13,7 +13,8 @@ const minContainerUse = 0.5
 
 var (
 	nodeMemoryUsed = NewGauge("quorate_node_memory_used_ratio",
-		"Used share of the node's memory, from 0 to 1, without the cache of ZFS. Absent while quorate_node_zfs_cache_bytes is.", "node")
+		"Used share of the node's memory, from 0 to 1, without the cache of ZFS. "+
+			"With only a token, a node with ZFS and Proxmox VE 8 has the share of its guests alone.", "node")
 	containerMemoryUsed = NewGauge("quorate_container_memory_used_ratio",
 		"Used share of the memory of a running container, without its file cache. Absent below 0.5.", "node", "id", "name")
 	containerDiskUsed = NewGauge("quorate_container_disk_used_ratio",

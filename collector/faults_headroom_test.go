@@ -57,3 +57,28 @@ func TestALostNodeDoesNotEndTheLackOfABackupJob(t *testing.T) {
 	s.Headroom.WithoutBackupJob = nil
 	want("the jobs were not read", 0, false)
 }
+
+func TestWithoutTheSizeOfTheCacheOnlyGuestsFillANode(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		guest  int64
+		shared map[string]int64
+		want   map[string]float64
+	}{
+		{"guests fill it", 93, map[string]int64{"pve2": 0}, map[string]float64{"pve1": 0.75, "pve2": 0.93}},
+		{"the cache fills it", 40, map[string]int64{"pve2": 0}, map[string]float64{"pve1": 0.75, "pve2": 0.4}},
+		{"KSM saves a third", 93, map[string]int64{"pve2": 31}, map[string]float64{"pve1": 0.75, "pve2": 0.62}},
+		{"guests count more than the node", 120, map[string]int64{"pve2": 0}, map[string]float64{"pve1": 0.75, "pve2": 0.95}},
+		{"KSM is not read, or the cache is", 93, map[string]int64{"pve1": 0}, map[string]float64{"pve1": 0.75}},
+	} {
+		s := twoFullContainers()
+		s.Guests[1].MemoryUsed = tt.guest
+		limitUnknownCaches(&s, tt.shared)
+
+		var m Metrics
+		m.addHeadroom(s)
+		if got := m.families.By(nodeMemoryUsed.Name, "node"); !maps.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}

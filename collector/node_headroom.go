@@ -3,6 +3,7 @@ package collector
 import (
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve/nodefacts"
 )
 
@@ -24,10 +25,30 @@ func (m *Metrics) addCertificateEnd(node string, end time.Time) {
 // addRemoteHeadroom adds the caches and certificates of all nodes. An old date counts too: a node whose certificate has expired cannot
 // be asked.
 func (m *Metrics) addRemoteHeadroom(facts *nodefacts.Cluster) {
+	m.remote.sharedMemory = facts.SharedMemory.Recent()
 	for node, bytes := range facts.ZFSCacheSizes() {
 		m.Add(zfsCache, float64(bytes), node)
 	}
 	for node, last := range facts.CertificateEnds.Last() {
 		m.addCertificateEnd(node, last.Value)
+	}
+}
+
+// limitUnknownCaches gives a node whose cache of ZFS is unknown the largest one that it can have: all used memory that is not that of its
+// guests. So such a node is short of memory if its guests alone fill it. shared has the bytes that KSM saves, by node.
+func limitUnknownCaches(state *cluster.State, shared map[string]int64) {
+	for _, n := range state.Nodes {
+		saved, isRead := shared[n.Name]
+		if _, isKnown := state.Headroom.ZFSCache[n.Name]; isKnown || !isRead || state.Guests == nil {
+			continue
+		}
+
+		ofGuests := -saved
+		for _, g := range state.Guests {
+			if g.Node == n.Name && g.IsOn() {
+				ofGuests += g.MemoryUsed
+			}
+		}
+		state.Headroom.ZFSCache[n.Name] = max(n.MemoryUsed-ofGuests, 0)
 	}
 }

@@ -17,6 +17,7 @@ type Cluster struct {
 	Disks     *Values[[]Disk] // nil if SMART is not read
 
 	CertificateEnds *Values[time.Time]
+	SharedMemory    *Values[int64]
 
 	zfsCaches *Values[map[string]ZFSCache]
 }
@@ -38,6 +39,7 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 
 		CertificateEnds: Add(r, CertificateEnd(now)),
 	}
+	c.SharedMemory = Add(r, sharedMemory(c.zfsCaches))
 	if readsSMART {
 		c.Disks = Add(r, Disks())
 	}

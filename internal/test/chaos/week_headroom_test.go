@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -59,15 +58,9 @@ func planOnlyFullMemory(k *week) error {
 func TestFullCachesAndDueCertificatesSendNothing(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	for _, tt := range []struct {
-		site   sites.Site
-		judged []string // the nodes whose memory a token can judge
-	}{
-		{sites.MiniPCs(), []string{"pve1", "pve2", "pve3"}},
-		{sites.OldServers(), nil},
-	} {
-		t.Run("Proxmox VE "+tt.site.Version+" with a token", func(t *testing.T) {
-			playTokenWeekThen(t, tt.site, fullMemoryLasts, planOnlyFullMemory, func(r *tokenRun) {
+	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
+		t.Run("Proxmox VE "+site.Version+" with a token", func(t *testing.T) {
+			playTokenWeekThen(t, site, fullMemoryLasts, planOnlyFullMemory, func(r *tokenRun) {
 				for _, a := range r.active {
 					t.Errorf("%s is pending or fires", a.subject())
 				}
@@ -76,8 +69,8 @@ func TestFullCachesAndDueCertificatesSendNothing(t *testing.T) {
 				if n := state.Nodes[0]; n.MemoryUsed < n.Memory*95/100 {
 					t.Errorf("the memory of %s is not full: %d of %d", n.Name, n.MemoryUsed, n.Memory)
 				}
-				if got := slices.Sorted(maps.Keys(facts.By("quorate_node_memory_used_ratio", "node"))); !slices.Equal(got, tt.judged) {
-					t.Errorf("the memory of %q is judged, want %q", got, tt.judged)
+				if got := facts.By("quorate_node_memory_used_ratio", "node"); len(got) != len(site.Nodes) {
+					t.Errorf("the memory of some nodes is not judged: %v", got)
 				}
 				if !facts.Is("pve_not_backed_up_total", 1) || state.Headroom.CertificateEnds["pve1"].IsZero() {
 					t.Errorf("the new guest or the certificate of pve1 is not read: %+v", state.Headroom)
@@ -85,8 +78,8 @@ func TestFullCachesAndDueCertificatesSendNothing(t *testing.T) {
 			})
 		})
 
-		t.Run("Proxmox VE "+tt.site.Version+" with the package", func(t *testing.T) {
-			k := playWeekWith(t, options{core: true}, tt.site, onNodes, fullMemoryLasts, planOnlyFullMemory)
+		t.Run("Proxmox VE "+site.Version+" with the package", func(t *testing.T) {
+			k := playWeekWith(t, options{core: true}, site, onNodes, fullMemoryLasts, planOnlyFullMemory)
 			wantNoCriticalCoreAlert(t, k)
 			wantNoMessage(t, k)
 		})
