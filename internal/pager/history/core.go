@@ -22,6 +22,11 @@ const (
 	// anyPrefix begins a selector for a metric of the exporter. With the core, the job can have any name, and a bundle can add a prefix.
 	anyPrefix   = `{__name__=~".*`
 	coreSources = anyPrefix + metricname.SourceUp + `"}`
+	// scrapedNow has a value while an exporter answers. It needs last_over_time, which keeps the names: without them, the series from
+	// before and after a change of the prefix would collide.
+	scrapedNow = "group(last_over_time(" + coreSources + freshFor + "))"
+	// withoutExporter selects the alerts of which one is pending or firing while no exporter answers.
+	withoutExporter = `ALERTS{alertname=~"ClusterUnreachable|QuorateNoTargets"}`
 	// freshFor is the age up to which a sample is current, at intervals of up to a minute.
 	freshFor = "[74s]"
 	// minCoreTime is the shortest time without recording rules that is read as one with the core. A shorter one is a start of Prometheus.
@@ -117,7 +122,7 @@ func (b *builder) readCoreTimes() (all []span, err error) {
 			continue
 		}
 
-		scraped, err := b.between(gap.from, gap.to).runs(b.ctx, "group(present_over_time("+coreSources+freshFor+"))")
+		scraped, err := b.between(gap.from, gap.to).runs(b.ctx, scrapedNow)
 		if err != nil {
 			return nil, err
 		}
@@ -130,8 +135,7 @@ func (b *builder) readCoreTimes() (all []span, err error) {
 
 // addCoreEvents adds the times without data, and an event for each time in which an alert fired.
 func (b *builder) addCoreEvents() error {
-	// If no exporter answers, an alert about that is pending. So a time without either has no Prometheus.
-	ran, err := b.read(fmt.Sprintf("group(present_over_time(%s%s)) or group(present_over_time(%s%[2]s))", coreSources, freshFor, coreAlerts))
+	ran, err := b.read(scrapedNow + " or group(present_over_time(" + withoutExporter + freshFor + "))")
 	if err != nil {
 		return err
 	}

@@ -26,6 +26,8 @@ type missingData struct {
 	stale   []span // an alert had no new sample, but no end either, because Prometheus was restarted
 	sources []span // no exporter of a cluster could read a source
 	alerts  []span // all that were pending or firing; some of them say that data is missing
+
+	step time.Duration // of the queries
 }
 
 // readEpisodes returns the episodes of all alerts, sorted by their start. stopped are the times in which Prometheus did not run.
@@ -41,7 +43,7 @@ func (b *builder) readEpisodes(stopped []span) ([]episode, error) {
 		return nil, err
 	}
 
-	m := missingData{stopped: slices.DeleteFunc(stopped, func(s span) bool { return s.length() <= 0 })}
+	m := missingData{step: b.step, stopped: slices.DeleteFunc(stopped, func(s span) bool { return s.length() <= 0 })}
 	if m.alerts, err = read(coreAlerts + " and " + fresh); err != nil {
 		return nil, err
 	}
@@ -79,15 +81,28 @@ func (b *builder) readEpisodes(stopped []span) ([]episode, error) {
 // explainsPause reports whether an alert has paused only because data was missing.
 func (m missingData) explainsPause(pause span) bool {
 	back := m.endAfter(pause.labels, pause.from)
-	wasRestarted := slices.ContainsFunc(m.stale, func(s span) bool { return s.labels.Equal(pause.labels) && s.overlaps(pause) })
-	return (back.After(pause.from) || wasRestarted) && pause.to.Sub(back) <= maxComeback
+	return (back.After(pause.from) || m.wasRestarted(pause)) && pause.to.Sub(back) <= maxComeback
+}
+
+// wasRestarted reports whether an alert lacks samples in a span because Prometheus was restarted.
+func (m missingData) wasRestarted(pause span) bool {
+	return slices.ContainsFunc(m.stale, func(s span) bool { return s.labels.Equal(pause.labels) && s.overlaps(pause) })
+}
+
+// beginsDuring reports whether an alert has begun in the middle of a time without some data, and so does not need that data. Its return
+// after a restart of Prometheus does not count, because its rule then reads older samples.
+func (m missingData) beginsDuring(alert model.Metric, blind span) bool {
+	return slices.ContainsFunc(m.alerts, func(s span) bool {
+		isInTheMiddle := s.from.Sub(blind.from) > maxComeback && blind.to.Sub(s.from) > maxComeback
+		return isInTheMiddle && s.labels.Equal(alert) && !m.wasRestarted(span{labels: alert, from: s.from.Add(-maxComeback), to: s.from})
+	})
 }
 
 // endAfter returns the first time from t on at which an alert had its data.
 func (m missingData) endAfter(alert model.Metric, t time.Time) time.Time {
 	var blind []span
 	for _, s := range slices.Concat(m.sources, m.alerts) {
-		if hides(s.labels, alert) {
+		if s.to.After(t) && hides(s.labels, alert) && !m.beginsDuring(alert, s) {
 			blind = append(blind, s)
 		}
 	}
@@ -96,11 +111,11 @@ func (m missingData) endAfter(alert model.Metric, t time.Time) time.Time {
 
 	// The rules are evaluated at different moments, so an alert can end a little before another one says that data is missing. And one
 	// reason can follow another, as when Prometheus starts while the cluster is still off.
-	slack := scrapeInterval
+	slack := m.step
 	for _, s := range blind {
 		if !s.from.After(t.Add(slack)) && s.to.After(t) {
 			t = s.to
-			slack = detectionDelay
+			slack = max(detectionDelay, m.step)
 		}
 	}
 	return t

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -111,4 +113,85 @@ func TestAQuietNightNeedsLoadedRules(t *testing.T) {
 			t.Errorf("with the rules %s: %v, and the note %q", rules, err, report.Note())
 		}
 	}
+}
+
+// alertsOfAMonth returns the times and texts of the alerts in 30 days that begin with the night. Such a period has steps of a minute.
+func (n *night) alertsOfAMonth(t *testing.T) (texts []string) {
+	t.Helper()
+	events, err := eventsOf(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(30*24*time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range events {
+		if e.Kind == "alert" {
+			texts = append(texts, e.Time()+" "+e.Text)
+		}
+	}
+	return texts
+}
+
+// Ceph has no manager from 02:05 on. Only the alert about its placement groups needs one.
+func TestWithTheCoreAnAlertThatBeginsWithoutASourceAlsoEndsWithoutIt(t *testing.T) {
+	n := newCoreNight(t, at(0, 1))
+	n.add(`quorate_source_up{job="quorate",source="ceph_mgr"}`, at(0, 1), at(5, 0))
+	n.coreAlert("CephPGsInactive", `subject="ceph"`, 2, 2, 7)
+	n.coreAlert("CephOSDDown", `subject="ceph",node="pve1",ceph_daemon="osd.0"`, 10, 15, 20, 40, 45, 50)
+	n.expect(t, `
+02:02  58m 0s …     alert CephPGsInactive fired; then data was missing, so its end is unknown
+02:15  6m 0s        alert CephOSDDown fired for osd.0 on pve1
+02:45  6m 0s        alert CephOSDDown fired for osd.0 on pve1
+`)
+}
+
+// The API is silent from 02:05 on. Prometheus is off for three minutes, and its rule then finds the guest in the older data.
+func TestWithTheCoreAnAlertThatIsBackAfterARestartStillLacksItsSource(t *testing.T) {
+	n := newCoreNight(t, at(0, 1), at(5, 0), at(15, nan), at(18, 0))
+	n.coreAlert("GuestDown", `subject="guests",id="qemu/100",name="web"`, 1, 3, 15, 18, 20, 40)
+	n.expect(t, `
+02:03  57m 0s …     alert GuestDown fired for vm:100 (web); then data was missing, so its end is unknown
+02:16  2m 0s        no data: Prometheus did not run, or had no targets
+`)
+}
+
+// The last scrape before Prometheus stops is later than the last evaluation, and a step lies between the two.
+func TestWithTheCoreARestartEndsNoAlertInALongPeriod(t *testing.T) {
+	n := newCoreNight(t, at(0, 1), at(10.25, nan), at(20, 1))
+	n.coreAlert("GuestDown", `subject="guests",id="qemu/100",name="web"`, 2, 5, 10, 20.5, 23, 30)
+	if d := cmp.Diff([]string{"02:05 alert GuestDown fired for vm:100 (web)"}, n.alertsOfAMonth(t)); d != "" {
+		t.Error(d)
+	}
+}
+
+func TestWithTheCoreAnAlertOfTheUserHidesNoTimeWithoutData(t *testing.T) {
+	n := newCoreNight(t, at(30, 1))
+	n.coreAlert("CertificateOfTheShop", `subject="CN=shop"`, 0, 0, 99)
+	n.coreAlert("NodeDown", `subject="quorum",node="pve3"`, 40, 41, 45)
+	n.expect(t, `
+02:00  30m 0s       no data: Prometheus did not run yet, or has deleted its data
+02:41  5m 0s        alert NodeDown fired for pve3
+`)
+}
+
+func TestWithTheCoreThePrefixOfTheMetricsCanChange(t *testing.T) {
+	n := newCoreNight(t, at(0, 1), at(30, nan))
+	n.add(`lab_quorate_source_up{job="quorate",source="pve"}`, at(30, 1))
+	n.coreAlert("NodeDown", `subject="quorum",node="pve3"`, 40, 41, 45)
+	n.expect(t, `
+02:41  5m 0s        alert NodeDown fired for pve3
+`)
+}
+
+// No node of the cluster "home" answers from 02:10 to 02:40.
+func TestWithTheCoreEachClusterHasItsOwnAlertsAndNamesStayText(t *testing.T) {
+	n := newCoreNight(t, at(0, 1))
+	n.coreAlert("ClusterUnreachable", `cluster="home",subject="quorum"`, 10, 12, 40)
+	for _, name := range []string{"home", "work"} {
+		n.coreAlert("GuestDown", `cluster="`+name+`",subject="guests",id="qemu/100",name="<b>\n`+"\x1b"+`[2J"`, 2, 5, 15, 41, 43, 45)
+	}
+	n.expect(t, `
+02:05  41m 0s       home: alert GuestDown fired for vm:100 (<b> \x1b[2J)
+02:05  11m 0s       work: alert GuestDown fired for vm:100 (<b> \x1b[2J)
+02:12  29m 0s       home: alert ClusterUnreachable fired
+02:43  3m 0s        work: alert GuestDown fired for vm:100 (<b> \x1b[2J)
+`)
 }
