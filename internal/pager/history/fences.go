@@ -43,7 +43,7 @@ func (b *builder) placeFenceBefore(moved time.Time, outage span) {
 	for _, i := range b.fences {
 		e := &b.events[i]
 		isOfNode := e.Cluster == outage.label("cluster") && e.node == outage.label("node")
-		if lag := e.Start.Sub(moved); isOfNode && lag >= 0 && lag <= max(detectionDelay, b.step) {
+		if lag := e.Start.Sub(moved); isOfNode && lag >= 0 && lag <= max(detectionDelay, 2*b.step) {
 			e.Start = moved
 			e.lostAt = outage.from
 		}

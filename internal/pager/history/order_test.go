@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/common/model"
 )
 
 // The rule for the HA state lags, so Prometheus sees the end of the fence only after the first guest has moved.
@@ -57,5 +58,18 @@ func TestAnEffectAfterAnotherEventStaysInTheGroupOfItsLoss(t *testing.T) {
 	}
 	if groups := Groups(events); len(groups) != 2 || len(groups[0]) != 3 || groups[1][0].Text != "failed" {
 		t.Errorf("the groups are %+v", groups)
+	}
+}
+
+// After a time without data, a fence is seen two steps later than the guests on their new nodes.
+func TestTheFenceIsNoLaterThanAMoveInALongPeriod(t *testing.T) {
+	moved := time.Date(2026, 3, 4, 2, 20, 0, 0, time.UTC)
+	outage := span{labels: model.Metric{"node": "pve3"}, from: moved.Add(-10 * time.Minute)}
+	b := &builder{reader: newReader(nil, moved.AddDate(0, 0, -30), moved), fences: []int{0}}
+	b.events = []Event{newFailoverStep(outage, moved.Add(2*b.step), "HA fenced pve3")}
+
+	b.placeFenceBefore(moved, outage)
+	if fenced := b.events[0].Start; !fenced.Equal(moved) {
+		t.Errorf("the fence is at %s, and the move at %s", fenced, moved)
 	}
 }
