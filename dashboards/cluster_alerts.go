@@ -57,24 +57,30 @@ const (
 	pastPeriod  = `1d$__range`
 	pastMinutes = `[` + pastPeriod + `:1m]`
 
+	// ofAnyCluster is ourAlerts for the right side of unless, where the left side has chosen the clusters.
+	ofAnyCluster = `ALERTS{` + hasSubject + `}`
+
 	// prometheusRuns has the targets while Prometheus has run for long enough that the rules have found their faults again.
 	prometheusRuns = `(up{job="proxmox"} and last_over_time(up{job="proxmox"}[1m] offset 210s))`
 
 	// alertEnds has the current time in the hour after an episode. If Prometheus has not seen an end for that long, it has that time
 	// plus half a second. That also ends the episode of an alert that fires now, because the future has no samples.
 	alertEnds = `time() * (last_over_time(` + firingAlerts + `[1h])
-      unless ignoring (alertstate) (` + ourAlerts + ` or last_over_time(` + ourAlerts + `[1m]))
+      unless ignoring (alertstate) (` + ofAnyCluster + ` or last_over_time(` + ofAnyCluster + `[1m]))
       and on (cluster) ` + prometheusRuns + `)
     or (time() + 0.5) * (` + firingAlerts + ` offset 1h
-      unless ignoring (alertstate) last_over_time(` + ourAlerts + `[55m]))`
+      unless ignoring (alertstate) last_over_time(` + ofAnyCluster + `[55m]))`
 
 	firedInMinute = `last_over_time(` + firingAlerts + `[1m])`
 
+	// outlastsSearch stands in for the end of an alert that still fires where the search for its end stops, long after a range of the past.
+	outlastsSearch = `0.5 * last_over_time(ALERTS[1h] @ end() offset -` + pastPeriod + `)`
+
 	// inEpisodes keeps the series of each alert that has fired in the last minute, and adds the label end.
 	inEpisodes = `
-  * ignoring (alertstate, end) group_left (end) count_values without (alertstate) ("end", min_over_time((
+  * ignoring (alertstate, end) group_left (end) count_values without (alertstate) ("end", (min_over_time((
     ` + alertEnds + `
-  )` + pastMinutes + ` offset -` + pastPeriod + `) and ` + firedInMinute + `)`
+  )` + pastMinutes + ` offset -` + pastPeriod + `) or ` + outlastsSearch + `) and ` + firedInMinute + `)`
 
 	// pendingSince has the time at which an alert became pending. vmalert does not record it for an alert without a wait.
 	pendingSince = `(min_over_time(ALERTS_FOR_STATE{CLUSTER, ` + hasSubject + `}[1m])
@@ -91,12 +97,12 @@ const (
 func pastAlertsTable() Panel {
 	const about = "Each alert that has fired, the newest first. Began: when its rule first saw the fault. " +
 		"Lasted: from then until it last fired, to about a minute. An alert can outlast its fault by some minutes. " +
-		"no end seen: it still fires, or Prometheus did not run for an hour."
-	const byEpisode = `max by (cluster, severity, alertname, id, where, end`
+		"no end seen: it still fires, it went on for over a day after this time range, or Prometheus did not run for an hour."
+	const byEpisode = `max by (cluster, severity, alertname, id, where, boot, end`
 	began := `label_replace(label_replace(1000 * ` + episodeStarts + `,
   "state", "ended", "", ""), "state", "no end seen", "end", ".+[.]5")`
 
-	keys := append(alertKeys(), Key{Label: "state", Title: "State", Width: 95}, Key{Label: "end"})
+	keys := append(alertKeys(), Key{Label: "state", Title: "State", Width: 95}, Key{Label: "boot"}, Key{Label: "end"})
 	for i := range keys {
 		keys[i].isLast = true
 	}

@@ -34,7 +34,7 @@ const onChosenNodesOrAll = ` * on (cluster, instance) group_left (node)
 // because Grafana prints the name of one that is missing. An alert with the label hostname or instance also has the label node.
 func withWhere(alerts string) string {
 	return `label_replace(label_join(` + alerts + `,
-  "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "link", "source", "node"
+  "where", " ", "name", "ceph_daemon", "pool", "storage", "device", "serial", "daemon", "link", "source", "node"
 ), "where", "-", "where", " +")`
 }
 
