@@ -87,8 +87,8 @@ func (a *tokenAPI) scrubDelay(path string) time.Duration {
 // A scrub, a disk whose health is unknown and a node without ZFS are in each ordinary week. This is their short form.
 func TestOrdinaryPoolsAndDisksFireNoAlertWithAToken(t *testing.T) {
 	testkit.Slow(t)
-	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
-		t.Run("Proxmox VE "+site.Version, func(t *testing.T) {
+	for _, site := range sitesOfBothVersions() {
+		t.Run(site.Name, func(t *testing.T) {
 			b := coreAloneBundle(t)
 			synctest.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(epoch()))

@@ -82,9 +82,16 @@ func wantJobsRead(r *tokenRun, k *week) {
 	}
 }
 
+// sitesOfBothVersions has nodes with and without ZFS, each for Proxmox VE 8 and 9.
+func sitesOfBothVersions() []sites.Site {
+	older := sites.MiniPCs()
+	older.Name, older.Version = "mini-pcs-8", "8.4"
+	return []sites.Site{sites.MiniPCs(), older, sites.OldServers()}
+}
+
 func TestAnOrdinaryWeekWithATokenFiresNoAlert(t *testing.T) {
 	testkit.ReleaseOnly(t)
-	for _, site := range []sites.Site{sites.MiniPCs(), sites.OldServers()} {
+	for _, site := range sitesOfBothVersions() {
 		t.Run(site.Name, func(t *testing.T) {
 			wantUpdates(t, playTokenWeek(t, site, cmp.Or(*until, wholeWeek), (*week).planWork), 2)
 		})
