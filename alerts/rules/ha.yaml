@@ -222,8 +222,9 @@ groups:
       # restarted may not know that node. It then reports only the condition "failover", with which the alert goes on.
       - alert: HAFailoverFailed
         expr: |-
-          quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])
-          or ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"}
+          (quorate:ha_failover_failed:seen and present_over_time(quorate:ha_failover_failed:seen[45s])
+          or ((last_over_time(quorate:ha_failover_failed:lasting[2h]) or last_over_time(quorate:ha_failover_failed:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"})
+          and on (cluster) (present_over_time(quorate:ha_failover_failed:seen[45s]) or present_over_time(up{job="proxmox"}[10m] offset 75s))
         for: 0s # the limits are in the fault: it must not fire later than HAServiceError and HARecoveryStuck, which it suppresses
         labels:
           severity: critical

@@ -226,6 +226,9 @@ groups:
           $held() and on (cluster) present_over_time(quorate_ha_condition_seconds{condition="manager"}[90s])
           unless on (cluster, id) quorate:ha_failover_awaited > 0
         hold: 14d
+        expr: |
+          $firing()
+          and on (cluster) (present_over_time(quorate:ha_failover_failed:seen[45s]) or present_over_time(up{job="proxmox"}[10m] offset 75s))
         for: 0s # the limits are in the fault: it must not fire later than HAServiceError and HARecoveryStuck, which it suppresses
         severity: critical
         about: [node, id]

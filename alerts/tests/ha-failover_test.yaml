@@ -23,6 +23,18 @@ tests:
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 6m15s, alertname: HAFailoverFailed, exp_alerts: []}
 
+  - name: a Prometheus that was off does not fire for a failover that was repaired meanwhile
+    interval: 15s
+    input_series:
+      - {series: 'quorate:ha_failover_failed:lasting{cluster="a",id="qemu/103",node="pve3"}', values: '1'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1 stale _x58 1x12'}
+      # Its node has just booted, and has quorum a minute later.
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '_x64 0x8'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: HAFailoverFailed, exp_alerts: []}
+      - {eval_time: 15m45s, alertname: HAFailoverFailed, exp_alerts: []}
+      - {eval_time: 17m, alertname: HAFailoverFailed, exp_alerts: []}
+
   - name: it goes on after a restart of the exporter, which no longer knows the lost node
     interval: 15s
     input_series:
