@@ -25,7 +25,7 @@ type silentCluster struct {
 	t        *testing.T
 	exporter *testExporter
 	nasType  string
-	services *nodefacts.Local // may be nil
+	services LocalServices // may be nil
 
 	boot, now time.Time
 	offline   map[string]bool
@@ -355,9 +355,10 @@ func TestOneSilentNodeBlamesItsStorageIfPvestatdRuns(t *testing.T) {
 	for state, want := range map[unitStates][]string{"active": {"nas on pve1", "qemu/101 web"}, "failed": nil, "inactive": nil} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newSilentCluster(t)
-			c.services = nodefacts.NewLocal(state, "pve1", func() bool { return true }, func() time.Time { return c.now }, slog.New(slog.DiscardHandler))
+			local := nodefacts.NewLocal(state, "pve1", func() bool { return true }, func() time.Time { return c.now }, slog.New(slog.DiscardHandler))
+			c.services = local
 			c.startExporter()
-			go c.services.Run(t.Context()) // it returns no error
+			go local.Run(t.Context()) // it returns no error
 
 			c.hang("pve1")
 			for range 6 {
