@@ -25,7 +25,18 @@ func TestAFailedFailoverIsOneAlertInBothWays(t *testing.T) {
 		w.cutPower(w.faultyNode(), never)
 	}
 
+	const hasFailed = "HAFailoverFailed pve2 qemu/100"
+
 	playBothWays(t, []bothCase{
-		{name: "it starts nowhere", begin: failsOver, lasts: 12 * time.Minute, want: []string{nodeIsDown, "HAFailoverFailed pve2 qemu/100"}},
+		{name: "it starts nowhere", begin: failsOver, lasts: 12 * time.Minute, want: []string{nodeIsDown, hasFailed}},
+		{
+			name: "it is disabled, and its next start fails too", lasts: 14*time.Minute + 30*time.Second,
+			begin: func(w *world) {
+				g := w.haGuest()
+				failsOver(w)
+				w.after(10*time.Minute, func() { w.startByHand(g) })
+			},
+			want: []string{nodeIsDown, hasFailed, "GuestDown qemu/100"},
+		},
 	})
 }
