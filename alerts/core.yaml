@@ -361,9 +361,12 @@ groups:
             {{- with printf "group by (id, name, node) (%s)" $hit | query | sortByLabel "id" }}: {{ template "five" . }}{{ end }}.
             {{- range printf "group by (storage) (%s)" $lost | query | sortByLabel "storage" }}
             Storage {{ .Labels.storage }} is not available.{{ end }}
-            {{- range $hangs }} Storage {{ .Labels.storage }} probably hangs.{{ end }} HA does not move these guests.
+            {{- range $hangs }} Storage {{ .Labels.storage }} probably hangs.{{ end }}
+            {{- if $hangs }} The only sign is that pvestatd reports nothing.{{ end }} HA does not move these guests.
             First step: {{ if and $onLocal (not $isShared) }}On {{ $onLocal | first | label "node" }}, run `pvesm status`, which prints the error.
             The storage is local: look for its disks there with `lsblk` and `zpool status`.
+            {{- else if $hangs }}Check that the server of the storage runs, and whether such a guest still works.
+            If it does, look for another storage that hangs on its node, such as one for backups.
             {{- else }}Check that the server of the storage runs. On the node of such a guest, `pvesm status` prints the error, or hangs too.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 

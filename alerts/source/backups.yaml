@@ -371,8 +371,9 @@ groups:
           {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
           {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
           {{- with printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}
-          $counted(guest with disks there hangs or gets, guests with disks there hang or get) I/O errors: $guests().
-          {{- else }} Guests with disks there hang or get I/O errors.{{ end }}
+          $if_storage_hangs()If so, {{ end }}$counted(guest with disks there hangs or gets, guests with disks there hang or get) I/O errors: $guests().
+          {{- else }} $if_storage_hangs()If so, guests{{ else }}Guests{{ end }} with disks there hang or get I/O errors.{{ end }}$if_storage_hangs()
+          If such a guest still works, look for another storage that hangs, such as one for backups.{{ end }}
 
       # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_away:spread

@@ -46,8 +46,10 @@ func lostStorageCases() []namingCase {
 		{
 			name: "a storage that probably hangs", alert: "GuestStorageLost", value: 1,
 			series: []string{db, `quorate_storage_probably_hangs{node="pve1", storage="nas"}`},
-			want:   "1 running guest" + canHang + ": vm:101 (db) on pve1. Storage nas probably hangs." + notMoved,
-			step:   checkShared,
+			want: "1 running guest" + canHang + ": vm:101 (db) on pve1. Storage nas probably hangs. " +
+				"The only sign is that pvestatd reports nothing." + notMoved,
+			step: "Check that the server of the storage runs, and whether such a guest still works. " +
+				"If it does, look for another storage that hangs on its node, such as one for backups.",
 		},
 		{name: "the storage is unknown", alert: "GuestStorageLost", value: 2, want: "2 running guests" + canHang + "." + notMoved, step: checkShared},
 		{
