@@ -2,8 +2,7 @@ package dashboards
 
 import (
 	"fmt"
-
-	"github.com/quorate/quorate/internal/rulegen"
+	"strings"
 )
 
 // The values of daysLeft that are no number of days. Of several pools or nodes, the lowest value is shown. So one that is full in years
@@ -15,15 +14,23 @@ const (
 	tooFewDays = 368
 )
 
-const aboutDaysLeft = "Full in: at the smaller growth of the last two days. no clear trend: it has not grown on both. " +
+const aboutDaysLeft = "Full in: at the smaller loss of free space of the last two days. no clear trend: it has not shrunk on both. " +
 	"too little data: Prometheus has no value from two days ago."
 
-// daysLeft returns the days until the selector used has grown to size, which is an expression with the same labels.
-func daysLeft(used, size string) string {
-	return fmt.Sprintf(`%[3]d * (%[1]s / %[2]s > bool %[4]g > 0)
-  or clamp_max(floor((%[2]s - %[1]s) / %[5]s), %[6]d)
-  or %[7]d + 0 * (%[1]s - %[1]s offset 2d)
-  or %[8]d + 0 * %[1]s`, used, size, isFull, fullShare, rulegen.DailyGrowth(used), overAYear, noTrend, tooFewDays)
+// daysLeft returns the days until the free space is gone. In free, OFFSET follows each selector. share is the used share, and selector
+// has the same labels.
+//
+// The growth of the used space would give too many days for pools and storages that share their free space.
+func daysLeft(free, share, selector string) string {
+	ago := func(offset string) string { return "(" + strings.ReplaceAll(free, " OFFSET", offset) + ")" }
+	lastDay := ago(" offset 1d") + " - " + ago("")
+	dayBefore := ago(" offset 2d") + " - " + ago(" offset 1d")
+	dailyLoss := fmt.Sprintf("((%s < %s or %[2]s) > 0)", lastDay, dayBefore)
+
+	return fmt.Sprintf(`%d * (%s > bool %g > 0)
+  or clamp_max(floor(%s / %s), %d)
+  or %d + 0 * %s offset 2d
+  or %d + 0 * %[8]s`, isFull, share, fullShare, ago(""), dailyLoss, overAYear, noTrend, selector, tooFewDays)
 }
 
 func daysLeftWords(colour string) []Word {
@@ -47,7 +54,8 @@ func storageSize(nodes string) string {
 func storageFree(nodes string) string { return storageSize(nodes) + ` - ` + storageUsed }
 
 func storageDaysLeft(nodes string) string {
-	return `(` + daysLeft(storageUsed, storageSize(nodes)) + `
+	const free = `pve_disk_size_bytes OFFSET - ` + storageUsed + ` OFFSET`
+	return `(` + daysLeft(free, storageUsed+` / pve_disk_size_bytes`, storageUsed) + `
 ) and ` + storageSize(nodes)
 }
 
@@ -85,6 +93,8 @@ or -group by (cluster, id) (` + storages + `)`,
 func cephSpaceTiles() []Panel {
 	// A token gives no free space of a pool. Proxmox VE adds it to the used space for the size of a storage.
 	ofStorages := storageFree(".+") + ` and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs"}`
+	const usedShare = `ceph_pool_percent_used{CLUSTER}`
+	const freeOfPool = `ceph_pool_bytes_used{CLUSTER} OFFSET * (1 / ceph_pool_percent_used OFFSET - 1)` // with its copies
 	const aboutFree = "Data that guests can still write, in the pool with the least space. Copies are taken off, and quotas are not. " +
 		"With only a token, it is from the storages of the types RBD and CephFS, also those of an external Ceph."
 
@@ -96,7 +106,7 @@ func cephSpaceTiles() []Panel {
 		tile("Free for guests", aboutFree, `min by (cluster) (ceph_pool_max_avail{CLUSTER}`+withCeph+`)
 or min by (cluster) (`+ofStorages+withCeph+`)`).unit("bytes").size(4, 3),
 		tile("Full in", "When the first pool is full, without its quota. "+aboutDaysLeft,
-			`min by (cluster) ((`+daysLeft(`ceph_pool_percent_used{CLUSTER}`, "1")+`
+			`min by (cluster) ((`+daysLeft(freeOfPool, usedShare, usedShare)+`
 )`+withCeph+`)`).unit("suffix: days").words(daysLeftWords(transparent)...).runbooks("CephPoolGrowth").size(4, 3),
 	}
 }

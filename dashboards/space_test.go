@@ -50,14 +50,44 @@ func TestTheOverviewHasTheLeastFreeSpaceOfAStorage(t *testing.T) {
 		columnTest(storageTable(), 3, sample{`{id="storage/pve1/local"}`, 90}, sample{`{id="storage/pve2/local"}`, 30}))
 }
 
+// Proxmox VE gives each storage on one ZFS pool or Ceph its own used space plus the common free space as its size.
+func TestStoragesThatShareTheirSpaceAreFullTogether(t *testing.T) {
+	var inputs []input
+	var want []sample
+	for name, c := range map[string]struct{ used, size string }{
+		"vms":        {"100 110 120", "640 630 620"},
+		"containers": {"200 210 220", "740 730 720"},
+		"idle":       {"50 50 50", "590 570 550"},
+	} {
+		id := `id="storage/pve1/` + name + `"`
+		inputs = append(inputs, input{`pve_disk_usage_bytes{cluster="a",` + id + `}`, c.used}, input{`pve_disk_size_bytes{cluster="a",` + id + `}`, c.size})
+		want = append(want, sample{"{" + id + "}", 25})
+	}
+	daily(t, inputs, columnTest(storageTable(), 4, want...))
+}
+
 func TestCephIsFullWithItsFirstPool(t *testing.T) {
-	for used, want := range map[string]float64{"0.125 0.1875 0.25": 12, "0.125 0.125 0.75": noTrend, "0.5 0.75 1": isFull} {
-		daily(t, []input{
-			{`up{cluster="a"}`, "1x2"},
-			{`quorate_source_up{cluster="a",source="ceph"}`, "1x2"},
-			{`ceph_pool_percent_used{cluster="a",pool_id="1"}`, "0.00001 0.00002 0.00003"},
-			{`ceph_pool_percent_used{cluster="a",pool_id="2"}`, used},
-		}, wantTile(t, uidCeph, "Full in", "a", want))
+	for name, c := range map[string]struct {
+		used, share string
+		want        float64
+	}{
+		"it grows":               {"125 187.5 250", "0.125 0.1875 0.25", 12},
+		"another pool grows too": {"64 96 128", "0.0625 0.125 0.25", 1},
+		"one import":             {"125 125 750", "0.125 0.125 0.75", noTrend},
+		"it is full":             {"500 750 1000", "0.5 0.75 1", isFull},
+	} {
+		t.Run(name, func(t *testing.T) {
+			daily(t, []input{
+				{`up{cluster="a"}`, "1x2"},
+				{`quorate_source_up{cluster="a",source="ceph"}`, "1x2"},
+				{`ceph_pool_bytes_used{cluster="a",pool_id="1"}`, "1 2 3"}, // on disks of another class
+				{`ceph_pool_percent_used{cluster="a",pool_id="1"}`, "0.00001 0.00002 0.00003"},
+				{`ceph_pool_bytes_used{cluster="a",pool_id="2"}`, c.used},
+				{`ceph_pool_percent_used{cluster="a",pool_id="2"}`, c.share},
+				{`ceph_pool_bytes_used{cluster="a",pool_id="3"}`, "0x2"},
+				{`ceph_pool_percent_used{cluster="a",pool_id="3"}`, "0x2"},
+			}, wantTile(t, uidCeph, "Full in", "a", c.want))
+		})
 	}
 }
 

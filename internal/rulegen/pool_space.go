@@ -22,12 +22,12 @@ or label_replace(%s, "limit", "quota", "", ""))`
 
 // secondsUntilFull returns a query for the time until a share is 1.
 func secondsUntilFull(share string) string {
-	return fmt.Sprintf("86400 * (1 - %s) / %s", share, DailyGrowth(share))
+	return fmt.Sprintf("86400 * (1 - %s) / %s", share, dailyGrowth(share))
 }
 
-// DailyGrowth returns a query for the growth of a selector in a day, if it has grown on each of the last two. Like the forecast for
+// dailyGrowth returns a query for the growth of a selector in a day, if it has grown on each of the last two. Like the forecast for
 // storages, it takes the smaller growth, so that a single import does not count.
-func DailyGrowth(selector string) string {
+func dailyGrowth(selector string) string {
 	lastDay := fmt.Sprintf("(%s - %[1]s offset 1d)", selector)
 	dayBefore := fmt.Sprintf("(%s offset 1d - %[1]s offset 2d)", selector)
 	return fmt.Sprintf("((%s < %s or %[2]s) > 0)", lastDay, dayBefore)
