@@ -17,12 +17,12 @@ const (
 const aboutDaysLeft = "Full in: at the smaller loss of free space of the last two days. no clear trend: it has not shrunk on both. " +
 	"too little data: Prometheus has no value from two days ago."
 
-// daysLeft returns the days until the free space is gone. In free, OFFSET follows each selector. share is the used share, and selector
-// has the same labels.
+// daysLeft returns the days until the free space is gone. free is a product, or in brackets, and has OFFSET after each selector.
+// share is the used share, and selector has the same labels.
 //
 // The growth of the used space would give too many days for pools and storages that share their free space.
 func daysLeft(free, share, selector string) string {
-	ago := func(offset string) string { return "(" + strings.ReplaceAll(free, " OFFSET", offset) + ")" }
+	ago := func(offset string) string { return strings.ReplaceAll(free, " OFFSET", offset) }
 	lastDay := ago(" offset 1d") + " - " + ago("")
 	dayBefore := ago(" offset 2d") + " - " + ago(" offset 1d")
 	dailyLoss := fmt.Sprintf("((%s < %s or %[2]s) > 0)", lastDay, dayBefore)
@@ -54,7 +54,7 @@ func storageSize(nodes string) string {
 func storageFree(nodes string) string { return storageSize(nodes) + ` - ` + storageUsed }
 
 func storageDaysLeft(nodes string) string {
-	const free = `pve_disk_size_bytes OFFSET - ` + storageUsed + ` OFFSET`
+	const free = `(pve_disk_size_bytes OFFSET - pve_disk_usage_bytes OFFSET)`
 	return `(` + daysLeft(free, storageUsed+` / pve_disk_size_bytes`, storageUsed) + `
 ) and ` + storageSize(nodes)
 }
@@ -93,8 +93,8 @@ or -group by (cluster, id) (` + storages + `)`,
 func cephSpaceTiles() []Panel {
 	// A token gives no free space of a pool. Proxmox VE adds it to the used space for the size of a storage.
 	ofStorages := storageFree(".+") + ` and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs"}`
-	const usedShare = `ceph_pool_percent_used{CLUSTER}`
-	const freeOfPool = `ceph_pool_bytes_used{CLUSTER} OFFSET * (1 / ceph_pool_percent_used OFFSET - 1)` // with its copies
+	const usedShare = `ceph_pool_percent_used`
+	const freeOfPool = `ceph_pool_bytes_used OFFSET * (1 / ceph_pool_percent_used OFFSET - 1)` // with its copies
 	const aboutFree = "Data that guests can still write, in the pool with the least space. Copies are taken off, and quotas are not. " +
 		"With only a token, it is from the storages of the types RBD and CephFS, also those of an external Ceph."
 
@@ -107,6 +107,6 @@ func cephSpaceTiles() []Panel {
 or min by (cluster) (`+ofStorages+withCeph+`)`).unit("bytes").size(4, 3),
 		tile("Full in", "When the first pool is full, without its quota. "+aboutDaysLeft,
 			`min by (cluster) ((`+daysLeft(freeOfPool, usedShare, usedShare)+`
-)`+withCeph+`)`).unit("suffix: days").words(daysLeftWords(transparent)...).runbooks("CephPoolGrowth").size(4, 3),
+) and ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).unit("suffix: days").words(daysLeftWords(transparent)...).runbooks("CephPoolGrowth").size(4, 3),
 	}
 }
