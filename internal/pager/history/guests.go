@@ -115,6 +115,9 @@ func (b *builder) addGuestsOfCluster() error {
 	if err != nil {
 		return err
 	}
+	if err := b.dropUnknownStatus(&facts); err != nil {
+		return err
+	}
 
 	// Leave out the halted VMs, for which addHaltedVMs adds events. label_replace gives their alerts the label id, such as qemu/100.
 	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
