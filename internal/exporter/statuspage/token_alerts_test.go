@@ -41,7 +41,7 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		GuestStorageLost HAFailoverFailed HAManagerDead HAMigrationFailed NodeDown NodeNotBack NodeRebootedUnexpectedly NodeStatusUnknown
 		QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
-		NodeMemoryLow`) {
+		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded`) {
 		add(coverage{alert: code}, code)
 	}
 
@@ -54,6 +54,8 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 	add(coverage{alert: "GuestDown"}, "HAServiceError")
 	add(coverage{alert: "HAManagerDead"}, "HANoMaster")
 	add(coverage{alert: "QuorateSourceDown"}, "NotRead")
+	add(coverage{alert: "ThinPoolMetadataNearFull"}, "ThinPoolMetadataFull")
+	add(coverage{alert: "ZFSPoolDegraded"}, "ZFSPoolUnavailable")
 
 	// The page shows these only as effects of a node that is offline.
 	add(coverage{alert: "NodeDown"}, "HAFailoverDisarmed HAFailoverSlow HARecoveryStuck HAServiceFrozenOnDeadNode MigrationTargetOffline")
@@ -70,9 +72,8 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		QEMUTooOld QuorumWouldBeLost ReplicaMissing ReplicaOld StorageMissing`)
 
 	add(coverage{whyNever: "it needs corosync or the services of a node"}, "CorosyncLinkDown NodeClusterServiceDown NodeCorosyncDown")
-	add(coverage{whyNever: "it needs the disks or local pools of a node"}, `DiskDamaged DiskErrors DiskFailing DiskHot DiskLost DiskSpareLow
-		DiskWearOut LocalPoolFull RAIDArrayDegraded RAIDArrayFailed RootFileSystemFailed ThinPoolMetadataFull ThinPoolMetadataNearFull
-		ZFSPoolDegraded ZFSPoolErrors ZFSPoolUnavailable`)
+	add(coverage{whyNever: "it needs details of the disks or local pools of a node"}, `DiskDamaged DiskErrors DiskHot DiskLost DiskSpareLow
+		LocalPoolFull RAIDArrayDegraded RAIDArrayFailed RootFileSystemFailed ZFSPoolErrors`)
 	add(coverage{whyNever: "it needs the ports of a node"}, `CephNetworkDown CephNetworkMTUWrong CephNetworkOutage CephNetworkPartial
 		CephNodeCutOff NetworkPortDown NetworkPortMissing NetworkPortMTUWrong`)
 	add(coverage{whyNever: "it is only the name of an alert of the pager"}, `CephMonQuorumAtRisk CephNextHostLossInactive
