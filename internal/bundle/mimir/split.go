@@ -31,16 +31,43 @@ const lastKnownFile = "last-known.yaml"
 // targetsGroup has a single rule with the interval of the last known values. It joins them, which saves one more group.
 const targetsGroup = "quorate-targets"
 
+// joinedGroups names the group that each of some small groups joins, to stay within Mimir's limit. The groups that become one have the
+// same interval, and do not read each other.
+func joinedGroups() map[string]string {
+	return map[string]string{
+		"quorate-containers":        "quorate-early-warnings",
+		"quorate-node-certificates": "quorate-early-warnings",
+		"quorate-node-memory":       "quorate-early-warnings",
+		"quorate-disk-lists":        "quorate-slow-records",
+		"quorate-history":           "quorate-slow-records",
+		"quorate-network-speeds":    "quorate-slow-records",
+	}
+}
+
+// join adds the rules of g to the group with a name, which it creates if it is missing.
+func join(all []alerts.Group, g alerts.Group, name string) []alerts.Group {
+	i := slices.IndexFunc(all, func(other alerts.Group) bool { return other.Name == name })
+	if i < 0 {
+		g.Name = name
+		return append(all, g)
+	}
+	all[i].Rules = slices.Concat(all[i].Rules, g.Rules)
+	return all
+}
+
 // Split returns the same rules in smaller groups. A group that is split keeps its name, and is followed by its parts.
 func Split(groups []alerts.Group) []alerts.Group {
 	var all []alerts.Group
 	memory := alerts.Group{File: lastKnownFile}
-	byGroup := parts()
+	byGroup, joined := parts(), joinedGroups()
 	for _, g := range groups {
-		if strings.HasSuffix(g.Name, rulegen.MemoryGroupSuffix) || g.Name == targetsGroup {
+		switch {
+		case strings.HasSuffix(g.Name, rulegen.MemoryGroupSuffix) || g.Name == targetsGroup:
 			memory.Interval = g.Interval
 			memory.Rules = append(memory.Rules, g.Rules...)
-		} else {
+		case joined[g.Name] != "":
+			all = join(all, g, joined[g.Name])
+		default:
 			all = append(all, splitGroup(g, byGroup[g.Name])...)
 		}
 	}

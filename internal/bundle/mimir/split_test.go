@@ -44,6 +44,30 @@ func TestGroupsFitTheDefaultLimits(t *testing.T) {
 	}
 }
 
+func TestJoinedGroupsKeepTheirRulesAndIntervals(t *testing.T) {
+	whole := load(t, alerts.Rules())
+	split := Split(whole)
+	named := func(groups []alerts.Group, name string) alerts.Group {
+		i := slices.IndexFunc(groups, func(g alerts.Group) bool { return g.Name == name })
+		if i < 0 {
+			t.Fatalf("no group has the name %s", name)
+		}
+		return groups[i]
+	}
+
+	for from, to := range joinedGroups() {
+		small, joined := named(whole, from), named(split, to)
+		if small.Interval != joined.Interval {
+			t.Errorf("%s has the interval %s, but %s has %s", from, small.Interval, to, joined.Interval)
+		}
+		for _, r := range small.Rules {
+			if !slices.ContainsFunc(joined.Rules, func(other alerts.Rule) bool { return cmp.Equal(r, other) }) {
+				t.Errorf("%s lacks %s%s", to, r.Alert, r.Record)
+			}
+		}
+	}
+}
+
 func TestEmptyGroupsAreLeftOut(t *testing.T) {
 	if got := Split([]alerts.Group{{Name: "quorate-ha"}}); len(got) > 0 {
 		t.Errorf("got %v, want no group", got)
