@@ -57,8 +57,8 @@ func (j *Judge) Observe(m *Metrics, now time.Time, f Facts, tracked *faults.Fact
 	var lastSigns map[string]time.Time
 	if tracked != nil {
 		lastSigns = tracked.LastSigns
-		j.addGuestsDown(m, now, f, tracked.Off)
-		m.addOutages(now, f, tracked)
+		overdue := j.addGuestsDown(m, now, f, tracked.Off)
+		m.addOutages(now, f, tracked, overdue)
 	}
 	j.osds.ObserveNodes(now, f.offlineNodes(), f.departures(lastSigns))
 	j.addOSDsDown(m, now, f)

@@ -25,7 +25,9 @@ var (
 )
 
 // addGuestsDown adds the guests that should run and do not. tracked has their tags, also while the API does not answer.
-func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faults.OffGuest) {
+//
+// It returns the guests that still wait for their confirmation, although they have been off for longer, as after their time to start.
+func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faults.OffGuest) (overdue outages) {
 	nodeBoots := f.By(bootTime.Name, "node")
 	ongoing := map[string]bool{}
 	boots := map[string]time.Time{}
@@ -49,6 +51,8 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 
 	failovers := f.failovers()
 	downSince := map[string]time.Time{}
+	overdue = outages{}
+	tasks := f.By(tasksRunning.Name, "node")
 	for outage, since := range f.Each(guestOffAt.Name) {
 		node, id := outage.Label("node"), outage.Label("id")
 		if !faults.Cause(outage.Label("cause")).IsFault() {
@@ -56,10 +60,16 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 		}
 
 		hasExcuse := mayBeOff[id] || excused[id] || starting[node]
+		offFor := now.Sub(time.Unix(int64(since), 0))
+		_, knowsExcuses := tasks[node]
+		if since > 0 && offFor > faults.GuestDownDelay && !j.outages.IsConfirmed(id) && knowsExcuses && !hasExcuse {
+			overdue.note(id, node, outageOff)
+		}
+
 		isDown := j.outages.IsConfirmed(id) && !hasExcuse
 		reportedAt := cmp.Or(j.downSince[id], now)
 		mayHaveAlert := now.Sub(reportedAt) >= minGuestAlertTime // an excuse would end that alert
-		if isDown && since > 0 && !mayHaveAlert && failovers[id].explainsOutage(now.Sub(time.Unix(int64(since), 0))) {
+		if isDown && since > 0 && !mayHaveAlert && failovers[id].explainsOutage(offFor) {
 			m.Add(guestExcused, 1, id, excusedByFailover)
 			isDown = false
 		}
@@ -70,6 +80,7 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 		m.Add(guestDown, boolean(isDown), node, id, outage.Label("name"))
 	}
 	j.downSince = downSince
+	return overdue
 }
 
 // nodesThatStartGuests returns the nodes whose guests may wait for their turn to start.

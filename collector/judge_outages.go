@@ -17,7 +17,8 @@ var (
 	guestOutage = NewGauge("quorate_guest_outage_info",
 		"1 for each guest that does not work for a reason that quorate_guest_down can lack. For a guest of a lost node, label state is "+
 			"restarting, restart_unknown, may_not_restart or stays_off. Else it is halted, paused_after_migration, off after the loss "+
-			"of its node or an error of HA, or not_started on a node that has had no quorum since its boot.", "node", "id", "name", "state")
+			"of its node, an error of HA or a missed start, or not_started on a node that has had no quorum since its boot.",
+		"node", "id", "name", "state")
 	guestsKnown = NewGauge("quorate_guests_known",
 		"1 if this exporter has quorum, and would list each guest that is down in quorate_guest_down or quorate_guest_outage_info. "+
 			"Else 0. An exporter on a node answers only for the guests of that node.")
@@ -53,7 +54,7 @@ func (all outages) note(id, node string, state outageState) {
 }
 
 // addOutages adds one series for each guest that does not work. With guestDown, they are the guests that the dashboards show as down.
-func (m *Metrics) addOutages(now time.Time, f Facts, tracked *faults.Facts) {
+func (m *Metrics) addOutages(now time.Time, f Facts, tracked *faults.Facts, overdue outages) {
 	m.Add(guestsKnown, boolean(f.knowsGuests()))
 
 	all := outages{}
@@ -62,6 +63,9 @@ func (m *Metrics) addOutages(now time.Time, f Facts, tracked *faults.Facts) {
 	all.noteOffSinceLoss(now, f, tracked.Off)
 	if !f.Is(clusterQuorum.Name, 1) {
 		all.noteOffWithoutQuorum(f)
+	}
+	for id, o := range overdue {
+		all.note(id, o.node, o.state)
 	}
 	if len(all) == 0 {
 		return

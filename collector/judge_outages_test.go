@@ -18,7 +18,7 @@ func vmID(vmid int) pve.GuestID { return pve.GuestID{Kind: pve.KindVM, VMID: vmi
 func wantOutages(t *testing.T, scraped *Metrics, tracked faults.Facts, want map[string]string) {
 	t.Helper()
 	var judged Metrics
-	judged.addOutages(time.Now(), factsOf(scraped), &tracked)
+	judged.addOutages(time.Now(), factsOf(scraped), &tracked, nil)
 
 	got := map[string]string{}
 	for s := range factsOf(&judged).Each(guestOutage.Name) {
@@ -81,6 +81,36 @@ func TestAGuestThatHasNotRunSinceTheLossOfItsNodeIsOff(t *testing.T) {
 		{ID: vmID(103), Node: "pve1", Cause: faults.UnderHA, Since: since, NoAlert: true},
 		{ID: vmID(104), Node: "pve1", Cause: faults.Ended, Since: since},
 	}}, map[string]string{"qemu/100": "pve3,,off", "qemu/103": "pve1,,off"})
+}
+
+func TestAGuestThatHasMissedItsStartIsOffBeforeItsConfirmation(t *testing.T) {
+	now := time.Now()
+	var m Metrics
+	m.Add(tasksRunning, 0, "pve1", "other")
+	m.Add(tasksRunning, 1, "pve2", "other")
+	m.Add(bootTime, float64(now.Add(-2*time.Minute).Unix()), "pve2", "orderly", "", "read")
+	for _, g := range []struct {
+		id, node string
+		offFor   time.Duration
+	}{
+		{"qemu/100", "pve1", 75 * time.Second},
+		{"qemu/101", "pve1", 0},                // it can look off for one scrape
+		{"qemu/102", "pve1", 75 * time.Second}, // it has the tag no-alert
+		{"qemu/200", "pve2", 75 * time.Second}, // it may wait in Start all
+		{"qemu/300", "pve3", 75 * time.Second}, // only its own node knows that
+	} {
+		m.Add(guestOffAt, float64(now.Add(-g.offFor).Unix()), g.node, g.id, "", string(faults.UnderHA))
+	}
+	tracked := faults.Facts{Off: []faults.OffGuest{{ID: vmID(102), NoAlert: true}}}
+
+	j := NewJudge(now.Add(-time.Hour))
+	var first, confirmed Metrics
+	j.Observe(&first, now, factsOf(&m), &tracked)
+	wantJudged(t, factsOf(&first), guestOutage, "id", map[string]float64{"qemu/100": 1})
+
+	j.Observe(&confirmed, now.Add(faults.GuestDownDelay), factsOf(&m), &tracked)
+	wantJudged(t, factsOf(&confirmed), guestOutage, "id", map[string]float64{})
+	wantJudged(t, factsOf(&confirmed), guestDown, "id", map[string]float64{"qemu/100": 1, "qemu/101": 1, "qemu/102": 0, "qemu/200": 0, "qemu/300": 1})
 }
 
 func TestWithoutQuorumAnHAGuestIsOffOnlyWithAWitness(t *testing.T) {
