@@ -98,6 +98,16 @@ func (r *tokenRun) failRequests(prefix string, err error) {
 	}
 }
 
+// hangNode lets each request hang that is forwarded to a node. One for its history is not forwarded.
+func (r *tokenRun) hangNode(name string) {
+	r.api.fault = func(_ *node, path string) error {
+		if strings.HasPrefix(path, "/nodes/"+name+"/") && !strings.HasSuffix(path, "/rrddata") {
+			return errHangs
+		}
+		return nil
+	}
+}
+
 func restartAt(since time.Duration) func(*tokenRun) {
 	return func(r *tokenRun) {
 		if r.now == warmUp+since {
@@ -193,9 +203,26 @@ func TestATokenReportsItsOwnFaults(t *testing.T) {
 				return nil
 			}
 		}},
-		{name: "a node that hangs hides no crash on another", want: []string{guestIsDown, "QuorateSourceDown tasks"}, look: restartAt(0), begin: func(r *tokenRun) {
-			r.failRequests("/nodes/pve3/", errHangs)
-			r.after(time.Minute, func() { r.endProcess(r.plainGuest(), false) })
+		{
+			name: "a node that hangs hides no crash on another", look: restartAt(0),
+			want: []string{guestIsDown, "QuorateSourceDown node_services", "QuorateSourceDown tasks"},
+			begin: func(r *tokenRun) {
+				r.hangNode("pve3")
+				r.after(time.Minute, func() { r.endProcess(r.plainGuest(), false) })
+			},
+		},
+		{name: "a node that hangs for a while closes no lane", look: restartAt(0), begin: func(r *tokenRun) {
+			r.hangNode("pve3")
+			r.after(2*time.Minute, func() { r.api.fault = nil })
+		}},
+		{name: "the node that is asked hangs for a while, and closes no lane", look: restartAt(0), begin: func(r *tokenRun) {
+			r.api.fault = func(via *node, path string) error {
+				if via.name == "pve1" || strings.HasPrefix(path, "/nodes/pve1/") && !strings.HasSuffix(path, "/rrddata") {
+					return errHangs
+				}
+				return nil
+			}
+			r.after(2*time.Minute, func() { r.api.fault = nil })
 		}},
 		{name: "a dead quorum device makes the API fail", cluster: rowCluster{qdevice: true}, want: []string{"CorosyncQdeviceLost"}, begin: func(r *tokenRun) {
 			r.failRequests("/cluster/config/qdevice", refusal(http.StatusInternalServerError, "Can't use an undefined value as a symbol reference"))
@@ -271,9 +298,11 @@ func TestATokenAsksNoOfflineNode(t *testing.T) {
 func TestMoreGuestsCostATokenFewRequests(t *testing.T) {
 	const counted = 5 * time.Minute // the last ones of a case
 	var requests [2]atomic.Int64
+	// The slow facts of each node are due at the last instant. Without this wait, chance decides how many of their reads count.
+	awaitReads := func(*tokenRun) { synctest.Wait() }
 	var cases []tokenCase
 	for i, name := range []string{"with 3 guests", "with 300 guests"} {
-		cases = append(cases, tokenCase{name: name, begin: func(r *tokenRun) {
+		cases = append(cases, tokenCase{name: name, look: awaitReads, begin: func(r *tokenRun) {
 			for j := range 297 * i {
 				rowCluster{}.addGuest(r.world, r.nodes[j%3], false)
 			}
@@ -287,8 +316,9 @@ func TestMoreGuestsCostATokenFewRequests(t *testing.T) {
 	}
 	playTokenCases(t, cases)
 
-	// Each node is asked for one old configuration in a minute.
+	// Each node is asked for at most one old configuration in a minute. The new guests are not under HA, so the forecast reads none of them.
 	few, many := requests[0].Load(), requests[1].Load()
+	t.Logf("%d and %d requests", few, many)
 	if few == 0 || many > few+3*int64(counted/time.Minute) {
 		t.Errorf("%s need %d requests with 3 guests, and %d with 300", counted, few, many)
 	}
