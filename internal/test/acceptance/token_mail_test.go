@@ -146,7 +146,7 @@ func TestTheMailsOfChapter1NameTheGuests(t *testing.T) {
 	site.KillGuest(102)
 	const crashed = `Guest vm:10[12] \(\w+\) does not run`
 	both := box.await(t, "CRITICAL pve: "+crashed+"; "+crashed)
-	if !strings.Contains(both, "vm:101 (web1) should run") || !strings.Contains(both, "vm:102 (wiki) should run") {
+	if !strings.Contains(both, "vm:101 (web1) on pve1 should run") || !strings.Contains(both, "vm:102 (wiki) on pve2 should run") {
 		t.Error("the text does not describe both guests")
 	}
 
