@@ -36,6 +36,7 @@ func cephForms() []form {
 		// The model does not record what the product has read.
 		says(unknownLoss + `(the configuration of (the HA guests|{G}) was not read|the state of storage (nas|rbd) on {N} is not known)`),
 		says(unknownLoss + `Ceph was not asked whether its OSDs can stop`),
+		says(unknownLoss + `whether pve-ha-crm runs on {N}, so that another node can become HA master`),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
 		says(`the fullest is {D} with {X} %`, thereIs(osdFull, backfillFull, osdNearFull)),
