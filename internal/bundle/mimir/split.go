@@ -103,7 +103,11 @@ func SplitFiles(texts map[string][]byte) (map[string][]byte, error) {
 		}
 	}
 
+	// A file whose groups have all moved stays, without groups. So it replaces the whole file of that name.
 	byFile := map[string][]alerts.Group{}
+	for name := range texts {
+		byFile[name] = nil
+	}
 	for _, g := range Split(groups) {
 		byFile[g.File] = append(byFile[g.File], g)
 	}

@@ -2,6 +2,7 @@ package mimir
 
 import (
 	"io/fs"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -175,12 +176,14 @@ func recordsRead(g alerts.Group) (names []string) {
 func TestSplitFilesHaveTheSplitGroups(t *testing.T) {
 	whole := load(t, alerts.Rules())
 	texts, err := glob.Read(alerts.Rules(), "*.yaml")
-	if err == nil {
-		texts, err = SplitFiles(texts)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	split, err := SplitFiles(texts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(texts, split) // as a bundle does
 	files := fstest.MapFS{}
 	for name, text := range texts {
 		files[name] = &fstest.MapFile{Data: text}
