@@ -164,6 +164,7 @@ func clusterRoutes() map[string]route {
 		"GET /storage":                                        read(func(q request) any { return q.storages() }),
 		"GET /nodes/NODE/hardware/pci":                        constant([]object{{"id": "0000:01:00.0", "vendor": "0x10de", "device": "0x1eb8", "iommugroup": 1}}),
 		"GET /nodes/NODE/capabilities/qemu/machines":          constant([]object{{"id": "pc-q35-9.2", "type": "q35", "version": "9.2"}}),
+		"GET /nodes/NODE/services/pve-ha-crm/state":           constant(object{"active-state": "active", "unit-state": "enabled"}),
 		"GET /nodes/NODE/config":                              constant(object{}),
 		"GET /nodes/NODE/time":                                read(func(q request) any { return object{"time": q.unix(q.now), "timezone": "UTC"} }),
 		"GET /nodes/NODE/storage":                             read(nodeStorages),
