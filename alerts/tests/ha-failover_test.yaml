@@ -26,10 +26,14 @@ tests:
   - name: a Prometheus that was off does not fire for a failover that was repaired meanwhile
     interval: 15s
     input_series:
-      - {series: 'quorate:ha_failover_failed:lasting{cluster="a",id="qemu/103",node="pve3"}', values: '1'}
-      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1 stale _x58 1x12'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="lost",id="qemu/103",node="pve3"}', values: '300+15x5 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="error",id="qemu/103",node=""}', values: '300+15x5 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="failover",id="qemu/103",node=""}', values: '300+15x5 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x5 stale _x53 1x12'}
       # Its node has just booted, and has quorum a minute later.
-      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '_x64 0x8'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1",condition="manager",id="",node=""}', values: '0x5 stale _x57 0x8'}
+    promql_expr_test:
+      - {expr: 'count(quorate:ha_failover_failed:lasting > 0)', eval_time: 1m15s, exp_samples: [{labels: '{}', value: 1}]}
     alert_rule_test:
       - {eval_time: 15m, alertname: HAFailoverFailed, exp_alerts: []}
       - {eval_time: 15m45s, alertname: HAFailoverFailed, exp_alerts: []}

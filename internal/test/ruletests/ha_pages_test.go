@@ -55,7 +55,7 @@ func TestWrongHARulesAreNoticed(t *testing.T) {
 	for _, c := range []struct{ old, new, scenario, want string }{
 		{`condition="error"`, `condition="no-such"`, "test-service-command7", "no page for vm:103 in error"},
 		{"severity: critical", "severity: warning", "test-recovery4", "no page for vm:102 in recovery"},
-		{"for: 30s", "for: 1h", "test-recovery4", "no page for vm:102 in recovery"},
+		{" for: ", " for: 1h # ", "test-recovery4", "no page for vm:102 in recovery"},
 		{`{condition="fence"} >= 120`, `{condition="agent"} >= 1`, "test-basic1", `false page: HAFenceNotConfirmed{node="node3"}`},
 		{`ha_guest_condition:seconds{condition="unfenced"} >= 120`, `ha_condition:seconds{condition="agent"}`, "test-shutdown-policy2", "false page: HAServiceFrozenOnDeadNode"},
 	} {
