@@ -115,7 +115,7 @@ func TestRunbooksOfTheCoreMarkCommandsThatNeedThePackage(t *testing.T) {
 	command := regexp.MustCompile(`quorate (status|history|report|maintenance|migrate|osd|node|audit)`)
 	for _, r := range coreAlerts(t) {
 		page := readRunbook(t, r.Alert)
-		if command.MatchString(page) && !strings.Contains(page, "Commands that begin with `quorate` need the package") {
+		if command.MatchString(page) && !strings.Contains(page, "The `quorate` commands need [the package](../README.md#terms).") {
 			t.Errorf("the runbook of %s has `%s`, and does not say that it needs the package", r.Alert, command.FindString(page))
 		}
 	}
