@@ -22,7 +22,7 @@ The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. E
 - Scope *node*: the metrics describe the node that Prometheus scrapes.
 - Scope *cluster*: all nodes export the same metrics about the whole cluster. Aggregate them with `+"`max by (…)`"+`.
 
-If the exporter cannot read a value, the series is absent. The exporter does not repeat old values.
+If the exporter cannot read a value, the series is absent. Some values are read less often, and [can be old](exporter.md#values-that-can-be-old).
 
 In your own Prometheus, a metric [gets a prefix](../guides/use-bundle.md#prometheus) if another exporter there has the same name.
 A bundle of version 0.9.0 [can rename more](bundle.md#choose-the-names-of-jobs-and-metrics).

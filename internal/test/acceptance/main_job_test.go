@@ -90,7 +90,7 @@ func buildByTheGuide(t *testing.T, w *workstation) {
 
 	// These flags answer the questions that a person gets at a terminal.
 	answers := strings.NewReplacer(" plan", " plan --accept-new-host-keys", " apply", " apply --yes")
-	for _, command := range manualLines(t, page, "Check and build") {
+	for _, command := range manualLines(t, page, "Dry run and build") {
 		w.run(t, answers.Replace(command))
 	}
 

@@ -27,7 +27,7 @@ func withChats(t *testing.T, config string) string {
 	return regexp.MustCompile(`    email_configs:\n(      .*\n|\n)+`).ReplaceAllString(config, "")
 }
 
-// startChatAlertmanager runs the example with all chats of chapter 1 that Debian 12's Alertmanager can reach, and returns its address.
+// startChatAlertmanager runs the example with all chats of the manual that Debian 12's Alertmanager can reach, and returns its address.
 func startChatAlertmanager(t *testing.T) (address string, chats []*chat) {
 	t.Helper()
 	slack := startChat(t, "Slack", "ok", showInSlack)
@@ -36,7 +36,7 @@ func startChatAlertmanager(t *testing.T) (address string, chats []*chat) {
 	ntfy := startChat(t, "ntfy", `{"id": "a"}`, showInNtfy)
 
 	config := withChats(t, readExample(t, "alertmanager.yml"))
-	config = strings.Replace(config, "    discord_configs:", manualBlock(t, "01-token.md", "ntfy"), 1)
+	config = strings.Replace(config, "    discord_configs:", manualBlock(t, "guides/notifications.md", "ntfy"), 1)
 	config = strings.NewReplacer(
 		"/usr/local/share/quorate/quorate.tmpl", write(t, "quorate.tmpl", readExample(t, "quorate.tmpl")),
 		"https://hooks.slack.com", slack.url,
@@ -140,7 +140,7 @@ func TestEachChatShowsANameAsTextAndLinksToItsCluster(t *testing.T) {
 			cluster, annotations)
 	}
 	config := fmt.Sprintf("%s\n  alertmanagers: [{static_configs: [{targets: [%q]}]}]\nrule_files: [%q]\n",
-		manualBlock(t, "01-token.md", "Link to another status page"), alertmanager, writePaced(t, "rules.yaml", rules))
+		manualBlock(t, "guides/notifications.md", "Link to another status page"), alertmanager, writePaced(t, "rules.yaml", rules))
 	startDaemon(t, "prometheus", "--config.file="+writePaced(t, "prometheus.yml", config), "--storage.tsdb.path="+t.TempDir(),
 		"--web.listen-address="+testkit.Address(t), "--rules.alert.resend-delay=1s")
 
