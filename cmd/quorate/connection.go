@@ -216,14 +216,23 @@ func (f *connectionFlags) stateDir() (string, error) {
 }
 
 func defaultStateDir() (string, error) {
-	if base := os.Getenv("XDG_STATE_HOME"); base != "" {
-		return filepath.Join(base, "quorate"), nil
-	}
-	home, err := os.UserHomeDir()
+	base, err := stateHome()
 	if err != nil {
 		return "", errors.New("no home directory found: use --state-dir")
 	}
-	return filepath.Join(home, ".local", "state", "quorate"), nil
+	return filepath.Join(base, "quorate"), nil
+}
+
+// stateHome returns the directory in which the user's programs keep their state.
+func stateHome() (string, error) {
+	if base := os.Getenv("XDG_STATE_HOME"); base != "" {
+		return base, nil
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return "", err
+	}
+	return filepath.Join(home, ".local", "state"), nil
 }
 
 func isTerminal(w io.Writer) bool {

@@ -103,7 +103,7 @@ func environment() []cli.Entry {
 		{Term: rootPasswordVariable, Text: "The password of root on new machines, for `provision init` and `node add`."},
 		{Term: "NO_COLOR", Text: "If it is not empty, the output has no colors. Only a terminal gets colors."},
 		{Term: "SSH_AUTH_SOCK", Text: "The SSH agent with the keys for the nodes."},
-		{Term: "XDG_STATE_HOME", Text: "If it is set, the default of `--state-dir` is `$XDG_STATE_HOME/quorate`."},
+		{Term: "XDG_STATE_HOME", Text: "If it is set, it replaces `~/.local/state` in the defaults of `--state-dir` and `--state.dir`."},
 	}
 }
 

@@ -30,13 +30,17 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. "+
 		"On any machine, it needs only --pve.url and an API token. `quorate setup` installs it as a service on all nodes. "+
 		"@FILE reads flags from a file, one in each line.")
-	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}, ExpandFiles: expandFiles}
+	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}, StateHome: stateHome, ExpandFiles: expandFiles}
 	addAPIFlags(c, &p.Sources.PVE) // the help has the flags in this order
-	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. The systemd unit sets it.").
-		Envar("STATE_DIRECTORY").PlaceHolder("DIR").StringVar(&p.Sources.StateDir)
+	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. "+
+		"The systemd units set it. On a machine that is not a node, the default is a directory below ~/.local/state/quorate-exporter.").
+		Envar(exporter.StateVariable).PlaceHolder("DIR").IsSetByUser(&p.StateDirGiven).StringVar(&p.Sources.StateDir)
 
-	p.Web = toolkit.AddFlags(c, ":9921")
-	c.GetFlag("web.listen-address").Help("Listen on this address, such as :9921 or [::1]:9921. Repeat the flag for more addresses.")
+	p.Web = toolkit.AddFlags(c, ":"+exporter.DefaultPort)
+	c.GetFlag("web.listen-address").
+		Help("Listen on this address, such as :9921 or [::1]:9921. Repeat the flag for more addresses (default: :9921 on a node, otherwise 127.0.0.1:9921).").
+		Default(). // the exporter chooses it
+		Envar(exporter.ListenVariable).PlaceHolder("ADDRESS")
 	c.GetFlag("web.config.file").Help("Read the settings for TLS and logins from this file, in the format of Prometheus's exporter-toolkit.").PlaceHolder("FILE")
 	durationVar(c.Flag("web.timeout-offset", "Respond this much earlier than the scrape timeout that Prometheus sends.").Default("250ms"), &p.Offset)
 	durationVar(c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s"), &p.DefaultTimeout)

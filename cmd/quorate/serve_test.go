@@ -49,9 +49,15 @@ type program struct {
 func start(t *testing.T, args ...string) *program {
 	t.Helper()
 	address := testkit.Address(t)
+	return startWith(t, address, []string{"XDG_STATE_HOME=" + t.TempDir()}, append([]string{"--web.listen-address=" + address}, args...)...)
+}
+
+// startWith starts a program that is to answer at an address. env is added to its environment.
+func startWith(t *testing.T, address string, env []string, args ...string) *program {
+	t.Helper()
 	p := &program{url: "http://" + address, log: &bytes.Buffer{}}
-	p.cmd = exec.Command(os.Args[0], append([]string{"serve", "--web.listen-address=" + address}, args...)...)
-	p.cmd.Env = append(os.Environ(), asProgram+"=1")
+	p.cmd = exec.Command(os.Args[0], append([]string{"serve"}, args...)...)
+	p.cmd.Env = append(append(os.Environ(), asProgram+"=1"), env...)
 	p.cmd.Stderr = p.log
 	p.cmd.WaitDelay = 20 * time.Second
 	if err := p.cmd.Start(); err != nil {

@@ -47,6 +47,9 @@ type Program struct {
 	PagerUnit              string // unit file that exists if this node has a pager; "" if Prometheus is the user's own
 	Half                   string // value of HalfFlag
 
+	StateDirGiven bool                   // the user set the flag of the state directory; an empty one turns the default off
+	StateHome     func() (string, error) // returns the directory in which the user's programs keep their state
+
 	ExpandFiles privsep.Expander
 }
 
@@ -77,11 +80,15 @@ func (p *Program) Run(log *slog.Logger) error {
 		return p.Sources.ServeRoot(context.Background(), conn, p.On, webConfig, log)
 	case half == privsep.Web:
 		return p.runWeb(conn, log)
-	case privsep.Needed():
-		if os.Getenv("MALLOC_ARENA_MAX") == "" {
-			_ = os.Setenv("MALLOC_ARENA_MAX", "1") // by default, glibc keeps a heap for each thread of the C libraries
-		}
-		return privsep.Divide(HalfFlag, p.ExpandFiles)
+	}
+
+	p.useDefaultAddress(log)
+	lock := p.useDefaultStateDir(log)
+	if lock != nil {
+		defer lock.Close()
+	}
+	if privsep.Needed() {
+		return p.divide(lock)
 	}
 
 	// Without root's rights, both parts run in this process.
@@ -97,6 +104,20 @@ func (p *Program) Run(log *slog.Logger) error {
 	case <-time.After(EndTime / 4): // a call of the root part hangs, and ends with the process
 	}
 	return err
+}
+
+// divide starts the root process, and replaces this one by the web process, which keeps the lock of the state directory.
+func (p *Program) divide(lock *os.File) error {
+	if os.Getenv("MALLOC_ARENA_MAX") == "" {
+		_ = os.Setenv("MALLOC_ARENA_MAX", "1") // by default, glibc keeps a heap for each thread of the C libraries
+	}
+
+	// The web process has no access to the files on which the defaults depend, so it gets the result.
+	addresses := strings.Join(*p.Web.WebListenAddresses, "\n")
+	if err := errors.Join(os.Setenv(ListenVariable, addresses), os.Setenv(StateVariable, p.Sources.StateDir)); err != nil {
+		return err
+	}
+	return privsep.Divide(HalfFlag, p.ExpandFiles, lock)
 }
 
 // runWeb runs the web process: the collectors and the HTTP server. conn is its socket to the root process.

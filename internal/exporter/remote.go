@@ -36,17 +36,20 @@ const (
 )
 
 // IsRemote reports whether the exporter reads a cluster of which this machine is not a node.
-func (f *Config) IsRemote() bool {
-	if len(f.PVE.URLs) == 0 || Exists(f.PVE.Etc) {
-		return false
+func (f *Config) IsRemote() bool { return len(f.PVE.URLs) > 0 && !f.isNode() }
+
+// isNode reports whether this machine is a node of Proxmox VE, or of a corosync cluster.
+func (f *Config) isNode() bool {
+	if Exists(f.PVE.Etc) {
+		return true
 	}
 
 	// A container on a node can have only its corosync.conf. But the example of Debian's package, with one node, is no sign of a cluster.
 	conf, err := corosync.ReadConfig(f.CorosyncConf)
 	if err != nil {
-		return errors.Is(err, fs.ErrNotExist)
+		return !errors.Is(err, fs.ErrNotExist)
 	}
-	return len(conf.Nodes) <= 1
+	return len(conf.Nodes) > 1
 }
 
 // ApplyRemoteDefaults adapts the settings, if the exporter is remote.

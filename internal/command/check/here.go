@@ -43,7 +43,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	}
 	p.ApplyRemoteDefaults()
 	node := exporter.Exists(p.Sources.PVE.Etc)
-	address, port, err := ownAddress((*p.Web.WebListenAddresses)[0])
+	address, port, err := ownAddress(p.ListenAddresses()[0])
 	if err != nil {
 		return r, fmt.Errorf("--web.listen-address: %w", err)
 	}

@@ -25,7 +25,8 @@ func Needed() bool { return os.Geteuid() == 0 }
 
 // Divide starts the root process, and replaces this process by the one without rights. Both run this program with the same arguments, plus
 // the command-line flag named by the argument flag. Each process passes the value of that flag to Open. Divide only returns if it fails.
-func Divide(flag string, expand Expander) error {
+// The file keep stays open in the process without rights. It can be nil.
+func Divide(flag string, expand Expander, keep *os.File) error {
 	web, root, err := pair()
 	if err != nil {
 		return err
@@ -39,26 +40,30 @@ func Divide(flag string, expand Expander) error {
 	}
 	_ = root.Close()
 
-	err = execUnprivileged(web, flag, expand) // returns only if it fails
-	_ = web.Close()                           // ends the root process
+	err = execUnprivileged(web, keep, flag, expand) // returns only if it fails
+	_ = web.Close()                                 // ends the root process
 	_ = helper.Wait()
 	return err
 }
 
 // execUnprivileged drops root's rights and executes this program again as the web process. It only returns if it fails.
-func execUnprivileged(web *os.File, flag string, expand Expander) error {
+func execUnprivileged(web, keep *os.File, flag string, expand Expander) error {
 	runtime.LockOSThread() // no_new_privs is set per thread, so the same thread must call exec
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("set no_new_privs: %w", err)
 	}
 
-	fd := int(web.Fd())
-	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFD, 0); err != nil { // clear close-on-exec, so that the socket survives the exec
-		return fmt.Errorf("keep the socket: %w", err)
+	for _, file := range []*os.File{web, keep} {
+		if file == nil {
+			continue
+		}
+		if _, err := unix.FcntlInt(file.Fd(), unix.F_SETFD, 0); err != nil { // clear close-on-exec, so that the file survives the exec
+			return fmt.Errorf("keep %s open: %w", file.Name(), err)
+		}
 	}
 
-	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(fd))
+	args := append(slices.Clone(os.Args), flag+"="+Web+":"+strconv.Itoa(int(web.Fd())))
 	env, err := webEnvironment(args[1:], expand)
 	if err != nil {
 		return err

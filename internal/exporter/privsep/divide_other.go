@@ -2,10 +2,13 @@
 
 package privsep
 
-import "errors"
+import (
+	"errors"
+	"os"
+)
 
 // Needed returns false. Cluster nodes run Linux, so on other systems the exporter has no source that needs root's rights.
 func Needed() bool { return false }
 
 // Divide is only supported on Linux.
-func Divide(string, Expander) error { return errors.ErrUnsupported }
+func Divide(string, Expander, *os.File) error { return errors.ErrUnsupported }

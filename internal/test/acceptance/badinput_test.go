@@ -60,6 +60,7 @@ func TestBadInputIsToldInOneLine(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, binary, args...)
+			cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+t.TempDir())
 			var stderr bytes.Buffer
 			cmd.Stderr = &stderr
 			err := cmd.Run()

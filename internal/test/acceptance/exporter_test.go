@@ -61,6 +61,7 @@ func startAlone(t *testing.T, binary string, args ...string) *exporter {
 	t.Helper()
 	address := testkit.Address(t)
 	cmd := exec.Command(binary, append([]string{"serve", "--web.listen-address=" + address}, args...)...)
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+t.TempDir())
 	var log bytes.Buffer
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {

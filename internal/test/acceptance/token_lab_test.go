@@ -69,7 +69,7 @@ func startExporterWithAToken(t *testing.T, w *workstation) {
 	advice := w.run(t, "! quorate check "+strings.Join(flags, " ")+" -- "+isNoNode)
 	flags = append(flags, regexp.MustCompile(`--pve.fingerprint=[0-9A-F:]{95}`).FindAllString(advice, -1)...)
 
-	argv := slices.Concat([]string{program(t), "serve", "--web.listen-address=localhost:9921"}, strings.Fields(isNoNode), flags)
+	argv := slices.Concat([]string{program(t), "serve"}, strings.Fields(isNoNode), flags)
 	if err := w.l.StartDaemon(t.Context(), lab.Daemon{Node: w.node, Name: "token-exporter", Argv: argv}); err != nil {
 		t.Fatal(err)
 	}

@@ -59,9 +59,6 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 		places[fmt.Sprintf("https://pve%d:8006", i+1)] = "https://" + c.Node(1+i%o.Nodes).Addr()
 	}
 	for word := range strings.FieldsSeq(strings.TrimPrefix(manualBlock(t, "guides/token-service.md", "Without systemd"), "quorate serve")) {
-		if word == "--web.listen-address=localhost:9921" { // each test has its own port
-			continue
-		}
 		if !strings.HasPrefix(word, "--") && places[word] == "" {
 			t.Fatalf("the manual has the unknown argument %q", word)
 		}

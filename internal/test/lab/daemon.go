@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -96,7 +97,11 @@ func (l *Lab) launch(d Daemon) (id identity, logged int64, err error) {
 		argv = append([]string{"sh", "-c", listenScript, "sh"}, argv...)
 	}
 	cmd := l.Command(context.Background(), node, argv...)
-	cmd.Env = append(cmd.Environ(), d.Env...)
+	cmd.Env = cmd.Environ()
+	if slices.Contains(d.Argv, "serve") { // an exporter must not keep its state in the home directory of the machine
+		cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+filepath.Join(l.NodeDir(d.Node), "state"))
+	}
+	cmd.Env = append(cmd.Env, d.Env...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C in the terminal does not reach it
 	if d.Listen != "" {

@@ -1,0 +1,38 @@
+package exporter
+
+import (
+	"log/slog"
+)
+
+// ListenVariable is the environment variable that can have the address on which the exporter listens.
+const ListenVariable = "QUORATE_LISTEN_ADDRESS"
+
+// DefaultPort is the port of the exporter, unless the user sets an address.
+const DefaultPort = "9921"
+
+// ListenAddresses returns the addresses that the user has set, or else the default. The other nodes must reach the exporter of a node.
+// Any other exporter serves only its own machine, because it has no login by default.
+func (p *Program) ListenAddresses() []string {
+	switch {
+	case len(*p.Web.WebListenAddresses) > 0:
+		return *p.Web.WebListenAddresses
+	case p.Sources.isNode():
+		return []string{":" + DefaultPort}
+	}
+	return []string{loopbackAddress}
+}
+
+const loopbackAddress = "127.0.0.1:" + DefaultPort
+
+// useDefaultAddress sets the address if the user has set none.
+func (p *Program) useDefaultAddress(log *slog.Logger) {
+	if len(*p.Web.WebListenAddresses) > 0 {
+		return
+	}
+
+	*p.Web.WebListenAddresses = p.ListenAddresses()
+	if (*p.Web.WebListenAddresses)[0] == loopbackAddress && !*p.Web.WebSystemdSocket {
+		log.Info("listening only on localhost; to open the port to other machines, add --web.listen-address=:" + DefaultPort +
+			", and --web.config.file for TLS and a login")
+	}
+}
