@@ -1,6 +1,6 @@
 # What takes hours to show.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml, ../rules/ceph-osd.yaml]
-evaluation_interval: 5m
+evaluation_interval: 2m30s # Prometheus 3 does not find a value that is exactly 5 minutes old
 group_eval_order: [ceph-recording, ceph-pg, ceph-osd, ceph-space, ceph-growth, ceph-usual]
 tests:
   - name: 'recovery runs and writes take ten times as long as before'

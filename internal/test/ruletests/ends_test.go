@@ -94,8 +94,17 @@ const (
 	removedFor = 20 * time.Minute
 )
 
-// lookback is the time for which a query finds a value. Tests with a longer interval are run at this one.
+// lookback is the time for which a query finds a value. Input with a longer interval is repeated at this one.
 const lookback = 5 * time.Minute
+
+// withinLookback shortens a step after which a rule would not find its last result. Prometheus 3 does not find a value that is exactly as
+// old as lookback.
+func withinLookback(step time.Duration) time.Duration {
+	if step >= lookback {
+		return lookback / 2
+	}
+	return step
+}
 
 func (f firing) evaluations() int { return int((f.at + noDataFor + removedFor) / f.step) }
 
@@ -120,7 +129,7 @@ func firings(t *testing.T, files []unitTest, alert alerts.Rule) []firing {
 					rules:    u.Rules,
 					order:    u.Order,
 					interval: time.Duration(test.Interval),
-					step:     min(time.Duration(u.Step), lookback),
+					step:     withinLookback(time.Duration(u.Step)),
 					at:       time.Duration(a.At),
 				})
 				break
