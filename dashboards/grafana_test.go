@@ -11,7 +11,7 @@ import (
 )
 
 // A Grafana is on few machines: GRAFANA_URL names one that may be written to, such as
-// http://admin:admin@127.0.0.1:3000.
+// http://admin:PASSWORD@127.0.0.1:3000.
 func TestGrafanaImportsThePages(t *testing.T) {
 	grafana := os.Getenv("GRAFANA_URL")
 	if grafana == "" {

@@ -2,7 +2,7 @@
 # It needs a clone of Quorate's source, from which it builds the exporter, and mounts the alerts and the dashboards.
 # Run in this directory of the clone:
 #   install -m 600 --backup=numbered -v env.example .env
-#   editor .env prometheus.yml
+#   editor .env
 #   docker compose up -d
 # After a change of .env or of the clone: docker compose up -d --build --force-recreate
 #
@@ -31,16 +31,28 @@ services:
     image: prom/prometheus:v3.5.0
     network_mode: host
     restart: unless-stopped
+    environment:
+      QUORATE_CLUSTER: ${QUORATE_CLUSTER:-pve}
+      QUORATE_HEARTBEAT: ${QUORATE_HEARTBEAT:-off}
+    # Prometheus reads no variables in its targets and rules, so the shell writes these files. In YAML, a doubled quote is text.
+    # Without a grace period, alerts do not begin again after a restart.
+    entrypoint: [sh, -ec]
     command:
-      - --config.file=/etc/prometheus/prometheus.yml
-      - --storage.tsdb.path=/prometheus
-      - --storage.tsdb.retention.time=90d
-      - --rules.alert.for-grace-period=0s # alerts do not begin again after a restart
-      - --web.listen-address=127.0.0.1:9090
+      - |
+        name=$$(printf %s "$$QUORATE_CLUSTER" | sed "s/'/''/g")
+        printf "[{targets: ['localhost:9921'], labels: {cluster: '%s'}}]\n" "$$name" >/tmp/targets.yml
+        mkdir -p /tmp/rules
+        case $$QUORATE_HEARTBEAT in
+          on) ln -sf /etc/prometheus/heartbeat.yaml /tmp/rules ;;
+          off) ;;
+          *) echo 'Set QUORATE_HEARTBEAT in .env to on or off.' >&2; exit 1 ;;
+        esac
+        exec prometheus --config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/prometheus \
+          --storage.tsdb.retention.time=90d --rules.alert.for-grace-period=0s --web.listen-address=127.0.0.1:9090
     volumes:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ../../alerts/core.yaml:/etc/prometheus/core.yaml:ro
-      - ../heartbeat.yaml:/etc/prometheus/heartbeat.yaml:ro # loaded only if you add it to rule_files
+      - ../heartbeat.yaml:/etc/prometheus/heartbeat.yaml:ro
       - prometheus:/prometheus
 
   alertmanager:
@@ -66,6 +78,11 @@ services:
     restart: unless-stopped
     environment:
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?copy env.example to .env, and fill it in}
+    entrypoint: [sh, -ec]
+    command:
+      - |
+        [ "$$GF_SECURITY_ADMIN_PASSWORD" != admin ] || { echo 'Set GRAFANA_PASSWORD in .env to another password than admin.' >&2; exit 1; }
+        exec /run.sh
     volumes:
       - ../../dashboards/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro
       - ../../dashboards/provisioning/datasources:/etc/grafana/provisioning/datasources:ro

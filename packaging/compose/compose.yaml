@@ -3,7 +3,7 @@
 # 1. Unless you gave --nodes to `quorate bundle write`, write the host names of your nodes into prometheus.yml.
 # 2. Add your receivers at the end of alertmanager.yml.
 # 3. Start the containers: docker compose up -d
-# 4. Open Grafana at http://HOST:3000 (user admin, password admin), and change the password at once.
+# 4. Open Grafana at http://HOST:3000 as the user admin. The password is GRAFANA_PASSWORD in .env.
 # Grafana listens on all addresses, without TLS. Prometheus and Alertmanager listen on 127.0.0.1 only.
 services:
   prometheus:
@@ -35,6 +35,13 @@ services:
     image: grafana/grafana:13.2.3
     network_mode: host
     restart: unless-stopped
+    environment:
+      GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?set it in the file .env}
+    entrypoint: [sh, -ec]
+    command:
+      - |
+        [ "$$GF_SECURITY_ADMIN_PASSWORD" != admin ] || { echo 'Set GRAFANA_PASSWORD in .env to another password than admin.' >&2; exit 1; }
+        exec /run.sh
     volumes:
       - ./provisioning:/etc/grafana/provisioning:ro
       - .:/etc/prometheus/quorate:ro

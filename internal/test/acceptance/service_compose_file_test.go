@@ -28,6 +28,7 @@ type composeService struct {
 	WorkingDir          string `yaml:"working_dir"`
 	NetworkMode         string `yaml:"network_mode"`
 	Secrets, Volumes    []string
+	Environment         map[string]string
 }
 
 func readComposeFile(t *testing.T) (file composeFile) {
@@ -82,27 +83,42 @@ func newBareCompose(t *testing.T, env string) bareCompose {
 // start runs a service until the end of the test.
 func (c bareCompose) start(t *testing.T, name string) {
 	t.Helper()
+	root, argv, env := c.prepare(t, name)
+	startInDir(t, root+c.Services[name].WorkingDir, argv, env...)
+}
+
+// prepare writes the files of a service, and returns their directory, its command and its environment.
+func (c bareCompose) prepare(t *testing.T, name string) (root string, argv, env []string) {
+	t.Helper()
 	service := c.Services[name]
 	if service.NetworkMode != "host" {
 		t.Fatalf("%s would not reach the other services at localhost", name)
 	}
-	root := c.mount(t, service)
+	root = c.mount(t, service)
 
 	entrypoint := service.Entrypoint
 	if entrypoint == nil {
 		entrypoint = []string{filepath.Join(c.bin, name)}
 	}
-	argv := slices.Clone(entrypoint)
+	argv = slices.Clone(entrypoint)
 	for _, argument := range service.Command {
 		argv = append(argv, c.ports.Replace(belowRoot(root, c.interpolate(argument))))
 	}
-	startInDir(t, root+service.WorkingDir, argv, "PATH="+c.bin+":"+os.Getenv("PATH"))
+
+	env = []string{"PATH=" + c.bin + ":" + os.Getenv("PATH")}
+	for variable, value := range service.Environment {
+		env = append(env, variable+"="+c.interpolate(value))
+	}
+	return root, argv, env
 }
 
-// interpolate replaces each ${NAME:-DEFAULT} in an argument, as Compose does.
+// interpolate replaces each ${NAME:-DEFAULT} and each $$ in an argument, as Compose does.
 func (c bareCompose) interpolate(argument string) string {
-	variable := regexp.MustCompile(`\$\{(\w+):-([^}]*)\}`)
+	variable := regexp.MustCompile(`\$\$|\$\{(\w+):-([^}]*)\}`)
 	return variable.ReplaceAllStringFunc(argument, func(text string) string {
+		if text == "$$" {
+			return "$"
+		}
 		found := variable.FindStringSubmatch(text)
 		return cmp.Or(c.env[found[1]], found[2])
 	})
@@ -120,7 +136,7 @@ func (c bareCompose) mount(t *testing.T, service composeService) (root string) {
 		if _, isNamed := c.Volumes[source]; isNamed {
 			makeDir(t, target)
 		} else {
-			c.put(t, target, readExample(t, "compose/"+source))
+			c.put(t, target, strings.ReplaceAll(readExample(t, "compose/"+source), "/tmp/", root+"/tmp/"))
 		}
 	}
 

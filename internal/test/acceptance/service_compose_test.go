@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"go.yaml.in/yaml/v3"
 
 	pagerclient "github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/pvesim"
@@ -80,6 +81,7 @@ func filledInEnv(t *testing.T, site *tokenSite, receiver *webhook) string {
 		`monitor@pve!quorate=SECRET`:             site.token,
 		`(?s)-----BEGIN.*CERTIFICATE-----\n`:     string(site.CAPEM()),
 		`    email_configs:\n(?:      .*\n|\n)+`: fmt.Sprintf("    webhook_configs: [{url: %q}]\n", receiver.url),
+		`QUORATE_CLUSTER='pve'`:                  "QUORATE_CLUSTER='home'",
 		`GRAFANA_PASSWORD=''`:                    "GRAFANA_PASSWORD='" + grafanaPassword + "'",
 	} {
 		placeholder := regexp.MustCompile(pattern)
@@ -94,7 +96,7 @@ func filledInEnv(t *testing.T, site *tokenSite, receiver *webhook) string {
 // loseANode waits until Prometheus has the healthy cluster, cuts the power of a node, and waits for the message.
 func loseANode(t *testing.T, site *tokenSite, receiver *webhook) {
 	t.Helper()
-	site.awaitSeries(t, `sum(quorate_remote_node_up) == 3 and count(ceph_osd_up == 1) == 6`)
+	site.awaitSeries(t, `sum(quorate_remote_node_up{cluster="home"}) == 3 and count(ceph_osd_up == 1) == 6`)
 	if err := site.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)
 	}
@@ -161,6 +163,44 @@ func TestComposeOpensTheStatusPageOnlyOnRequest(t *testing.T) {
 		command := c.interpolate(strings.Join(c.Services["exporter"].Command, " "))
 		if strings.Count(command, "--web.listen-address") != 1 || !slices.Contains(strings.Fields(command), "--web.listen-address="+tt.want) {
 			t.Errorf("with %s, the exporter runs as %q", name, command)
+		}
+	}
+}
+
+func TestComposeGivesPrometheusTheSettingsOfEnv(t *testing.T) {
+	const odd = "it's \"a\" $(id) `id` \\n %s}}] # /é"
+	for _, tt := range []struct {
+		env                   map[string]string
+		cluster               string
+		hasHeartbeat, refuses bool
+	}{
+		{env: nil, cluster: "pve"},
+		{env: envValues(readExample(t, "compose/env.example")), cluster: "pve"},
+		{env: map[string]string{"QUORATE_CLUSTER": "null", "QUORATE_HEARTBEAT": "on"}, cluster: "null", hasHeartbeat: true},
+		{env: map[string]string{"QUORATE_CLUSTER": odd}, cluster: odd},
+		{env: map[string]string{"QUORATE_HEARTBEAT": "yes"}, refuses: true},
+	} {
+		c := bareCompose{composeFile: readComposeFile(t), env: tt.env, ports: strings.NewReplacer(), bin: t.TempDir()}
+		if err := os.WriteFile(c.bin+"/prometheus", []byte("#!/bin/sh\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		root, argv, env := c.prepare(t, "prometheus")
+		cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
+		cmd.Env = env
+		if out, err := cmd.CombinedOutput(); (err != nil) != tt.refuses {
+			t.Fatalf("with %q: %v\n%s", tt.env, err, out)
+		}
+		if tt.refuses {
+			continue
+		}
+
+		var groups []struct{ Labels map[string]string }
+		text, err := os.ReadFile(root + "/tmp/targets.yml")
+		if err := errors.Join(err, yaml.Unmarshal(text, &groups)); err != nil || len(groups) != 1 || groups[0].Labels["cluster"] != tt.cluster {
+			t.Errorf("want the cluster %q in %s: %v", tt.cluster, text, err)
+		}
+		if _, err := os.Stat(root + "/tmp/rules/heartbeat.yaml"); (err == nil) != tt.hasHeartbeat {
+			t.Errorf("with %q, the rule of the heartbeat: %v", tt.env, err)
 		}
 	}
 }
