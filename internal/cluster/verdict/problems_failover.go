@@ -10,15 +10,13 @@ import (
 // failedFailoverFrom returns the lost node of an HA guest whose failover has failed, or "". The state error is a failure at once. For other
 // states, the alert decides whether they have lasted too long.
 func failedFailoverFrom(s cluster.State, v pve.HAService) string {
-	if v.Requested != pve.HARequestStarted {
-		return ""
-	}
-	if from, failed := s.Observed.FailedFailovers[v.SID]; failed {
-		return from
-	}
+	from, hasAlert := s.Observed.FailedFailovers[v.SID]
+	shouldRun, inError := v.Requested == pve.HARequestStarted, v.State == pve.HAServiceError
 
 	switch {
-	case v.State != pve.HAServiceError:
+	case hasAlert && (shouldRun || inError): // the repair disables the guest first, and the state error lasts until HA's next round
+		return from
+	case !shouldRun, !inError:
 		return ""
 	case s.LostWith != nil, s.HasPager(): // the exporters have watched the guest, which is better evidence than one state
 		return s.LostWith[v.SID]

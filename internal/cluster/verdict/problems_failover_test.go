@@ -99,3 +99,27 @@ func TestAFailedStartHasTheReasonOfTheForecast(t *testing.T) {
 		}
 	}
 }
+
+// The repair begins with `ha-manager set --state disabled`. The state error and both alerts end only later.
+func TestAFailedFailoverStaysOneProblemWithItsTimeWhileItsGuestIsDisabled(t *testing.T) {
+	s := named()
+	s.HA.Services = []pve.HAService{{SID: "vm:100", Known: true, Node: "pve1", State: pve.HAServiceError, Requested: pve.HARequestDisabled}}
+	s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
+
+	lostAt := s.At.Add(-20 * time.Minute)
+	failover := cluster.Alert{Code: cluster.HAFailoverFailed, Severity: cluster.Critical, Node: "pve3", Guest: cluster.Guest{ID: "vm:100"}}
+	failover.Firing = true
+	failover.OnlySeen = true
+	failover.Since = lostAt
+	inError := failover
+	inError.Code = cluster.HAServiceError
+	inError.Node = ""
+	inError.Inhibited = true
+	inError.Since = lostAt.Add(8 * time.Minute)
+	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{failover, inError}})
+
+	got := Of(s).Problems
+	if len(got) != 1 || got[0].Code != cluster.HAFailoverFailed || !got[0].Since.Equal(lostAt) {
+		t.Errorf("the problems are %+v, want only the failed failover, since %s", got, lostAt)
+	}
+}
