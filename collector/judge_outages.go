@@ -62,7 +62,7 @@ func (m *Metrics) addOutages(now time.Time, f Facts, tracked *faults.Facts, over
 	all.noteHalted(f)
 	all.noteOffSinceLoss(now, f, tracked.Off)
 	if !f.Is(clusterQuorum.Name, 1) {
-		all.noteOffWithoutQuorum(f)
+		all.noteOffWithoutQuorum(now, f)
 	}
 	for id, o := range overdue {
 		all.note(id, o.node, o.state)
@@ -154,9 +154,12 @@ func (all outages) noteOffSinceLoss(now time.Time, f Facts, tracked []faults.Off
 	}
 }
 
+// joinTime is the time from a boot in which a node normally gets quorum, and HA starts its guests.
+const joinTime = time.Minute
+
 // noteOffWithoutQuorum adds the HA guests that HA had given up, and those of a node that has not joined since its boot. The tracker
-// does not judge HA guests without quorum.
-func (all outages) noteOffWithoutQuorum(f Facts) {
+// does not judge HA guests without quorum. A reboot has stopped a frozen guest on purpose, so that one counts only after joinTime.
+func (all outages) noteOffWithoutQuorum(now time.Time, f Facts) {
 	mayBeOff := map[string]bool{}
 	for g := range f.Each(pveGuestInfo.Name) {
 		mayBeOff[g.Label("id")] = cluster.HasNoAlertTag(pve.Guest{Tags: g.Label("tags")})
@@ -164,13 +167,16 @@ func (all outages) noteOffWithoutQuorum(f Facts) {
 	requested, states := f.States(haRequestedState.Name), f.States(haState.Name)
 	up, notJoined := f.By(pveUp.Name, "id"), f.By(nodeNotJoined.Name, "node")
 
+	boots := f.By(bootTime.Name, "node")
 	for s := range f.Each(haServiceNode.Name) {
 		id, node := s.Label("id"), s.Label("node")
+		bootedAt := time.Unix(int64(boots[node]), 0) // 1970 if it is unknown
+		isInReboot := states[id] == string(pve.HAServiceFreeze) && now.Sub(bootedAt).Abs() < joinTime
 		switch {
 		case requested[id] != string(pve.HARequestStarted), mayBeOff[id]:
 		case states[id] == string(pve.HAServiceError) && up[id] != 1:
 			all.note(id, node, outageOff)
-		case notJoined[node] == 1:
+		case notJoined[node] == 1 && !isInReboot:
 			all.note(id, node, outageNotStarted)
 		}
 	}

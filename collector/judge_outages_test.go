@@ -133,6 +133,24 @@ func TestWithoutQuorumAnHAGuestIsOffOnlyWithAWitness(t *testing.T) {
 	wantOutages(t, &m, faults.Facts{}, map[string]string{"qemu/100": "pve1,,not_started", "qemu/103": "pve2,,off"})
 }
 
+func TestAGuestThatARebootHasFrozenIsOffOnlyWhenItsNodeIsLateToJoin(t *testing.T) {
+	for uptime, want := range map[time.Duration]map[string]string{
+		0:        {"qemu/100": "pve1,,not_started"},
+		joinTime: {"qemu/100": "pve1,,not_started", "qemu/101": "pve1,,not_started"},
+	} {
+		var m Metrics
+		m.Add(clusterQuorum, 0)
+		m.Add(nodeNotJoined, 1, "pve1")
+		m.Add(bootTime, float64(time.Now().Add(-uptime).Unix()), "pve1", "orderly", "", "read")
+		for id, state := range map[string]string{"qemu/100": "started", "qemu/101": "freeze"} {
+			m.Add(haServiceNode, 1, id, "pve1")
+			m.Add(haRequestedState, 1, id, "started")
+			m.Add(haState, 1, id, state)
+		}
+		wantOutages(t, &m, faults.Facts{}, want)
+	}
+}
+
 func TestATokenKnowsTheGuestsOnlyIfTheirTasksStatesAndSettingsAreRead(t *testing.T) {
 	sourceUp := NewGauge(metricname.SourceUp, "", "source")
 	for name, c := range map[string]struct {
