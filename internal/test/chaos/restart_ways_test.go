@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/collector"
@@ -45,6 +46,7 @@ type tokenExporter struct {
 func (r *restartRun) startWithToken(b *bundle) {
 	token := startTokenRun(r.t, b, r.world, r.week)
 	token.api.step(func() {
+		token.api.systemctlTime = 30 * time.Millisecond
 		token.api.addLoad = func(all []pve.Resource) {
 			r.headroom.useUp(all)
 			for i := range all {
@@ -88,9 +90,12 @@ func (e *tokenExporter) scrape() {
 	}
 }
 
+// stop comes while the requests for services that the last scrape has caused are under way. The exporter waits for their answers and
+// saves again. The state from before that is the one of an exporter that was killed, whose successor must not ask that node again.
 func (e *tokenExporter) stop() {
-	e.token.saveState()
+	synctest.Wait()
 	e.token.stopExporter()
+	e.token.saveState()
 	e.isAway = true
 }
 

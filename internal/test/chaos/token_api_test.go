@@ -37,6 +37,8 @@ type tokenAPI struct {
 	tokenExpiry time.Time // zero if it never expires
 	scrubs      bool      // at any time of the week
 
+	systemctlTime time.Duration // that a request for the state of a service takes
+
 	// amend returns an answer of the model with changes. It can be nil.
 	amend func(path string, answer any) any
 	// onRequest gets the path of each request, with its query. It can be nil.
@@ -116,7 +118,7 @@ func (a *tokenAPI) serve(conn net.Conn, n *node) {
 		data = a.amend(request.URL.Path, data)
 	}
 	body, _ := json.Marshal(object{"data": data}) // the model has only plain values
-	delay := a.scrubDelay(request.URL.Path)
+	delay := a.delayOf(request.URL.Path)
 	a.mu.RUnlock()
 	time.Sleep(delay)
 

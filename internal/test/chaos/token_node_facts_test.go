@@ -73,6 +73,14 @@ func (a *tokenAPI) diskRows(v viewpoint) []object {
 	return rows
 }
 
+// delayOf returns the time that a request takes.
+func (a *tokenAPI) delayOf(path string) time.Duration {
+	if strings.Contains(path, "/services/") {
+		return a.systemctlTime
+	}
+	return a.scrubDelay(path)
+}
+
 // scrubDelay returns the time that a request takes because ZFS scrubs its pools. Debian begins that on a Sunday at 00:24. The pools stay
 // ONLINE, but zpool waits for their disks, here for longer than the exporter waits for other requests.
 func (a *tokenAPI) scrubDelay(path string) time.Duration {
