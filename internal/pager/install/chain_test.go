@@ -129,7 +129,7 @@ func writeFiles(t *testing.T, c Config, self Node, root string, change *strings.
 		}
 		for line := range strings.Lines(text) {
 			if argv, ok := strings.CutPrefix(line, "ExecStart="); ok {
-				start[filepath.Base(f.Path)] = strings.Fields(argv)
+				start[filepath.Base(f.Path)] = strings.Fields(strings.ReplaceAll(argv, "${CREDENTIALS_DIRECTORY}", root))
 			}
 		}
 	}

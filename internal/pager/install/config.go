@@ -63,6 +63,9 @@ type Config struct {
 	Password string // for the login to the exporters; "" if no exporter requires one
 	CA       string // the CA certificate of the exporters, as PEM; "" if their certificates cannot be verified
 
+	// PeerSecret is the secret from which the Alertmanagers' certificate is derived. If it is "", they use no TLS among themselves.
+	PeerSecret string
+
 	Members  pve.Members // the current members of the cluster; those that Nodes lacks are scraped too
 	Guests   int         // the number of guests in the cluster
 	Settings Settings
@@ -128,6 +131,10 @@ func (c Config) filesWith(rules map[string][]byte, self Node, limits Limits) ([]
 	if err != nil {
 		return nil, err
 	}
+	peerTLS, err := c.peerTLSFiles()
+	if err != nil {
+		return nil, err
+	}
 
 	out := []File{
 		{pager.NotifyFile, "0600", relay.NotifyText(c.Notify), pager.RelayUnit},
@@ -149,12 +156,14 @@ func (c Config) filesWith(rules map[string][]byte, self Node, limits Limits) ([]
 	if password, hasLogin := c.remotePassword(); hasLogin {
 		out = append(out, File{remotePasswordFile, "0600", []byte(password), pager.PrometheusUnit})
 	}
-	return append(out, inDir(rules, "/rules/", pager.PrometheusUnit)...), nil
+	return slices.Concat(out, peerTLS, inDir(rules, "/rules/", pager.PrometheusUnit)), nil
 }
 
 // OptionalFiles returns the paths of the files that a pager has only with certain settings. The caller must remove those that Files does
 // not return.
-func OptionalFiles() []string { return []string{passwordFile, CAFile, remotePasswordFile} }
+func OptionalFiles() []string {
+	return []string{passwordFile, CAFile, remotePasswordFile, peerConfigFile, peerCAFile, PeerKeyFile}
+}
 
 // readExample decodes one of the shipped example configurations. The configuration of a pager is derived from these, so that it has the
 // same intervals, routes and inhibition rules as a user's own Prometheus and Alertmanager.

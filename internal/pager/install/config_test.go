@@ -20,7 +20,7 @@ func config(t *testing.T, notify string) Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := Config{Cluster: "home", Exporter: 9921, Program: "/usr/bin/quorate", Notify: to}
+	c := Config{Cluster: "home", Exporter: 9921, Program: "/usr/bin/quorate", Notify: to, PeerSecret: "the login of the pagers"}
 	for i, name := range []string{"pve1", "pve2", "pve3", "pve4"} {
 		c.Nodes = append(c.Nodes, Node{Name: name, Addr: netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)})})
 	}

@@ -128,10 +128,11 @@ func (c Config) alertmanagerService(self Node) []byte {
 	for _, p := range c.Pagers {
 		allowed = append(allowed, p.Addr.WithZone("").String())
 	}
-	return c.service("Alertmanager", "256M",
+	credentials, tlsFlag := c.peerTLSSettings()
+	settings := append(credentials,
 		"StateDirectory=quorate-alertmanager",
 		"Environment="+twoCores,
-		"# The port for the other pagers has no login, and each peer can silence alerts.",
+		"# Each peer can silence alerts. Without TLS, only this list protects the port for the other pagers.",
 		"IPAddressDeny=any",
 		"IPAddressAllow="+strings.Join(allowed, " "),
 		"# An alert can end while no pager runs. With the old log of messages, its next start would count as sent.",
@@ -139,10 +140,11 @@ func (c Config) alertmanagerService(self Node) []byte {
 		"ExecStart=/usr/bin/prometheus-alertmanager --config.file="+pager.Dir+"/alertmanager.yml --web.listen-address="+pager.Local(pager.AlertmanagerPort)+
 			// Alertmanager saves its silences only at this interval, by default 15 minutes. A reset of all pagers loses the newer ones.
 			" --data.maintenance-interval=30s"+
-			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip,
+			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip+tlsFlag,
 		"# Alertmanager does not start with a file of silences that a full disk has cut off.",
 		"ExecStopPost=-"+c.Program+" pager repair-silences /var/lib/quorate-alertmanager/silences",
 		"ExecReload=/bin/kill -HUP $MAINPID")
+	return c.service("Alertmanager", "256M", settings...)
 }
 
 func (c Config) relayService() []byte {
