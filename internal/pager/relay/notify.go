@@ -45,13 +45,17 @@ func ParseInstalled(text string) []Address {
 		if line == "" {
 			continue
 		}
-		a, err := parseLine(line)
-		if err != nil {
-			a.problem = fmt.Sprintf("line %d of %s: %v", n+1, pager.NotifyFile, err)
-		}
-		out = append(out, a)
+		out = append(out, parseInstalledLine(n+1, line))
 	}
 	return out
+}
+
+func parseInstalledLine(number int, line string) Address {
+	a, err := parseLine(line)
+	if err != nil {
+		a.problem = fmt.Sprintf("line %d of %s: %v", number, pager.NotifyFile, err)
+	}
+	return a
 }
 
 // parseLine parses one line of a notify file, as textfile.Lines returns it. Even with an error, it returns what it has read of the address.
