@@ -45,8 +45,8 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	f := newSetupFlags(c, newRunningClusterFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
 	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager or, if there are none, the first three by name).").PlaceHolder("NODE,…").String()
-	notify := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace all installed addresses, also the heartbeat. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
-	heartbeat := c.Flag("heartbeat", "Request this URL once a minute. A service outside the cluster, such as healthchecks.io, can alert you when the requests stop.").PlaceHolder("URL").String()
+	notify := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace the installed ones, and the plan names each one that is removed. The heartbeat stays. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
+	heartbeat := c.Flag("heartbeat", "Request this URL once a minute. A service outside the cluster, such as healthchecks.io, can alert you when the requests stop. Later runs keep it; none removes it.").PlaceHolder("URL|none").String()
 	settings := pagerSettingFlags(c)
 	undo := c.Flag("undo", "Remove the pager and its data from every node that answers. The Debian packages stay installed.").Bool()
 

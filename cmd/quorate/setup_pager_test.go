@@ -100,6 +100,7 @@ func TestAnInstalledPagerIsKeptAndUpgraded(t *testing.T) {
 			t.Errorf("pager install prints\n%s", out)
 		}
 		c.expectFile(t, 1, pager.AlertmanagerUnitFile, unit)
+		c.expectFile(t, 1, pager.NotifyFile, "\nyou@example.com\nheartbeat https://example.com/new\n")
 	})
 
 	t.Run("different addresses are not overwritten", func(t *testing.T) {

@@ -47,7 +47,7 @@ func TestFieldsForNodesRefuseSpecialCharacters(t *testing.T) {
 	texts("", reflect.ValueOf(c).Elem(), "", func(path, tag string, set func(string)) {
 		for _, bad := range hostile {
 			control := strings.ContainsAny(bad, "\n\r\x00\x1b\t")
-			if tag == "url" && slices.Contains([]string{"&id", "%n", "?", "~"}, bad) {
+			if tag == "heartbeat" && slices.Contains([]string{"&id", "%n", "?", "~"}, bad) {
 				continue // it stands in a file that only the relay reads, line by line
 			}
 			if tag == "" && !control || strings.Contains("*~", bad) && tag == "calendar" || bad == "~" && tag == "volume" || bad == " x" && tag == "calendar" || bad == "!x" && tag == "account" || bad == "#x" && (tag == "device" || tag == "disk") {

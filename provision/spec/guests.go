@@ -214,7 +214,8 @@ type Pager struct {
 	// line. Use a file for addresses with a secret. docs/guides/addresses.md lists all forms.
 	Notify []string `yaml:"notify"`
 	// URL that the pager requests once a minute. The service at this URL informs you when the requests stop.
-	Heartbeat string `yaml:"heartbeat" form:"url"`
+	// Without this field, an installed heartbeat stays; none removes it.
+	Heartbeat string `yaml:"heartbeat" form:"heartbeat"`
 }
 
 // Declared is true if monitoring is to be set up.

@@ -450,7 +450,7 @@ var forms = map[string]form{
 	"card":        {lazyregexp.New(`^net([0-9]|[12][0-9]|3[01])$`), "is not a valid name of a network card", "example: net1"},
 	"login":       {lazyregexp.New(`^[a-zA-Z_][a-zA-Z0-9_.-]{0,31}$`), "is not a valid user name", "use up to 32 letters, digits, -, _ and ., and begin with a letter"},
 	"ipconfig":    {lazyregexp.New(`^([Dd][Hh][Cc][Pp]|[0-9A-Fa-f.:]+/[0-9]{1,3})$`), "is neither dhcp nor an address with a prefix length", "write dhcp, or for example 10.0.10.50/24"},
-	"url":         {lazyregexp.New(`^https?://[A-Za-z0-9.:\[\]-]+(/[A-Za-z0-9._~/=&?%+@:,-]*)?$`), "is not a URL", "example: https://hc-ping.com/…"},
+	"heartbeat":   {lazyregexp.New(`^(none|https?://[A-Za-z0-9.:\[\]-]+(/[A-Za-z0-9._~/=&?%+@:,-]*)?)$`), "is not a URL", "example: https://hc-ping.com/…, or none"},
 	"mac":         {lazyregexp.New(`^[0-9A-Fa-f][02468aceACE](:[0-9A-Fa-f]{2}){5}$`), "is not a MAC address for a single machine", "example: BC:24:11:00:00:01"},
 	"calendar":    {lazyregexp.New(`^[A-Za-z0-9*][A-Za-z0-9 *,./:~-]*$`), "is not a calendar event", "example: 02:00 or sun 03:00"},
 	"cephx":       {lazyregexp.New(`^client\.[A-Za-z0-9_][A-Za-z0-9_.-]*$`), "is not the name of a Ceph user", "example: client.quorate"},

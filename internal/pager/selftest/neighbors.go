@@ -81,7 +81,7 @@ func (c Chain) reportAlertmanagerPeers(ctx context.Context) {
 
 	for _, address := range c.Peers {
 		if !connected[address] {
-			advice := accessAdvice(address, "")
+			advice := "If a run of `quorate setup` was interrupted, repeat it. " + accessAdvice(address, "")
 			c.Report(fmt.Sprintf("WARNING: Alertmanager has no connection to %s, so each message can come several times. %s", address, advice))
 		}
 	}

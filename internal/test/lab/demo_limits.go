@@ -69,7 +69,7 @@ func checkDemoFlags(argv []string) error {
 		switch {
 		case flag == "--package":
 			return errors.New("the nodes of the demo cannot install a Debian package: leave out --package")
-		case flag == "--heartbeat", flag == "--remote-write" && value != "none":
+		case flag == "--heartbeat" && value != "none", flag == "--remote-write" && value != "none":
 			return fmt.Errorf("the nodes of the demo reach no service outside it: leave out %s", flag)
 		case flag == "--notify":
 			text, _ := os.ReadFile(value) // else it is an address

@@ -301,7 +301,7 @@ func TestAReinstalledNodeLeavesTheOtherPagersAlone(t *testing.T) {
 	must(t, w.Fake.Reinstall(2))
 	w.Fake.Advance(5 * time.Minute)
 	said := expect(t, w, addNode(2, 3, "pve2"), operation.ExitOK, "pve2: start quorate-alertmanager").said
-	if strings.Contains(said, "pve3: start quorate-alertmanager") {
+	if strings.Contains(said, "restart quorate-alertmanager") || strings.Contains(said, "pve3: start quorate-alertmanager") {
 		t.Errorf("the pager of pve3 was restarted:\n%s", said)
 	}
 	expect(t, w, plainApply, operation.ExitOK, "Nothing to change")

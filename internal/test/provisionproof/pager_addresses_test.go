@@ -1,13 +1,18 @@
 package provisionproof
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 // One SSH connection is lost while `pager install --heartbeat URL` reads the installed addresses.
@@ -33,6 +38,43 @@ func TestPagerKeepsAddressesAfterALostConnection(t *testing.T) {
 			text, _, _ := w.Fake.FileOf(i, pager.NotifyFile)
 			if !strings.Contains(text, "me@example.com") || !strings.Contains(text, want.Heartbeat) {
 				t.Errorf("read %d is lost: pve%d has the addresses %q", nth, i, text)
+			}
+		}
+	}
+}
+
+func TestThePagersLoseOnlyTheAddressesThatThePlanNames(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	const beat = "heartbeat https://hc.example/SECRET\n"
+	two, all := []string{"pve1", "pve2"}, w.Spec.NodeNames()
+	w.Spec.Spec.Monitoring.Pager = spec.Pager{Nodes: two, Notify: []string{"me@example.com", "ntfy://ntfy.sh/SECRET"}, Heartbeat: "https://hc.example/SECRET"}
+	apply(t, w)
+
+	for _, step := range []struct {
+		given        spec.Pager
+		format       string
+		says, result string
+	}{
+		{spec.Pager{Nodes: two, Notify: []string{"me@example.com", "some@example.com"}}, provision.FormatJSON,
+			"removes the address ntfy at ntfy.sh, line 3 of", "me@example.com\nsome@example.com\n" + beat},
+		{spec.Pager{Nodes: two, Notify: []string{"me@example.com"}}, provision.FormatText,
+			"(removes the address some@example.com)", "me@example.com\n" + beat},
+		{spec.Pager{Nodes: []string{"pve3"}}, provision.FormatText, "pve3: start", "me@example.com\n" + beat},
+		{spec.Pager{Nodes: all, Heartbeat: "none"}, provision.FormatText, "(removes the heartbeat https at hc.example, line 3 of", "me@example.com\n"},
+	} {
+		w.Spec.Spec.Monitoring.Pager = step.given
+		said := expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+			s.Format = step.format
+			s.Options.Target = []string{"pager"}
+			return s.Apply(ctx, nil)
+		}, operation.ExitOK, step.says).said
+		if strings.Contains(said, "SECRET") {
+			t.Errorf("the output has a secret:\n%s", said)
+		}
+		for _, node := range step.given.Nodes {
+			if got := output(t, w, slices.Index(all, node)+1, "cat "+pager.NotifyFile); got != pager.FileHeader+step.result {
+				t.Errorf("after %+v, %s has\n%s", step.given, node, got)
 			}
 		}
 	}

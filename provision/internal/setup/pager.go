@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 )
@@ -17,8 +16,7 @@ import (
 // InstallPager returns the step that installs the pager (Prometheus, Alertmanager and the relay) on the nodes in spec.monitoring.pager.
 func InstallPager(e *op.Env) engine.Step {
 	names := e.Want().Monitoring.Pager.Nodes
-	builder := new(install.Builder)
-	plan := func(o *op.Op) ([]engine.Change, error) { return planPager(o, builder) }
+	step := &pagerStep{restarting: make(chan struct{}, 1)}
 
 	return engine.Step{
 		Name:   "pager",
@@ -26,11 +24,18 @@ func InstallPager(e *op.Env) engine.Step {
 		Needs:  []string{"exporter"},
 		Spread: -1,
 		Unused: len(names) == 0,
-		Plan:   e.Plan(plan),
+		Plan:   e.Plan(step.plan),
 		Wait:   e.WaitUntilNone("the services of the pager on "+strings.Join(names, ", "), op.AnswerLimit, "", pagerServicesDown),
 
 		PartialPlan: true,
 	}
+}
+
+// A pagerStep has what all plans and changes of the step "pager" share.
+type pagerStep struct {
+	builder install.Builder
+	// restarting is full while a change has stopped the services of a pager. So a run that is killed leaves at most one pager stopped.
+	restarting chan struct{}
 }
 
 // pagerServicesDown lists the services of the pager that do not run.
@@ -50,9 +55,13 @@ func pagerServicesDown(o *op.Op) ([]string, error) {
 	})
 }
 
-// planPager plans the step "pager": the notes for the user, the settings in /etc/pve, and the pager of each node.
-func planPager(o *op.Op, builder *install.Builder) ([]engine.Change, error) {
+// plan plans the step "pager": the notes for the user, the settings in /etc/pve, and the pager of each node.
+func (s *pagerStep) plan(o *op.Op) ([]engine.Change, error) {
 	c, err := pagerConfig(o)
+	if err != nil {
+		return nil, err
+	}
+	postponed, err := postponePeerTLS(o, &c)
 	if err != nil {
 		return nil, err
 	}
@@ -60,10 +69,10 @@ func planPager(o *op.Op, builder *install.Builder) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	changes := append(pagerNotes(o, c), settings...)
+	changes := slices.Concat(pagerNotes(o, c), postponed, settings)
 
 	ofNodes, err := op.OnNodes(o, o.Want().Monitoring.Pager.Nodes, func(o *op.Op, node string) ([]engine.Change, error) {
-		return planPagerNode(o, node, c, builder)
+		return s.planNode(o, node, c)
 	})
 	if err != nil {
 		return nil, err
@@ -84,13 +93,13 @@ func planPager(o *op.Op, builder *install.Builder) ([]engine.Change, error) {
 	return append(changes, ofNodes...), nil
 }
 
-// planPagerNode plans the pager of one node. If that needs changes, a note with the limits of the pager follows them.
-func planPagerNode(o *op.Op, node string, c install.Config, builder *install.Builder) ([]engine.Change, error) {
+// planNode plans the pager of one node. If that needs changes, a note with the limits of the pager follows them.
+func (s *pagerStep) planNode(o *op.Op, node string, c install.Config) ([]engine.Change, error) {
 	i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
 	if i < 0 {
 		return nil, nil
 	}
-	files, err := builder.Files(c, c.Pagers[i])
+	files, err := s.builder.Files(c, c.Pagers[i])
 	if err != nil {
 		return nil, err
 	}
@@ -104,8 +113,7 @@ func planPagerNode(o *op.Op, node string, c install.Config, builder *install.Bui
 		}
 	}
 
-	check := func(o *op.Op) error { return checkPagerFiles(o, node, c, files) }
-	changes, err := planPagerInstall(o, node, c, files, check)
+	changes, err := s.planInstall(o, node, c, files)
 	if err != nil || len(changes) == 0 {
 		return nil, err
 	}
@@ -116,7 +124,7 @@ func planPagerNode(o *op.Op, node string, c install.Config, builder *install.Bui
 // run does not update.
 func pagerNotes(o *op.Op, c install.Config) []engine.Change {
 	var notes []engine.Change
-	if !slices.ContainsFunc(c.Notify, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
+	if !slices.ContainsFunc(c.Notify, getsMessages) {
 		notes = append(notes, engine.Change{
 			Path: "notify", Action: engine.Noop,
 			Text: "no address for alerts is given, so no messages are sent", Note: "add addresses, see docs/03-alerts.md",
@@ -148,9 +156,8 @@ func pagerNotes(o *op.Op, c install.Config) []engine.Change {
 	return notes
 }
 
-// planPagerInstall plans the packages, files and services of the pager on one node, and the files for Grafana if the node has it. check
-// runs right before the files are written.
-func planPagerInstall(o *op.Op, node string, c install.Config, files []install.File, check func(*op.Op) error) ([]engine.Change, error) {
+// planInstall plans the packages, files and services of the pager on one node, and the files for Grafana if the node has it.
+func (s *pagerStep) planInstall(o *op.Op, node string, c install.Config, files []install.File) ([]engine.Change, error) {
 	changes, err := planPagerPackages(o, node)
 	if err != nil {
 		return nil, err
@@ -170,27 +177,38 @@ func planPagerInstall(o *op.Op, node string, c install.Config, files []install.F
 		units = append(units, install.GrafanaUnit)
 	}
 
-	written, restart, err := planPagerFiles(o, node, files, check)
+	update, err := comparePagerFiles(o, node, files)
 	if err != nil {
 		return nil, err
 	}
-	changes = append(changes, written...)
 
+	var running []string // the services that the change of the files restarts
+	var starts []engine.Change
 	for _, unit := range units {
 		active, err := o.IsActive(node, unit)
 		if err != nil {
 			return nil, err
 		}
-		mustRun := unit != install.GrafanaUnit // a stopped Grafana is started only if its files change
-		isDown := mustRun && !active
-		if isDown || restart[unit] {
-			changes = append(changes, engine.Change{
+		isOwn := unit != install.GrafanaUnit // a stopped Grafana is started only if its files change
+		switch {
+		case isOwn && active && update.restart[unit]:
+			running = append(running, unit)
+		case isOwn && !active, update.restart[unit]:
+			starts = append(starts, engine.Change{
 				Node: node, Text: "start " + unit, Path: "service/" + unit, To: "running", Action: engine.Create,
 				Do: o.Do(func(o *op.Op) error { return o.Run(node, nodes.StartService(unit)...) }),
 			})
 		}
 	}
-	return changes, nil
+
+	if len(update.writes) > 0 {
+		write, err := s.planFiles(o, node, c, update, running)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, write)
+	}
+	return append(changes, starts...), nil
 }
 
 func planPagerPackages(o *op.Op, node string) ([]engine.Change, error) {
@@ -216,73 +234,6 @@ func planPagerPackages(o *op.Op, node string) ([]engine.Change, error) {
 			return installStopped(o, node, missing)
 		}),
 	}}, nil
-}
-
-// planPagerFiles plans one change for all files that differ. restart has the units that read these files.
-func planPagerFiles(o *op.Op, node string, files []install.File, check func(*op.Op) error) (changes []engine.Change, restart map[string]bool, err error) {
-	var paths []string
-	for _, f := range files {
-		paths = append(paths, f.Path)
-	}
-	// An optional file that this configuration does not have is removed from the node.
-	unwanted := slices.DeleteFunc(install.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
-	sums, err := o.Sums(node, slices.Concat(paths, unwanted)...)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	restart = map[string]bool{}
-	var writes []nodes.Command
-	for _, f := range files {
-		if sums[f.Path] != op.Sum(f.Data) {
-			for _, unit := range f.Units() {
-				restart[unit] = true
-			}
-			writes = append(writes, nodes.WriteFile(f.Path, f.Mode, f.Data))
-		}
-	}
-	for _, path := range unwanted {
-		if sums[path] != "" {
-			writes = append(writes, nodes.RemoveFile(path))
-		}
-	}
-	if len(writes) == 0 {
-		return nil, restart, nil
-	}
-
-	// The change first stops the services whose files it replaces. If the run is interrupted, they stay stopped, and the next run starts
-	// them when all files are new.
-	var stops []nodes.Command
-	for _, unit := range install.Units() {
-		if _, installed := sums[unitFile(unit)]; installed && restart[unit] {
-			stops = append(stops, nodes.Change("systemctl", "stop", unit))
-		}
-	}
-
-	c := engine.Change{
-		Node: node, Text: describePagerWrites(len(writes)),
-		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
-		Do: o.Do(func(o *op.Op) error {
-			if err := check(o); err != nil {
-				return err
-			}
-			return o.Run(node, slices.Concat(stops, writes)...)
-		}),
-	}
-	if len(sums) > 0 {
-		c.Action = engine.Update
-	}
-	// For a new pager, To is just the number of files that this version of quorate has. A plan that another version has saved must stay
-	// valid, even if its number differs.
-	c.ToOfProgram = c.Action == engine.Create
-	return []engine.Change{c}, restart, nil
-}
-
-func describePagerWrites(files int) string {
-	if files == 1 {
-		return "write 1 file of the pager"
-	}
-	return fmt.Sprintf("write %d files of the pager, most of them in %s", files, pager.Dir)
 }
 
 // unitFile returns the path of a unit that quorate writes.

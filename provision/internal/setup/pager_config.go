@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -39,7 +38,9 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		return c, err
 	}
 	for _, a := range c.Notify {
-		o.Redact.Add(a.URL)
+		if a.HasSecret() {
+			o.Redact.Add(a.URL)
+		}
 	}
 	if err := readPagerInputs(o, &c); err != nil {
 		return c, err
@@ -50,6 +51,7 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 		// it will with the real secrets.
 		c.CA = cmp.Or(security.secrets.Trusted(), secretPlaceholder)
 		c.Password = cmp.Or(security.secrets.Login, secretPlaceholder)
+		c.PeerSecret = c.Password
 	}
 
 	// Sort the nodes, because different commands list them in different orders. A changed order would change the generated files, and
@@ -155,45 +157,4 @@ func readExporterAccess(o *op.Op, n *install.Node) (login bool, err error) {
 	}
 	n.TLS = web.HasTLS()
 	return web.HasUsers(), nil
-}
-
-// pagerAddresses returns where the pagers send messages and heartbeats. If the cluster file has an address for messages, its addresses
-// replace all installed ones. Otherwise the installed addresses stay, and a heartbeat URL in the file replaces only the installed
-// heartbeat.
-func pagerAddresses(o *op.Op) ([]relay.Address, error) {
-	p := o.Want().Monitoring.Pager
-	inFile, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
-	if err != nil {
-		return nil, fmt.Errorf("addresses for alerts: %w", err)
-	}
-	if slices.ContainsFunc(inFile, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
-		return inFile, nil
-	}
-
-	var kept []relay.Address
-	var keptOn string // the node from which kept was read
-	for _, n := range p.Nodes {
-		text, err := o.ReadFile(n, pager.NotifyFile)
-		if err != nil {
-			return nil, err
-		}
-		var installed []relay.Address
-		for _, a := range relay.ParseInstalled(text) {
-			// Here inFile can only have a heartbeat URL. If it has one, drop the installed heartbeat.
-			if !a.IsHeartbeat() || len(inFile) == 0 {
-				installed = append(installed, a.Upgraded())
-			}
-		}
-
-		switch {
-		case len(installed) == 0:
-		case kept == nil:
-			kept = installed
-			keptOn = n
-		case !slices.EqualFunc(kept, installed, relay.Address.Same): // there is no way to tell which list is the newer one
-			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", keptOn, n, pager.NotifyFile)
-			return nil, op.Advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
-		}
-	}
-	return append(kept, inFile...), nil
 }

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
@@ -68,8 +70,21 @@ func planPagerSettings(o *op.Op, want install.Settings) ([]engine.Change, error)
 	}
 	return []engine.Change{{
 		Text: "save the settings of the pager in " + install.SettingsFile, Path: "files" + install.SettingsFile, To: "the flags", Action: engine.Create,
-		Do: o.Do(func(o *op.Op) error { return o.WriteClusterFile(install.SettingsFile, want.Text()) }),
+		Note: storeRemoval(stored, want),
+		Do:   o.Do(func(o *op.Op) error { return o.WriteClusterFile(install.SettingsFile, want.Text()) }),
 	}}, nil
+}
+
+// storeRemoval names the remote store that gets no more data with the wanted settings, or returns "". A new login is no removal.
+func storeRemoval(stored, want install.Settings) string {
+	old, err := url.Parse(stored.RemoteWrite)
+	if err != nil || old.Host == "" {
+		return ""
+	}
+	if next, err := url.Parse(want.RemoteWrite); err == nil && next.Host == old.Host && next.Path == old.Path {
+		return ""
+	}
+	return "removes the remote store at " + relay.PublicHost(old)
 }
 
 // pagerDisk reads the free space below /var/lib of a node, the space that the pager's Prometheus uses, and its installed disk limit.

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
@@ -17,7 +18,7 @@ func undoPager(e *op.Env) engine.Step {
 		Title:   "remove the pager",
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    withClusterFiles(e, planRemoval(e, "pager", RemovePager), "the settings of the pager", install.SettingsFile),
+		Plan:    withClusterFiles(e, planRemoval(e, "pager", removePagerWithAddresses), "the settings of the pager", install.SettingsFile),
 	}
 }
 
@@ -44,4 +45,15 @@ func RemovePager(o *op.Op, node string) ([]engine.Change, error) {
 		nodes.Change("systemctl", "daemon-reload"),
 	)
 	return []engine.Change{o.Remove(node, "pager", "the pager", func(o *op.Op) error { return o.Run(node, commands...) })}, nil
+}
+
+// removePagerWithAddresses is RemovePager with a note that names each address of the pager.
+func removePagerWithAddresses(o *op.Op, node string) ([]engine.Change, error) {
+	changes, err := RemovePager(o, node)
+	if err != nil || len(changes) == 0 {
+		return nil, err
+	}
+	removals, err := addressRemovals(o, node, install.Config{})
+	changes[0].Note = strings.Join(removals, "; ")
+	return changes, err
 }
