@@ -120,8 +120,9 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 	}
 	dpkg("--install", deb)
 	const link = "/etc/systemd/system/multi-user.target.wants/quorate.service"
+	const dropIn = "/etc/systemd/system/quorate.service.d/cluster.conf"
 	want := []string{
-		"/etc/default/quorate", link, "/usr/bin/quorate", "/usr/lib/systemd/system/quorate.service",
+		"/etc/default/quorate", link, dropIn, "/usr/bin/quorate", "/usr/lib/systemd/system/quorate.service",
 		"/usr/share/doc/quorate/examples/core-inhibit-rules.yml",
 		"/usr/share/doc/quorate/copyright", "/usr/share/doc/quorate/examples/core.yaml", "/usr/share/bash-completion/completions/quorate",
 		"/usr/share/fish/vendor_completions.d/quorate.fish", "/usr/share/zsh/vendor-completions/_quorate",
@@ -158,7 +159,7 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 	}
 	command(t, root+"/usr/bin/quorate", "--version")
 	dpkg("--remove", "quorate")
-	if have := found(t, root, "/var"); !slices.Equal(have, []string{"/etc/default/quorate", link}) {
+	if have := found(t, root, "/var"); !slices.Equal(have, []string{"/etc/default/quorate", link, dropIn}) {
 		t.Errorf("left when removed: %q", have)
 	}
 	for _, f := range []string{"pve-token", "ceph.client.quorate.keyring", "notes"} {

@@ -62,6 +62,10 @@ const PackagedProgram = "/usr/bin/quorate"
 // FlagsFile has the user's flags for the exporter.
 const FlagsFile = "/etc/default/quorate"
 
+// LocalOnlySetting is the line with which the first installation of the package limits the exporter to its own machine. postinst writes it
+// to the drop-in that `quorate setup` replaces.
+const LocalOnlySetting = "Environment=QUORATE_LISTEN_ADDRESS=127.0.0.1:9921\n"
+
 // PackagedCopyright is where the Debian package installs the licences.
 const PackagedCopyright = "/usr/share/doc/quorate/copyright"
 

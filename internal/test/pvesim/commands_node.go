@@ -515,6 +515,9 @@ func installPackages(s *shell) {
 		case strings.HasPrefix(name, "-"):
 		case isFile:
 			name, version := s.readDeb(name, 100)
+			if name == "quorate" && s.installed[name] == "" {
+				s.limitExporterToLocalhost()
+			}
 			s.installed[name] = version
 			s.writeFile("/usr/bin/"+name, "0755", version)
 		case s.packages()[name] == "":

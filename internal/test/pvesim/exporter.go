@@ -10,7 +10,19 @@ import (
 	"github.com/quorate/quorate/internal/secure"
 )
 
-const exporterTokenFile = "/etc/quorate/pve-token"
+const (
+	exporterTokenFile = "/etc/quorate/pve-token"
+	exporterDropIn    = "/etc/systemd/system/quorate.service.d/cluster.conf"
+)
+
+// limitExporterToLocalhost does what postinst does at the first installation of the package.
+func (s *shell) limitExporterToLocalhost() {
+	_, hasDropIn := s.files[exporterDropIn]
+	_, hasUnit := s.files["/etc/systemd/system/quorate.service"]
+	if !hasDropIn && !hasUnit {
+		s.writeFile(exporterDropIn, "0644", "[Service]\nEnvironment=QUORATE_LISTEN_ADDRESS=127.0.0.1:9921\n")
+	}
+}
 
 // exporterStart is what the exporter reads only when it starts.
 type exporterStart struct {
@@ -22,7 +34,7 @@ var exporterArgs = regexp.MustCompile(`(?m)^(?:Environment="CLUSTER_)?ARGS="?([^
 
 // startExporter reads the flags from the files that the unit of the exporter names.
 func (n *node) startExporter() (e exporterStart) {
-	for _, path := range []string{"/etc/systemd/system/quorate.service.d/cluster.conf", "/etc/default/quorate"} {
+	for _, path := range []string{exporterDropIn, "/etc/default/quorate"} {
 		if found := exporterArgs.FindStringSubmatch(n.files[path].content); found != nil {
 			e.args = append(e.args, strings.Fields(found[1])...)
 		}
