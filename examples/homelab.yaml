@@ -101,5 +101,6 @@ spec:
     role: PVEAuditor
     token: {id: quorate, secretOut: ./homelab-monitoring.token}
     cephx: {name: client.quorate}
+    # The exporters get TLS and a login. To turn that off, add secure: false.
     exporter: {install: true} # copies this quorate to every node; use package: FILE.deb to install a Debian package
     targets: ./homelab-targets.json

@@ -83,6 +83,9 @@ func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings,
 	}
 	for _, c := range settings.Clusters {
 		printText(stdout, "Cluster %s: %s\n", c.Name, strings.Join(c.Nodes, ", "))
+		if c.CAFile == "" {
+			printText(stdout, "  Its jobs use no TLS. If its exporters have TLS, as after `quorate setup`, see docs/guides/tls.md.\n")
+		}
 	}
 	if content.Changes != "" {
 		printText(stdout, "%s %s\n", settings.AlertsFile, content.Changes)

@@ -54,8 +54,8 @@ func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 	f := &bundleFlags{caFile: path, passwordFile: path, alertsFile: path, labels: map[string]string{}}
 	c.Flag("cluster", "Name of the cluster to add or change, as `pvecm status` shows it.").PlaceHolder("NAME").SetValue(&f.cluster)
 	c.Flag("nodes", "All nodes of this cluster, as HOST or HOST:PORT, separated by commas.").PlaceHolder("HOSTS").SetValue(&f.nodes)
-	c.Flag("ca-file", "Scrape this cluster with TLS, and trust the CA in this file.").PlaceHolder("FILE").SetValue(&f.caFile)
-	c.Flag("password-file", "Log in to the exporters of this cluster with the password in this file.").PlaceHolder("FILE").SetValue(&f.passwordFile)
+	c.Flag("ca-file", "Scrape this cluster with TLS, and trust the CA in this file (default for a new cluster: /etc/prometheus/quorate-NAME.pem, if it exists with the password file).").PlaceHolder("FILE").SetValue(&f.caFile)
+	c.Flag("password-file", "Log in to the exporters of this cluster with the password in this file (default for a new cluster: /etc/prometheus/quorate-NAME.password, if it exists with the CA file).").PlaceHolder("FILE").SetValue(&f.passwordFile)
 	c.Flag("label", "Give the alerts of this cluster a label. An empty value removes it. Can be repeated.").PlaceHolder("KEY=VALUE").StringMapVar(&f.labels)
 	c.Flag("severity", "Give all alerts of this cluster this severity: critical or warning.").PlaceHolder("SEVERITY").SetValue(&f.severity)
 	c.Flag("mounted-at", "Path of this directory in your containers, if they mount it at another path.").PlaceHolder("DIR").SetValue(&f.mountedAt)
@@ -109,6 +109,9 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	if i < 0 {
 		i = len(s.Clusters)
 		s.Clusters = append(s.Clusters, bundle.Cluster{Name: f.cluster.value})
+		if !f.caFile.given && !f.passwordFile.given {
+			s.Clusters[i].UseLoginFiles()
+		}
 	}
 
 	f.applyToCluster(&s.Clusters[i])

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"net"
-	"strconv"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -148,7 +146,11 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 
 			isPartial := len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0
 			s.Next = afterApply(s.Spec, f.clusterFlags(), isPartial)
-			return s.Apply(ctx, want)
+			code, err := s.Apply(ctx, want)
+			if err == nil && !isPartial && s.Spec.Spec.Monitoring.Exporter.Install {
+				printExporterAccess(ctx, stdout, stderr, s)
+			}
+			return code, err
 		})
 	}}
 }
@@ -165,18 +167,13 @@ func afterApply(c *spec.Cluster, clusterFlags string, isPartial bool) string {
 	case len(c.Spec.Monitoring.Pager.Nodes) > 0:
 		return "`quorate pager test" + clusterFlags + "` sends a test alert"
 	}
-	return afterSetup(c, clusterFlags)
+	return afterSetup(clusterFlags)
 }
 
 // afterSetup returns the next step for the user of a cluster that has exporters, but no pager.
-func afterSetup(c *spec.Cluster, clusterFlags string) string {
-	return "open the status page " + statusPageURL(c) + ". For alerts, add /usr/share/doc/quorate/examples/core.yaml to your Prometheus, " +
+func afterSetup(clusterFlags string) string {
+	return "open the status page. For alerts, add /usr/share/doc/quorate/examples/core.yaml and the job below to your Prometheus, " +
 		"or run `quorate pager install" + clusterFlags + " --notify ADDRESS`"
-}
-
-// statusPageURL returns the address of the first node's status page without TLS.
-func statusPageURL(c *spec.Cluster) string {
-	return "http://" + net.JoinHostPort(c.Spec.Nodes[0].Host(), strconv.Itoa(c.Spec.Monitoring.Exporter.Port)) + "/"
 }
 
 // readPlan reads a plan that `provision plan --out` has saved. It returns nil if name is empty.

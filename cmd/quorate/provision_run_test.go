@@ -36,6 +36,7 @@ func fileFor(t *testing.T, fake *pvesim.Cluster) (file string) {
 		t.Fatal(err)
 	}
 	text := strings.Replace(string(b), "agent: true, knownHosts: ~/.ssh/known_hosts", "password: {env: PVE_ROOT_PASSWORD}", 1)
+	text = strings.Replace(text, "{install: true}", "{install: true, secure: false}", 1) // as in provisionproof.Homelab
 	for i := range fake.Size() {
 		n := fake.Node(i + 1)
 		at := fmt.Sprintf("    - name: %s\n", n.Name())

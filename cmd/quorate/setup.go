@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -24,7 +22,7 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 	undo := c.Flag("undo", "Remove what setup and pager install have installed, from every node that answers.").Bool()
 	rotate := c.Flag("rotate-token", rotateHelp).Bool()
 	var secureGiven bool
-	secured := c.Flag("secure", "Turn on TLS and a login for the status page and the metrics of all nodes. Later runs keep them. --no-secure turns them off.").IsSetByUser(&secureGiven).Bool()
+	secured := c.Flag("secure", "Turn on TLS and a login for the status page and the metrics of all nodes. This is the default for a new installation. --no-secure turns them off. Later runs keep the choice.").IsSetByUser(&secureGiven).Bool()
 	rotateCA := rotateCAFlag(c)
 	dropOldCA := c.Flag("drop-old-ca", "Finish what --rotate-ca has begun: give all exporters a certificate from the new CA, and remove the old CA from the nodes.").Bool()
 	var prometheusGiven bool
@@ -75,13 +73,12 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 				s.Secure = secured
 			}
 
-			isSecure, err := s.IsSecure(ctx)
-			if err != nil {
-				return exitUnreachable, err
-			}
-			s.Next = nextAfterSetup(s, f.clusterFlags(), isSecure)
+			s.Next = nextAfterSetup(s, f.clusterFlags())
 
 			code, err := s.Apply(ctx, nil)
+			if err == nil {
+				printExporterAccess(ctx, stdout, stderr, s)
+			}
 			if err == nil && len(s.Spec.Spec.Nodes) > 1 && s.Format == provision.FormatText {
 				printFirewallAdvice(ctx, stdout, s)
 				printRiskCount(ctx, stdout, s, f.clusterFlags())
@@ -93,26 +90,18 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 
 // nextAfterSetup returns the next step for the user after `quorate setup`. clusterFlags are the flags with which another command finds
 // the cluster.
-func nextAfterSetup(s *provisionSession, clusterFlags string, isSecure bool) string {
+func nextAfterSetup(s *provisionSession, clusterFlags string) string {
 	switch {
 	case s.DropOldCA:
 		return "remove the old Quorate CA from your browsers, and copy " + secure.CAFile + " again to your own Prometheus and Grafana: it now has only the new CA"
 	case s.RotateCA:
 		return "copy " + secure.CAFile + " from a node to your browsers, your own Prometheus and Grafana. Then run `quorate setup --drop-old-ca" + clusterFlags + "`"
+	case s.Prometheus != "" && s.Prometheus != "none":
+		return "open the status page, and check that it shows alerts and history"
+	case len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0:
+		return "`quorate pager test" + clusterFlags + "` sends a test alert"
 	}
-
-	next := afterSetup(s.Spec, clusterFlags)
-	if len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0 {
-		next = "`quorate pager test" + clusterFlags + "` sends a test alert"
-	}
-	if s.Prometheus != "" && s.Prometheus != "none" {
-		next = "open the status page " + statusPageURL(s.Spec) + ", and check that it shows alerts and history"
-	}
-	if isSecure {
-		next = strings.Replace(next, "http://", "https://", 1) +
-			fmt.Sprintf(". The status page needs the user %s and the password in %s", secure.User, secure.PasswordFile)
-	}
-	return next
+	return afterSetup(clusterFlags)
 }
 
 // printFirewallAdvice writes the advice about the firewall for the port of the exporter. A failed check does not fail the command.
@@ -131,5 +120,5 @@ func printFirewallAdvice(ctx context.Context, w io.Writer, s *provisionSession) 
 
 // rotateCAFlag adds --rotate-ca. Each command that can give a node a certificate needs it.
 func rotateCAFlag(c *kingpin.CmdClause) *bool {
-	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/guides/tls.md describes it.").Bool()
+	return c.Flag("rotate-ca", "Create a new CA for the exporters. With TLS, a node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/guides/tls.md describes it.").Bool()
 }

@@ -32,7 +32,7 @@ func newPagedCluster(t *testing.T) pagedCluster {
 	w.Fake.Start(t.Context()) // the program waits in real time
 	withoutMonitoring(t, file)
 	c := pagedCluster{World: w, file: file}
-	c.run(t, 0, "setup")
+	c.run(t, 0, "setup", "--no-secure")
 	c.run(t, 0, "pager", "install", "--on", "pve1,pve3", "--notify", "me@example.com", "--heartbeat", "https://example.com/ping")
 	return c
 }

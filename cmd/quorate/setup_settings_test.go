@@ -127,7 +127,8 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		c.expectFile(t, 1, pager.Dir+"/exporters", c.sh(t, 2, "cat "+secure.LoginFile, ""))
 
 		c.run(t, 0, "setup", "--no-secure")
-		c.expectGone(t, exporterFlags, secure.WebConfig, secure.SecretsFile, secure.PasswordFile, pager.Dir+"/exporters")
+		c.expectFile(t, 1, exporterFlags, `"CLUSTER_ARGS="`)
+		c.expectGone(t, secure.WebConfig, secure.SecretsFile, secure.PasswordFile, pager.Dir+"/exporters")
 		c.expectNoChange(t)
 	})
 
@@ -159,7 +160,7 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		c.expectRefusal(t, "correct the rule in "+alertconfig.Path, "setup", "--secure")
 		c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {Unknown: {for: 1m}}\n")
 		c.expectRefusal(t, "line 1: unknown alert", "setup", "--secure")
-		c.expectGone(t, exporterFlags) // the pagers could not read the exporters
+		c.expectGone(t, secure.WebConfig) // the pagers could not read the exporters
 		if _, runs := c.Fake.Runs(1, "quorate-prometheus"); !runs {
 			t.Error("a wrong rule has stopped the pager")
 		}
@@ -186,5 +187,5 @@ func TestSetupTakesTheURLOfPrometheus(t *testing.T) {
 	}
 
 	c.run(t, 0, "setup", "--prometheus=none")
-	c.expectGone(t, exporterFlags)
+	c.expectFile(t, 1, exporterFlags, `"CLUSTER_ARGS="`)
 }

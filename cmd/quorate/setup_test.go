@@ -117,9 +117,12 @@ func TestSetupOfASingleNode(t *testing.T) {
 		runs bool
 		args []string
 	}{
-		{"8 changes made", true, []string{"setup"}},
+		{"12 changes made", true, []string{"setup"}},
 		{"0 changes made", true, []string{"setup"}},
-		{"pve1: remove the exporter (/etc/systemd/system/quorate.service, /usr/local/bin/quorate, /etc/quorate/pve-token)", false, []string{"setup", "--undo"}},
+		{"The password is in /etc/pve/priv/quorate-password", true, []string{"setup"}},
+		{"Status page: http://10.0.10.11:9921/", true, []string{"setup", "--no-secure"}},
+		{"Status page: https://10.0.10.11:9921/", true, []string{"setup", "--secure"}},
+		{"pve1: remove the exporter (/etc/systemd/system/quorate.service, " + exporterFlags + ", /usr/local/bin/quorate, /etc/quorate/pve-token, ", false, []string{"setup", "--undo"}},
 		{"0 changes made", false, []string{"setup", "--undo"}},
 	} {
 		code, out, errs := command(append(tt.args, "-y", "-f", file)...)

@@ -247,6 +247,9 @@ type Exporter struct {
 	Install bool `yaml:"install"`
 	// Debian package (.deb) on this machine to install. Without it, apply copies its own program to the nodes.
 	Package string `yaml:"package"`
+	// Require TLS and a login for the status page and the metrics. Default: true for a new installation; otherwise what the nodes have.
+	// If the exporters are open and no answer is stored, as after an upgrade from 0.13, apply stops until you set it.
+	Secure *bool `yaml:"secure"`
 	// Port of the exporter. Default: 9921.
 	Port int `yaml:"port" min:"1" max:"65535"`
 }

@@ -111,5 +111,5 @@ spec:
   #     - {id: nightly, schedule: "02:00", storage: pbs, all: true, prune: {daily: 7, weekly: 4}}
 
   # monitoring:
-  #   exporter: {install: true}    # installs the exporter on every node
+  #   exporter: {install: true}    # installs the exporter on every node, with TLS and a login unless secure: false
   #   targets: ./targets.json      # list of exporters for file_sd_configs of Prometheus

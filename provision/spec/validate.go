@@ -412,6 +412,7 @@ func (v *validator) monitoring() {
 	}
 	v.require(m.Token.SecretOut != "" || m.Exporter.Install, at+".token", "add secretOut: with a file on this machine", "the API token needs a file for its secret")
 	v.require(m.Exporter.Package == "" || m.Exporter.Install, at+".exporter.package", "add install: true", "the package is not installed without install: true")
+	v.require(m.Exporter.Secure == nil || m.Exporter.Install, at+".exporter.secure", "add install: true", "secure has no effect without install: true")
 }
 
 // A form is the allowed syntax of a text field. The field names its form in the struct tag `form`. A text needs a form if it reaches

@@ -28,9 +28,12 @@ func TestLabTheMainJob(t *testing.T) {
 		t.Fatalf("the table of chapter 4 has the alerts %v, but the test plays %v", listed, played)
 	}
 
-	l := newEmptyMachines(t, workstationPace)
+	l := newEmptyMachines(t, workstationPace, 1)
 	w := startWorkstation(t, l, 4)
-	buildByTheGuide(t, w)
+	buildByTheGuide(t, w, "")
+	printed := w.run(t, "quorate setup --yes")
+	pastePrintedJob(t, w, printed)
+	wantLoginOnEachPath(t, w)
 	monitorByChapter4(t, w)
 	w.shortenWaits(t)
 	migrateByChapter6(t, w)
@@ -57,6 +60,7 @@ func TestLabTheMainJob(t *testing.T) {
 	w.awaitMessage(t, "#oncall", `/runbooks/NodeDown`)
 	w.awaitMessage(t, "#oncall", `disable it and start it again`)
 	w.awaitSeries(t, usersAlert("NodeDown"))
+	w.awaitMessage(t, "#core", `(?s)NodeDown.*pve3`)
 
 	incident("ClusterQuorumLost", "node-down", "2")
 	w.awaitMessage(t, "#oncall", `(?s)No quorum on pve1.*/runbooks/ClusterQuorumLost`)
@@ -79,13 +83,13 @@ func usersAlert(name string) string {
 	return fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", subject=""}`, name)
 }
 
-// buildByTheGuide builds the cluster of the example in the guide, with its line for monitoring.
-func buildByTheGuide(t *testing.T, w *workstation) {
+// buildByTheGuide builds the cluster of the example in the guide. monitoring is a further section of its file.
+func buildByTheGuide(t *testing.T, w *workstation, monitoring string) {
 	const page = "guides/build-cluster.md"
 	labAddresses := strings.NewReplacer(
 		"192.168.1.1,", "10.77.0.254,", "192.168.1.0/", "10.77.0.0/", "192.168.1.1", "10.77.0.",
 		"10.10.10.0/", "10.77.1.0/", "10.10.10.1", "10.77.1.")
-	file := manualBlock(t, page, "Build a cluster") + "\n" + manualBlock(t, page, "Add monitoring") + mainJobGuests
+	file := manualBlock(t, page, "Build a cluster") + "\n" + monitoring + mainJobGuests
 	w.write(t, "cluster.yaml", labAddresses.Replace(file))
 
 	// These flags answer the questions that a person gets at a terminal.

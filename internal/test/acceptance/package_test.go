@@ -39,6 +39,14 @@ func TestLabSystemdRunsThePackage(t *testing.T) {
 	if version := b.sh(t, `dpkg-query -W -f '${Version}' quorate`); version != "1.0.0" {
 		t.Errorf("version %q is installed", version)
 	}
+	const listens = `ss -Hlnt 'sport = :9921' | awk '{print $4}'`
+	if address := strings.TrimSpace(b.sh(t, listens)); address != "127.0.0.1:9921" {
+		t.Errorf("before setup, the exporter listens on %q", address)
+	}
+	b.sh(t, `printf 'ARGS="--web.listen-address=:9921"\n' >/etc/default/quorate; systemctl restart quorate`)
+	if address := strings.TrimSpace(b.sh(t, listens)); address != "*:9921" && address != "0.0.0.0:9921" {
+		t.Errorf("with the flag of the manual, the exporter listens on %q", address)
+	}
 	b.sh(t, `printf 'ARGS="--web.listen-address=nowhere:port"\n' >/etc/default/quorate`)
 	if _, err := b.Run(t.Context(), nodes.Command{Argv: []string{"systemctl", "restart", "quorate"}}); err == nil {
 		t.Error("systemctl reports success, although the exporter does not start")

@@ -20,7 +20,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 	t.Parallel()
 	l := newEmptyMachines(t, 1, 1, 1)
 	w := startWorkstation(t, l, 4)
-	buildByTheGuide(t, w)
+	buildByTheGuide(t, w, manualBlock(t, "guides/build-cluster.md", "Add monitoring"))
 
 	startExporterWithAToken(t, w)
 	both := []*workstation{

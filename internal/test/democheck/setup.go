@@ -116,7 +116,7 @@ func checkUndo(t *testing.T, d *Demo) {
 	d.Tool(t, "ceph", "auth", "get", "client.quorate").Want(t, 1, "ENOENT")
 	WaitPage(t, d.Pages(t).Messages, "has no exporter")
 
-	d.Quorate(t, "setup", "--yes").Want(t, 0, "no messages come")
+	d.Quorate(t, "setup", "--yes", "--no-secure").Want(t, 0, "no messages come")
 	waitExporters(t, d)
 	d.Quorate(t, "pager", "install", "--yes", "--notify", lab.DemoAddress).Want(t, 0)
 	testPagers(t, d, lab.DemoAddress)

@@ -109,12 +109,13 @@ func (l *Lab) startDemoVMs(ctx context.Context, vms []VMOptions) error {
 	return nil
 }
 
-// installQuorate runs the commands of the README on the first node. Their output is in install.log.
+// installQuorate runs the commands of the README on the first node. Their output is in install.log. The demo has no login,
+// because its pages are only on the loopback address.
 func (l *Lab) installQuorate(ctx context.Context, program string, step func(string)) error {
 	ctx, cancel := context.WithTimeout(ctx, upTimeout)
 	defer cancel()
 	log := ""
-	for _, command := range []string{"setup --yes", "pager install --yes --notify " + DemoAddress} {
+	for _, command := range []string{"setup --yes --no-secure", "pager install --yes --notify " + DemoAddress} {
 		line := NodeName(1) + "# quorate " + command
 		step(line)
 		out, err := l.RootCommand(ctx, 1, append([]string{program}, strings.Fields(command)...)...).CombinedOutput()

@@ -20,7 +20,7 @@ func (l *Lab) DemoProblem() string {
 	var addresses []string
 	for _, node := range l.Nodes() {
 		if _, err := os.Stat(l.diskPath(node, unitDir+exporterService+".service")); err != nil {
-			return fmt.Sprintf("%s has no exporter. To install it: bin/quorate-lab exec 1 bin/quorate setup", NodeName(node))
+			return fmt.Sprintf("%s has no exporter. To install it: bin/quorate-lab exec 1 bin/quorate setup --no-secure", NodeName(node))
 		}
 		text, _ := os.ReadFile(l.diskPath(node, pagerDir+"/notify")) // a node without a pager has none
 		addresses = append(addresses, addressesIn(string(text))...)

@@ -24,7 +24,7 @@ func Tour() []TourStep {
 }
 
 const demoSummary = `
-The demo is a cluster after "quorate setup" and "quorate pager install".
+The demo is a cluster after "quorate setup --no-secure" and "quorate pager install".
   Real:       corosync, Ceph, the VMs 110 and 111, and Quorate: 3 exporters and 3 pagers
   Simulated:  Proxmox VE with its HA manager and the other guests, systemd, and the mail server
 docs/guides/demo.md has more to try. "make demo-down" removes the demo.

@@ -225,24 +225,20 @@ func TestTheAdviceAgainstASetupWorks(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	begin := func(t *testing.T) *World {
 		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+		w.Spec.Spec.Monitoring.Exporter.Secure = new(false)
 		apply(t, w)
+		w.Spec.Spec.Monitoring.Exporter.Secure = nil
 		return w
 	}
 	secure := monitoringWith(steps.Flags{Secure: new(true)})
-	onOneNode := func(run command) command {
-		return func(ctx context.Context, s *provision.Session) (int, error) {
-			s.Options.Nodes = []string{"pve1"}
-			return run(ctx, s)
-		}
-	}
 
 	t.Run("the CA", func(t *testing.T) {
 		w := begin(t)
-		run := onOneNode(secure)
+		run := onlyOn("pve1", secure)
 		advice.Follow(t, "all nodes need them", attempt(t, w, &run), func(advice.Reason) { run = secure })
 
 		rotate := monitoringWith(steps.Flags{RotateCA: true})
-		run = onOneNode(rotate)
+		run = onlyOn("pve1", rotate)
 		advice.Follow(t, "all nodes need the new one", attempt(t, w, &run), func(advice.Reason) { run = rotate })
 	})
 	t.Run("a node that the CA does not cover", func(t *testing.T) {

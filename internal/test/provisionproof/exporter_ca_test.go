@@ -121,7 +121,7 @@ func runInterrupted(t *testing.T, w *World, run command) {
 func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
-	apply(t, w)
+	expect(t, w, applyEdited(func(s *provision.Session) { s.Secure = new(false) }), operation.ExitOK)
 	setup := monitoringWith(steps.Flags{})
 	refused(t, w, monitoringWith(steps.Flags{RotateCA: true}), "the cluster has none")
 	storeUnlimitedCA(t, w)

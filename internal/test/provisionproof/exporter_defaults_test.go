@@ -70,6 +70,7 @@ func allNodesHave(t *testing.T, w *World, path, want string) {
 func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 	const withPager = onlyExporter + "    pager: {nodes: [pve1, pve2, pve3], notify: [me@example.com]}\n"
 	omitMonitoring := func(s *provision.Session) { s.Spec.Spec.Monitoring = spec.Monitoring{} }
+	rotateCA := func(s *provision.Session) { s.RotateCA = true }
 
 	for name, tt := range map[string]struct {
 		monitoring string
@@ -78,7 +79,7 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 		"a new cluster":                 {onlyExporter, []command{applyEdited()}},
 		"Ceph is added later":           {onlyExporter, []command{applyEdited(omitCeph), applyEdited()}},
 		"Ceph is not in the file":       {onlyExporter, []command{applyEdited(omitMonitoring), applyEdited(omitCeph)}},
-		"another workstation adds pve4": {withPager, []command{applyEdited(omitLastNode), applyEdited()}},
+		"another workstation adds pve4": {withPager, []command{applyEdited(omitLastNode), applyEdited(rotateCA)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, tt.monitoring), pvesim.V92)

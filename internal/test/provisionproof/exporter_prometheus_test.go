@@ -13,7 +13,8 @@ import (
 func TestTheURLOfPrometheusStaysUntilItIsRemoved(t *testing.T) {
 	const url = "http://127.0.0.1:9090/prom"
 	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
-	expect(t, w, applyEdited(omitLastNode, func(s *provision.Session) { s.Prometheus = url }), operation.ExitOK, url)
+	withURL := func(s *provision.Session) { s.Flags = steps.Flags{Prometheus: url, Secure: new(false)} }
+	expect(t, w, applyEdited(omitLastNode, withURL), operation.ExitOK, url)
 
 	apply(t, w) // adds pve4
 	expect(t, w, setupWith(steps.Flags{Secure: new(true)}), operation.ExitOK)

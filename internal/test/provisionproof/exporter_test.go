@@ -88,8 +88,8 @@ func TestTheExporterOnTheNodesIsTheQuorateThatRuns(t *testing.T) {
 	applied(t, w, "again", 0)
 	w.Spec.Spec.Monitoring.Exporter.Port, w.Spec.Spec.Monitoring.Cephx.Name = 9921, ""
 	applied(t, w, "all as usual", -1)
-	if _, _, there := w.Fake.FileOf(2, theSettings); there {
-		t.Error("settings that say nothing were left behind")
+	if text, _, _ := w.Fake.FileOf(2, theSettings); !strings.HasSuffix(text, packaging.ClusterArguments()) {
+		t.Errorf("settings with default values were left behind:\n%s", text)
 	}
 	applied(t, w, "again", 0)
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// Homelab is the example of the documentation, as it is or for PVE 8.
+// Homelab is the example of the documentation, as it is or for PVE 8. Its exporters have no TLS, because tests compare the writes of
+// two runs, and certificates are random.
 func Homelab(root string, v pvesim.Version) (*spec.Cluster, error) {
 	const name = "examples/homelab.yaml"
 	b, err := os.ReadFile(filepath.Join(root, name))
@@ -22,6 +23,7 @@ func Homelab(root string, v pvesim.Version) (*spec.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Spec.Monitoring.Exporter.Secure = new(false)
 	if v == pvesim.V84 {
 		c.Spec.PVE.Major = 8
 		c.Spec.Ceph.Release = "squid"

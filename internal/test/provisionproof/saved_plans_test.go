@@ -40,6 +40,9 @@ func TestPlansOfReleasedVersionsAreAppliedOnlyIfTheyMatch(t *testing.T) {
 					t.Fatalf("plan %s, although %s: error %v, writes %q", name, why, err, w.Writes()[before:])
 				}
 			}
+			w.Spec.Spec.Monitoring.Exporter.Secure = nil
+			refused("new", "new exporters have TLS and a login now")
+			w.Spec.Spec.Monitoring.Exporter.Secure = new(false)
 			accepted("new")
 			refused("new", "the cluster exists now")
 			accepted("finished")

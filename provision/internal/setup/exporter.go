@@ -89,7 +89,7 @@ func readExporterInstall(o *op.Op) (want exporterInstall, err error) {
 	if want.security, err = readSecurity(o); err != nil {
 		return want, err
 	}
-	if want.files, err = exporterFiles(o.Env, want.security.on, prometheus); err != nil {
+	if want.files, err = exporterFiles(o.Env, want.security.choice, prometheus); err != nil {
 		return want, err
 	}
 	want.token, err = knownToken(o)
@@ -112,7 +112,11 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 		if err != nil {
 			return nil, err
 		}
-		changes = append(changes, ca...)
+		access, err := planAccessChoice(o, want.security)
+		if err != nil {
+			return nil, err
+		}
+		changes = slices.Concat(access, changes, ca)
 	}
 
 	withCeph, err := needsCephUser(o)

@@ -30,7 +30,7 @@ func absentFile(kind, path string) nodeFile {
 }
 
 // exporterFiles returns the program or the Debian package, and the configuration of its service.
-func exporterFiles(e *op.Env, secured bool, prometheus string) ([]nodeFile, error) {
+func exporterFiles(e *op.Env, access accessChoice, prometheus string) ([]nodeFile, error) {
 	name, deb, program, err := exporterProgram(e)
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func exporterFiles(e *op.Env, secured bool, prometheus string) ([]nodeFile, erro
 	if deb == nil {
 		unit := []byte(fileHeader + packaging.Unit(programPath))
 		return []nodeFile{
-			exporterSettings(e, secured, prometheus),
+			exporterSettings(e, access, prometheus),
 			{kind: "program", path: programPath, mode: "0755", to: "this quorate", data: program, text: "copy this quorate to " + programPath},
 			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
 		}, nil
@@ -49,16 +49,17 @@ func exporterFiles(e *op.Env, secured bool, prometheus string) ([]nodeFile, erro
 	// The unit is removed last, because systemd needs a unit to stop the service.
 	link := "link to " + packagedPath
 	return []nodeFile{
-		exporterSettings(e, secured, prometheus),
+		exporterSettings(e, access, prometheus),
 		{kind: "package", path: packagePath, to: name, data: deb, program: program, text: "install " + name},
 		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
 		absentFile("unit", unitPath),
 	}, nil
 }
 
-// exporterSettings returns the systemd drop-in with those flags of the exporter that differ from their default values. If there are none,
-// the drop-in must not exist. prometheus is the URL of the user's Prometheus, or "".
-func exporterSettings(e *op.Env, secured bool, prometheus string) nodeFile {
+// exporterSettings returns the systemd drop-in with those flags of the exporter that differ from their default values. It exists even
+// without flags: the package would otherwise write its own, which limits the exporter to localhost. prometheus is the URL of the user's
+// Prometheus, or "".
+func exporterSettings(e *op.Env, access accessChoice, prometheus string) nodeFile {
 	m := e.Want().Monitoring
 	var flags []string
 	if m.Exporter.Port != nodes.ExporterPort {
@@ -70,7 +71,7 @@ func exporterSettings(e *op.Env, secured bool, prometheus string) nodeFile {
 	if m.Cephx.Name != "" && m.Cephx.Keyring != nodes.ExporterKeyring {
 		flags = append(flags, "--ceph.keyring="+m.Cephx.Keyring)
 	}
-	if secured {
+	if access == accessSecure {
 		flags = append(flags, secure.Flag)
 	}
 	to := "port, user and keyring of the file"
@@ -81,11 +82,12 @@ func exporterSettings(e *op.Env, secured bool, prometheus string) nodeFile {
 		text += ", with the Prometheus " + prometheus
 	}
 
-	if flags == nil {
-		return absentFile("settings", dropInPath)
+	header := fileHeader
+	if access == accessOpen {
+		header += openByChoice
 	}
 	return nodeFile{
-		kind: "settings", path: dropInPath, mode: "0644", data: []byte(fileHeader + packaging.ClusterArguments(flags...)),
+		kind: "settings", path: dropInPath, mode: "0644", data: []byte(header + packaging.ClusterArguments(flags...)),
 		to: to, text: text,
 	}
 }

@@ -51,6 +51,10 @@ func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, remove
 	if err != nil {
 		return nil, nil, err
 	}
+	dropIn, err := o.ReadFile(node, dropInPath)
+	if err != nil {
+		return nil, nil, err
+	}
 	this, err := o.Program()
 	if err != nil {
 		return nil, nil, err
@@ -60,6 +64,9 @@ func planExporterRemoval(o *op.Op, node string) (changes []engine.Change, remove
 	var kept []string
 	if hasPackage && !installedBySetup {
 		kept = append(kept, exporterTokenPath, keyring) // the package that the user has installed needs them
+		if isLocalOnly(dropIn) {
+			kept = append(kept, dropInPath) // without it, that package would serve all machines
+		}
 	}
 	// The program stays if the user has copied it, or if it runs this command. quorate installs the program only with a unit or a package,
 	// so without these it is the user's copy.

@@ -98,6 +98,6 @@ spec:
     role: PVEAuditor
     token: {id: quorate, privsep: false, secretOut: ./monitoring.token}
     cephx: {name: client.quorate, keyring: /etc/ceph/ceph.client.quorate.keyring}
-    exporter: {install: true, package: ./quorate.deb, port: 9922}
+    exporter: {install: true, package: ./quorate.deb, secure: false, port: 9922}
     targets: ./targets.json
     pager: {nodes: [pve1], notify: [me@example.com, ./notify.txt], heartbeat: "https://hc.example.com/1"}
