@@ -274,7 +274,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
       # An HA guest has not run since the loss of its node, and either 330 s have passed or HA has given up (state error).
-      # A failover normally takes 140 to 200 s. The alert ends only when the state of HA is known, and the guest has no condition of HA at all.
+      # A failover normally takes 2 to 3 minutes. The alert ends only when the state of HA is known, and the guest has no condition of HA at all.
       - alert: HAFailoverFailed
         expr: |
           last_over_time(max by (cluster, id, node) (quorate_ha_failover_failed
@@ -338,7 +338,7 @@ groups:
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared storage also counts if
       # pvestatd runs but reports nothing, or has stopped reporting on several nodes together: the storage is then only the probable cause.
       # The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
-      # The subject is "backups", as for all storage alerts. It stays as released, because users route by it.
+      # The subject is "backups", as for all storage alerts.
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[320s:15s]) > 12)
         for: 0s
@@ -371,7 +371,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       # For 30 s, QEMU has halted a VM without a request, as after an error of its disk. Or QEMU has not answered for 10 minutes.
-      # The subject is "migration", as for all alerts from QEMU. It stays as released, because users route by it.
+      # The subject is "migration", as for all alerts from QEMU.
       - alert: VMStoppedByError
         expr: |
           count_over_time(group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600
@@ -474,7 +474,7 @@ groups:
             First step: Open the log of the migration task. If it contains "auto-increased downtime", the VM wrote to its memory too fast.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
 
-  # The subject of the storage alerts is "backups". It stays as released, because users route by it.
+  # The subject of the storage alerts is "backups". Keep it: routes, inhibitions and dashboards match it.
   - name: quorate-core-storage
     interval: 15s
     rules:

@@ -6,7 +6,8 @@ import (
 	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
-// maxFailoverTime is the time after which a failover has failed. One normally takes 140 to 200 s.
+// maxFailoverTime is the time after which a failover has failed. One normally takes 2 to 3 minutes, or one more if the HA master
+// was lost.
 const maxFailoverTime = 330 * time.Second
 
 var failoverFailed = NewGauge("quorate_ha_failover_failed",

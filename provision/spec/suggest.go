@@ -15,7 +15,7 @@ func suggest(word string, known []string) string {
 	return ""
 }
 
-// suggestValue is suggest for the values of an enum. It also knows the other names of a bond's mode.
+// suggestValue is suggest for the values of an enum. It also recognizes the other names of a bond's mode.
 func suggestValue(word string, enum []string) string {
 	if mode := bondModeNamed(word); slices.Contains(enum, mode) {
 		return "write " + mode

@@ -34,7 +34,7 @@ const (
 type Fault struct {
 	Object string // unique within a Kind
 	Node   string // that has the object; "" if that does not matter
-	// Instance tells the object from a later one with the same name, such as a new process of a VM.
+	// Instance distinguishes the object from a later one with the same name, such as a new process of a VM.
 	Instance string
 	// Lasted is the time for which the fault has lasted at least. It leaves out the time in which no exporter ran.
 	Lasted time.Duration

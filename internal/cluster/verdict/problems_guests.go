@@ -174,7 +174,7 @@ func addGuestReasons(s cluster.State, problems []cluster.Problem) {
 	}
 }
 
-// forecastReason returns what the forecast knows about the failed start of an HA guest, or "".
+// forecastReason returns the reason that the forecast gives for the failed start of an HA guest, or "".
 func forecastReason(s cluster.State, g pve.Guest, f cluster.GuestFailure) string {
 	if s.HA == nil || !s.UnderHA(g) {
 		return ""

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// dropUnknownStatus removes from facts.off the times in which nobody knew whether a guest ran. A node whose pve-cluster has failed is
+// dropUnknownStatus removes from facts.off the times in which the status of a guest was unknown. A node whose pve-cluster has failed is
 // offline in Proxmox VE, but has no outage, and its guests keep running. After 5 minutes, pve_up is 0 for all of them.
 func (b *builder) dropUnknownStatus(facts *guestFacts) error {
 	if !slices.ContainsFunc(facts.off, func(s span) bool { return !s.startedBefore }) {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// A Disk is what SMART says about a disk.
+// A Disk has the SMART data of one disk.
 type Disk struct {
 	Path    string   `json:"path"`
 	Model   string   `json:"model"`
@@ -30,7 +30,7 @@ const smartFact = "the health of disks"
 // doubtfulWear is the wear from which the attributes of a SATA disk are read.
 const doubtfulWear = 0.5
 
-// Disks returns the fact of smartctl. It is rare, because Proxmox VE runs smartctl so that it wakes a disk in standby.
+// Disks returns the fact of smartctl. Its interval is long, because the call of smartctl in Proxmox VE wakes a disk in standby.
 func Disks() Fact[[]Disk] {
 	return Fact[[]Disk]{Name: smartFact, Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
 }
@@ -62,7 +62,7 @@ func readDisks(ctx context.Context, api pve.API, node string, last []Disk) (disk
 			}
 		}
 
-		// A disk that no longer answers has not become better.
+		// A disk that no longer answers keeps its last fault.
 		i := slices.IndexFunc(last, func(before Disk) bool { return before.identity() == d.identity() })
 		if i >= 0 && d.Failing == nil {
 			d.Wear = cmp.Or(d.Wear, last[i].Wear)

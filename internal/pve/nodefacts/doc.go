@@ -1,18 +1,19 @@
-// Package nodefacts asks the nodes of a cluster for facts that change slowly: ZFS pools and their cache, thin pools, the health of disks,
-// services, and certificates.
+// Package nodefacts reads facts of the nodes that change slowly: ZFS pools and their cache, thin pools, the health of disks, services,
+// and certificates.
 //
-// A Fact is one file, and says what to read and how often. A Reader has the rules for all of them. Cluster has the facts of an exporter
-// with only a token, and Local those of an exporter on a node.
+// Each Fact has its own file, which defines the request and its interval. A Reader schedules all of them. Cluster has the facts of an
+// exporter with only a token, and Local those of an exporter on a node.
 //
-// # No node is blocked
+// # Requests that can block pvedaemon
 //
-// Most of these requests run a program in one of the three workers of pvedaemon. If the program hangs, it keeps the worker, also after the
-// client has left. Without a free worker, nobody can log in to the node. So:
+// Most of these requests run a program in one of the three workers of pvedaemon. If the program hangs, the worker stays blocked, even after
+// the client has disconnected. If all workers are blocked, logins to the node's web interface and API fail. So:
 //
-//   - A node gets one such request at a time, and only just after its pvedaemon has answered a harmless one.
-//   - A request is noted in the Store before it is sent, and is never repeated.
-//   - If it gets no answer, or the exporter is killed meanwhile, its Lane is closed for that node. Only evidence opens it again: the node
-//     has booted, a task has restarted its pvedaemon, or pvestatd has completed the same program. Time is no evidence.
+//   - A node gets one such request at a time, and only just after its pvedaemon has answered a request that runs no program.
+//   - A request is recorded in the Store before it is sent, and is never retried.
+//   - If it gets no answer, or the exporter is killed meanwhile, that node gets no more requests of the same Lane. They resume when the
+//     node has booted, a task has restarted its pvedaemon, or pvestatd has completed the same program. There is no timeout, because the
+//     worker can stay blocked for any time.
 //
 // # Goroutines
 //

@@ -12,7 +12,7 @@ import (
 // restartInterval is the time between two reads of the tasks of a node with a closed lane.
 const restartInterval = time.Minute
 
-// A hold is a request that may have a worker of pvedaemon. It closes its lane for its node.
+// A hold is a request that may still block a worker of pvedaemon. It closes its lane for its node.
 type hold struct {
 	Node string `json:"node"`
 	Lane Lane   `json:"lane"`
@@ -28,7 +28,7 @@ type hold struct {
 	lookedAt  time.Time
 }
 
-// A Hang is a request that got no answer, and whose end nothing has shown.
+// A Hang is a request that got no answer, and whose worker may still be blocked.
 type Hang struct {
 	Node  string
 	Lane  Lane
@@ -44,7 +44,7 @@ func (h Hang) Error() string {
 	return fmt.Sprintf("the request for %s got no answer, and may still block a worker of pvedaemon, so no such request follows; %s", h.Fact, h.Repair())
 }
 
-// Reason tells a hang from other errors in a source.ChangeLog.
+// Reason distinguishes a hang from other errors in a source.ChangeLog.
 func (Hang) Reason() string { return "hang" }
 
 // Repair says how the lane is opened again.
@@ -58,7 +58,7 @@ func (h Hang) Repair() string {
 
 // closedBy returns the hold that closes a lane, or nil. r.mu must be locked.
 //
-// What hangs systemd or rrdcached, such as a dead system disk, can hang each program. So it also closes the lane of the disks.
+// If systemd or rrdcached hangs, as with a dead system disk, any program can hang. So such a hold also closes the lane of the disks.
 func (r *Reader) closedBy(of nodeLane) *hold {
 	if h := r.holds[of]; h != nil || of.lane != OfDisks {
 		return h

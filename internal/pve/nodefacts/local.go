@@ -10,7 +10,7 @@ import (
 
 // Local has the facts that an exporter on a node reads through the API: its own pvestatd and certificate, and the HA managers.
 //
-// The forecast only needs one manager that runs and is not the master. So an exporter whose own manager is such a one asks no node, and
+// The forecast only needs one running standby manager. So an exporter whose own node has one sends no request for that, and
 // in a healthy cluster only the exporter of the master asks.
 type Local struct {
 	*Reader

@@ -157,7 +157,7 @@ func (r *Reader) release(to route) {
 
 // mayRead reports whether a node gets the request of a task now. r.mu must be locked.
 //
-// What hangs zpool or lvs mostly hangs pvestatd too. So the disks are read only just after a new report.
+// If zpool or lvs hangs, pvestatd usually hangs too. So the disks are read only just after a new report.
 func (r *Reader) mayRead(t task, n Node, joins bool) bool {
 	if t.lane() == OfDisks && (r.store == nil || !n.hasNewReport) {
 		return false

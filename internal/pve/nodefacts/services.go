@@ -29,7 +29,7 @@ func service(unit string, every time.Duration) Fact[pve.ServiceState] {
 // haManager returns the fact of pve-ha-crm. On a node that is not the HA master, nothing else shows that it is dead.
 func haManager() Fact[pve.ServiceState] { return service(pve.UnitHAManager, 5*time.Minute) }
 
-// pvestatd returns the fact that tells a dead pvestatd from one that waits for a storage.
+// pvestatd returns the fact that distinguishes a dead pvestatd from one that waits for a storage.
 func pvestatd() Fact[pve.ServiceState] {
 	f := service(pve.UnitPVEStatd, 30*time.Second)
 	f.Wanted = func(n Node) bool { return n.Silent }

@@ -27,7 +27,7 @@ func WaitForFailover(ctx context.Context, faults []time.Time, read HistoryReader
 	if len(faults) == 0 {
 		return "", errors.New("no fault is active: run `bin/quorate-lab fault node-down 3` first")
 	}
-	note("waiting for the failover, which ends 2 to 4 minutes after the loss of the node; Ctrl-C ends the wait")
+	note("waiting for the failover, which takes 2 to 3 minutes, or one more if the HA master was lost; Ctrl-C ends the wait")
 
 	since := faults[0].Add(-time.Minute) // the history needs the state before the fault
 	poll := wait.Poll{What: "HA to restart a guest", Every: 5 * time.Second, Limit: failoverLimit, Show: func(string) {}}
