@@ -13,20 +13,15 @@ import (
 )
 
 func TestTheAddressOfServe(t *testing.T) {
-	// variableIn returns the address that a file of the source sets in the environment.
-	variableIn := func(file, keyword string) string {
-		text, err := os.ReadFile("../../" + file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		found := regexp.MustCompile(`(?m)^` + keyword + exporter.ListenVariable + `=(\S+)$`).FindSubmatch(text)
-		if found == nil {
-			t.Fatalf("%s does not set %s", file, exporter.ListenVariable)
-		}
-		return string(found[1])
+	dockerfile, err := os.ReadFile("../../Dockerfile")
+	if err != nil {
+		t.Fatal(err)
 	}
-	ofImage := variableIn("Dockerfile", "ENV ")
-	ofUnit := variableIn("examples/systemd/quorate@.service", "Environment=")
+	found := regexp.MustCompile(`(?m)^ENV ` + exporter.ListenVariable + `=(\S+)$`).FindSubmatch(dockerfile)
+	if found == nil {
+		t.Fatalf("the image does not set %s", exporter.ListenVariable)
+	}
+	ofImage := string(found[1])
 
 	const noNode = "--pve.etc= --corosync.config= "
 	for _, tt := range []struct{ name, variable, flags, want string }{
@@ -36,7 +31,6 @@ func TestTheAddressOfServe(t *testing.T) {
 		{"with the flag", "", noNode + "--web.listen-address=:9931 --web.listen-address=[::1]:9932", ":9931 [::1]:9932"},
 		{"in the image", ofImage, noNode + "--pve.url=pve1", ":9921"},
 		{"in the image, with the flag", ofImage, noNode + "--web.listen-address=localhost:9931", "localhost:9931"},
-		{"in the unit", ofUnit, noNode + "--pve.url=pve1", ":9921"},
 	} {
 		t.Setenv(exporter.ListenVariable, tt.variable)
 		p, err := parseServeFlags(strings.Fields(tt.flags))

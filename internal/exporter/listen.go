@@ -2,6 +2,9 @@ package exporter
 
 import (
 	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
 )
 
 // ListenVariable is the environment variable that can have the address on which the exporter listens.
@@ -11,15 +14,22 @@ const ListenVariable = "QUORATE_LISTEN_ADDRESS"
 const DefaultPort = "9921"
 
 // ListenAddresses returns the addresses that the user has set, or else the default. The other nodes must reach the exporter of a node.
-// Any other exporter serves only its own machine, because it has no login by default.
+// The unit quorate@ listens there too if its file of flags has no address. Any other exporter serves only its own machine, because it has no
+// login by default.
 func (p *Program) ListenAddresses() []string {
 	switch {
 	case len(*p.Web.WebListenAddresses) > 0:
 		return *p.Web.WebListenAddresses
-	case p.Sources.isNode():
+	case p.Sources.isNode(), isTokenService():
 		return []string{":" + DefaultPort}
 	}
 	return []string{loopbackAddress}
+}
+
+// isTokenService reports whether the unit quorate@ has started this process. The unit sets no address, because no upgrade reaches a user's
+// copy of it.
+func isTokenService() bool {
+	return strings.HasPrefix(filepath.Base(os.Getenv(StateVariable)), "quorate@")
 }
 
 const loopbackAddress = "127.0.0.1:" + DefaultPort
