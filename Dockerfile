@@ -13,11 +13,11 @@ RUN apt-get update && apt-get install -y --no-install-recommends \
       ca-certificates librados2 libcmap4 libquorum5 libvotequorum8 \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /quorate /usr/bin/quorate
-# For the state. A new volume gets the owner of the directory on which it is mounted.
+# For --state.dir. It is not the default, because without a volume a new container would forget a request that hangs on a node.
+# A new volume gets the owner of the directory on which it is mounted.
 RUN install -d -o 65532 -g 65532 -m 0700 /state
 # Docker forwards a published port to the container's address, not to its localhost. The flag --web.listen-address overrides this.
 ENV QUORATE_LISTEN_ADDRESS=:9921
-ENV XDG_STATE_HOME=/state
 USER 65532:65532
 EXPOSE 9921/tcp 9921/udp
 ENTRYPOINT ["/usr/bin/quorate"]
