@@ -62,20 +62,16 @@ func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 		"README.md":             {forToken},
 		"docs/01-token.md":      {forToken, forTwoTokens},
 		"docs/04-prometheus.md": {forNodes},
+		"Compose":               {forToken},
 
 		"docs/guides/other-exporters.md": {forToken},
 	}
 
-	// Compose has its target in a file that it writes at the start.
 	compose, err := os.ReadFile("../../examples/compose/prometheus.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if jobs := parseRecipe(t, string(compose)).Jobs; len(jobs) != 1 || jobs[0].Name != "quorate" || jobs[0].Interval != "15s" {
-		t.Errorf("Compose has the jobs %+v", jobs)
-	}
-
-	got := map[string][]prometheusConfig{}
+	got := map[string][]prometheusConfig{"Compose": {parseRecipe(t, string(compose))}}
 	for name, page := range manualPages(t) {
 		for _, example := range yamlExamples(page) {
 			if strings.Contains(example, "job_name") {

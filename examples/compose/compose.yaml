@@ -32,22 +32,30 @@ services:
     network_mode: host
     restart: unless-stopped
     environment:
-      QUORATE_CLUSTER: ${QUORATE_CLUSTER:-pve}
+      QUORATE_CLUSTER: ${QUORATE_CLUSTER:-}
       QUORATE_HEARTBEAT: ${QUORATE_HEARTBEAT:-off}
-    # Prometheus reads no variables in its targets and rules, so the shell writes these files. In YAML, a doubled quote is text.
-    # Without a grace period, alerts do not begin again after a restart.
+    # Prometheus reads no variables in its targets and rules, so sed writes them into a copy of prometheus.yml.
+    # A name that you have written into that file stays. Without a grace period, alerts do not begin again after a restart.
     entrypoint: [sh, -ec]
     command:
       - |
-        name=$$(printf %s "$$QUORATE_CLUSTER" | sed "s/'/''/g")
-        printf "[{targets: ['localhost:9921'], labels: {cluster: '%s'}}]\n" "$$name" >/tmp/targets.yml
-        mkdir -p /tmp/rules
+        # Quote the name for YAML, and then for sed.
+        name=$$(printf %s "$$QUORATE_CLUSTER" | tr -d '\r\n' | sed -e "s/'/''/g" -e 's/[\\&|]/\\&/g')
+        [ -z "$$name" ] || set -- -e "s|cluster: pve\(}*\)\$$|cluster: '$$name'\1|"
         case $$QUORATE_HEARTBEAT in
-          on) ln -sf /etc/prometheus/heartbeat.yaml /tmp/rules ;;
+          on) set -- "$$@" -e 's|core\.yaml|./*.yaml|' ;;
           off) ;;
-          *) echo 'Set QUORATE_HEARTBEAT in .env to on or off.' >&2; exit 1 ;;
+          *) echo 'The heartbeat is off. Set QUORATE_HEARTBEAT in .env to on or off.' >&2 ;;
         esac
-        exec prometheus --config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/prometheus \
+
+        config=/etc/prometheus/prometheus.yml
+        if [ $$# -gt 0 ]; then
+          mkdir -p /tmp/config
+          ln -sfn /etc/prometheus/* /tmp/config/ # for the relative paths in the copy
+          sed "$$@" "$$config" >/tmp/config/from-env.yml
+          config=/tmp/config/from-env.yml
+        fi
+        exec prometheus --config.file="$$config" --storage.tsdb.path=/prometheus \
           --storage.tsdb.retention.time=90d --rules.alert.for-grace-period=0s --web.listen-address=127.0.0.1:9090
     volumes:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro

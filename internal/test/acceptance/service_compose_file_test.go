@@ -136,7 +136,7 @@ func (c bareCompose) mount(t *testing.T, service composeService) (root string) {
 		if _, isNamed := c.Volumes[source]; isNamed {
 			makeDir(t, target)
 		} else {
-			c.put(t, target, strings.ReplaceAll(readExample(t, "compose/"+source), "/tmp/", root+"/tmp/"))
+			c.put(t, target, readExample(t, "compose/"+source))
 		}
 	}
 

@@ -168,41 +168,73 @@ func TestComposeOpensTheStatusPageOnlyOnRequest(t *testing.T) {
 }
 
 func TestComposeGivesPrometheusTheSettingsOfEnv(t *testing.T) {
-	const odd = "it's \"a\" $(id) `id` \\n %s}}] # /é"
-	for _, tt := range []struct {
-		env                   map[string]string
-		cluster               string
-		hasHeartbeat, refuses bool
-	}{
-		{env: nil, cluster: "pve"},
-		{env: envValues(readExample(t, "compose/env.example")), cluster: "pve"},
-		{env: map[string]string{"QUORATE_CLUSTER": "null", "QUORATE_HEARTBEAT": "on"}, cluster: "null", hasHeartbeat: true},
-		{env: map[string]string{"QUORATE_CLUSTER": odd}, cluster: odd},
-		{env: map[string]string{"QUORATE_HEARTBEAT": "yes"}, refuses: true},
-	} {
-		c := bareCompose{composeFile: readComposeFile(t), env: tt.env, ports: strings.NewReplacer(), bin: t.TempDir()}
-		if err := os.WriteFile(c.bin+"/prometheus", []byte("#!/bin/sh\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		root, argv, env := c.prepare(t, "prometheus")
-		cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
-		cmd.Env = env
-		if out, err := cmd.CombinedOutput(); (err != nil) != tt.refuses {
-			t.Fatalf("with %q: %v\n%s", tt.env, err, out)
-		}
-		if tt.refuses {
-			continue
-		}
+	const odd = "it's \"a\" $(id) `id` \\n \\1 & | %s}}] # /é"
+	shipped := readExample(t, "compose/prometheus.yml")
+	edited := strings.NewReplacer("cluster: pve", "cluster: pve-home", "[core.yaml]", "[core.yaml, heartbeat.yaml]").Replace(shipped)
+	example := envValues(readExample(t, "compose/env.example"))
 
-		var groups []struct{ Labels map[string]string }
-		text, err := os.ReadFile(root + "/tmp/targets.yml")
-		if err := errors.Join(err, yaml.Unmarshal(text, &groups)); err != nil || len(groups) != 1 || groups[0].Labels["cluster"] != tt.cluster {
-			t.Errorf("want the cluster %q in %s: %v", tt.cluster, text, err)
-		}
-		if _, err := os.Stat(root + "/tmp/rules/heartbeat.yaml"); (err == nil) != tt.hasHeartbeat {
-			t.Errorf("with %q, the rule of the heartbeat: %v", tt.env, err)
+	for _, tt := range []struct {
+		config         string
+		env            map[string]string
+		cluster, rules string
+	}{
+		{shipped, nil, "pve", "core.yaml"},
+		{shipped, example, "pve", "core.yaml"},
+		{shipped, map[string]string{"QUORATE_CLUSTER": "null", "QUORATE_HEARTBEAT": "on"}, "null", "core.yaml heartbeat.yaml"},
+		{shipped, map[string]string{"QUORATE_CLUSTER": odd}, odd, "core.yaml"},
+		{shipped, map[string]string{"QUORATE_CLUSTER": "home\r\n"}, "home", "core.yaml"},
+		{shipped, map[string]string{"QUORATE_HEARTBEAT": "of"}, "pve", "core.yaml"},
+		{edited, nil, "pve-home", "core.yaml heartbeat.yaml"},
+		{edited, example, "pve-home", "core.yaml heartbeat.yaml"},
+	} {
+		cluster, rules := clusterAndRules(t, configOfCompose(t, tt.config, tt.env))
+		if cluster != tt.cluster || rules != tt.rules {
+			t.Errorf("got the cluster %q and the rules %q, want %q and %q", cluster, rules, tt.cluster, tt.rules)
 		}
 	}
+}
+
+// configOfCompose returns the path of the configuration with which Compose starts Prometheus, given prometheus.yml and the values of .env.
+func configOfCompose(t *testing.T, config string, values map[string]string) string {
+	t.Helper()
+	c := bareCompose{composeFile: readComposeFile(t), env: values, ports: strings.NewReplacer(), bin: t.TempDir()}
+	if err := os.WriteFile(c.bin+"/prometheus", []byte("#!/bin/sh\necho \"${1#--config.file=}\"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	root, argv, env := c.prepare(t, "prometheus")
+	writeBelow(t, root+"/etc/prometheus/prometheus.yml", config)
+
+	cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
+	cmd.Env = env
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("with %q: %v", values, err)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// clusterAndRules returns the cluster of the first target in a configuration of Prometheus, and the names of the rule files that it finds.
+func clusterAndRules(t *testing.T, path string) (cluster, rules string) {
+	t.Helper()
+	var config struct {
+		Rules []string `yaml:"rule_files"`
+		Jobs  []struct {
+			Groups []struct{ Labels map[string]string } `yaml:"static_configs"`
+		} `yaml:"scrape_configs"`
+	}
+	text, err := os.ReadFile(path)
+	if err := errors.Join(err, yaml.Unmarshal(text, &config)); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+
+	var names []string
+	for _, pattern := range config.Rules {
+		files, _ := filepath.Glob(filepath.Join(filepath.Dir(path), pattern)) // a bad pattern matches nothing
+		for _, file := range files {
+			names = append(names, filepath.Base(file))
+		}
+	}
+	return config.Jobs[0].Groups[0].Labels["cluster"], strings.Join(names, " ")
 }
 
 func TestTheExampleOfAlertmanagerIsValidWithTheInhibitions(t *testing.T) {
