@@ -194,6 +194,7 @@ func TestTLSDoesNotChangeWithoutThePagers(t *testing.T) {
 func TestAnInterruptedInstallationIsNeverOpen(t *testing.T) {
 	testkit.SlowProvisioning(t)
 	w := withoutExporters(t)
+	w.Spec.Spec.Monitoring.Token.SecretOut = "token" // each run of a test has a new state directory
 	for allowed, finished := 1, false; !finished; allowed += 2 {
 		ctx, kill := context.WithCancel(t.Context())
 		made := 0
