@@ -3,9 +3,9 @@ package collector
 import "context"
 
 var certificateNotRenewed = NewGauge("quorate_certificate_renewal_failed",
-	"1 if the exporter must renew its certificate and cannot. Its log has the reason. Always 0 without `quorate setup --secure`.", "node")
+	"1 if the exporter must renew its certificate and cannot. Its log has the reason. Always 0 without a certificate from `quorate setup`.", "node")
 
-// A CertificateState says whether the exporter fails to renew the certificate that `quorate setup --secure` has created.
+// A CertificateState says whether the exporter fails to renew the certificate that `quorate setup` has created.
 type CertificateState struct {
 	Node          string
 	RenewalFailed bool
@@ -15,7 +15,7 @@ type CertificateState struct {
 func CertificateSpec() Spec {
 	return Spec{
 		Name: "certificate", Scope: Node,
-		Help:     "Renewal of the certificate of `quorate setup --secure`.",
+		Help:     "Renewal of the certificate of `quorate setup`.",
 		Families: []*Family{certificateNotRenewed},
 		Has:      func(s Sources) bool { return s.Certificate != nil },
 		Lacks:    "this machine is not a node of Proxmox VE",

@@ -320,7 +320,7 @@ groups:
           min_over_time(quorate:certificate_not_renewed[12h]) == 0
           or quorate:certificate_not_renewed and quorate:certificate_not_renewed offset 12h > 0
 
-      # With `quorate setup --secure`, each exporter renews its own certificate. Without it, the metric is 0.
+      # With TLS from `quorate setup`, each exporter renews its own certificate. Without it, the metric is 0.
       - alert: QuorateCertificateNotRenewed
         expr: |-
           quorate:certificate_not_renewed > 0

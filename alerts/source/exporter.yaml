@@ -247,7 +247,7 @@ groups:
         end: the values of Proxmox VE on node {{ $labels.node }} are current again
         description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
 
-      # With `quorate setup --secure`, each exporter renews its own certificate. Without it, the metric is 0.
+      # With TLS from `quorate setup`, each exporter renews its own certificate. Without it, the metric is 0.
       - alert: QuorateCertificateNotRenewed
         fault: max by (cluster, node) (quorate_certificate_renewal_failed)
         recorded_as: quorate:certificate_not_renewed
