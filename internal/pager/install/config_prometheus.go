@@ -127,10 +127,11 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 
 	const prometheusMetrics = "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|" +
 		"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"
+	const alertmanagerMetrics = "alertmanager_cluster_members|alertmanager_tls_transport_write_errors_total"
 	doc.Scrapes = append(doc.Scrapes,
 		relayJob,
 		c.pagerServiceJob(self, pager.PrometheusJob, pager.PrometheusPort, prometheusMetrics),
-		c.pagerServiceJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
+		c.pagerServiceJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, alertmanagerMetrics),
 	)
 
 	if c.Settings.RemoteWrite != "" {

@@ -113,9 +113,17 @@ groups:
     rules:
       # The Alertmanagers that are connected to this one are the pagers that work. A pager on a node that is down is expected back,
       # and NodeDown reports it. Without quorum, the nodes are unknown.
+      #
+      # With TLS, a killed Alertmanager can stay in the list of members, because a probe that cannot be sent does not count as failed.
+      # Packets are sent only to members, so lasting errors mean that one of them is gone.
       - alert: PagersMissing
         expr: |
-          max by (cluster) (alertmanager_cluster_members or up{job="pager-alertmanager"} == 1)
+          max by (cluster) (
+            alertmanager_cluster_members - 1
+              and on (cluster) increase(alertmanager_tls_transport_write_errors_total{connection_type="packet"}[3m]) > 0
+            or alertmanager_cluster_members
+            or up{job="pager-alertmanager"} == 1
+          )
           < on (cluster)
           (
             clamp_max(count by (cluster) (quorate:node_up), 3)

@@ -20,6 +20,21 @@ tests:
       - {eval_time: 135m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: [{labels: '{cluster="a"}', value: 1}]}
       - {eval_time: 145m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: []}
 
+  - name: a killed Alertmanager stays in the list of its peers, and is later started again
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="pager-alertmanager",instance="pve1"}', values: '1x90'}
+      - {series: 'alertmanager_cluster_members{cluster="a",job="pager-alertmanager",instance="pve1"}', values: '3x90'}
+      - {series: 'alertmanager_tls_transport_write_errors_total{cluster="a",job="pager-alertmanager",instance="pve1",connection_type="packet"}', values: '4x39 4+10x40 404x9'}
+      - {series: 'alertmanager_tls_transport_write_errors_total{cluster="a",job="pager-alertmanager",instance="pve1",connection_type="stream"}', values: '0+6x90'}
+      - {series: 'quorate:node_up{cluster="a",node="pve1"}', values: '1x90'}
+      - {series: 'quorate:node_up{cluster="a",node="pve2"}', values: '1x90'}
+      - {series: 'quorate:node_up{cluster="a",node="pve3"}', values: '1x90'}
+    promql_expr_test:
+      - {eval_time: 39m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: []}
+      - {eval_time: 75m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: [{labels: '{cluster="a"}', value: 1}]}
+      - {eval_time: 85m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: []}
+
   - name: one pager in a cluster of three
     interval: 1m
     input_series:
