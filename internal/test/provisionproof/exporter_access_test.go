@@ -182,13 +182,22 @@ func TestTLSDoesNotChangeWithoutThePagers(t *testing.T) {
 	m.Exporter.Secure = new(true)
 	m.Pager = spec.Pager{} // as after `quorate pager install`
 	var run command = plainApply
-	advice.Follow(t, "this run does not update the pagers on", attempt(t, w, &run), func(r advice.Reason) {
+	runSetup := func(r advice.Reason) {
 		r.Command("quorate setup --secure")
 		m.Pager.Nodes = w.Spec.NodeNames() // setup finds them
 		expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), operation.ExitOK)
 		m.Pager = spec.Pager{}
-	})
+	}
+	advice.Follow(t, "this run does not update the pagers on", attempt(t, w, &run), runSetup)
 	wantSecure(t, w, true)
+
+	// New secrets have a new CA and login, and give the Alertmanagers a new key.
+	oldKey := peerKey(t, w)
+	output(t, w, 1, "rm -f "+secure.SecretsFile)
+	advice.Follow(t, "this run does not update the pagers on", attempt(t, w, &run), runSetup)
+	if key := peerKey(t, w); key == "" || key == oldKey {
+		t.Error("the Alertmanagers have no new key")
+	}
 }
 
 func TestAnInterruptedInstallationIsNeverOpen(t *testing.T) {

@@ -115,8 +115,8 @@ func chooseAccess(o *op.Op, s securityState) accessChoice {
 	return accessUndecided
 }
 
-// planAccessChoice refuses a run that needs an answer first, and one that would change TLS without all nodes and pagers. It also names the
-// effect of TLS on exporters that were open.
+// planAccessChoice refuses a run that needs an answer first, and one that would change TLS or its secrets without all nodes and pagers. It
+// also names the effect of TLS on exporters that were open.
 func planAccessChoice(o *op.Op, s securityState) ([]engine.Change, error) {
 	if s.choice == accessUndecided {
 		c := engine.Change{Path: accessPath, Text: "choose whether the exporters get TLS and a login"}
@@ -124,13 +124,15 @@ func planAccessChoice(o *op.Op, s securityState) ([]engine.Change, error) {
 			"new settings. Run `quorate setup` with --secure or --no-secure. For `provision apply`, set spec.monitoring.exporter.secure "+
 			"to true or false. The answer is stored; see docs/guides/tls.md")}, nil
 	}
-	if s.on == s.wasSecure {
-		return nil, nil
-	}
 
 	c := engine.Change{Path: accessPath, To: "on", Text: "turn on TLS and the login"}
 	flag := "--secure"
-	if !s.on {
+	switch {
+	case s.on && s.wasSecure && s.secrets.CA == "": // the secrets were deleted, and the pagers have the old ones
+		c.Text = "replace the CA and the login of the pagers"
+	case s.on == s.wasSecure:
+		return nil, nil
+	case !s.on:
 		c = engine.Change{Path: accessPath, To: "off", Text: "turn off TLS and the login"}
 		flag = "--no-secure"
 	}
