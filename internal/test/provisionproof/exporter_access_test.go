@@ -141,9 +141,97 @@ func TestAPackageThatOthersCanReadIsNotClosedWithoutAnAnswer(t *testing.T) {
 	t.Run("opened by hand", func(t *testing.T) {
 		w := withoutExporters(t)
 		installPackageByHand(t, w, 2)
-		w.Fake.SetFile(2, packaging.FlagsFile, "ARGS=--web.listen-address=:9921\n")
-		refused(t, w, plainApply, accessQuestion)
+		for _, line := range []string{"ARGS=--web.listen-address=:9921\n", "QUORATE_LISTEN_ADDRESS=:9921\n"} {
+			w.Fake.SetFile(2, packaging.FlagsFile, line)
+			refused(t, w, plainApply, accessQuestion)
+		}
 	})
+}
+
+func TestAMachineThatJoinsWithTLSDoesNotCloseTheOthers(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
+	all := w.Spec
+	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter)
+	expect(t, w, applyWith(func(s *provision.Session) { s.Secure = new(false) }), operation.ExitOK)
+	forgetAccessAnswer(t, w)
+
+	w.Spec = all
+	w.Fake.SetFile(4, theSettings, packaging.ClusterArguments(secure.Flag)) // from `quorate setup` on the single node
+	refused(t, w, plainApply, accessQuestion)
+	expect(t, w, addNode(4, 3, ""), operation.ExitOK, "the status page and the metrics are open")
+	wantSecure(t, w, false)
+}
+
+func TestPagersAreRefusedUntilTheyCanReadTheExporters(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	w := withoutExporters(t)
+	for i := range w.Spec.NodeNames() {
+		installPackageByHand(t, w, i+1)
+	}
+	installPagers := applyEdited(func(s *provision.Session) {
+		s.Spec.Spec.Monitoring = spec.Monitoring{Pager: spec.Pager{Nodes: s.Spec.NodeNames(), Notify: []string{"me@example.com"}}}
+		s.Options.Target = []string{"pager"}
+	})
+
+	refused(t, w, installPagers, "listen only on localhost", "run `quorate setup` first")
+	expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK)
+	expect(t, w, installPagers, operation.ExitOK)
+	must(t, monitoringGaps(w, 3))
+}
+
+func TestAFailedReadDoesNotChangeTLS(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	installed := func(t *testing.T) *World {
+		w := withoutExporters(t)
+		expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK)
+		return w
+	}
+	for name, tt := range map[string]struct {
+		cluster func(*testing.T) *World
+		paths   []string
+	}{
+		"open":   {openAsOfAnEarlierRelease, []string{theUnit, theSettings, packaging.FlagsFile}},
+		"secure": {installed, []string{secure.SecretsFile, secure.PasswordFile, theSettings, secure.KeyPairFile}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := tt.cluster(t)
+			before := len(w.Writes())
+			for _, path := range tt.paths {
+				o := start(t.Context(), t, w, monitoringWith(steps.Flags{}), func(what string, _ bool) error {
+					if strings.Contains(what, path) {
+						return context.DeadlineExceeded
+					}
+					return nil
+				})
+				if writes := w.Writes()[before:]; o.code == operation.ExitOK || len(writes) > 0 || strings.Contains(o.said, accessQuestion) {
+					t.Fatalf("without %s: exit code %d, writes %q\n%s", path, o.code, writes, o.said)
+				}
+			}
+		})
+	}
+}
+
+func TestAnInterruptedSwitchToTLSNeedsNoSecondAnswer(t *testing.T) {
+	testkit.SlowProvisioning(t)
+	w := openAsOfAnEarlierRelease(t)
+	ctx, kill := context.WithCancel(t.Context())
+	defer kill()
+	start(ctx, t, w, monitoringWith(steps.Flags{Secure: new(true)}), func(string, bool) error {
+		if settings, _, _ := w.Fake.FileOf(1, theSettings); strings.Contains(settings, secure.Flag) {
+			kill()
+		}
+		return ctx.Err()
+	})
+	if _, _, switched := w.Fake.FileOf(3, theSettings); switched {
+		t.Fatal("the run was not cut off between the nodes")
+	}
+
+	expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK)
+	wantSecure(t, w, true)
+	expect(t, w, undoSetup, operation.ExitOK)
+	expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK, "create a CA")
+	wantSecure(t, w, true)
 }
 
 func TestSomeRunsKeepOpenExportersWithoutAnAnswer(t *testing.T) {
@@ -229,4 +317,8 @@ func TestAnInterruptedInstallationIsNeverOpen(t *testing.T) {
 		}
 	}
 	wantSecure(t, w, true)
+	for i, name := range w.Spec.NodeNames() {
+		must(t, refusal(w, output(t, w, 1, "cat "+secure.CAFile), i+1, name))
+	}
+	expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK, "Nothing to change")
 }

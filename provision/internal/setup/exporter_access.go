@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -46,7 +47,7 @@ func readInstalledAccess(o *op.Op) (a installedAccess, err error) {
 			a.secured = append(a.secured, f.node)
 		case strings.Contains(f.dropIn, openByChoice):
 			a.chosenOpen = append(a.chosenOpen, f.node)
-		case isLocalOnly(f.dropIn) && !listenFlag.MatchString(f.flags): // the flag overrides the drop-in
+		case isLocalOnly(f.dropIn) && !listenFlag.MatchString(f.flags): // the user's address overrides the drop-in
 			a.localOnly = append(a.localOnly, f.node)
 		}
 	}
@@ -90,7 +91,7 @@ const (
 // chooseAccess decides whether the exporters have TLS and a login after this run. The loss of the secrets does not turn them off; only an
 // answer of the user does.
 func chooseAccess(o *op.Op, s securityState) accessChoice {
-	installsExporters := o.Want().Monitoring.Exporter.Install && o.RunsStep("exporter")
+	installsExporters := runsExporterStep(o)
 	answer := o.Secure
 	if answer == nil && installsExporters {
 		answer = o.Want().Monitoring.Exporter.Secure
@@ -153,6 +154,19 @@ func planAccessChoice(o *op.Op, s securityState) ([]engine.Change, error) {
 		Text: "your own Prometheus and Grafana cannot read the exporters until they have the CA and the password",
 		Note: "`quorate setup` prints the new scrape job at its end; see docs/guides/tls.md",
 	}}, nil
+}
+
+// checkReachable returns an error if an exporter serves only its own machine after this run, so that no pager could read it.
+func checkReachable(o *op.Op, s securityState) error {
+	if len(s.localOnly) == 0 || runsExporterStep(o) {
+		return nil
+	}
+	err := errors.New("the pagers could not read the exporters on " + strings.Join(s.localOnly, ", ") + ", which listen only on localhost")
+	return op.Advise(err, "", "run `quorate setup` first")
+}
+
+func runsExporterStep(o *op.Op) bool {
+	return o.Want().Monitoring.Exporter.Install && o.RunsStep("exporter")
 }
 
 // pagersLeftOut returns the nodes with a pager that this run does not update.

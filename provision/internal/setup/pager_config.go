@@ -31,6 +31,9 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 	if err != nil {
 		return c, err
 	}
+	if err := checkReachable(o, security); err != nil {
+		return c, err
+	}
 	if c.Program, err = installedProgram(o); err != nil {
 		return c, err
 	}
@@ -128,7 +131,7 @@ func installedProgram(o *op.Op) (string, error) {
 // These match the flags in /etc/default/quorate that change how the pager must connect to the exporter. They skip lines that are commented
 // out.
 var (
-	listenFlag    = regexp.MustCompile(`(?m)^[^#\n]*--web\.listen-address[= ]["']?[^"'\s]*:(\d+)`)
+	listenFlag    = regexp.MustCompile(`(?m)^[^#\n]*(?:--web\.listen-address[= ]|QUORATE_LISTEN_ADDRESS=)["']?[^"'\s]*:(\d+)`)
 	webConfigFlag = regexp.MustCompile(`(?m)^[^#\n]*--web\.config\.file[= ]["']?([^"'\s]+)`)
 )
 
