@@ -29,12 +29,15 @@ func (c *Cluster) UseLoginFiles() {
 }
 
 // CopyLoginFiles returns the shell commands that write the LoginFiles on the machine with Prometheus. host is a node of the cluster.
+//
+// A pipe from ssh would replace a working file by an empty one if ssh fails. The commands are joined, because the first ssh would
+// otherwise read the pasted second command as its input.
 func CopyLoginFiles(cluster, host string) string {
-	const command = "  ssh %s cat %s |\n    install %s /dev/stdin %s\n"
+	const command = "  (text=$(ssh %s cat %s) &&\n    printf '%%s\\n' \"$text\" | install %s /dev/stdin %s)"
 	caFile, passwordFile := LoginFiles(cluster)
 	node := shellquote.Word("root@" + host)
-	return fmt.Sprintf(command, node, secure.CAFile, "-m 644", shellquote.Word(caFile)) +
-		fmt.Sprintf(command, node, secure.PasswordFile, "-m 640 -g prometheus", shellquote.Word(passwordFile))
+	return fmt.Sprintf(command, node, secure.CAFile, "-m 644", shellquote.Word(caFile)) + " &&\n" +
+		fmt.Sprintf(command, node, secure.PasswordFile, "-m 640 -g prometheus", shellquote.Word(passwordFile)) + "\n"
 }
 
 // A CoreJob is the scrape job for core.yaml and the exporters on the nodes of one cluster.
