@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
@@ -56,6 +57,7 @@ func TestNoSecretLeavesTheProgram(t *testing.T) {
 		for _, format := range testkit.Sample(t, []string{provision.FormatText, provision.FormatJSON, provision.FormatJSONL}, 1) {
 			t.Run(string(v)+" "+format, func(t *testing.T) {
 				w, log := watched(t, v)
+				w.Spec.Spec.Monitoring.Exporter.Secure = nil // the default, with more secrets
 				s, out, stderr := newSession(t, w, format)
 				s.Preflight, s.Ignore = true, []string{"all"}
 				// What fails quotes what it was given.
@@ -96,7 +98,7 @@ func TestNoSecretLeavesTheProgram(t *testing.T) {
 					}
 				}
 				seen.files(t, s.StateDir)
-				seen.hold(t, w.secrets(t))
+				seen.hold(t, append(w.secrets(t), secretsOfTLS(t, w)...))
 				if len(seen) < 5+2+2*4 || !strings.Contains(seen["argv"], "ceph auth") {
 					t.Errorf("looked at %d places only", len(seen))
 				}
@@ -122,6 +124,14 @@ func (w *World) secrets(t *testing.T) []string {
 		}
 	}
 	return append(out, "PVE:root@pam:", "PVEAuthCookie") // tickets
+}
+
+// secretsOfTLS returns the passwords of the exporters, and the first line of the CA's key.
+func secretsOfTLS(t *testing.T, w *World) []string {
+	t.Helper()
+	stored, err := secure.ParseSecrets(output(t, w, 1, "cat "+secure.SecretsFile))
+	must(t, err)
+	return []string{strings.TrimSpace(output(t, w, 1, "cat "+secure.PasswordFile)), stored.Login, strings.Split(stored.CAKey, "\n")[1]}
 }
 
 // hold demands that no place has a secret, in no form.
