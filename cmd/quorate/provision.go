@@ -77,12 +77,14 @@ func newProvisionPlan(parent *kingpin.CmdClause) subcommand {
 	out := c.Flag("out", "Also save the plan to this file, for apply --plan.").PlaceHolder("PLAN.json").String()
 	prune := pruneFlag(c)
 	accept := acceptRefusalsFlag(c)
+	rotateCA := rotateCAFlag(c)
 	detailed := c.Flag("detailed-exitcode", "Return exit code 2 if there are changes.").Bool()
 	f.addTokenFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			s.Prune = *prune
 			s.Accept = splitList(*accept)
+			s.RotateCA = *rotateCA
 			return s.Plan(ctx, *out, *detailed)
 		})
 	}}
@@ -146,6 +148,9 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 
 			isPartial := len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0
 			s.Next = afterApply(s.Spec, f.clusterFlags(), isPartial)
+			if s.RotateCA && !isPartial && s.Spec.Spec.Monitoring.Exporter.Install {
+				s.Next = afterNewCA(f.clusterFlags())
+			}
 			code, err := s.Apply(ctx, want)
 			if err == nil && !isPartial && s.Spec.Spec.Monitoring.Exporter.Install {
 				printExporterAccess(ctx, stdout, stderr, s)

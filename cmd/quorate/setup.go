@@ -95,13 +95,18 @@ func nextAfterSetup(s *provisionSession, clusterFlags string) string {
 	case s.DropOldCA:
 		return "remove the old Quorate CA from your browsers, and copy " + secure.CAFile + " again to your own Prometheus and Grafana: it now has only the new CA"
 	case s.RotateCA:
-		return "copy " + secure.CAFile + " from a node to your browsers, your own Prometheus and Grafana. Then run `quorate setup --drop-old-ca" + clusterFlags + "`"
+		return afterNewCA(clusterFlags)
 	case s.Prometheus != "" && s.Prometheus != "none":
 		return "open the status page, and check that it shows alerts and history"
 	case len(s.Spec.Spec.Monitoring.Pager.Nodes) > 0:
 		return "`quorate pager test" + clusterFlags + "` sends a test alert"
 	}
 	return afterSetup(clusterFlags)
+}
+
+// afterNewCA returns the next step for the user after a run with --rotate-ca.
+func afterNewCA(clusterFlags string) string {
+	return "copy " + secure.CAFile + " from a node to your browsers, your own Prometheus and Grafana. Then run `quorate setup --drop-old-ca" + clusterFlags + "`"
 }
 
 // printFirewallAdvice writes the advice about the firewall for the port of the exporter. A failed check does not fail the command.

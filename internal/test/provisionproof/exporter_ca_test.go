@@ -174,13 +174,21 @@ func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
 	apply(t, w)
 	expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), operation.ExitOK)
 
+	old := output(t, w, 1, "cat "+secure.CAFile)
+
 	w.Spec = all
+	refused(t, w, plainApply, "cannot create a certificate for pve4 at 10.0.10.14", "--rotate-ca")
+	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+		s.RotateCA = true
+		return s.Plan(ctx, "", false)
+	}, operation.ExitOK, "--rotate-ca` makes these changes")
 	refused(t, w, addNode(4, 3, ""), "cannot create a certificate for pve4 at 10.0.10.14", "--rotate-ca")
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		s.RotateCA = true
 		return addNode(4, 3, "")(ctx, s)
-	}, operation.ExitOK, "--drop-old-ca")
+	}, operation.ExitOK, "add pve4 to their targets", "Then: run `quorate setup --drop-old-ca`")
 	must(t, monitoringGaps(w, 4))
+	must(t, refusal(w, old, 1, secure.ServerName)) // the user's Prometheus still reads the other nodes
 	for _, host := range []string{"pve4", "10.0.10.14"} {
 		must(t, refusal(w, output(t, w, 1, "cat "+secure.CAFile), 4, host))
 	}
