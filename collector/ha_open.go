@@ -2,6 +2,7 @@ package collector
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
@@ -30,17 +31,27 @@ func withOpenFailovers(open *faults.Open, all []hawatch.Condition) []hawatch.Con
 		}
 	}
 
-	// If this exporter has the condition, it also knows whether that is over.
+	all = slices.Clip(all)
 	counted := open.Follow(faults.LostHAGuest, begun, func(f *faults.Fault) pve.Bool {
-		return pve.Bool{V: hasAny[f.Object] && !hasLost[f.Object], Known: true}
+		// If this exporter has the condition, it also knows whether that is over.
+		if hasLost[f.Object] {
+			return pve.Bool{Known: true}
+		}
+		// Without a 0, the rules keep the last value for 90 s. The alert would then end during the next start of the guest.
+		if !hasAny[f.Object] {
+			all = append(all, lostCondition(*f, 0))
+		}
+		return pve.Bool{V: hasAny[f.Object], Known: true}
 	})
 
-	all = slices.Clip(all)
 	for _, f := range counted {
 		if c, isGivenUp := givenUp[f.Object]; isGivenUp && !hasLost[f.Object] {
-			lost := hawatch.Subject{Kind: hawatch.KindLost, ID: f.Object, Node: f.Node}
-			all = append(all, hawatch.Condition{Subject: lost, Lasted: c.Lasted})
+			all = append(all, lostCondition(f, c.Lasted))
 		}
 	}
 	return all
+}
+
+func lostCondition(f faults.Fault, lasted time.Duration) hawatch.Condition {
+	return hawatch.Condition{Subject: hawatch.Subject{Kind: hawatch.KindLost, ID: f.Object, Node: f.Node}, Lasted: lasted}
 }

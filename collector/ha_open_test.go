@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -41,5 +42,16 @@ func TestAFailedFailoverKeepsItsLostNodeAcrossARestart(t *testing.T) {
 		if got != tt.want {
 			t.Errorf("%s: the lost node is %q, want %q", tt.name, got, tt.want)
 		}
+	}
+}
+
+func TestTheEndOfAFailoverFromBeforeARestartIsReported(t *testing.T) {
+	lost := hawatch.Subject{Kind: hawatch.KindLost, ID: "qemu/100", Node: "pve2"}
+	open := faults.NewOpen(time.Now)
+	withOpenFailovers(open, []hawatch.Condition{{Subject: lost, Lasted: time.Minute}})
+
+	disabled := []hawatch.Condition{{Subject: hawatch.Subject{Kind: hawatch.KindError, ID: "qemu/100"}}}
+	if got := withOpenFailovers(open, disabled); !slices.Contains(got, hawatch.Condition{Subject: lost}) {
+		t.Errorf("the conditions %v lack the end of %v", got, lost)
 	}
 }
