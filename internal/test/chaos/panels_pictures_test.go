@@ -30,7 +30,7 @@ func TestDashboardPictures(t *testing.T) {
 	draw("quorum", tokenDemoLost+usualInterval, 17)
 	draw("ha", tokenDemoLost+usualInterval, 24)
 
-	withToken := newPainter(t, script, playTokenDemo(t))
+	withToken := newPainter(t, script, playTokenDemo(t, 0))
 	withToken.draw(t, "cluster", tokenDemoHealthy, filepath.Join(dir, "dashboard-cluster-healthy.png"), "--lines=25")
 }
 
@@ -57,7 +57,7 @@ func TestAllDashboardPictures(t *testing.T) {
 		}
 	}
 
-	t.Run("token", func(t *testing.T) { drawAll(t, "token", playTokenDemo(t)) })
+	t.Run("token", func(t *testing.T) { drawAll(t, "token", playTokenDemo(t, 1)) })
 	t.Run("night", func(t *testing.T) {
 		newPainter(t, script, playNight(t).engine).draw(t, "cluster", nightLasts, filepath.Join(dir, "cluster-token-morning.png"), flags...)
 	})

@@ -22,7 +22,8 @@ const (
 )
 
 // playTokenDemo returns the Prometheus of an exporter with only a token, after two migrations and the loss of a node in the demo's cluster.
-func playTokenDemo(t *testing.T) (e *engine) {
+// No backup job selects its last withoutJob guests.
+func playTokenDemo(t *testing.T, withoutJob int) (e *engine) {
 	b := coreAloneBundle(t)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(epoch()))
@@ -37,7 +38,7 @@ func playTokenDemo(t *testing.T) (e *engine) {
 		r := startTokenRun(t, b, k.world, k)
 		r.job.Name = rulegen.DefaultNames().NodeJob // a panelReader has no menu Job
 		r.api.step(func() {
-			r.api.amend = d.addUsage
+			r.api.amend = func(request string, answer any) any { return d.addUsage(request, answer, withoutJob) }
 			r.api.addLoad = d.addLoad
 		})
 		step := func() {
@@ -69,8 +70,8 @@ func (d *Demo) planEvents(t *testing.T) {
 	k.after(tokenDemoHealthy+tick, func() { k.cutPower(k.nodes[2], never) })
 }
 
-// addUsage adds Ceph's load, the used space and a guest without a backup job to an answer of the API. Only the dashboards need them.
-func (d *Demo) addUsage(request string, answer any) any {
+// addUsage adds Ceph's load, the used space and the guests without a backup job to an answer of the API. Only the dashboards need them.
+func (d *Demo) addUsage(request string, answer any, withoutJob int) any {
 	k := d.week
 	pool := k.storageNamed("rbd")
 	switch path.Base(request) {
@@ -98,8 +99,11 @@ func (d *Demo) addUsage(request string, answer any) any {
 			pgs["read_op_per_sec"], pgs["write_op_per_sec"] = int64(rates.ReadOps), int64(rates.WriteOps)
 		}
 	case "not-backed-up":
-		g := k.guests[len(k.guests)-1]
-		return []object{{"vmid": g.vmid, "type": g.kind, "name": g.name}}
+		rows := []object{}
+		for _, g := range k.guests[len(k.guests)-withoutJob:] {
+			rows = append(rows, object{"vmid": g.vmid, "type": g.kind, "name": g.name})
+		}
+		return rows
 	}
 	return answer
 }

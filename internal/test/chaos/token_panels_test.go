@@ -14,7 +14,7 @@ import (
 func TestDashboardsWithAToken(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	e := playTokenDemo(t)
+	e := playTokenDemo(t, 1)
 	at := func(since time.Duration) panelReader {
 		return panelReader{engine: e, now: epoch().Add(since + 2*time.Second), span: since}
 	}
