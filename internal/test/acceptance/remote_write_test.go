@@ -67,10 +67,15 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	// Until a new pager has 9 scrapes and has evaluated them, QuorateScrapeIntervalTooLong can be pending. The store would show that
 	// at another time. One wait for all these samples would be too close to the limit of awaitResult.
 	awaitResult(t, storeURL, fmt.Sprintf(hasSamples, 14))
-	addEndedAlert(t, storeURL, "west")
+	panels := allShown(t)
 	for name, p := range own {
-		compareDashboards(t, name, p.prometheus(), storeURL)
+		compareDashboards(t, panels, name, p.prometheus(), storeURL)
 	}
+
+	// Only the store gets this alert, so its table of past alerts must differ.
+	addEndedAlert(t, storeURL, "west")
+	listsPastAlerts := func(s shown) bool { return strings.HasPrefix(s.panel, "Alerts of this time range") }
+	compareDashboards(t, slices.DeleteFunc(panels, listsPastAlerts), "west", own["west"].prometheus(), storeURL)
 
 	store.stop(syscall.SIGKILL)
 	west.noQuorum.Store(true)
@@ -87,7 +92,7 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 // addEndedAlert gives the store an alert that is too old for a panel, but for which VictoriaMetrics still reads an empty series.
 func addEndedAlert(t *testing.T, storeURL, cluster string) {
 	t.Helper()
-	const ago = 6 * time.Minute
+	const ago = 7 * time.Minute // a single sample has a value for a little over 6 minutes, and is read for 10
 	series := fmt.Sprintf(`ALERTS{cluster=%q,subject="quorum",alertname="NodeDown",alertstate="firing"}`, cluster)
 	sample := fmt.Sprintln(series, 1, time.Now().Add(-ago).UnixMilli())
 
@@ -119,11 +124,11 @@ func (p installedPager) startRelay(t *testing.T, notify []relay.Address) {
 
 // compareDashboards checks that each panel shows the same rows in the store as in the pager of the cluster, and each tile that
 // counts something the same number.
-func compareDashboards(t *testing.T, cluster, ofPager, ofStore string) {
+func compareDashboards(t *testing.T, panels []shown, cluster, ofPager, ofStore string) {
 	t.Helper()
 	variables := strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "3h", "$cluster", cluster, "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
 	queries, withData := 0, 0
-	for _, s := range allShown(t) {
+	for _, s := range panels {
 		rows := func(url string) []string {
 			result, err := ask(t, url, variables.Replace(s.expr))
 			if err != nil {
