@@ -96,7 +96,10 @@ put /tmp/quorate.deb <quorate.deb
 inside dpkg --install /tmp/quorate.deb
 rm "$root"/{tmp/quorate.deb,usr/sbin/policy-rc.d}
 # The package serves only its own machine until it is set up, and the tests scrape from the host.
-echo 'ARGS="--web.listen-address=:9921 --collector.timeout=25s --web.default-timeout=30s"' | put /etc/default/quorate
+put /etc/default/quorate <<'END'
+QUORATE_LISTEN_ADDRESS=:9921
+ARGS="--collector.timeout=25s --web.default-timeout=30s"
+END
 
 cp "$root"/boot/vmlinuz-* vmlinuz
 rm -r "$root"/boot/* "$root"/var/lib/apt/lists/*_* "$root/usr/share/man"
