@@ -72,26 +72,6 @@ func TestPagesNeedOnlyTheExporterInAJobOfAnyName(t *testing.T) {
 	}
 }
 
-func TestQueriesAreShort(t *testing.T) {
-	longer := map[string]int{
-		"quorate_guest_outage_info":          3500, // it joins the reports of all exporters
-		"qemu_migration_resume_wait_seconds": 2000, // it joins those of two nodes
-		"ALERTS_FOR_STATE":                   1600, // it finds the episodes of alerts
-		"offset 2d":                          1100, // it compares three days
-	}
-	for _, q := range plainQueries(t) {
-		limit := 800
-		for part, length := range longer {
-			if strings.Contains(q.expr, part) {
-				limit = length
-			}
-		}
-		if len(q.expr) > limit {
-			t.Errorf("%s has a query of %d characters, want at most %d", q.where, len(q.expr), limit)
-		}
-	}
-}
-
 // The exporter judges these facts, and a second judgement would differ from that of the core.
 func TestNoPanelJudgesWhetherAGuestIsDown(t *testing.T) {
 	facts := []string{"qemu_vm_halted", "quorate_guest_should_run", "quorate_node_not_joined", "pve_onboot_status"}

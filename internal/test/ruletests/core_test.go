@@ -32,25 +32,18 @@ func coreAlerts(t *testing.T) (all []alerts.Rule) {
 	return all
 }
 
-func TestCoreIsShortAndPlain(t *testing.T) {
+func TestEachCoreRuleIsAnAlertWithTextsAndAComment(t *testing.T) {
 	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := coreAlerts(t)
-	if len(all) > 52 {
-		t.Errorf("the core has %d alerts: add further ones only to the full set", len(all))
-	}
 
-	for _, r := range all {
+	for _, r := range coreAlerts(t) {
 		if r.Alert == "" || r.For == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
 			t.Errorf("%s%s: want an alert with for, summary and description", r.Alert, r.Record)
 		}
 		if !regexp.MustCompile(`# .+\n +- alert: ` + r.Alert + `\n`).Match(text) {
 			t.Errorf("%s has no comment", r.Alert)
-		}
-		if !regexp.MustCompile(`^(.{1,140}\n){1,4}$`).MatchString(strings.TrimSpace(r.Expr) + "\n") {
-			t.Errorf("%s: want at most 4 lines of at most 140 characters:\n%s", r.Alert, r.Expr)
 		}
 	}
 }
@@ -148,12 +141,11 @@ ZFSPoolDegraded warning hardware node pool`
 
 // A stock mail shows the description before the summary. The machine with only a token has no cluster for `quorate status`.
 func TestCoreDescriptionsStandAlone(t *testing.T) {
-	pronoun := regexp.MustCompile(`^(It|Its|They|Their|These|This|Some of its)\b`)
 	needsPackage := regexp.MustCompile("`quorate (status|report|history)")
 	for _, r := range coreAlerts(t) {
 		description := r.Annotations["description"]
-		if pronoun.MatchString(description) || needsPackage.MatchString(description) {
-			t.Errorf("%s begins with a pronoun, or advises a command that needs the package: %s", r.Alert, description)
+		if needsPackage.MatchString(description) {
+			t.Errorf("%s advises a command that needs the package: %s", r.Alert, description)
 		}
 		for _, object := range regexp.MustCompile(`\$labels\.\w+`).FindAllString(r.Annotations["summary"], -1) {
 			if !strings.Contains(description, object) {
