@@ -11,14 +11,14 @@ import (
 )
 
 // NamesRecord is a recorded series whose labels have the Names, so that other programs can read them from Prometheus. It does not exist
-// for the DefaultNames.
+// for the DefaultNames. The bundles that users have installed record these labels, so their names never change.
 const NamesRecord = "quorate:names"
 
 // RecordFile returns a rule file that records NamesRecord.
 func (n Names) RecordFile() ([]byte, error) {
 	labels := map[string]string{"jobs": strings.Join(n.Jobs(), ",")}
 	switch {
-	case len(n.Beside) > 0: // without the label prefix, which version 0.9.0 on a node would put before all CompatibleMetrics
+	case len(n.Beside) > 0:
 		labels["beside"] = JoinExporters(n.Beside)
 		labels["beside_prefix"] = n.Prefix
 	case n.Prefix != "":

@@ -314,11 +314,9 @@ func eventRisk(s cluster.State, a cluster.Alert) (p cluster.Problem, is bool) {
 	return p, true
 }
 
-// mayBeAbout reports whether the alert can be about an object. The object "" stands for all objects, on either side. The exporters of older
-// releases send only Detail.
+// mayBeAbout reports whether the alert can be about an object. The object "" stands for all objects, on either side.
 func mayBeAbout(a cluster.Alert, object string) bool {
-	own := cmp.Or(a.Object, a.Detail)
-	return own == "" || object == "" || own == object
+	return a.Object == "" || object == "" || a.Object == object
 }
 
 // worstAlert returns the most serious firing alert for which matches is true. It considers only warnings and critical alerts.

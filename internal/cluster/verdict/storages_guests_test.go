@@ -217,14 +217,14 @@ func TestAnAlertJoinsOnlyTheProblemThatItIsAbout(t *testing.T) {
 		alert cluster.Alert
 		joins bool
 	}{
-		{cluster.Alert{Code: cluster.StorageFull, Detail: "nas"}, false},
+		{cluster.Alert{Code: cluster.StorageFull, Object: "nas"}, false},
 		{cluster.Alert{Code: cluster.StorageFull}, false},
-		{cluster.Alert{Code: cluster.StorageFull, Node: "pve2", Detail: "data"}, false},
-		{cluster.Alert{Code: cluster.StorageFull, Node: "pve2", Detail: "/"}, true},
-		{cluster.Alert{Code: cluster.CephHealthWarning, Detail: "B"}, false},
-		{cluster.Alert{Code: cluster.CephHealthWarning, Detail: "A"}, true},
-		{cluster.Alert{Code: cluster.ZFSPoolDegraded, Node: "pve1", Detail: "rpool"}, false},
-		{cluster.Alert{Code: cluster.ZFSPoolDegraded, Node: "pve1", Detail: "tank"}, true},
+		{cluster.Alert{Code: cluster.StorageFull, Node: "pve2", Object: "data"}, false},
+		{cluster.Alert{Code: cluster.StorageFull, Node: "pve2", Object: "/"}, true},
+		{cluster.Alert{Code: cluster.CephHealthWarning, Object: "B"}, false},
+		{cluster.Alert{Code: cluster.CephHealthWarning, Object: "A"}, true},
+		{cluster.Alert{Code: cluster.ZFSPoolDegraded, Node: "pve1", Object: "rpool"}, false},
+		{cluster.Alert{Code: cluster.ZFSPoolDegraded, Node: "pve1", Object: "tank"}, true},
 	} {
 		tt.alert.Severity = cluster.Warning
 		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{tt.alert}})

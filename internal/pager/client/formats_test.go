@@ -46,15 +46,15 @@ func TestReleasesExchangeAStory(t *testing.T) {
 	})
 }
 
-func TestReleasesExchangeTheFilesOfTheRelay(t *testing.T) {
-	const answer = `[{"format":1,"node":"pve1","name":"sent.json","unsaved":true}]` + "\n"
-	files := []collector.PagerFile{{Node: "pve1", Name: "sent.json", Unsaved: true}}
+// During an upgrade, the relay of the last release still answers.
+func TestTheFilesOfTheLastRelayAreRead(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `[{"format":1,"node":"pve1","name":"sent.json","unsaved":true}]`)
+	}))
+	defer server.Close()
 
-	var written strings.Builder
-	if err := WriteRelayFiles(&written, files); err != nil || written.String() != answer {
-		t.Errorf("the answer is %s: %v", &written, err)
+	got, err := Pager{Relay: server.URL, Client: server.Client()}.RelayFiles(t.Context())
+	if want := []collector.PagerFile{{Node: "pve1", Name: "sent.json", Unsaved: true}}; err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v", got, err)
 	}
-	checkFormats(t, answer, files, func(s *httptest.Server) ([]collector.PagerFile, error) {
-		return Pager{Relay: s.URL, Client: s.Client()}.RelayFiles(t.Context())
-	})
 }
