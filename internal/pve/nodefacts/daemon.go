@@ -78,7 +78,7 @@ func (r *Reader) fail(t task, n Node, err error) {
 // readGuarded reads a fact while its lane is closed in the Store, so that it stays closed if the exporter is killed.
 func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (hangs bool) {
 	of := nodeLane{n.Name, t.lane()}
-	h := &hold{Node: n.Name, Lane: t.lane(), Fact: t.name(), Sent: moment{At: r.now(), Uptime: n.Uptime}, isAwaited: true}
+	h := &hold{Node: n.Name, Lane: t.lane(), Key: t.key(), Sent: moment{At: r.now(), Uptime: n.Uptime}, isAwaited: true}
 	r.setHold(of, h)
 
 	// systemctl ends by itself when systemd does not answer, so a full disk of the exporter need not stop the reads of services.

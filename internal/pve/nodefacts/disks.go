@@ -25,14 +25,12 @@ type Disk struct {
 	Wear    *float64 `json:"wear"`    // the used fraction of the rated endurance; nil if it is unknown
 }
 
-const smartFact = "the health of disks"
-
 // doubtfulWear is the wear from which the attributes of a SATA disk are read.
 const doubtfulWear = 0.5
 
 // Disks returns the fact of smartctl. Its interval is long, because the call of smartctl in Proxmox VE wakes a disk in standby.
 func Disks() Fact[[]Disk] {
-	return Fact[[]Disk]{Name: smartFact, Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
+	return Fact[[]Disk]{Key: keyOfSMART, Name: "the health of disks", Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
 }
 
 // A diskRow is a row of disks/list.

@@ -23,7 +23,8 @@ const (
 
 // A Fact is something that each online node is asked for in the background.
 type Fact[T any] struct {
-	Name  string // in the Store and in errors
+	Key   string // in the Store, so it never changes; a fact of the lane InProxy needs none
+	Name  string // in errors and on the page
 	Lane  Lane
 	Every time.Duration
 	// Read gets the last value of the node, or the zero value. Outside of the lane InProxy, T is stored as JSON.
@@ -71,6 +72,7 @@ type reading[T any] struct {
 
 // A task is a Values without its type. Except for read, its methods need the lock of the Reader.
 type task interface {
+	key() string
 	name() string
 	lane() Lane
 	isDue(n Node, joins bool) bool
@@ -123,6 +125,7 @@ func (v *Values[T]) Recent() map[string]T {
 	return all
 }
 
+func (v *Values[T]) key() string  { return v.fact.Key }
 func (v *Values[T]) name() string { return v.fact.Name }
 func (v *Values[T]) lane() Lane   { return v.fact.Lane }
 

@@ -16,7 +16,7 @@ const restartInterval = time.Minute
 type hold struct {
 	Node string `json:"node"`
 	Lane Lane   `json:"lane"`
-	Fact string `json:"fact"`
+	Key  string `json:"fact"`
 	Sent moment `json:"sent"`
 	// WasSilent is set once pvestatd has reported nothing after the request.
 	WasSilent bool `json:"wasSilent,omitempty"`
@@ -32,12 +32,21 @@ type hold struct {
 type Hang struct {
 	Node  string
 	Lane  Lane
-	Fact  string
+	Fact  string // its name
 	Since time.Time
+
+	key string
 }
 
-func (h *hold) hang() Hang {
-	return Hang{Node: h.Node, Lane: h.Lane, Fact: h.Fact, Since: h.Sent.At}
+// hangOf describes a hold. An earlier exporter can have stored it for a fact that this one does not read.
+func (r *Reader) hangOf(h *hold) Hang {
+	hang := Hang{Node: h.Node, Lane: h.Lane, Fact: "facts of the node", Since: h.Sent.At, key: h.Key}
+	for _, t := range r.tasks {
+		if t.key() == h.Key {
+			hang.Fact = t.name()
+		}
+	}
+	return hang
 }
 
 func (h Hang) Error() string {
@@ -50,7 +59,7 @@ func (Hang) Reason() string { return "hang" }
 // Repair says how the lane is opened again.
 func (h Hang) Repair() string {
 	repair := fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", h.Node)
-	if h.Fact == smartFact { // Proxmox VE wakes one disk after the other, and pveproxy waits for only 30 s
+	if h.key == keyOfSMART { // Proxmox VE wakes one disk after the other, and pveproxy waits for only 30 s
 		repair += "; if its disks sleep or are slow, first start the exporter with --pve.skip-smart"
 	}
 	return repair
@@ -89,7 +98,7 @@ func (r *Reader) followHolds() {
 		// pvestatd has waited too, and has completed the same program since.
 		h.WasSilent = h.WasSilent || n.Silent
 		hasCompleted := h.WasSilent && n.hasNewReport && slices.ContainsFunc(r.tasks, func(t task) bool {
-			return t.name() == h.Fact && t.isRunByPVEStatd(n)
+			return t.key() == h.Key && t.isRunByPVEStatd(n)
 		})
 		if n.hasBootedSince(h.Sent) || hasCompleted {
 			delete(r.holds, of)

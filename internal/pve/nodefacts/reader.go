@@ -188,7 +188,7 @@ func (r *Reader) askProxy(ctx context.Context, n Node) {
 // result reports whether a node was asked in a lane, and returns the first error. r.mu must be locked.
 func (r *Reader) result(of nodeLane) (wasAsked bool, err error) {
 	if h := r.closedBy(of); h != nil && !h.isAwaited {
-		return true, h.hang()
+		return true, r.hangOf(h)
 	}
 
 	for _, t := range r.tasks {
@@ -256,7 +256,7 @@ func (r *Reader) Hangs() (all []Hang) {
 	for _, node := range slices.Sorted(maps.Keys(r.nodes)) {
 		for _, lane := range daemonLanes() {
 			if h := r.holds[nodeLane{node, lane}]; h != nil && !h.isAwaited && r.nodes[node].Online {
-				all = append(all, h.hang())
+				all = append(all, r.hangOf(h))
 			}
 		}
 	}

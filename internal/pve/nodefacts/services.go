@@ -10,6 +10,7 @@ import (
 // service returns the fact of one unit. After a failure it is read each minute, so that its start shows soon.
 func service(unit string, every time.Duration) Fact[pve.ServiceState] {
 	return Fact[pve.ServiceState]{
+		Key:   keyOfService + unit,
 		Name:  "the service " + unit,
 		Lane:  OfSystemd,
 		Every: every,

@@ -21,11 +21,20 @@ type Store interface {
 
 const storedVersion = 1
 
+// The keys of the stored facts. They are data, and no message shows them: another key would drop what an exporter has stored.
+const (
+	keyOfService   = "the service " // and its unit
+	keyOfSMART     = "the health of disks"
+	keyOfThinPools = "thin pools"
+	keyOfZFSCaches = "the cache of ZFS"
+	keyOfZFSPools  = "ZFS pools"
+)
+
 // stored is what a Reader keeps across restarts. With the readings, a restart wakes no disk and ends no alert.
 type stored struct {
 	Version  int                        `json:"version"`
 	Holds    []hold                     `json:"holds"`
-	Readings map[string]json.RawMessage `json:"readings"` // by fact
+	Readings map[string]json.RawMessage `json:"readings"` // by the key of the fact
 }
 
 // Keep continues with the data of an earlier Reader, and saves it from now on. Call it after Add and before Run. After an error, the
@@ -52,7 +61,7 @@ func (r *Reader) Keep(store Store) error {
 
 	var errs []error
 	for _, t := range r.tasks {
-		if text, isStored := s.Readings[t.name()]; isStored {
+		if text, isStored := s.Readings[t.key()]; isStored {
 			errs = append(errs, t.load(text))
 		}
 	}
@@ -94,7 +103,7 @@ func (r *Reader) marshal() (_ []byte, err error) {
 		if t.lane() == InProxy {
 			continue
 		}
-		if s.Readings[t.name()], err = t.save(); err != nil {
+		if s.Readings[t.key()], err = t.save(); err != nil {
 			return nil, err
 		}
 	}

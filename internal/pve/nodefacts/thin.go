@@ -16,6 +16,7 @@ type ThinPool struct {
 // ThinPools returns the fact of `lvs`, for nodes with a storage in a thin pool.
 func ThinPools() Fact[[]ThinPool] {
 	return Fact[[]ThinPool]{
+		Key:   keyOfThinPools,
 		Name:  "thin pools",
 		Lane:  OfDisks,
 		Every: 10 * time.Minute,

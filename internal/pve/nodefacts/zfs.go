@@ -17,6 +17,7 @@ type ZFSPool struct {
 // ZFSPools returns the fact of `zpool list`. Each node is asked, because the pool from which it boots need not be a storage.
 func ZFSPools() Fact[[]ZFSPool] {
 	return Fact[[]ZFSPool]{
+		Key:   keyOfZFSPools,
 		Name:  "ZFS pools",
 		Lane:  OfDisks,
 		Every: 5 * time.Minute,

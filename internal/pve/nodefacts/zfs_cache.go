@@ -32,6 +32,7 @@ type historyRow struct {
 // without a limit. So this is a fact of that node. online returns the names of the online nodes.
 func zfsCaches(online func() []string) Fact[map[string]ZFSCache] {
 	return Fact[map[string]ZFSCache]{
+		Key:    keyOfZFSCaches,
 		Name:   "the cache of ZFS",
 		Lane:   OfSystemd,
 		Every:  5 * time.Minute,

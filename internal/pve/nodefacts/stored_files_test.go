@@ -1,0 +1,47 @@
+package nodefacts
+
+import (
+	"bytes"
+	"encoding/json"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	storedfiles "github.com/quorate/quorate/internal/test/stored"
+)
+
+// A frozenStore has the section of a stored state, and drops each save.
+type frozenStore []byte
+
+func (frozenStore) IsLasting() bool   { return true }
+func (s frozenStore) Load() []byte    { return s }
+func (frozenStore) Save([]byte) error { return nil }
+
+// In this state, smartctl hangs on pve2, and pve1 has a failing disk and a degraded pool.
+func TestStoredFactsOpenWhole(t *testing.T) {
+	_, text, _ := bytes.Cut(storedfiles.Read(t, "24f8d7a6/faults.0"), []byte("\n")) // the first line has the checksum
+	var state struct {
+		Sections struct{ NodeFacts json.RawMessage }
+	}
+	if err := json.Unmarshal(text, &state); err != nil {
+		t.Fatal(err)
+	}
+
+	now := func() time.Time { return time.Date(2027, 1, 8, 12, 52, 0, 0, time.UTC) }
+	c := NewCluster(nil, true, now, slog.New(slog.DiscardHandler))
+	if err := c.Keep(frozenStore(state.Sections.NodeFacts)); err != nil {
+		t.Fatal(err)
+	}
+
+	again, err := c.marshal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	storedfiles.WantWhole(t, state.Sections.NodeFacts, json.RawMessage(again))
+
+	c.Observe([]Node{{Name: "pve2", Online: true, Uptime: 4100}})
+	if hangs := c.Hangs(); len(hangs) != 1 || !strings.Contains(hangs[0].Repair(), "--pve.skip-smart") {
+		t.Errorf("want the hang of smartctl on pve2, got %v", hangs)
+	}
+}
