@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/stored"
 )
 
 func TestOnlyAFirstInstallationIsLimitedToLocalhost(t *testing.T) {
@@ -26,6 +28,7 @@ func TestOnlyAFirstInstallationIsLimitedToLocalhost(t *testing.T) {
 		"an upgrade of an open exporter":   {oldVersion: "0.13.0", says: stillOpen},
 		"an upgrade with the user's TLS":   {oldVersion: "0.13.0", file: FlagsFile, content: `ARGS="--web.config.file=/etc/web.yml"`},
 		"an upgrade of a secure exporter":  {oldVersion: "0.13.0", file: dropIn, content: secured},
+		"an upgrade after --no-secure":     {oldVersion: "0.14.0", file: dropIn, content: string(stored.Read(t, "24f8d7a6/cluster.conf"))},
 		"an upgrade that was never set up": {oldVersion: "0.14.0", file: dropIn, content: LocalOnlySetting},
 	} {
 		t.Run(name, func(t *testing.T) {

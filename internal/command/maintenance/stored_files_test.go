@@ -7,14 +7,32 @@ import (
 	"github.com/quorate/quorate/internal/test/stored"
 )
 
-func TestTheStoredGuestsOfAMaintenanceOpenWhole(t *testing.T) {
-	text := stored.Read(t, "8a97bdc/quorate-maintenance-pve2.json")
-	l := newLab(t, pvesim.V92)
-	l.Fake.SetFile(1, "/etc/pve/priv/quorate-maintenance-pve2.json", string(text))
+const savedGuestsOfPve2 = "/etc/pve/priv/quorate-maintenance-pve2.json"
 
-	list, err := ReadGuestList(t.Context(), l.Cluster, "pve2")
-	if err != nil {
-		t.Fatal(err)
+func TestTheStoredGuestsOfAMaintenanceOpenWhole(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	for _, file := range []string{"8a97bdc/quorate-maintenance-pve2.json", "24f8d7a6/quorate-maintenance-pve2.json"} {
+		text := stored.Read(t, file)
+		l.Fake.SetFile(1, savedGuestsOfPve2, string(text))
+
+		list, err := ReadGuestList(t.Context(), l.Cluster, "pve2")
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored.WantWhole(t, text, list.maintenanceGuests)
 	}
-	stored.WantWhole(t, text, list.maintenanceGuests)
+}
+
+// The file is that of the same maintenance with --leave, as the release has begun it.
+func TestAStoredMaintenanceWithLeftGuestsEnds(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.Fake.SetConfig(101, "startup", "order=1")
+	l.Fake.SetConfig(200, "startup", "order=2")
+	l.Fake.SetConfig(200, "onboot", "1")
+	l.enable(leaveBoth())
+	l.Fake.SetFile(1, savedGuestsOfPve2, string(stored.Read(t, "24f8d7a6/quorate-maintenance-pve2.json")))
+
+	l.Restart()
+	l.disable(Request{Node: "pve2"})
+	l.wantBack()
 }

@@ -9,18 +9,20 @@ import (
 )
 
 func TestTheStoredStateOfAnUpdateOpensWhole(t *testing.T) {
-	text := stored.Read(t, "8a97bdc/quorate-rolling-update.json")
-	l := newRollingLab(t, pvesim.V92)
-	l.Fake.SetFile(1, "/etc/pve/priv/quorate-rolling-update.json", string(text))
+	for file, node := range map[string]string{"8a97bdc/quorate-rolling-update.json": "pve1", "24f8d7a6/quorate-rolling-update.json": "pve2"} {
+		text := stored.Read(t, file)
+		l := newRollingLab(t, pvesim.V92)
+		l.Fake.SetFile(1, "/etc/pve/priv/quorate-rolling-update.json", string(text))
 
-	update, err := operation.ReadSaved[savedUpdate](t.Context(), l.Cluster, rollingFile, "began")
-	if err != nil {
-		t.Fatal(err)
-	}
-	stored.WantWhole(t, text, update)
+		update, err := operation.ReadSaved[savedUpdate](t.Context(), l.Cluster, rollingFile, "began")
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored.WantWhole(t, text, update)
 
-	next, _, err := readSavedUpdate(t.Context(), l.Cluster)
-	if err != nil || next.Current == nil || next.Current.Node != "pve1" {
-		t.Errorf("a new command does not take over pve1: %+v, %v", next, err)
+		next, _, err := readSavedUpdate(t.Context(), l.Cluster)
+		if err != nil || next.Current == nil || next.Current.Node != node {
+			t.Errorf("%s: a new command does not take over %s: %+v, %v", file, node, next, err)
+		}
 	}
 }
