@@ -24,7 +24,7 @@ func TestLabTheCoreAlone(t *testing.T) {
 	t.Parallel()
 	l := newEmptyMachines(t, 1, 1, 1)
 	w := startWorkstation(t, l, 4)
-	buildByTheGuide(t, w, "  monitoring: {exporter: {install: true, secure: false}}") // the job of the last release has no login
+	buildByTheGuide(t, w, "  monitoring: {exporter: {install: true, secure: false}}") // the jobs that the manuals show have no login
 	busy := lab.VMOptions{ID: 111, Name: "busy", Pool: "vm-pool", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 2}
 	if err := l.StartVM(t.Context(), 1, busy); err != nil {
 		t.Fatal(err)

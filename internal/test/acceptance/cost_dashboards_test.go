@@ -51,8 +51,8 @@ func (b *bench) loadDashboards(t *testing.T) {
 	}
 }
 
-// dashboardsWithAToken measures one refresh of each dashboard, on the series of the real exporter. The goal is a third of what the dearest
-// dashboard of 0.13.0 needs.
+// dashboardsWithAToken measures one refresh of each dashboard, on the series of the real exporter. The goal is what the dearest
+// dashboard of the last release needs.
 func (b *bench) dashboardsWithAToken(t *testing.T) {
 	const rounds = 3
 	state := scrapeLargeTokenSite(t)
@@ -86,13 +86,9 @@ func (b *bench) dashboardsWithAToken(t *testing.T) {
 		dearest = max(dearest, costs[i].last.sum())
 	}
 
-	goal := dearest
-	if lastVersion == "0.13.0" {
-		goal /= 3
-	}
 	for i, d := range all {
 		what := fmt.Sprintf("dashboard %s, token, %d guests", d.Title, mediumSize().guests)
-		costRow{what, "%.0f ms", costs[i].last.sum(), costs[i].now.sum()}.printAtMost(goal)
+		costRow{what, "%.0f ms", costs[i].last.sum(), costs[i].now.sum()}.printAtMost(dearest)
 		if b.profile {
 			costs[i].now.print()
 		}

@@ -7,8 +7,8 @@ import (
 
 // The last release. The labs upgrade from it, and the benchmark compares with it.
 const (
-	lastVersion = "0.13.0"
-	lastCommit  = "970ca74d"
+	lastVersion = "0.14.0"
+	lastCommit  = "24f8d7a6"
 )
 
 // checkOut returns a directory with the source of a release. The release gets today's versions of the modules, because a module
