@@ -150,13 +150,15 @@ func TestCIRunsEachPackageOnce(t *testing.T) {
 		t.Fatalf("go list found no package: %v", err)
 	}
 
-	runs := map[string]int{}
-	for word := range strings.FieldsSeq(commandsOf(t, "core-tests", "long")) {
-		runs[word]++
-	}
-	for name := range strings.FieldsSeq(string(packages)) {
-		if n := runs[strings.Replace(name, "github.com/quorate/quorate", ".", 1)]; n != 1 {
-			t.Errorf("%d stages run %s", n, name)
+	for _, stages := range [][]string{{"long-touched"}, {"long-sample"}, {"slow-model", "slow-provisioning", "slow-others"}} {
+		runs := map[string]int{}
+		for word := range strings.FieldsSeq(commandsOf(t, append(stages, "core-tests")...)) {
+			runs[strings.Trim(word, "'")]++
+		}
+		for name := range strings.FieldsSeq(string(packages)) {
+			if n := runs[strings.Replace(name, "github.com/quorate/quorate", ".", 1)]; n != 1 {
+				t.Errorf("core-tests and %v have %s %d times", stages, name, n)
+			}
 		}
 	}
 }
@@ -185,17 +187,36 @@ func TestTheRaceDetectorRunsWhereGoroutinesAre(t *testing.T) {
 	}
 }
 
-func TestEachStageOfTheRaceDetectorRunsInCIOrInTheReleaseCheck(t *testing.T) {
-	if !slices.Contains(findInFiles(t, `(?m)^\w+ +\w+ +make +(\S+)$`, ".ci/release-tests/*"), "race-commands") {
-		t.Error("no list of the release check has `make race-commands`")
+func TestTheReleaseCheckRunsWholeWhatCISelectsFrom(t *testing.T) {
+	listed := findInFiles(t, `(?m)^\w+ +\w+ +make +(\S+)`, ".ci/release-tests/*")
+	for _, target := range []string{"slow-model", "slow-provisioning", "slow-others", "race-services", "race-commands"} {
+		if !slices.Contains(listed, target) {
+			t.Errorf("no list of the release check has `make %s`", target)
+		}
 	}
 
 	commands := commandsOf(t, "race", "race-commands")
 	for _, stage := range allTargets(t) {
-		isStage := strings.HasPrefix(stage, "race-") && stage != "race-commands"
+		isStage := strings.HasPrefix(stage, "race-") && !slices.Contains(listed, stage)
 		if isStage && !regexp.MustCompile(`\.ci/stages .*`+stage).MatchString(commands) {
 			t.Errorf("neither `make race` nor `make race-commands` runs %s", stage)
 		}
+	}
+}
+
+func TestGitHubRunsEachPartOfTheReleaseCheck(t *testing.T) {
+	lists, err := os.ReadDir("../.ci/release-tests")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var parts []string
+	for _, list := range lists {
+		parts = append(parts, list.Name())
+	}
+
+	jobs := strings.Split(strings.Join(findInFiles(t, `part: \[(.*)\]`, ".github/workflows/release-check.yml"), ""), ", ")
+	if !slices.Equal(parts, jobs) {
+		t.Errorf("the release check has the parts %v, but .github/workflows/release-check.yml has %v", parts, jobs)
 	}
 }
 

@@ -48,10 +48,12 @@ func TestTable(t *testing.T) {
 func probeWith(lines ...string) map[string]string {
 	return map[string]string{
 		"go.mod":                  "module probe\n",
-		".gitignore":              "/bin/\n",
+		".gitignore":              "/bin/\n/ran\n",
 		"Makefile":                "good:; true\nbad:; false\nnote:; printf note, >>ran\nedit:; echo >>go.mod\n",
 		"p/p_test.go":             probeLabs,
-		"skipping/p_test.go":      "package p\nimport \"testing\"\nfunc TestA(t *testing.T) {}\nfunc TestB(t *testing.T) { t.Skip() }\n",
+		"q/q.go":                  "package q\n",
+		"notes.md":                "",
+		".ci/subjects":            "shared .\nqueue q\nnotes notes.md\n",
 		"broken/broken_test.go":   "package broken\nfunc TestBroken(",
 		".ci/release-tests/probe": "# a comment\n" + strings.Join(lines, "\n") + "\n",
 	}
@@ -76,7 +78,7 @@ func TestTheReleaseCheckPassesOnlyIfEachTestHasRunWhole(t *testing.T) {
 		{"a failure", "other 5m p TestFails", 1, "FAILED"},
 		{"an exit in the middle", "other 5m p TestEndsEarly", 1, "FAILED"},
 		{"a renamed test", "other 5m p TestRenamed", 1, "NOT STARTED"},
-		{"all other tests of a package, of which one skips", "other 5m skipping *", 1, "SKIPPED"},
+		{"a renamed row", "other 5m p TestTable/four", 1, "NOT STARTED"},
 		{"a package that does not compile", "other 5m broken TestBroken", 1, "NOT STARTED"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -105,9 +107,6 @@ func TestASecondReleaseCheckRunsOnlyWhatHasNotPassed(t *testing.T) {
 		{name: "a table has failed outside of its rows", test: "TestTable/", fails: "table", table: secondTry + `\n`, ran: once + `one \(1\),two,three,`},
 		{name: "a row and the lab have failed", test: "TestTable/", fails: "two LAB=fails", table: secondTry, ran: once + `one \(1\),two,three,`},
 		{name: "a subtest has failed", test: "TestTable", fails: "two", table: secondTry + ` in two\n`, ran: once + `one \(1\),two,three,`},
-		{name: "a new commit", test: "TestTable/", between: "echo ran >>.gitignore && " + commitAll, ran: once + once},
-		{name: "an uncommitted change", test: "TestTable/", between: "echo >>go.mod; ", ran: once + once},
-		{name: "a new file", test: "TestTable/", between: "touch p/new.txt; ", ran: once + once},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			files := probeWith("other 5m make note", "other 5m p "+tt.test)
@@ -122,15 +121,49 @@ func TestTheReleaseCheckIgnoresTheFlagsOfMake(t *testing.T) {
 	inProbe(t, probeWith("other 5m make bad"), commitAll+"MAKEFLAGS=i "+checkProbe, 1, `bad +\d:\d\d  FAILED`)
 }
 
-func TestAStarRunsTheTestsOfAPackageThatHaveNoLine(t *testing.T) {
+func TestALateChangeRepeatsOnlyTheEntriesThatItAffects(t *testing.T) {
 	testkit.Slow(t)
 	testkit.Program(t, "setsid", "util-linux")
 
-	files := probeWith("other 5m p *")
-	for _, name := range []string{"Hangs", "Skips", "SkipsAPart", "Fails", "EndsEarly"} {
-		files[".ci/release-tests/another"] += "other 5m p Test" + name + "\n"
+	const (
+		target     = `note,`
+		table      = `one \(1\),two,three,`
+		keptTarget = `note +\d:\d\d  passed, kept from [0-9a-f]+\n`
+		keptTable  = `TestTable +\d:\d\d  passed, kept from [0-9a-f]+\n`
+	)
+	for _, tt := range []struct{ name, change, again, printed string }{
+		{"a note", "echo a >>notes.md && " + commitAll, "", keptTarget + ".*" + keptTable},
+		{"a subject", "echo >>q/q.go && " + commitAll, target, keptTable},
+		{"an uncommitted change of a subject", "echo >>q/q.go; ", target, keptTable},
+		{"a new file of a subject", "touch q/new.txt; ", target, keptTable},
+		{"a deleted file of a subject", "rm q/q.go; ", target, keptTable},
+		{"a test of a subject", "touch q/q_test.go; ", "", keptTarget},
+		{"a test of the entry's package", "echo >>p/p_test.go; ", table, keptTarget},
+		{"shared code", "echo >>go.mod; ", target + table, `note +\d:\d\d  passed\n`},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			files := probeWith("other 5m make note queue", "other 5m p TestTable/")
+			line := commitAll + checkProbe + " >first.log && " + tt.change + checkProbe + " && cat ran"
+			inProbe(t, files, line, 0, tt.printed, `  passed\n`+target+table+tt.again+`$`)
+		})
 	}
-	inProbe(t, files, commitAll+checkProbe+" && cat ran", 0, `other +p +\d:\d\d  passed\n`, `three,$`)
+}
+
+func TestAFailureStaysInTheTableAfterAnUnrelatedChange(t *testing.T) {
+	testkit.Slow(t)
+	testkit.Program(t, "setsid", "util-linux")
+
+	line := commitAll + "FAIL=two " + checkProbe + " >first.log; echo >>q/q.go; " + checkProbe
+	inProbe(t, probeWith("other 5m p TestTable/"), line, 0, `passed, try 2\n +try 1 +\d:\d\d  FAILED in two\n`)
+}
+
+func TestTheEntriesOfATableRunEachRowOnce(t *testing.T) {
+	testkit.Slow(t)
+	testkit.Program(t, "setsid", "util-linux")
+
+	files := probeWith("other 5m p TestTable/thr|one", "other 5m p TestTable/")
+	line := commitAll + "FAIL=three " + checkProbe + " >first.log; " + checkProbe + " && cat ran"
+	inProbe(t, files, line, 0, `TestTable\+thr\+one +\d:\d\d  passed, try 2\n`, `  passed\none \(1\),three,two,three,$`)
 }
 
 func TestAResultDoesNotCountIfTheSourceHasChangedMeanwhile(t *testing.T) {

@@ -75,33 +75,6 @@ func TestAGateThatFailsEndsTheRun(t *testing.T) {
 // commitAll makes the directory of a probe a repository, or adds a commit to it.
 const commitAll = "git init -q && git add -A && git -c user.name=test -c user.email=test@example.com commit -qm change --allow-empty && "
 
-func TestAChangeCountsFromItsBase(t *testing.T) {
-	const (
-		pushed = commitAll + commitAll + "git branch pushed && git branch -q --set-upstream-to=pushed && "
-		edit   = "echo b >>part/file && "
-		push   = "git branch -f pushed && "
-	)
-	for _, tt := range []struct {
-		name, before string
-		code         int
-	}{
-		{"another folder", pushed + "echo b >>other && " + commitAll, 1},
-		{"an uncommitted change", pushed + edit, 0},
-		{"a new file", pushed + "touch part/new && ", 0},
-		{"an earlier commit that is not pushed", pushed + edit + commitAll + commitAll, 0},
-		{"the last commit of a new clone", pushed + edit + commitAll + push, 0},
-		{"an earlier commit of a new clone", pushed + edit + commitAll + commitAll + push, 1},
-		{"a base before the change", pushed + edit + commitAll + commitAll + push + "QUORATE_BASE=HEAD~2 ", 0},
-		{"a base after the change", pushed + edit + commitAll + commitAll + "QUORATE_BASE=HEAD~1 ", 1},
-		{"an unknown base", pushed + "QUORATE_BASE=0000000 ", 0},
-		{"no upstream branch", commitAll + commitAll, 0},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			inProbe(t, map[string]string{"part/file": "a\n"}, tt.before+".ci/changed part", tt.code, `^$`)
-		})
-	}
-}
-
 func TestAStageFailsIfItSkipsAllItsTests(t *testing.T) {
 	inProbe(t, nil, ".ci/tests-ran echo 'DONE 2 tests, 2 skipped in 1s'", 1, "all were skipped")
 	inProbe(t, nil, ".ci/tests-ran echo 'DONE 12 tests, 2 skipped in 1s'", 0)

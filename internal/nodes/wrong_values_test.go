@@ -37,7 +37,7 @@ func answersTo(t *testing.T, releases []string, path string) map[string]bool {
 	name, _, _ := strings.Cut(strings.ReplaceAll(path[1:], "/", "_"), "?")
 	for _, release := range releases {
 		files, _ := filepath.Glob(release + "/*/" + name + ".json")
-		if testkit.Quick() {
+		if testkit.Quick(t) {
 			files = files[:min(len(files), 1)]
 		}
 		for _, file := range files {

@@ -24,7 +24,7 @@ const sampledPlans = 20
 func TestStoredPlansHaveNoNewViolation(t *testing.T) {
 	plans, allTimings := storedPlans(t), testkit.InReleaseCheck()
 	switch {
-	case testkit.Quick():
+	case testkit.Quick(t):
 		plans = plans[len(plans)-2:]
 	case !allTimings:
 		plans = testkit.Sample(t, plans, sampledPlans)

@@ -191,7 +191,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 		1300034, 1300592,
 	}
 	all := func(violation) bool { return true }
-	if testkit.Quick() {
+	if testkit.Quick(t) {
 		explore(t, seedsFrom(1, 4), newPlan, all)
 		return
 	}

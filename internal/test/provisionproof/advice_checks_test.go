@@ -38,7 +38,7 @@ func removeAsAdvised(t *testing.T, w *World, node int, r advice.Reason) (command
 }
 
 func TestTheAdviceOfTheChecksOfMachinesWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("a cloned machine ID", func(t *testing.T) {
 		const file, fileOfDBus = "/etc/machine-id", "/var/lib/dbus/machine-id"
 		w := twoMachines(t, pvesim.V92, "")
@@ -105,7 +105,7 @@ func TestTheAdviceOfTheChecksOfMachinesWorks(t *testing.T) {
 }
 
 func TestTheAdviceOfTheChecksOfStoragesWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	const nas = "tank --type nfs --server 10.0.10.60 --export /srv --content images"
 
 	// begin returns two machines with these storages. A guest on the second is to have a disk on the storage tank.

@@ -19,7 +19,7 @@ import (
 )
 
 func TestTheAdviceAfterAFailedCheckWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("preflight", func(t *testing.T) {
 		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
 		w.Spec.Spec.Ceph.Pools[0].MinSize = 1
@@ -43,7 +43,7 @@ func TestTheAdviceAfterAFailedCheckWorks(t *testing.T) {
 
 // Each of the three nodes has one OSD, so `ceph osd out` alone makes no new copy.
 func TestTheAdviceForALostCopyWorksWithoutASpareOSD(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := smallCluster(t, 3, oneOSD)
 	output(t, w, 1, "ceph osd set-group noout pve3")
 	must(t, w.Fake.CrashOSD(2, true))
@@ -59,7 +59,7 @@ func TestTheAdviceForALostCopyWorksWithoutASpareOSD(t *testing.T) {
 }
 
 func TestTheAdviceAgainstTheNetworkOfANewNodeWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	free := spec.NIC{Address: netip.MustParseAddr("10.0.20.40")}
 	choose := func(run *command, nic spec.NIC) func(advice.Reason) {
 		return func(r advice.Reason) {
@@ -101,7 +101,7 @@ func TestTheAdviceAgainstTheNetworkOfANewNodeWorks(t *testing.T) {
 }
 
 func TestTheAdviceForAnOfflineMemberWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	run := addNode(4, 3, "")
 
 	t.Run("start it", func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestTheAdviceForAnOfflineMemberWorks(t *testing.T) {
 }
 
 func TestTheAdviceForAnOSDThatCannotBeReadWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("its node is off", func(t *testing.T) {
 		w := smallCluster(t, 3, oneOSD)
 		powerOff(t, w, 2)
@@ -177,7 +177,7 @@ func TestTheAdviceForAnOSDThatCannotBeReadWorks(t *testing.T) {
 }
 
 func TestTheAdviceAboutFilesOfThisMachineWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("no room for the record", func(t *testing.T) {
 		w := twoMachines(t, pvesim.V92, "")
 		broken := t.TempDir()

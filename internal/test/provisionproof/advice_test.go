@@ -38,7 +38,7 @@ func runAdvised(t *testing.T, w *World, node int, begins string) func(advice.Rea
 }
 
 func TestTheAdviceAgainstReplacingAnOSDWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	begin := func(t *testing.T) (*World, *command) {
 		run := replace(0, "S00103")
 		return smallCluster(t, 3, oneOSD), &run
@@ -102,7 +102,7 @@ func TestTheAdviceAgainstReplacingAnOSDWorks(t *testing.T) {
 }
 
 func TestTheAdviceAgainstChangingANodeWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("a node that may come back", func(t *testing.T) {
 		w := busyCluster(t, pvesim.V92, 4, 4, "")
 		powerOff(t, w, 3)
@@ -148,7 +148,7 @@ func TestTheAdviceAgainstChangingANodeWorks(t *testing.T) {
 }
 
 func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	var run command = applyChecked
 
 	t.Run("no login to a new quorum device", func(t *testing.T) {
@@ -222,7 +222,7 @@ func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
 }
 
 func TestTheAdviceAgainstASetupWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	begin := func(t *testing.T) *World {
 		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
 		w.Spec.Spec.Monitoring.Exporter.Secure = new(false)
@@ -282,7 +282,7 @@ func TestTheAdviceAgainstASetupWorks(t *testing.T) {
 }
 
 func TestTheAdviceAgainstChangingAClusterInUseWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	accept := func(run *command) func(advice.Reason) {
 		return func(r advice.Reason) { *run = applyYes("--accept " + r.Value("--accept")) }
 	}
@@ -328,7 +328,7 @@ func TestTheAdviceAgainstChangingAClusterInUseWorks(t *testing.T) {
 }
 
 func TestTheAdviceAgainstFinishingWithApplyWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("a begun replacement", func(t *testing.T) {
 		w := smallCluster(t, 3, "{dev: /dev/sdb}")
 		expect(t, w, replace(0, ""), operation.ExitOK)
@@ -370,7 +370,7 @@ func TestTheAdviceAgainstFinishingWithApplyWorks(t *testing.T) {
 }
 
 func TestTheAdviceAgainstChangingANetworkWorks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	withTaggedGuest := func(t *testing.T) (*World, *command) {
 		w := wiredCluster(t, onTheBridge, onACard+"}", "bridge=vmbr0,tag=30")
 		w.Spec = wiredFile(t, onTheBridge, "bridges: {vmbr0: {vlanAware: true}}, "+onACard+"}")

@@ -23,7 +23,7 @@ func withPool(t *testing.T, w *World, fields string) {
 }
 
 func TestThePlanComparesWhatARuleDoes(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := mixedWorld(t, twoTiers)
 	apply(t, w)
 	for _, rule := range []string{"fast default host ssd", "wide default osd hdd", "elsewhere archive host", "replicated_osd_hdd default host"} {
@@ -77,7 +77,7 @@ func TestAPoolWithoutOSDsOfItsClassIsRefused(t *testing.T) {
 }
 
 func TestTheAdviceForThePoolsOfCephFSGivesThemTheirClass(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := mixedWorld(t, twoTiers)
 	withCephFS := func(pools string) {
 		withPool(t, w, "name: vms"+pools)

@@ -124,7 +124,7 @@ func osdsOfFirstNode(w *World) (lines []string) {
 }
 
 func TestOSDsAreShownBuiltAndImported(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name, osds            string
 		plan, built, imported []string
@@ -225,7 +225,7 @@ func TestThePlanRefusesOSDsThatCannotWork(t *testing.T) {
 }
 
 func TestOnlyTheNamedPartitionIsErased(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := mixedWorld(t, "{dev: /dev/sde3, wipe: true}")
 	refused(t, w, applyChecked, "--allow-wipe")
 	expect(t, w, applyWithWipe, operation.ExitOK, "all data on the partition is destroyed: ext4 on PARTS, partition 3")
@@ -262,7 +262,7 @@ func followAdvice(t *testing.T, w *World) {
 }
 
 func TestTheAdviceForALogicalVolumeLeadsToACluster(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for osds, imported := range map[string]string{
 		"{dev: /dev/pve/ceph, encrypted: true}":                                                      "dev: /dev/pve/ceph deviceClass: ssd encrypted: true",
 		"{dev: /dev/pve/a, db: /dev/sdd, dbSize: 9G}, {dev: /dev/pve/b, db: /dev/pve/c, dbSize: 9G}": "dev: /dev/pve/a db: /dev/disk/by-id/ata-FAKE_SSD_SSD dbSize: 9G",
@@ -325,7 +325,7 @@ func TestASavedPlanIsForOneDB(t *testing.T) {
 }
 
 func TestAnOSDOfAFormerClusterIsNotTakenForAnOwnOne(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := mixedWorld(t, "{dev: /dev/sdd}")
 	apply(t, w)
 	own := w.Fake.OSDs()[slices.IndexFunc(w.Fake.OSDs(), func(o pvesim.OSD) bool { return o.Node == "pve1" })]
@@ -341,7 +341,7 @@ func TestAnOSDOfAFormerClusterIsNotTakenForAnOwnOne(t *testing.T) {
 }
 
 func TestImportWithoutSSHNamesWhatItLacks(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := mixedWorld(t, "{dev: /dev/sdb, db: /dev/sdd, dbSize: 60G, encrypted: true}")
 	apply(t, w)
 

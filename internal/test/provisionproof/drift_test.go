@@ -355,7 +355,7 @@ func anyContains(lines []string, text string) bool {
 }
 
 func TestVerifyFindsADifferenceInEachField(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := cabledMachines(t, parseFile(t, everyFieldText(t)), func(o *pvesim.Options) {
 		for i := range o.Machines {
 			o.Machines[i].Disks = mixedDisks()

@@ -78,7 +78,7 @@ func TestANewInstallationHasTLSAndALogin(t *testing.T) {
 		applied(t, w, "again", 0)
 	})
 	t.Run("unless the file turns them off", func(t *testing.T) {
-		testkit.SlowProvisioning(t)
+		testkit.Slow(t)
 		w := withoutExporters(t)
 		w.Spec.Spec.Monitoring.Exporter.Secure = new(false)
 		expect(t, w, plainApply, operation.ExitOK, "the status page and the metrics are open")
@@ -113,7 +113,7 @@ func TestTheUpgradeOfOpenExportersAsksOnce(t *testing.T) {
 }
 
 func TestTheClusterFileAnswersForOpenExporters(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := openAsOfAnEarlierRelease(t)
 	refused(t, w, plainApply, "set spec.monitoring.exporter.secure")
 
@@ -131,7 +131,7 @@ func TestTheClusterFileAnswersForOpenExporters(t *testing.T) {
 }
 
 func TestAPackageThatOthersCanReadIsNotClosedWithoutAnAnswer(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Run("of an earlier release", func(t *testing.T) {
 		w := withoutExporters(t)
 		installPackageByHand(t, w, 2)
@@ -149,7 +149,7 @@ func TestAPackageThatOthersCanReadIsNotClosedWithoutAnAnswer(t *testing.T) {
 }
 
 func TestAMachineThatJoinsWithTLSDoesNotCloseTheOthers(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
 	all := w.Spec
 	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter)
@@ -164,7 +164,7 @@ func TestAMachineThatJoinsWithTLSDoesNotCloseTheOthers(t *testing.T) {
 }
 
 func TestPagersAreRefusedUntilTheyCanReadTheExporters(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withoutExporters(t)
 	for i := range w.Spec.NodeNames() {
 		installPackageByHand(t, w, i+1)
@@ -181,7 +181,7 @@ func TestPagersAreRefusedUntilTheyCanReadTheExporters(t *testing.T) {
 }
 
 func TestAFailedReadDoesNotChangeTLS(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	installed := func(t *testing.T) *World {
 		w := withoutExporters(t)
 		expect(t, w, monitoringWith(steps.Flags{}), operation.ExitOK)
@@ -213,7 +213,7 @@ func TestAFailedReadDoesNotChangeTLS(t *testing.T) {
 }
 
 func TestAnInterruptedSwitchToTLSNeedsNoSecondAnswer(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := openAsOfAnEarlierRelease(t)
 	ctx, kill := context.WithCancel(t.Context())
 	defer kill()
@@ -235,7 +235,7 @@ func TestAnInterruptedSwitchToTLSNeedsNoSecondAnswer(t *testing.T) {
 }
 
 func TestSomeRunsKeepOpenExportersWithoutAnAnswer(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := openAsOfAnEarlierRelease(t)
 	expect(t, w, onlyOn("pve1", monitoringWith(steps.Flags{})), operation.ExitOK, "the status page and the metrics are open")
 	wantSecure(t, w, false)
@@ -249,7 +249,7 @@ func TestSomeRunsKeepOpenExportersWithoutAnAnswer(t *testing.T) {
 }
 
 func TestUndoDoesNotOpenAPackageThatWasNeverSetUp(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withoutExporters(t)
 	installPackageByHand(t, w, 1)
 	expect(t, w, undoSetup, operation.ExitOK)
@@ -259,7 +259,7 @@ func TestUndoDoesNotOpenAPackageThatWasNeverSetUp(t *testing.T) {
 }
 
 func TestTLSDoesNotChangeWithoutThePagers(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withoutExporters(t)
 	m := &w.Spec.Spec.Monitoring
 	m.Exporter.Secure = new(false)
@@ -289,7 +289,7 @@ func TestTLSDoesNotChangeWithoutThePagers(t *testing.T) {
 }
 
 func TestAnInterruptedInstallationIsNeverOpen(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withoutExporters(t)
 	w.Spec.Spec.Monitoring.Token.SecretOut = "token" // each run of a test has a new state directory
 	for allowed, finished := 1, false; !finished; allowed += 2 {

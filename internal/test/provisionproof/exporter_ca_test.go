@@ -119,7 +119,7 @@ func runInterrupted(t *testing.T, w *World, run command) {
 }
 
 func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
 	expect(t, w, applyEdited(func(s *provision.Session) { s.Secure = new(false) }), operation.ExitOK)
 	setup := monitoringWith(steps.Flags{})
@@ -167,7 +167,7 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 }
 
 func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	all := smallFile(t, pvesim.V92, 4, oneOSD, monitored)
 	w := machinesFor(t, all, pvesim.V92)
 	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)

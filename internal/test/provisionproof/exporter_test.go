@@ -95,7 +95,7 @@ func TestTheExporterOnTheNodesIsTheQuorateThatRuns(t *testing.T) {
 }
 
 func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	w.Program = built("0")
 	applied(t, w, "first apply", -1)
@@ -124,7 +124,7 @@ func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T
 }
 
 func TestTheExporterFromAPackage(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	put := func(version string) {
 		if err := w.Files.Write("./quorate.deb", pvesim.Deb("quorate", version), 0o644); err != nil {
@@ -158,7 +158,7 @@ func TestTheExporterFromAPackage(t *testing.T) {
 }
 
 func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	// A package needs a Go program for Linux that was built with purego. The real one is too large to pack quickly, so gofmt gets that
 	// dependency in place of two lines of the same length.
 	data, err := os.ReadFile(testkit.Program(t, "gofmt", "golang-go"))
@@ -209,7 +209,7 @@ func TestAProgramThatDoesNotRunOnTheNodeReplacesNone(t *testing.T) {
 }
 
 func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	applied(t, w, "first apply", -1)
 	look := func() ui.Check {
@@ -237,7 +237,7 @@ func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
 }
 
 func TestThePagerIsPutOnNodesOnceAndChangedWithItsFile(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	names := w.Spec.NodeNames()
 	w.Spec.Spec.Monitoring.Pager.Nodes = names[:2]

@@ -24,7 +24,7 @@ import (
 // Each read of each step fails once, in each way: in the plan, in each change, and in the waits. The step must stop, or read again
 // and do exactly what it does without the failure.
 func TestAFailedReadIsNeverAnEmptyValue(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	only := func(names ...string) func(*steps.Env) []engine.Step {
 		return func(e *steps.Env) []engine.Step {
 			return slices.DeleteFunc(steps.All(e), func(s engine.Step) bool { return !slices.Contains(names, s.Name) })
@@ -321,7 +321,7 @@ func describe(changes []engine.Change) []string {
 
 // The steps of an undo skip what they cannot read. That must not end with success, also if it happens after the plan.
 func TestUndoReportsWhatALostConnectionLeftBehind(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	w.Spec.Spec.Monitoring.Pager.Nodes = []string{"pve1"}
 	w.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}

@@ -128,7 +128,7 @@ func faults() []fault {
 }
 
 func TestFaultsAreToldAndTheNextApplyGoesOn(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	calm := newWorld(t, pvesim.V92)
 	apply(t, calm)
 	want, err := calm.end(t.Context())

@@ -39,7 +39,7 @@ func TestAGuestWithoutAStatusCountsAsRunning(t *testing.T) {
 }
 
 func TestHADoesNotMoveARunningVMToACPUThatLacksItsInstructions(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	hostCPU := []string{"memory: 2048", "memory: 2048, cpu: {type: host}"}
 	w, err := NewWorld(busyFile(t, hostCPU...), pvesim.V92, func(o *pvesim.Options) {
 		o.Real = 0
@@ -64,7 +64,7 @@ func TestHADoesNotMoveARunningVMToACPUThatLacksItsInstructions(t *testing.T) {
 }
 
 func TestThePlanNamesAGuestThatMovesToANodeThatJoins(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	grown := busyFile(t, "pve3: 1}", "pve3: 1, pve4: 3}", "  ceph: {", "    - {name: pve4, management: 10.0.10.14, "+
 		"nics: {mgmt: {address: 10.0.10.14, port: eno1}, storage: {address: 10.0.20.14, port: eno2}}, osds: [{byId: ata-FAKE_SSD_S00401}]}\n  ceph: {")
 	w := machinesFor(t, grown, pvesim.V92)

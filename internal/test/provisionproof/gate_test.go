@@ -53,7 +53,7 @@ func busyFile(t *testing.T, edits ...string) *spec.Cluster {
 // busyWorld builds a cluster, and adds a running VM and a running container that its file does not have.
 func busyWorld(t *testing.T, v pvesim.Version, edits ...string) *World {
 	t.Helper()
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesFor(t, busyFile(t, edits...), v)
 	apply(t, w)
 	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 200, Node: 3, Name: "mail", Storage: "vms", DiskBytes: 1 << 30}))
@@ -128,7 +128,7 @@ func TestAnUnchangedFileDoesNotUndoALowerMinSize(t *testing.T) {
 }
 
 func TestAPoolWithDataIsInUseWithoutAGuest(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesFor(t, busyFile(t, "state: started", "state: stopped"), pvesim.V92)
 	apply(t, w)
 	w.Fake.FillCeph(0.2)

@@ -13,7 +13,7 @@ import (
 // twoMachines returns new installations for two nodes with a quorum device and one guest.
 func twoMachines(t *testing.T, v pvesim.Version, guest string) *World {
 	t.Helper()
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	return machinesFor(t, twoNodeFile(t, v, guest), v)
 }
 

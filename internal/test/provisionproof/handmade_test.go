@@ -147,7 +147,7 @@ var handMadeThings = map[string][]string{
 }
 
 func TestAClusterMadeByHandNeedsNoChangeAfterImport(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	things := map[string][]string{
 		"rules of every type": {
 			"POST /cluster/ha/resources sid=vm:100", "POST /nodes/pve2/qemu vmid=300 name=a", "POST /nodes/pve2/qemu vmid=301 name=b", "POST /cluster/ha/resources sid=vm:300 state=stopped",

@@ -60,7 +60,7 @@ const (
 // machinesFor are new machines for a file, without faults that happen at random.
 func machinesFor(t *testing.T, c *spec.Cluster, v pvesim.Version) *World {
 	t.Helper()
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w, err := NewWorld(c, v, func(o *pvesim.Options) { o.Real = 0 })
 	if err != nil {
 		t.Fatal(err)

@@ -53,7 +53,7 @@ func TestAGuestWhoseFileSeemsMissingIsNotForgotten(t *testing.T) {
 }
 
 func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for name, tt := range map[string]struct {
 		run       command
 		reinstall bool

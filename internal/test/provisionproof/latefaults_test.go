@@ -60,7 +60,7 @@ func TestAGuestThatDoesNotStartIsToldWithTheReason(t *testing.T) {
 }
 
 func TestALostTokenSecretIsToldAndMadeAnewOnDemandOnly(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	apply(t, w)
 	out := w.Spec.Spec.Monitoring.Token.SecretOut
@@ -99,7 +99,7 @@ func TestALostTokenSecretIsToldAndMadeAnewOnDemandOnly(t *testing.T) {
 }
 
 func TestATokenExpiresAsThePolicyOfTheClusterRequires(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	const day = 24 * 60 * 60
 	for policy, limit := range map[string]int64{"max-lifetime=7776000": 90 * day, "require-expiry=1": 366 * day} {
 		t.Run(policy, func(t *testing.T) {
@@ -156,7 +156,7 @@ func TestATokenThatThePolicyForbidsStopsThePlan(t *testing.T) {
 }
 
 func TestAReplyThatIsTooSlowIsLookedForNotSentAgain(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	w.Timeout = 3 * time.Second
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/backup", Slow: 6 * time.Second, Times: 1})

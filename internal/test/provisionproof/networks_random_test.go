@@ -131,7 +131,7 @@ func randomNetwork(r *rand.Rand) pvesim.Network {
 }
 
 func TestAnyNetworkThatWorksIsImportedAndNeedsNoChange(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := fourPorts(t)
 	apply(t, w)
 	var seeds []uint64

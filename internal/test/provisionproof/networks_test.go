@@ -242,7 +242,7 @@ func describeNetworks(c *spec.Cluster) []string {
 }
 
 func TestNetworksThatPeopleHaveAreImportedAndNeedNoChange(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := fourPorts(t)
 	apply(t, w)
 	for _, l := range layouts() {

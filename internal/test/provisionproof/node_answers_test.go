@@ -17,7 +17,7 @@ import (
 )
 
 func TestALivingNodeLeavesInOneRunIfCephNeverAnswers(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Parallel() // the limit is in real time
 	w := busyCluster(t, pvesim.V92, 4, 4, "")
 	w.Fake.Inject(pvesim.Rule{Command: "ceph mon remove", NeverEnd: true})

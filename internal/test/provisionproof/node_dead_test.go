@@ -72,7 +72,7 @@ func haStates(w *World, vmids ...int) string {
 }
 
 func TestGuestsThatHALeavesOnADeadNodeAreMoved(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, v := range versions {
 		w := withUnmovedGuests(t, v)
 		powerOff(t, w, 3)
@@ -107,7 +107,7 @@ func TestFrozenGuestsOfADeadNodeRunAgain(t *testing.T) {
 }
 
 func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := neverBack(t)
 	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
 		if strings.Contains(what, "mv -f /etc/pve/nodes/pve3/qemu-server/100.conf") {
@@ -124,7 +124,7 @@ func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
 }
 
 func TestALivingNodeWithAGuestInTheHAStateErrorIsNotRemoved(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withUnmovedGuests(t, pvesim.V92)
 	w.Fake.SetConfig(106, "usb0", "")
 	refused(t, w, removeNode("pve3", ""), "`ha-manager set vm:105 --state disabled`")
@@ -159,7 +159,7 @@ func addGuestsWithDevices(t *testing.T, w *World) {
 }
 
 func TestAGuestWithADeviceOfTheDeadNodeStaysOff(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name, says string
 		run        command
@@ -184,7 +184,7 @@ func TestAGuestWithADeviceOfTheDeadNodeStaysOff(t *testing.T) {
 }
 
 func TestADeadNodeThatComesBackKeepsItsDaemonsAndOSDs(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, tt := range []struct{ backAt, never string }{{"auth rm mgr.pve3", "mon remove"}, {"osd out", "osd purge"}} {
 		t.Run(tt.never, func(t *testing.T) {
 			w := busyCluster(t, pvesim.V92, 4, 4, "")
@@ -204,7 +204,7 @@ func TestADeadNodeThatComesBackKeepsItsDaemonsAndOSDs(t *testing.T) {
 }
 
 func TestTheCommandsWaitUntilCorosyncHasDroppedTheMember(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := reinstalled(t, 4, "")
 	w.Fake.SlowCorosyncReload(20 * time.Second)
 	expect(t, w, addNode(3, 4, "pve3"), operation.ExitOK)
@@ -216,7 +216,7 @@ func TestTheCommandsWaitUntilCorosyncHasDroppedTheMember(t *testing.T) {
 }
 
 func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := busyCluster(t, pvesim.V92, 4, 4, "")
 	w.Fake.Inject(pvesim.Rule{Path: "/nodes/pve[12]/status", Method: "GET", Status: 200, Body: `{"data":{"current-kernel":{"machine":"aarch64"}}}`})
 	w.Fake.SetConfig(103, "onboot", "1")
@@ -230,7 +230,7 @@ func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
 }
 
 func TestAFailedReadLeavesNoGuestOfADeadNodeOff(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := busyCluster(t, pvesim.V92, 4, 4, "")
 	w.Fake.SetConfig(103, "onboot", "1")
 	powerOff(t, w, 3)

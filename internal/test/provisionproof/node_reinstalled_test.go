@@ -68,7 +68,7 @@ func TestApplyDoesNotWaitForAJoinThatHasEnded(t *testing.T) {
 }
 
 func TestNodeAddBuildsTheBondsAndBridgesOfTheFile(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesOfFile(t, "testdata/clusters/bonds-and-vlans.yaml")
 	apply(t, w)
 	want := sections(t, w, 3)

@@ -95,14 +95,14 @@ func TestAGuestOfADeadNodeGetsItsNewestCompleteReplica(t *testing.T) {
 }
 
 func TestAJobThatHasSentNothingIsNoReplica(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withTwoJobs(t, 4)
 	powerOff(t, w, 3)
 	expect(t, w, removeNode("pve3", "pve3"), operation.ExitOK, "restore vm:105 from a backup").mustNotSay(t, "start vm:105")
 }
 
 func TestAnInterruptedRemovalStillFindsTheNewestReplica(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, before := range []string{"DELETE /cluster/replication/105-1", "/nodes/pve4/qemu-server/105.conf", "startall"} {
 		t.Run(before, func(t *testing.T) {
 			w := withNewerSecondReplica(t, 4)
@@ -122,7 +122,7 @@ func TestAnInterruptedRemovalStillFindsTheNewestReplica(t *testing.T) {
 }
 
 func TestAReplicaThatCannotBeReadStopsTheRemoval(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withNewerSecondReplica(t, 5)
 	before := len(w.Writes())
 	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
@@ -139,7 +139,7 @@ func TestAReplicaThatCannotBeReadStopsTheRemoval(t *testing.T) {
 }
 
 func TestTheJobsOfAGuestThatHAMovesAreRemovedFirst(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withTwoJobs(t, 4)
 	replicate(w, 2, noon-20*hour, 0, 1)
 	replicate(w, 4, noon, 0, 1)
@@ -154,7 +154,7 @@ func TestTheJobsOfAGuestThatHAMovesAreRemovedFirst(t *testing.T) {
 }
 
 func TestNodeAddNamesTheNewestReplica(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withNewerSecondReplica(t, 4)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(5 * time.Minute)
@@ -170,7 +170,7 @@ func TestNodeAddNamesTheNewestReplica(t *testing.T) {
 }
 
 func TestAReplicaThatIsAsNewAsAnotherIsNotReportedAsWorse(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := withTwoJobs(t, 4)
 	replicate(w, 2, noon, 0, 1)
 	replicate(w, 4, noon, 0, 1)
@@ -198,7 +198,7 @@ func TestTheRefusalNamesAWayOnIfAReplicaIsLostAfterItsJobWasRemoved(t *testing.T
 }
 
 func TestAJobToARemovedNodeLeavesNoSnapshots(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, dead := range []bool{true, false} {
 		w := busyCluster(t, pvesim.V92, 4, 4, "")
 		output(t, w, 1, "pvesh create /storage --storage tank --type zfspool --pool tank/vm --content images")

@@ -170,7 +170,7 @@ func TestNothingIsLeftOfADeadNode(t *testing.T) {
 }
 
 func TestALivingNodeLeavesWithoutALossOfRedundancy(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := busyCluster(t, pvesim.V92, 4, 4, "")
 	before := len(w.Writes())
 	expect(t, w, removeNode("pve3", ""), operation.ExitOK, "erase the disks of pve3")
@@ -330,14 +330,14 @@ func nodeScenarios() []scenario {
 }
 
 func TestKilledAnywhereANodeCommandConverges(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, s := range testkit.Sample(t, nodeScenarios(), testkit.Effort()) {
 		t.Run(s.name, func(t *testing.T) { proveKills(t, s) })
 	}
 }
 
 func TestAFailedReadStopsTheRemovalOfANode(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for _, s := range testkit.Sample(t, nodeScenarios()[:2], 1) {
 		t.Run(s.name, func(t *testing.T) {
 			proveFailedReads(t, s, "osd purge", "mon remove", "DELETE /cluster/config/nodes", "rm -rf /etc/pve", "poweroff")

@@ -44,7 +44,7 @@ func TestPagerKeepsAddressesAfterALostConnection(t *testing.T) {
 }
 
 func TestThePagersLoseOnlyTheAddressesThatThePlanNames(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
 	const beat = "heartbeat https://hc.example/SECRET\n"
 	two, all := []string{"pve1", "pve2"}, w.Spec.NodeNames()

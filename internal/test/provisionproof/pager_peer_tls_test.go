@@ -30,7 +30,7 @@ func peerKey(t *testing.T, w *World) string {
 }
 
 func TestTheAlertmanagersFollowTheExportersTogether(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
 	apply(t, w)
 	setup := monitoringWith(steps.Flags{})

@@ -20,7 +20,7 @@ import (
 // a run in peace. It does so for some of the requests, which the commit chooses.
 func proveCrashes(t *testing.T, c *spec.Cluster, v pvesim.Version, some int) {
 	t.Helper()
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w, err := NewWorld(c, v)
 	if err != nil {
 		t.Fatal(err)

@@ -50,14 +50,14 @@ func machinesOfFile(t *testing.T, path string) *World {
 }
 
 func TestTwoTiersAreBuiltFromTheFileAlone(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesOfFile(t, "testdata/clusters/two-tiers.yaml")
 	expect(t, w, applyChecked, operation.ExitOK)
 	wantImport(t, w, "name: fast", "failureDomain: host deviceClass: nvme", "failureDomain: host deviceClass: hdd")
 }
 
 func TestMiniPCsAreToldToCreateTheirOSDs(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesOfFile(t, "testdata/clusters/one-disk.yaml")
 	followAdvice(t, w)
 	expect(t, w, applyChecked, operation.ExitOK, "create the CephFS file system")
@@ -65,7 +65,7 @@ func TestMiniPCsAreToldToCreateTheirOSDs(t *testing.T) {
 }
 
 func TestARoutedMeshIsToldToConfigureItsAddresses(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := machinesOfFile(t, "testdata/clusters/routed-mesh.yaml")
 	failsPreflight(t, w, applyChecked, "UnmanagedAddresses", "10.15.15.51")
 

@@ -197,7 +197,7 @@ func configurationOf(t *testing.T, w *World) map[string][]string {
 }
 
 func TestAnImportBuildsTheSameCluster(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	text, err := os.ReadFile(everyField)
 	must(t, err)
 	fresh := func(wipe string) *World {

@@ -23,7 +23,7 @@ const (
 // wiredCluster returns a cluster that apply has built. vm:100 runs on pve1, with this card.
 func wiredCluster(t *testing.T, networks, node, card string) *World {
 	t.Helper()
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	t.Parallel()
 	w := wiredWorld(t, "", networks, node)
 	w.Target = nil
@@ -266,7 +266,7 @@ func TestAnMTUThatTheSwitchDropsIsUndone(t *testing.T) {
 }
 
 func TestAnMTUBehindAFirewallIsNotTakenForTested(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := cabledMachines(t, wiredFile(t, storageMTU(4000), storageCard), func(o *pvesim.Options) {
 		for i := range o.Machines {
 			o.Machines[i].DropsPings = true

@@ -171,7 +171,7 @@ func TestAMoveThatCannotBeActivatedDoesNotWaitForABoot(t *testing.T) {
 }
 
 func TestAMoveThatIsKilledAfterAnyWriteIsWholeOrUndone(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	whole := wiredWorld(t, "", onAVLAN, ontoLACPAndAVLAN)
 	before := sections(t, whole, 1)
 	writes := apply(t, whole).Writes / len(whole.Spec.Spec.Nodes)

@@ -142,7 +142,7 @@ func wiredClusters() map[string][]string {
 }
 
 func TestClustersWithBondsAndBridgesAreBuiltFromTheirFiles(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	for path, want := range wiredClusters() {
 		t.Run(strings.TrimPrefix(path, "../../../"), func(t *testing.T) {
 			t.Parallel()
@@ -400,7 +400,7 @@ func TestThePlanRefusesBondsAndBridgesThatCannotWork(t *testing.T) {
 }
 
 func TestVerifyNoticesABondThatHasLostAPort(t *testing.T) {
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	w := cabledMachines(t, readClusterFile(t, "../../../examples/bonds.yaml"))
 	expect(t, w, applyFile, operation.ExitOK)
 

@@ -17,7 +17,7 @@ import (
 // newWorld returns empty machines for the home lab. Together, the tests that build it take minutes, so they count as slow.
 func newWorld(t *testing.T, v pvesim.Version, more ...func(*pvesim.Options)) *World {
 	t.Helper()
-	testkit.SlowProvisioning(t)
+	testkit.Slow(t)
 	return newQuickWorld(t, v, more...)
 }
 

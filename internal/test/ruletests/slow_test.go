@@ -34,7 +34,7 @@ func TestSlowEvaluationSilencesNoCriticalAlert(t *testing.T) {
 		t.Run(alert.Alert, func(t *testing.T) {
 			t.Parallel()
 			all := firings(t, files, alert.Rule)
-			if testkit.Quick() {
+			if testkit.Quick(t) {
 				all = all[:1]
 			}
 

@@ -6,7 +6,7 @@ import (
 )
 
 // InReleaseCheck returns whether QUORATE_RELEASE is set, as in `make release-check`. Each test that asks, also through ReleaseOnly,
-// Effort, InTurn or SlowProvisioning, must be in a list of .ci/release-tests.
+// Effort or InTurn, must be in a list of .ci/release-tests.
 func InReleaseCheck() bool { return os.Getenv("QUORATE_RELEASE") != "" }
 
 // ReleaseOnly skips a test or a subtest that is too long for CI.

@@ -14,23 +14,12 @@ import (
 // A testName is a test with the folder of its package.
 type testName struct{ dir, name string }
 
-// allOthers stands in a list for each test of a package that has no line of its own.
-const allOthers = "*"
-
-// inTable returns the name under which the release check keeps the results of a test.
-func (n testName) inTable() string {
-	if n.name == allOthers {
-		return filepath.Base(n.dir)
-	}
-	return n.name
-}
-
-// listedTests returns the tests in the lists of the release check.
-func listedTests(t *testing.T) (all []testName) {
+// linesOfCI returns the fields of each line in some lists of .ci, without the comments.
+func linesOfCI(t *testing.T, glob string) (all [][]string) {
 	t.Helper()
-	lists, err := filepath.Glob(filepath.Join(root, ".ci/release-tests/*"))
+	lists, err := filepath.Glob(filepath.Join(root, ".ci", glob))
 	if err != nil || len(lists) == 0 {
-		t.Fatalf("the release check has no list: %v", err)
+		t.Fatalf("no file matches .ci/%s: %v", glob, err)
 	}
 
 	for _, list := range lists {
@@ -38,18 +27,25 @@ func listedTests(t *testing.T) (all []testName) {
 		if err != nil {
 			t.Fatal(err)
 		}
-
 		for line := range strings.Lines(string(text)) {
-			fields := strings.Fields(line)
-			if len(fields) == 0 || strings.HasPrefix(line, "#") {
-				continue
+			if fields := strings.Fields(line); len(fields) > 0 && !strings.HasPrefix(line, "#") {
+				all = append(all, fields)
 			}
-			if len(fields) != 4 || !isLimit(fields[1]) {
-				t.Fatalf("%s: write LANE LIMIT PACKAGE TEST, not %q", list, line)
-			}
-			if fields[2] != "make" {
-				all = append(all, testName{fields[2], strings.TrimSuffix(fields[3], "/")})
-			}
+		}
+	}
+	return all
+}
+
+// listedTests returns the tests in the lists of the release check. A line for some rows of a test does not count, because only the line
+// without rows runs the others.
+func listedTests(t *testing.T) (all []testName) {
+	t.Helper()
+	for _, fields := range linesOfCI(t, "release-tests/*") {
+		if len(fields) != 5 || !isLimit(fields[1]) {
+			t.Fatalf(".ci/release-tests: write LANE LIMIT PACKAGE TEST SUBJECTS, not %q", fields)
+		}
+		if test, rows, _ := strings.Cut(fields[3], "/"); fields[2] != "make" && rows == "" {
+			all = append(all, testName{fields[2], test})
 		}
 	}
 	return all
@@ -114,11 +110,6 @@ func namesIn(function *ast.FuncDecl) (names []string) {
 func TestEachTestThatCIDoesNotRunWholeIsInOneList(t *testing.T) {
 	listed := listedTests(t)
 	wanted := testsThatCall(t, "testkit.ReleaseOnly", "testkit.InReleaseCheck", "testkit.Effort", "testkit.InTurn", "host.Start")
-	for _, test := range testsThatCall(t, "testkit.SlowProvisioning") {
-		if others := (testName{test.dir, allOthers}); !slices.Contains(wanted, others) {
-			wanted = append(wanted, others)
-		}
-	}
 
 	for _, test := range wanted {
 		if !slices.Contains(listed, test) {
@@ -130,8 +121,37 @@ func TestEachTestThatCIDoesNotRunWholeIsInOneList(t *testing.T) {
 		if !slices.Contains(wanted, test) {
 			t.Errorf("%s of %s does not exist, or CI runs it whole: remove it from .ci/release-tests", test.name, test.dir)
 		}
-		if slices.ContainsFunc(listed[:i], func(other testName) bool { return other.inTable() == test.inTable() }) {
-			t.Errorf("the name %s is twice in .ci/release-tests", test.inTable())
+		if slices.ContainsFunc(listed[:i], func(other testName) bool { return other.name == test.name }) {
+			t.Errorf("the name %s is twice in .ci/release-tests", test.name)
+		}
+	}
+}
+
+// With a wrong name, a change would not repeat the tests that depend on it.
+func TestTheListsOfCINameSubjectsAndPathsThatExist(t *testing.T) {
+	wantPath := func(path string) {
+		if _, err := os.Stat(filepath.Join(root, path)); err != nil {
+			t.Errorf("a list in .ci names %s: %v", path, err)
+		}
+	}
+
+	isSubject := map[string]bool{"all": true}
+	for _, fields := range linesOfCI(t, "subjects") {
+		isSubject[fields[0]] = true
+		for _, path := range fields[1:] {
+			wantPath(path)
+		}
+	}
+
+	packages := linesOfCI(t, "slow-tests")
+	for _, fields := range packages {
+		wantPath(fields[0])
+	}
+	for _, fields := range slices.Concat(packages, linesOfCI(t, "release-tests/*")) {
+		for subject := range strings.SplitSeq(fields[len(fields)-1], ",") {
+			if !isSubject[subject] {
+				t.Errorf("%q has the subject %s, which .ci/subjects lacks", fields, subject)
+			}
 		}
 	}
 }

@@ -18,7 +18,7 @@ func Sample[T any](t testing.TB, all []T, n int) []T {
 	return sample(t, t.Name(), all, n)
 }
 
-// InTurn skips a test unless it is among the n of its group that this commit runs. The group has the names of tests that overlap.
+// InTurn skips a test unless it is among the n of its group that the seed chooses. The group has the names of tests that overlap.
 // Only CI, which sets QUORATE_LAB=required, takes this sample. The release check runs all.
 func InTurn(t testing.TB, n int, group ...string) {
 	t.Helper()
@@ -28,24 +28,18 @@ func InTurn(t testing.TB, n int, group ...string) {
 
 	Slow(t)
 	if areDaemonsRequired() && !InReleaseCheck() && !slices.Contains(sample(t, group[0], group, n), t.Name()) {
-		t.Skip("not in the sample of this commit: run it with QUORATE_SLOW=1")
+		t.Skip("not in the sample of this seed: run it with QUORATE_SLOW=1")
 	}
 }
 
-// SlowProvisioning is Slow for the many tests that build a simulated cluster. With QUORATE_PROVISIONING=sample, only a third of
-// them run: the commit chooses it, and three seeds in a row cover all. The release check runs all.
-func SlowProvisioning(t testing.TB) {
-	t.Helper()
-	Slow(t)
-	if os.Getenv("QUORATE_PROVISIONING") != "sample" || InReleaseCheck() {
-		return
+// isLeftOut reports whether QUORATE_ONE_IN=N leaves out a slow test. The seed chooses one in N, and N seeds in a row choose each once.
+func isLeftOut(t testing.TB) bool {
+	n, err := strconv.ParseUint(os.Getenv("QUORATE_ONE_IN"), 10, 64)
+	if err != nil || n == 0 {
+		return false
 	}
-
-	const thirds = 3
 	test, _, _ := strings.Cut(t.Name(), "/")
-	if hashOf([]byte(test))%thirds != seedOf(t)%thirds {
-		t.Skip("not in the third of provisioning's tests for this commit: run it with QUORATE_SLOW=1")
-	}
+	return hashOf([]byte(test))%n != seedOf(t)%n
 }
 
 // sample makes the same choice for the same key.

@@ -55,7 +55,7 @@ func TestEachSeedRunsOneTestOfAGroupAndEachTestHasItsTurn(t *testing.T) {
 	}
 }
 
-func TestThreeSeedsRunEachSlowTestOfProvisioningOnce(t *testing.T) {
+func TestSeedsInARowRunEachSlowTestOfASampleOnce(t *testing.T) {
 	clearTestSettings(t)
 	t.Setenv("QUORATE_LAB", "required")
 	Slow(t) // for -short
@@ -64,8 +64,8 @@ func TestThreeSeedsRunEachSlowTestOfProvisioningOnce(t *testing.T) {
 		for seed := range 3 {
 			t.Setenv("QUORATE_SEED", strconv.Itoa(seed))
 			test, subtest := &recordedTest{TB: t, name: name}, &recordedTest{TB: t, name: name + "/9.2"}
-			SlowProvisioning(test)
-			SlowProvisioning(subtest)
+			Slow(test)
+			Slow(subtest)
 			if test.result != subtest.result {
 				t.Errorf("%s gets %q, but its subtest %q", name, test.result, subtest.result)
 			}
@@ -76,15 +76,11 @@ func TestThreeSeedsRunEachSlowTestOfProvisioningOnce(t *testing.T) {
 		return n
 	}
 
-	for _, tt := range []struct {
-		provisioning, release string
-		want                  int
-	}{{"sample", "", 1}, {"all", "", 3}, {"", "", 3}, {"sample", "1", 3}} {
-		t.Setenv("QUORATE_PROVISIONING", tt.provisioning)
-		t.Setenv("QUORATE_RELEASE", tt.release)
+	for oneIn, want := range map[string]int{"3": 1, "": 3} {
+		t.Setenv("QUORATE_ONE_IN", oneIn)
 		for _, name := range []string{"TestA", "TestB", "TestC", "TestD"} {
-			if got := runs(name); got != tt.want {
-				t.Errorf("with %+v, three seeds run %s %d times", tt, name, got)
+			if got := runs(name); got != want {
+				t.Errorf("with QUORATE_ONE_IN=%s, three seeds run %s %d times", oneIn, name, got)
 			}
 		}
 	}

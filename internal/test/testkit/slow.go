@@ -7,18 +7,18 @@ import (
 	"testing"
 )
 
-// Quick returns whether only the quick tests run, as with a plain `go test`. QUORATE_SLOW asks for the slow tests and the labs, and so
-// do QUORATE_RELEASE and QUORATE_LAB=required. The flag -short overrides all three.
-func Quick() bool {
+// Quick returns whether a test runs as with a plain `go test`. QUORATE_SLOW asks for the slow tests and the labs, and so do
+// QUORATE_RELEASE and QUORATE_LAB=required. The flag -short overrides all three. QUORATE_ONE_IN limits them to a sample of the tests.
+func Quick(t testing.TB) bool {
 	isAsked := os.Getenv("QUORATE_SLOW") != "" || InReleaseCheck() || areDaemonsRequired()
-	return testing.Short() || !isAsked
+	return testing.Short() || !isAsked || isLeftOut(t)
 }
 
-// Slow skips a test in a quick run. It is for a test that takes several seconds, or starts a daemon.
+// Slow skips a test in a quick run. It is for a test that takes a second or more, or starts a daemon.
 func Slow(t testing.TB) {
 	t.Helper()
-	if Quick() {
-		t.Skip("slow, or starts a daemon: set QUORATE_SLOW=1, or run `make test-all`")
+	if Quick(t) {
+		t.Skip("slow, or starts a daemon: set QUORATE_SLOW=1")
 	}
 }
 

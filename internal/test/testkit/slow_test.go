@@ -21,7 +21,7 @@ func (r *recordedTest) Fatalf(format string, args ...any) {
 }
 
 func clearTestSettings(t *testing.T) {
-	for _, name := range []string{"QUORATE_SLOW", "QUORATE_RELEASE", "QUORATE_LAB", "QUORATE_PROVISIONING"} {
+	for _, name := range []string{"QUORATE_SLOW", "QUORATE_RELEASE", "QUORATE_LAB", "QUORATE_ONE_IN"} {
 		t.Setenv(name, "")
 	}
 }
@@ -37,8 +37,8 @@ func TestASlowTestRunsOnlyIfAskedFor(t *testing.T) {
 	for name, value := range map[string]string{"QUORATE_SLOW": "1", "QUORATE_RELEASE": "1", "QUORATE_LAB": "required"} {
 		clearTestSettings(t)
 		t.Setenv(name, value)
-		if Quick() != testing.Short() {
-			t.Errorf("with %s=%s, Quick is %t", name, value, Quick())
+		if Quick(t) != testing.Short() {
+			t.Errorf("with %s=%s, Quick is %t", name, value, Quick(t))
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (w Wrong) String() string { return w.Path + " = " + w.Value }
 // In a quick run, it replaces a field only in the first element of a list that has it.
 func WrongValues(t testing.TB, text []byte) iter.Seq[Wrong] {
 	t.Helper()
-	if Quick() {
+	if Quick(t) {
 		return NewWrongValues(t, text, map[string]bool{})
 	}
 	return NewWrongValues(t, text, nil)

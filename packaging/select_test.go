@@ -1,0 +1,95 @@
+package packaging
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// pushed makes the directory of a probe a repository whose upstream branch has all of it.
+const pushed = commitAll + commitAll + "git branch pushed && git branch -q --set-upstream-to=pushed && "
+
+// threePackages has a part, a package that tests it, and another one.
+func threePackages() map[string]string {
+	return map[string]string{
+		"part/a.go": "", "part/a_test.go": "", "proof/a_test.go": "", "other/a.go": "", "README": "",
+		".ci/subjects":   "shared .\nthe-part part\n",
+		".ci/slow-tests": "proof the-part\n",
+	}
+}
+
+func TestCISelectsThePackagesThatAChangeTouches(t *testing.T) {
+	const (
+		edit = "echo b >>part/a.go && "
+		push = "git branch -f pushed && "
+
+		none, both, all = "No package .*", "./part ./proof", "./part ./proof ./other"
+	)
+	for _, tt := range []struct{ name, before, touched string }{
+		{"a file of no package", pushed + "echo b >>README && " + commitAll, none},
+		{"an uncommitted change", pushed + edit, both},
+		{"a test", pushed + "echo b >>part/a_test.go && ", "./part"},
+		{"a new file below a package", pushed + "mkdir other/testdata && touch other/testdata/new.go && ", "./other"},
+		{"a moved file", pushed + "git mv other/a.go README.go && touch other/b.go && " + commitAll, "./other"},
+		{"an earlier commit that is not pushed", pushed + edit + commitAll + commitAll, both},
+		{"the last commit of a new clone", pushed + edit + commitAll + push, both},
+		{"an earlier commit of a new clone", pushed + edit + commitAll + commitAll + push, none},
+		{"a base before the change", pushed + edit + commitAll + commitAll + push + "QUORATE_BASE=HEAD~2 ", both},
+		{"a base after the change", pushed + edit + commitAll + commitAll + "QUORATE_BASE=HEAD~1 ", none},
+		{"an unknown base", pushed + "QUORATE_BASE=0000000 ", all},
+		{"no upstream branch", commitAll + commitAll, all},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			inProbe(t, threePackages(), tt.before+".ci/select touched '"+all+"' echo", 0, "^"+tt.touched+"\n$")
+		})
+	}
+}
+
+func TestEachPackageThatIsNotTouchedHasItsTurnInTheSample(t *testing.T) {
+	const packages = " './part ./proof ./other' echo"
+	before := pushed + "echo b >>part/a_test.go && "
+	inProbe(t, threePackages(), before+".ci/select others"+packages, 0, "^./proof ./other\n$")
+
+	eightSeeds := "for seed in 11 12 13 14 15 16 17 18; do QUORATE_SEED=$seed .ci/select some-others" + packages + "; done | grep -v '^No' | sort"
+	inProbe(t, threePackages(), before+eightSeeds, 0, "^./other\n./proof\n$")
+}
+
+// slowTests returns a test file. Each line is a test, or a row as TEST/ROW, and whether it fails "always" or if it runs as "slow".
+func slowTests(lines ...string) string {
+	text := "package p\nimport (\"flag\"; \"testing\")\nvar _ = flag.Lookup\n"
+	for _, line := range lines {
+		name, when, _ := strings.Cut(line, " ")
+		test, row, _ := strings.Cut(name, "/")
+		fails := map[string]string{"": "false", "always": "true", "slow": `flag.Lookup("test.short").Value.String() == "false"`}[when]
+		text += fmt.Sprintf("func %s(t *testing.T) { t.Run(%q, func(t *testing.T) { if %s { t.Fail() } }) }\n", test, row, fails)
+	}
+	return text
+}
+
+func TestASampleFailsOnlyForAFaultOfTheChange(t *testing.T) {
+	testkit.Slow(t)
+	const old, broken = `probe/p TestA fails on \w+ too`, "the change has broken them"
+	for _, tt := range []struct {
+		name, before, after string
+		code                int
+		printed             string
+	}{
+		{"no fault", slowTests("TestA"), slowTests("TestA"), 0, "^$"},
+		{"an old fault", slowTests("TestA slow"), slowTests("TestA slow", "TestB"), 0, old},
+		{"a new fault", slowTests("TestA"), slowTests("TestA slow"), 1, broken},
+		{"a new fault beside an old one", slowTests("TestA slow", "TestB"), slowTests("TestA slow", "TestB slow"), 1, broken + ":\nprobe/p TestB\n"},
+		{"another row", slowTests("TestA/one slow"), slowTests("TestA/two slow"), 1, broken + ":\nprobe/p TestA/two\n"},
+		{"an old fault of a quick test", slowTests("TestA always"), slowTests("TestA always"), 1, "FAIL: TestA"},
+		{"a package that has never compiled", "package p\nfunc (", "package p\nfunc (", 1, "^$"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			files := map[string]string{
+				"go.mod": "module probe\n", ".gitignore": "/bin/\n/after\n", "p/p_test.go": tt.before, "after": tt.after,
+				"bin/gotestsum": "#!/bin/sh\nexec go test -json -vet=off \"$@\" >\"$GOTESTSUM_JSONFILE\" 2>&1\n",
+			}
+			inProbe(t, files, pushed+"cp after p/p_test.go && "+commitAll+".ci/unless-old bin/gotestsum ./p", tt.code, tt.printed)
+		})
+	}
+}
