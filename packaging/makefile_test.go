@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // commandsOf returns the commands that make would run for these arguments, each in one line.
@@ -83,6 +85,7 @@ func TestMakeTestNamesEachOfItsPackages(t *testing.T) {
 
 // A target fails if it runs no test at all. This test also finds one renamed test among several.
 func TestTargetsSelectTestsThatExist(t *testing.T) {
+	testkit.Slow(t)
 	selections := regexp.MustCompile(`.* -run '(\^Test[^']*)'.*`).FindAllStringSubmatch(commandsOf(t, allTargets(t)...), -1)
 	if len(selections) == 0 {
 		t.Fatal("no target selects tests")
@@ -144,6 +147,7 @@ func TestGitHubRunsEachStageOfCI(t *testing.T) {
 }
 
 func TestCIRunsEachPackageOnce(t *testing.T) {
+	testkit.Slow(t)
 	list := exec.CommandContext(t.Context(), "go", "list", "-find", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "../...")
 	packages, err := list.Output()
 	if err != nil || len(packages) == 0 {

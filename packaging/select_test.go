@@ -21,6 +21,7 @@ func threePackages() map[string]string {
 }
 
 func TestCISelectsThePackagesThatAChangeTouches(t *testing.T) {
+	testkit.Slow(t)
 	const (
 		edit = "echo b >>part/a.go && "
 		push = "git branch -f pushed && "

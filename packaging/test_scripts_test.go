@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const probeTests = `package probe
@@ -20,6 +22,7 @@ func TestIsSkipped(t *testing.T) { t.Skip() }
 `
 
 func TestASelectionFailsIfNoTestRan(t *testing.T) {
+	testkit.Slow(t)
 	script, err := filepath.Abs("../.ci/tests-ran")
 	if err != nil {
 		t.Fatal(err)
@@ -54,6 +57,7 @@ func TestASelectionFailsIfNoTestRan(t *testing.T) {
 
 // In a container job of GitHub, PID 1 is tail. Here it is timeout, which waits only for its own child.
 func TestATiedCommandEndsWhereOrphansAreNotReaped(t *testing.T) {
+	testkit.Slow(t)
 	unshare := []string{"--pid", "--fork", "--kill-child", "--mount-proc"}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

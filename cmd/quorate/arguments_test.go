@@ -159,6 +159,7 @@ func randomFile(random *rand.Rand, arguments []argument) string {
 }
 
 func TestEachFileThatWorksWithKingpinMeansTheSame(t *testing.T) {
+	testkit.Slow(t)
 	existing := []string{"token", "a b", "a", "a # b", "space ", " space", `"quoted"`, `slash \`, "x --pve.url", "B\xfcro", "so\u00adft", "a=b"}
 	files := map[string]string{"inner": "--log.level=debug\n", "value": "pve1\n"}
 	for _, name := range existing {
@@ -216,6 +217,7 @@ func TestEachFileThatWorksWithKingpinMeansTheSame(t *testing.T) {
 }
 
 func TestNoRandomFileLeaksAValueOrLeavesAFileToKingpin(t *testing.T) {
+	testkit.Slow(t)
 	inDirWith(t, nil)
 	pieces := []string{"--pve.url=", "--pve.node ", "--comment ", "--web.max-requests ", "-f", "-v ", "--", "-", "@", "=", " ", "\n", "\n", "#", `"`, `\`,
 		"\u200b", "\u00a0", "\xff", "\x00", ":s3cret", " s3cret"}

@@ -5,9 +5,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestBundleIsAddedAndRemovedInPlace(t *testing.T) {
+	testkit.Slow(t)
 	t.Chdir(t.TempDir())
 	files := map[string]string{
 		"alertmanager.yml": "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{api_url: 'http://localhost/'}]}]\n",

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // runBundleCommand runs `quorate bundle` with the words of line, and returns its output.
@@ -24,6 +25,7 @@ func runBundleCommand(t *testing.T, wantCode int, line string) string {
 }
 
 func TestBundleSwitchesBetweenCoreAndFullSet(t *testing.T) {
+	testkit.Slow(t)
 	t.Chdir(t.TempDir())
 	originals := map[string]string{
 		"prometheus.yml":   "global:\n  scrape_interval: 1m\n",

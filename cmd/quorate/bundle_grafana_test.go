@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestBundleWriteGivesGrafanaARandomPassword(t *testing.T) {
+	testkit.Slow(t)
 	t.Chdir(t.TempDir())
 	read := func(name string) string {
 		t.Helper()

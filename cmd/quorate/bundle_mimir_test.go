@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestBundleKeepsTheChoiceOfMimir(t *testing.T) {
+	testkit.Slow(t)
 	dir := t.TempDir()
 	for _, step := range []struct {
 		flag      string

@@ -6,9 +6,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestBundleWriteExitsWithWhatHappened(t *testing.T) {
+	testkit.Slow(t)
 	dir := filepath.Join(t.TempDir(), "quorate")
 	write := func(args ...string) (int, string, string) {
 		var stdout, stderr strings.Builder
@@ -53,6 +56,7 @@ func TestBundleWriteExitsWithWhatHappened(t *testing.T) {
 }
 
 func TestBundleWriteKeepsItsSettings(t *testing.T) {
+	testkit.Slow(t)
 	t.Chdir(t.TempDir())
 	write := func(args string, wantCode int, want string) {
 		t.Helper()

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func wantMistake(t *testing.T, args []string, want string) {
@@ -17,6 +19,7 @@ func wantMistake(t *testing.T, args []string, want string) {
 }
 
 func TestWrongNameOfEachCommandAndFlagGetsASuggestion(t *testing.T) {
+	testkit.Slow(t)
 	for _, c := range described().Root.All()[1:] {
 		words := slices.Clip(strings.Fields(c.Path)[1:])
 		wantMistake(t, strings.Fields(c.Path + "x")[1:], "did you mean `"+c.Path+"`?")

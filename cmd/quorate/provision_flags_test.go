@@ -78,6 +78,7 @@ func TestApplyOnSomeNodesOnly(t *testing.T) {
 }
 
 func TestEveryOutputIsWhatItsNameSays(t *testing.T) {
+	testkit.Slow(t)
 	file, _ := labFile(t)
 	isJSON := func(out string) bool { return json.Valid([]byte(out)) }
 	isJSONL := func(out string) bool {

@@ -93,6 +93,7 @@ func hurry(t *testing.T, w *provisionproof.World) {
 
 // A join would replace the files of a member whose corosync has only lost the others.
 func TestAnOfflineMemberIsNoNewMachine(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	w.Spec.Spec.Monitoring = spec.Monitoring{}
 	withoutMonitoring(t, file)

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
@@ -106,6 +107,7 @@ func TestOnlyTheCommandWritesTheFilesOfAMachineWithoutTheUnit(t *testing.T) {
 }
 
 func TestAUnitLogsInToANewMachineWithThePasswordOfTheCommand(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	w.Spec.Spec.Monitoring = spec.Monitoring{}
 	withoutMonitoring(t, file)

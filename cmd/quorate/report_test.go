@@ -9,9 +9,11 @@ import (
 
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestReportWithoutQuorumFromTheCommandLine(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)

@@ -111,6 +111,7 @@ func hanging(t *testing.T, name string) string {
 }
 
 func TestItStartsAnswersAndEndsWhileEveryFileHangs(t *testing.T) {
+	testkit.Slow(t)
 	dir := t.TempDir()
 	etc := filepath.Join(dir, "pve")
 	for _, name := range []string{".members", "ha/manager_status", "ha/resources.cfg"} {

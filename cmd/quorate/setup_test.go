@@ -91,6 +91,7 @@ func TestALivingClusterGetsItsExportersAndItsPager(t *testing.T) {
 
 // TestSetupOfASingleNode: a program that the user has put on the node stays there.
 func TestSetupOfASingleNode(t *testing.T) {
+	testkit.Slow(t)
 	if !clib.Supported {
 		t.Skip("setup refuses a static build")
 	}

@@ -77,6 +77,7 @@ func example(t *testing.T) string {
 }
 
 func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
+	testkit.Slow(t)
 	before, err := applied(t, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/rulecases"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func shippedAlerts(t *testing.T) map[string]alerts.Rule {
@@ -24,6 +25,7 @@ func shippedAlerts(t *testing.T) map[string]alerts.Rule {
 }
 
 func TestSwitchesRemoveAlertsAndTheirRecords(t *testing.T) {
+	testkit.Slow(t)
 	shipped, err := applied(t, nil)
 	if err != nil {
 		t.Fatal(err)

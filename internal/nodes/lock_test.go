@@ -56,6 +56,7 @@ func takeLock(t *testing.T, f *Fleet, who string) *Lock {
 }
 
 func TestOfManyWhoWantTheLockAtOnceOneGetsItAndTheOthersHearOfIt(t *testing.T) {
+	t.Parallel()
 	for name, opt := range map[string]pvesim.Options{"in a cluster": {}, "before there is one": {Standalone: true}} {
 		t.Run(name, func(t *testing.T) {
 			_, machine := lockedWorld(t, opt)
@@ -100,6 +101,7 @@ func TestOfManyWhoWantTheLockAtOnceOneGetsItAndTheOthersHearOfIt(t *testing.T) {
 }
 
 func TestWhoWaitsIsToldForWhomAndGetsTheLockNext(t *testing.T) {
+	t.Parallel()
 	_, machine := lockedWorld(t, pvesim.Options{})
 	first := takeLock(t, machine(), "anna")
 	var told []string
@@ -146,6 +148,7 @@ func TestTheLockOfAKilledRunEndsByItselfAndThatRunMayChangeNothingMore(t *testin
 }
 
 func TestWhoeverComesAfterAKilledRunGetsTheLockWithoutAskingForThat(t *testing.T) {
+	t.Parallel()
 	c, machine := lockedWorld(t, pvesim.Options{})
 	killed := takeLock(t, machine(), "anna")
 	killed.stop()
@@ -216,6 +219,7 @@ func TestWhatGivesAClusterItsQuorumBeginsWithoutTheLockAndTakesItThen(t *testing
 }
 
 func TestTheLockMovesToAnotherNodeWhenItsOwnOneGoes(t *testing.T) {
+	t.Parallel()
 	c, machine := lockedWorld(t, pvesim.Options{})
 	l := takeLock(t, machine(), "anna")
 	if err := c.SetNodeDown(1, true); err != nil {
@@ -297,6 +301,7 @@ func TestARestartOfPmxcfsLeavesNoPartOfTheLock(t *testing.T) {
 }
 
 func TestALockWithoutAHolderIsAwaited(t *testing.T) {
+	t.Parallel()
 	c, machine := lockedWorld(t, pvesim.Options{})
 	f := machine()
 	takeLock(t, f, "anna").stop()

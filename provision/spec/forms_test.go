@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // hostile is what shells, units, sysctl.d and Proxmox VE's configuration files would not take for text.
@@ -39,6 +40,7 @@ func texts(path string, v reflect.Value, tag string, do func(path, tag string, s
 }
 
 func TestFieldsForNodesRefuseSpecialCharacters(t *testing.T) {
+	testkit.Slow(t)
 	c, err := Parse("f", []byte(read(t, everything)))
 	if err != nil {
 		t.Fatal(err)

@@ -7,12 +7,14 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
 // TestImportOfABuiltClusterPlansNothing builds the example on fresh machines, reads it back into a file
 // and plans that file.
 func TestImportOfABuiltClusterPlansNothing(t *testing.T) {
+	testkit.Slow(t)
 	for _, version := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		t.Run(string(version), func(t *testing.T) {
 			t.Parallel()

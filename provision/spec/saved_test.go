@@ -73,6 +73,7 @@ func withGuests(t *testing.T, lines string) []byte {
 }
 
 func TestFiveThousandGuestsFit(t *testing.T) {
+	testkit.Slow(t)
 	var b strings.Builder
 	for id := 1001; id < 6000; id++ {
 		fmt.Fprintf(&b, `    - vmid: %d

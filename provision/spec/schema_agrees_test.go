@@ -14,6 +14,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // compiled is the schema that the program prints. Compiling checks it against the meta-schema that it names.
@@ -228,6 +230,7 @@ func decoded(text []byte) Errors {
 // TestSchemaAndParserAgree makes every mistake of a kind that a schema can see at every place of
 // a file that has every field: what is left out, empty, of the wrong kind, too large, or known to nobody.
 func TestSchemaAndParserAgree(t *testing.T) {
+	testkit.Slow(t)
 	text := []byte(read(t, everything))
 	root, err := generic(text)
 	if err != nil {

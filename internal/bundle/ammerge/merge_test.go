@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
@@ -242,6 +243,7 @@ func TestTemplatesOfTheUserComeAfterOurs(t *testing.T) {
 }
 
 func TestNotesAndWarnings(t *testing.T) {
+	testkit.Slow(t)
 	withRoute := func(r string) string { return "route: {receiver: a, routes: [" + r + "]}\n" + hook }
 	for _, c := range []struct {
 		text     string

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // randomFile writes the lists top and outer.inner in the ways of people and programs. A tab stands for one level.
@@ -36,6 +38,7 @@ func blocks(items string) []Block {
 }
 
 func TestRandomFilesKeepTheirBytesAndCanBeUpgraded(t *testing.T) {
+	testkit.Slow(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	current := blocks("- url: http://a/?b,c\n  list: [x]\n")
 	for range 1000 {

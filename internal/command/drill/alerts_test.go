@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A fakePager is Prometheus and Alertmanager. NodeDown fires when pve3 has been offline for 2 minutes.
@@ -133,6 +134,7 @@ func TestGoldenPath(t *testing.T) {
 }
 
 func TestDrillFailsIfTheAlertIsNotSent(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name  string
 		harm  func(*fakePager)

@@ -6,9 +6,11 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestChecksAboutKeyTypesDoNotStopADrill(t *testing.T) {
+	testkit.Slow(t)
 	raise := func(t *testing.T, w *guestLab) {
 		if err := w.Fake.UpdateCephMonitors(); err != nil {
 			t.Error(err)

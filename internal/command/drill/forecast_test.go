@@ -7,9 +7,11 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestADrillComparesTheForecast(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name  string
 		fails bool // the start of vm:111

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A slowReset is a set of nodes on a busy machine: the reset of a node takes real time.
@@ -24,6 +25,7 @@ func (s slowResetShell) Run(ctx context.Context, c nodes.Command) (nodes.Output,
 }
 
 func TestSimulatedTimeWaitsForTheReset(t *testing.T) {
+	testkit.Slow(t)
 	w := newGuestLab(t, pvesim.V92)
 	w.Cluster.Nodes = slowReset{w.Cluster.Nodes}
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))

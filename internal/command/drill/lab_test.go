@@ -18,7 +18,7 @@ func newGuestLab(t *testing.T, v pvesim.Version, change ...func(*pvesim.Options)
 	return &guestLab{operatelab.NewWithGuestsOnPve1(t, v, change...)}
 }
 
-// onSampledReleases runs a test on the release of Proxmox VE that the commit chooses.
+// onSampledReleases runs a test on the release of Proxmox VE that the seed chooses.
 func onSampledReleases(t *testing.T, do func(t *testing.T, w *guestLab)) {
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) { do(t, newGuestLab(t, v)) })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // noAnswer makes the nodes fail the first request of an observation.
@@ -13,6 +14,7 @@ func noAnswer(times int) pvesim.Rule {
 }
 
 func TestNodeDrillFailsIfNoNodeAnswersAfterTheFirstHealthyView(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 20*time.Second)
 	w.OnEvent("must stay healthy", func() { w.Fake.Inject(noAnswer(0)) })
 
@@ -24,6 +26,7 @@ func TestNodeDrillFailsIfNoNodeAnswersAfterTheFirstHealthyView(t *testing.T) {
 }
 
 func TestAGapInTheAnswersOnlyDelaysTheEndOfANodeDrill(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 20*time.Second)
 	var healthyAt time.Time
 	w.OnEvent("must stay healthy", func() {

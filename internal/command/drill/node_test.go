@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -90,6 +91,7 @@ func drillPve3(d NodeDown) NodeDown {
 }
 
 func TestNodeDrillMeasuresTheRealTimes(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name, way string
 		boot      time.Duration
@@ -169,6 +171,7 @@ func TestDrillOfANodeThatIsBackBeforeFencing(t *testing.T) {
 }
 
 func TestDrillCreatesAndRemovesItsVM(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range operatelab.SampledReleases(t) {
 		w, _ := newDrillLab(t, v, 4*time.Minute)
 		// The test VM of a killed drill.
@@ -202,6 +205,7 @@ func TestDrillCreatesAndRemovesItsVM(t *testing.T) {
 }
 
 func TestNodeDrillIsRefused(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name string
 		d    NodeDown
@@ -266,6 +270,7 @@ func TestNodeDrillIsRefused(t *testing.T) {
 }
 
 func TestDrillFailsIfAGuestDoesNotRecover(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
 	w.Fake.FailStart("vm:111", true)
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayPowerOff, Budget: operation.Budget{BudgetRecovery: time.Minute}}))
@@ -307,6 +312,7 @@ func TestDrillStopsItsTimerIfTheFailureCannotBeCaused(t *testing.T) {
 }
 
 func TestDrillVMStartsWithoutKVM(t *testing.T) {
+	testkit.Slow(t)
 	w := newGuestLab(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = []pvesim.Machine{{NoKVM: true}, {NoKVM: true}, {NoKVM: true}} })
 	w.Fake.Advance(2 * time.Minute)
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
@@ -327,6 +333,7 @@ func TestDrillVMDoesNotStart(t *testing.T) {
 }
 
 func TestInterruptedNodeDrill(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name, way, at string
 		vm            bool
@@ -393,6 +400,7 @@ func TestTimerEndsTheIsolationOfANode(t *testing.T) {
 }
 
 func TestANodeDrillDoesNotWaitForRemovedNodes(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
 	w.Fake.AddRemovedNode("pve8", "gone")
 	if h, err := w.Cluster.StateReader().HA(t.Context(), "pve1"); err != nil || len(h.Nodes) != 3 {

@@ -10,9 +10,11 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestTheLossOfTheHAMasterIsExpectedToTakeLonger(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 5*time.Minute)
 	master := w.State().HA.Master
 
@@ -32,6 +34,7 @@ func TestTheLossOfTheHAMasterIsExpectedToTakeLonger(t *testing.T) {
 }
 
 func TestTheTimeThatAPersonNeedsToPullThePlugIsNotMarkedAsSlow(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
 	clock := &faultClock{Clock: w.Cluster.Clock, fault: func() {
 		if err := w.Fake.SetNodeDown(3, true); err != nil {

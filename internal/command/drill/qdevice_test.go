@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // newPairLab returns two nodes with two links and a quorum device.
@@ -30,6 +31,7 @@ func newPairLab(t *testing.T) *guestLab {
 }
 
 func TestOtherNodeOfTwoKeepsQuorumInEachDrill(t *testing.T) {
+	testkit.Slow(t)
 	for _, way := range []string{WayIsolate, WayDisconnect} {
 		for down, other := range map[string]string{"pve1": "pve2", "pve2": "pve1"} {
 			t.Run(fmt.Sprint(way, " ", down), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // wantRecord returns the record of a kind of drill, as pve2 has it.
@@ -29,6 +30,7 @@ func (w *guestLab) wantRecord(t *testing.T, drill, result string) pve.DrillRecor
 }
 
 func TestOnlyADrillThatHasPassedIsRecordedAsPassed(t *testing.T) {
+	testkit.Slow(t)
 	w := newGuestLab(t, pvesim.V92)
 	run := func(ctx context.Context, b operation.Budget) *DrillReport {
 		r, _ := OSDDown(ctx, w.Cluster, 4, b) // the records tell the result

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/command/drill/rbdwriter"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestNodeIsNotResetIfTheClusterChangesWhileTheMigrationStarts(t *testing.T) {
@@ -24,6 +25,7 @@ func TestNodeIsNotResetIfTheClusterChangesWhileTheMigrationStarts(t *testing.T) 
 }
 
 func TestGuestThatArrivesWhileTheWriterStartsHasToRecover(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
 	w.OnEvent("creating a test image", func() {
 		if err := w.Fake.AddVM(pvesim.Guest{VMID: 112, Node: 3, Name: "c", MemoryBytes: 1 << 30, DiskBytes: 8 << 30, Storage: "vm-storage"}); err != nil {
@@ -43,6 +45,7 @@ func TestGuestThatArrivesWhileTheWriterStartsHasToRecover(t *testing.T) {
 }
 
 func TestDrillFailsIfTheWatchdogDoesNotResetTheNode(t *testing.T) {
+	testkit.Slow(t)
 	for _, way := range []string{WayDisconnect, WayIsolate} {
 		w, _ := newDrillLab(t, pvesim.V92, time.Minute) // its nodes have no watchdog
 		r := w.runDrill(t, NodeDown{Way: way})
@@ -68,6 +71,7 @@ func playWatchdog(t *testing.T, w *guestLab) {
 }
 
 func TestDisconnectPassesIfTheWatchdogResetsTheNode(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
 	playWatchdog(t, w)
 	if r := w.runDrill(t, NodeDown{Way: WayDisconnect}); !r.OK() {

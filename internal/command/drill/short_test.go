@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func (m *guestLab) armed(node int) bool {
@@ -136,6 +137,7 @@ func TestOSDAndLinkDrillsAreRefused(t *testing.T) {
 }
 
 func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
+	testkit.Slow(t)
 	t.Run("interrupted", func(t *testing.T) {
 		w := newGuestLab(t, pvesim.V92)
 		ctx, cancel := context.WithCancel(t.Context())

@@ -8,11 +8,13 @@ import (
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func shortLoad() Storage { return Storage{Rate: 20, Time: time.Minute} }
 
 func TestStorageDrill(t *testing.T) {
+	testkit.Slow(t)
 	onSampledReleases(t, func(t *testing.T, w *guestLab) {
 		o := shortLoad()
 		o.Node = "pve2"
@@ -33,6 +35,7 @@ func TestStorageDrill(t *testing.T) {
 }
 
 func TestLoadStopsIfTheClusterBecomesUnhealthy(t *testing.T) {
+	testkit.Slow(t)
 	const atRest, underLoad = "measure at rest", "MiB/s for"
 	slowOps := func(w *guestLab) {
 		if err := w.Fake.SetCephHealth("HEALTH_WARN", map[string]string{"SLOW_OPS": "3 slow ops"}); err != nil {

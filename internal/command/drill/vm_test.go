@@ -8,11 +8,13 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 )
 
 // If pvestatd reports a VM while it is created, the list of resources calls it "VM 102" until the next round, 10 s later.
 func TestTestVMIsRemovedIfItsDiskCannotBeReadAfterItsCreation(t *testing.T) {
+	testkit.Slow(t)
 	for delay := time.Duration(0); delay < 10*time.Second; delay += time.Second {
 		w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
 		w.Fake.Advance(delay)
@@ -51,6 +53,7 @@ func TestAGuestThatTakesTheIDOfTheTestVMIsKept(t *testing.T) {
 }
 
 func TestTestVMUsesTheNamespaceOfItsStorage(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
 	storage := pve.Params{"storage": "a-shared", "type": "rbd", "pool": "vm-storage", "namespace": "clusterA", "content": "images"}
 	if err := w.Cluster.Nodes.API("pve1").Do(t.Context(), "POST", "/storage", storage, nil); err != nil {
@@ -91,6 +94,7 @@ func TestDrillDoesNotWriteToAnImageWithData(t *testing.T) {
 }
 
 func TestTheDrillDoesNotWaitForAShutdownOfItsTestVM(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
 	w.Fake.IgnoreShutdown(102)
 	var began time.Time

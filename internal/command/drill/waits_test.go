@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestNodeDrillShowsWhatItWaitsFor(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
 	if _, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{})); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func (w *guestLab) setPolicy(t *testing.T, policy string) {
@@ -33,6 +34,7 @@ func (w *guestLab) runDrill(t *testing.T, n NodeDown) *DrillReport {
 }
 
 func TestShutdownFollowsThePolicyOfHA(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		policy string
 		drill  NodeDown
@@ -92,6 +94,7 @@ func TestNewWaysAreRefused(t *testing.T) {
 }
 
 func TestShutdownExpectsNoCriticalAlert(t *testing.T) {
+	testkit.Slow(t)
 	for fires, want := range map[string]string{
 		"NodeAway": "",
 		"NodeDown": "the critical alert NodeDown fired too",
@@ -110,6 +113,7 @@ func TestShutdownExpectsNoCriticalAlert(t *testing.T) {
 }
 
 func TestDisconnectedNodeComesBackWithoutHelp(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
 	w.OnEvent("(fence)", func() {
 		if err := w.Cluster.Run(t.Context(), "pve3", nodes.BootID()); err == nil {
@@ -141,6 +145,7 @@ func TestDisconnectionEndsWithoutTheDrillAndItsTimer(t *testing.T) {
 }
 
 func TestLossDuringAMigration(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name  string
 		boot  time.Duration

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -41,6 +42,7 @@ func (w *guestLab) wantImages(t *testing.T, want int) {
 }
 
 func TestPauseIsInAllFormatsAndHasABudget(t *testing.T) {
+	testkit.Slow(t)
 	w, _ := newDrillLab(t, pvesim.V92, 7*time.Minute) // longer than the writer waits for an order
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Budget: operation.Budget{BudgetPause: 10 * time.Second}}))
 	if err != nil {
@@ -58,6 +60,7 @@ func TestPauseIsInAllFormatsAndHasABudget(t *testing.T) {
 }
 
 func TestWriterDoesNotRunOnTheNodeThatFails(t *testing.T) {
+	testkit.Slow(t)
 	w := newGuestLab(t, pvesim.V92)
 	r, err := RunNodeDown(t.Context(), w.Cluster, NodeDown{Node: "pve1", LoseGuests: true, Way: WayPowerOff})
 	if err != nil {
@@ -69,6 +72,7 @@ func TestWriterDoesNotRunOnTheNodeThatFails(t *testing.T) {
 }
 
 func TestDrillFailsUnlessAllWritesAreKnownToBeGood(t *testing.T) {
+	testkit.Slow(t)
 	answer := func(rule pvesim.Rule) func(*guestLab) {
 		return func(w *guestLab) { w.Fake.Inject(rule) }
 	}
@@ -133,6 +137,7 @@ func TestDrillWithoutAWriter(t *testing.T) {
 }
 
 func TestDrillsOfAClusterWithoutCeph(t *testing.T) {
+	testkit.Slow(t)
 	w := newLabWithoutCeph(t)
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Any: true}))
 	if err != nil || !r.OK() {

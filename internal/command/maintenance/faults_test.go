@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func (l *lab) setNodeDown(node int, down bool) {
@@ -35,6 +36,7 @@ func (l *lab) leaveMigrationLock(status string) {
 }
 
 func TestMaintenanceStartsAGuestThatACrashHasLeftLocked(t *testing.T) {
+	testkit.Slow(t)
 	for _, enable := range []bool{true, false} {
 		l := newLab(t, pvesim.V92)
 		l.leaveMigrationLock("unexpected status")
@@ -51,6 +53,7 @@ func TestMaintenanceStartsAGuestThatACrashHasLeftLocked(t *testing.T) {
 
 // A migration to another cluster leaves such a lock.
 func TestMaintenanceKeepsTheLockOfAMigrationThatHasNotFailed(t *testing.T) {
+	testkit.Slow(t)
 	for _, status := range []string{"OK", ""} {
 		l := newLab(t, pvesim.V92)
 		l.leaveMigrationLock(status)
@@ -63,6 +66,7 @@ func TestMaintenanceKeepsTheLockOfAMigrationThatHasNotFailed(t *testing.T) {
 
 // Such a migration also fails if only its last steps do, when the guest already runs in the other cluster.
 func TestMaintenanceKeepsTheLockOfAFailedMigrationToAnotherCluster(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.leaveMigrationLock("migration aborted")
 	task := l.Fake.AddTask(2, "qmigrate", "200", "root@pam", "", 0, 0)
@@ -92,6 +96,7 @@ func TestMaintenanceThatFailsRemovesTheLockOfItsMigration(t *testing.T) {
 }
 
 func TestMaintenanceNamesAGuestThatHasGoneOffWithItsNode(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2", Leave: []int{200}}
 	if _, err := l.enableWithoutStop(m); err != nil {
@@ -153,6 +158,7 @@ func TestRebootDoesNotStartAnHAGuestThatIsOff(t *testing.T) {
 }
 
 func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2", Leave: []int{200}, Force: true}
 	if _, err := l.enableWithoutStop(m); err != nil {
@@ -181,6 +187,7 @@ func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
 }
 
 func TestGuestThatWasUnlockedAndStartedStaysOffIfAPersonStopsIt(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "unexpected status"})
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "unexpected status", func() {
@@ -199,6 +206,7 @@ func TestGuestThatWasUnlockedAndStartedStaysOffIfAPersonStopsIt(t *testing.T) {
 }
 
 func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2", Leave: []int{200}}
 	if _, err := l.enableWithoutStop(m); err != nil {
@@ -222,6 +230,7 @@ func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
 
 // Before it moves the configuration, Proxmox VE writes the names into it that the local disks have on the target.
 func TestMaintenanceKeepsTheLockOfAGuestWhoseDisksHaveChanged(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.leaveMigrationLock("unexpected status")
 	l.Fake.SetConfig(200, "scsi0", "local-lvm:vm-200-disk-1,size=32G")
@@ -233,6 +242,7 @@ func TestMaintenanceKeepsTheLockOfAGuestWhoseDisksHaveChanged(t *testing.T) {
 }
 
 func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.leaveMigrationLock("unexpected status")
 	const newerThanTheList = `{"data":{"name":"build","status":"stopped","lock":"rollback"}}`
@@ -243,6 +253,7 @@ func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
 }
 
 func TestAnUnlockedGuestIsStartedOrNamedAfterAFailedRead(t *testing.T) {
+	testkit.Slow(t)
 	for _, failures := range []int{1, 100} {
 		l := newLab(t, pvesim.V92)
 		l.leaveMigrationLock("unexpected status")

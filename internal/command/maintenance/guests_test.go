@@ -9,9 +9,11 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestMaintenanceGivesUpOnAMigrationThatKeepsFailing(t *testing.T) {
+	testkit.Slow(t)
 	for _, back := range []bool{false, true} {
 		l := newLab(t, pvesim.V92)
 		do := Enable
@@ -33,6 +35,7 @@ func TestMaintenanceGivesUpOnAMigrationThatKeepsFailing(t *testing.T) {
 }
 
 func TestMaintenanceGivesUpIfNothingMoves(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "put the node into maintenance mode", func() { l.Fake.SetLock(200, "migrate") })
 	_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
@@ -40,6 +43,7 @@ func TestMaintenanceGivesUpIfNothingMoves(t *testing.T) {
 }
 
 func TestMaintenanceNamesAGuestThatDoesNotRunOnItsNewNode(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "2 of 2 guests moved", func() { l.Fake.RunCommand(3, "qm stop 200 --skiplock 1", "") })
 	r, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
@@ -50,6 +54,7 @@ func TestMaintenanceNamesAGuestThatDoesNotRunOnItsNewNode(t *testing.T) {
 }
 
 func TestTheEndOfAMaintenanceStartsOnlyWhatARebootHasStopped(t *testing.T) {
+	testkit.Slow(t)
 	for command, starts := range map[string]bool{"systemctl reboot": true, "qm stop 200 --skiplock 1": false} {
 		l := newLab(t, pvesim.V92)
 		if _, err := l.enableWithoutStop(Request{Node: "pve2", Leave: []int{200}}); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // enableWithoutStop calls Enable as a rolling update does, so the left guests keep running.
@@ -43,6 +44,7 @@ func (l *lab) wantBack() {
 func leaveBoth() Request { return Request{Node: "pve2", Leave: []int{101, 200}} }
 
 func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		l := newLab(t, v)
 		l.Fake.SetConfig(101, "startup", "order=2,down=300")
@@ -112,6 +114,7 @@ func TestALockedGuestIsNotStopped(t *testing.T) {
 }
 
 func TestLeftGuestsStartIfTheMaintenanceWasEndedWithoutThem(t *testing.T) {
+	testkit.Slow(t)
 	for name, end := range map[string]func(*lab){
 		"with ha-manager": func(l *lab) { l.Fake.RunCommand(1, "ha-manager crm-command node-maintenance disable pve2", "") },
 		"with --no-wait":  func(l *lab) { l.disable(Request{Node: "pve2", NoWait: true}) },
@@ -128,6 +131,7 @@ func TestLeftGuestsStartIfTheMaintenanceWasEndedWithoutThem(t *testing.T) {
 }
 
 func TestAnHAStateThatAPersonHasSetStays(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.enable(leaveBoth())
 	if err := l.Fake.SetHAState("vm:101", "disabled"); err != nil {
@@ -143,6 +147,7 @@ func TestAnHAStateThatAPersonHasSetStays(t *testing.T) {
 }
 
 func TestDisableTakesBackAnEnableThatWasInterruptedAtAnyWrite(t *testing.T) {
+	testkit.Slow(t)
 	for k, interrupted := 1, true; interrupted; k++ {
 		l := newLab(t, pvesim.V92)
 		ctx, cancel := context.WithCancel(t.Context())

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestMaintenanceMovesGuestsAwayAndBack(t *testing.T) {
@@ -74,6 +75,7 @@ func (l *lab) hold(body string) {
 }
 
 func TestMaintenanceIsRefused(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name string
 		do   func(t *testing.T, l *lab)
@@ -156,6 +158,7 @@ func TestMaintenanceLeavesAGuestWithAStrictRule(t *testing.T) {
 }
 
 func TestMaintenanceContinuesAfterAnInterrupt(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range operatelab.SampledReleases(t) {
 		for k := 1; ; k++ {
 			l := newLab(t, v)

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func (l *lab) enable(m Request) *Report {
@@ -41,6 +42,7 @@ func (l *lab) wantFlags(want ...string) {
 }
 
 func TestCephKeepsTheOSDsOfANodeInMaintenanceIn(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	m := Request{Node: "pve2"}
 	operatelab.WantWords(t, l.enable(m).Text(), "the OSD flag noout is set for pve2")
@@ -68,6 +70,7 @@ func TestCephKeepsTheOSDsOfANodeInMaintenanceIn(t *testing.T) {
 }
 
 func TestTheFlagNooutOfAPersonStays(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.Fake.RunCommand(1, "ceph osd set-group noout pve2", "")
 	l.enable(Request{Node: "pve2"})
@@ -84,6 +87,7 @@ func TestTheFlagNooutEndsWithTheMaintenanceOfAnOfflineNode(t *testing.T) {
 }
 
 func TestTheFlagNooutOfOneMaintenanceDoesNotRefuseAnother(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.enable(Request{Node: "pve2"})
 	l.enable(Request{Node: "pve1", Accept: []string{cluster.AcceptNodes}})
@@ -92,6 +96,7 @@ func TestTheFlagNooutOfOneMaintenanceDoesNotRefuseAnother(t *testing.T) {
 }
 
 func TestOSDsOutsideTheBucketOfTheirHostGetTheFlagThemselves(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.Fake.Inject(pvesim.Rule{Command: "set-group noout pve2", Status: 22, Reason: "Error EINVAL: unable to parse osd id or crush node"})
 	l.enable(Request{Node: "pve2"})

@@ -7,9 +7,11 @@ import (
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestMaintenanceThatWasEndedOfflineStartsNoGuestThatHasRunSince(t *testing.T) {
+	testkit.Slow(t)
 	for _, enable := range []bool{true, false} {
 		l := newLab(t, pvesim.V92)
 		l.Fake.SetConfig(200, "onboot", "1")

@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 )
 
 func TestEachMigrationHasItsProgressAndOneEnd(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	rates := map[string]bool{}
 	ends := map[string]int{}

@@ -6,9 +6,11 @@ import (
 
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestTheEndOfAMaintenanceSurvivesARestartOfPmxcfs(t *testing.T) {
+	testkit.Slow(t)
 	for _, command := range []string{"cat ", "rm -f "} {
 		l := newLab(t, pvesim.V92)
 		if _, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Leave: []int{200}}); err != nil {

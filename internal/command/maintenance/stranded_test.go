@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // withHAError returns a list with the guest 100, which HA has given up, and which can start again.
@@ -46,6 +47,7 @@ func TestAnInterruptLeavesNoHAGuestDisabled(t *testing.T) {
 }
 
 func TestAGuestThatStaysDisabledIsNamedAndLaterLeftToAPerson(t *testing.T) {
+	testkit.Slow(t)
 	for _, states := range [][]string{nil, {"started", "disabled"}} {
 		l, list := withHAError(t)
 		all := l.Cluster.Names
@@ -104,6 +106,7 @@ func TestOnlyItsOwnRecentMigrationStrandsAContainer(t *testing.T) {
 }
 
 func TestAGuestThatIsMissingInOneReplyDoesNotStayDisabled(t *testing.T) {
+	testkit.Slow(t)
 	for _, path := range []string{"/cluster/resources", "/cluster/ha/status/current"} {
 		l, list := withHAError(t)
 		l.OnEvent("let HA start", func() {

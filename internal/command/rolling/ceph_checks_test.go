@@ -6,10 +6,12 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // These checks say nothing about the copies of the data, and they do not end by themselves within an hour.
 func TestAHarmlessWarningIsShownAndDoesNotStopARollingUpdate(t *testing.T) {
+	testkit.Slow(t)
 	for _, code := range []string{"BLUESTORE_SLOW_OP_ALERT", "RECENT_CRASH"} {
 		t.Run(code, func(t *testing.T) {
 			t.Parallel()

@@ -6,9 +6,11 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestChecksAboutKeyTypesDoNotStopARollingUpdate(t *testing.T) {
+	testkit.Slow(t)
 	for _, when := range []string{"before", "during"} {
 		t.Run(when, func(t *testing.T) {
 			t.Parallel()

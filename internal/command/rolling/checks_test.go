@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func (l *lab) addGuest(g pvesim.Guest) {
@@ -37,6 +38,7 @@ func (l *lab) count(write string) int {
 
 // pve1 is the last node in turn.
 func TestRollingUpdateChecksAllNodesFirst(t *testing.T) {
+	testkit.Slow(t)
 	updates := func(u pvesim.Update) func(*lab) { return func(l *lab) { l.Fake.SetUpdates(1, u) } }
 	for _, tt := range []struct {
 		name   string
@@ -102,6 +104,7 @@ func TestWhichUpdatesAreMajor(t *testing.T) {
 }
 
 func TestAfterARebootTheSameGuestsRun(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.addPassthroughVM(2)
 	l.addGuest(pvesim.Guest{VMID: 301, Node: 2, OnBoot: true, Stopped: true})
@@ -129,6 +132,7 @@ func TestAfterARebootTheSameGuestsRun(t *testing.T) {
 }
 
 func TestRollingUpdateStopsIfAGuestDoesNotStartAfterTheReboot(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.addPassthroughVM(2)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmstart", TaskID: "300", TaskStatus: "no PCI device found"})
@@ -149,6 +153,7 @@ func TestRollingUpdateStopsIfAGuestDoesNotStartAfterTheReboot(t *testing.T) {
 }
 
 func TestRollingUpdateNamesAGuestThatHasStoppedMeanwhile(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() { l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "") })
 	r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve3"}})
@@ -160,6 +165,7 @@ func TestRollingUpdateNamesAGuestThatHasStoppedMeanwhile(t *testing.T) {
 
 // The unit on pve2 ends with its node, and calls the update again after the boot.
 func TestRollingUpdateContinuesAfterTheRebootOfItsOwnNode(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.addPassthroughVM(2)
 	w := l.watch()
@@ -196,6 +202,7 @@ func TestRollingUpdateContinuesAfterTheRebootOfItsOwnNode(t *testing.T) {
 }
 
 func TestAContinuedUpdateKeepsTheNooutOfAPerson(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	flag("noout")(t, l)
 	remove := l.Fake.Inject(pvesim.Rule{Command: "-y -o Dpkg", Status: 100, Reason: "E: disk full"})
@@ -211,6 +218,7 @@ func TestAContinuedUpdateKeepsTheNooutOfAPerson(t *testing.T) {
 
 // The first releases saved nothing in the cluster file system, only a file on the node.
 func TestRollingUpdateContinuesThatOfAnEarlierRelease(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	if err := l.Cluster.Run(t.Context(), "pve1", nodes.NodeMaintenance("pve2", true)); err != nil {
 		t.Fatal(err)
@@ -227,6 +235,7 @@ func TestRollingUpdateContinuesThatOfAnEarlierRelease(t *testing.T) {
 }
 
 func TestEachRollingUpdateNamesAGuestThatAMoveHasLeftOff(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	for node := 1; node <= 3; node++ {
 		l.Fake.SetUpdates(node)
@@ -257,6 +266,7 @@ func TestEachRollingUpdateNamesAGuestThatAMoveHasLeftOff(t *testing.T) {
 }
 
 func TestRollingUpdateNamesAGuestThatAnEarlierRebootOfItsLastNodeHasLeftOff(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "")
 	l.Fake.Advance(time.Minute)

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/kernels"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func (l *lab) publishKernel(node int) {
@@ -17,6 +18,7 @@ func (l *lab) publishKernel(node int) {
 }
 
 func TestOnlyConfirmedRebootsHappen(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	w := l.watch()
 	u := Update{Nodes: []string{"pve2", "pve3"}, Confirm: func(*Report) (bool, error) {
@@ -62,6 +64,7 @@ func TestPlanPromisesNothingForAnOfflineNode(t *testing.T) {
 }
 
 func TestRefreshAndPlan(t *testing.T) {
+	testkit.Slow(t)
 	const old = "The package lists may be outdated"
 	for _, tt := range []struct {
 		name      string

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -44,6 +45,7 @@ func (l *lab) runWithProposedList() (leave []int) {
 }
 
 func TestAnUpdateOfFullNodesWorksWithTheProposedList(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range operatelab.SampledReleases(t) {
 		l := newFullLab(t, v, kernelUpdate())
 		if err := l.Fake.SetCephHealth("HEALTH_WARN", map[string]string{"BLUESTORE_SLOW_OP_ALERT": "1 OSD(s) experiencing slow operations"}); err != nil {
@@ -88,6 +90,7 @@ func TestAnUpdateOfFullNodesWorksWithTheProposedList(t *testing.T) {
 
 // A guest without HA does not move back, so it takes room that the guests of the later nodes need.
 func TestTheProposedListAllowsForGuestsThatDoNotMoveBack(t *testing.T) {
+	testkit.Slow(t)
 	l := &lab{operatelab.NewWithHAGuests(t, pvesim.V92, [][]int64{{32, 8, 8}, {32}, {32, 8, 8}})}
 	for _, vmid := range []int{211, 212} {
 		if err := l.Fake.AddVM(pvesim.Guest{VMID: vmid, Node: 2, MemoryBytes: 8 << 30, UsedBytes: 8 << 30}); err != nil {
@@ -102,6 +105,7 @@ func TestTheProposedListAllowsForGuestsThatDoNotMoveBack(t *testing.T) {
 }
 
 func TestAnUpdateWithoutARebootNeedsNoRoom(t *testing.T) {
+	testkit.Slow(t)
 	l := newFullLab(t, pvesim.V92, pvesim.Update{Package: "pve-manager", From: "9.2.11", To: "9.2.12"})
 	if r, err := Run(t.Context(), l.Cluster, Update{}); err != nil || !r.OK() || l.count("dist-upgrade") != 3 {
 		t.Errorf("%v, %+v", err, r)

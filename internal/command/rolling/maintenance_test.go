@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // haManagerMaintenance changes the maintenance mode without Quorate.
@@ -39,6 +40,7 @@ func (l *lab) must(_ *maintenance.Report, err error) {
 }
 
 func TestTheMaintenanceOfAPersonIsAnObstacle(t *testing.T) {
+	testkit.Slow(t)
 	pve2 := maintenance.Request{Node: "pve2"}
 	for _, tt := range []struct {
 		name string
@@ -105,6 +107,7 @@ func TestAMaintenanceThatBeginsDuringTheUpdateStays(t *testing.T) {
 }
 
 func TestTheNooutOfAPersonStaysAfterAnInterrupt(t *testing.T) {
+	testkit.Slow(t)
 	u := Update{Nodes: []string{"pve2"}}
 	for name, interrupt := range map[string]func(l *lab){
 		"the update had removed its own flag": func(l *lab) {
@@ -135,6 +138,7 @@ func TestTheNooutOfAPersonStaysAfterAnInterrupt(t *testing.T) {
 }
 
 func TestARecordWithoutTheKeyMaintenanceIsContinued(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.haManagerMaintenance("pve2", true)
 	flag("noout")(t, l)
@@ -156,6 +160,7 @@ func TestARecordWithoutTheKeyMaintenanceIsContinued(t *testing.T) {
 }
 
 func TestThePlanAndTheResultShowCriticalProblems(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	u := Update{Nodes: []string{"pve3"}}
 	if plan, err := Plan(t.Context(), l.Cluster, u); err != nil || plan.Problems != nil {

@@ -7,9 +7,11 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestANodeIsNotRebootedIntoAPendingNetwork(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	active, _, _ := l.Fake.FileOf(1, nodes.InterfacesFile)
 	l.Fake.SetFile(1, nodes.PendingInterfacesFile, active+"\tmtu 1400\n")

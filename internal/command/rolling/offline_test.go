@@ -9,11 +9,13 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func withFiveNodes(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 5) }
 
 func TestRollingUpdateWaitsUntilCephHasNoticedALostNode(t *testing.T) {
+	testkit.Slow(t)
 	for _, accept := range [][]string{{"nodes"}, {"nodes", "offline-osds"}} {
 		l := newRollingLab(t, pvesim.V92, withFiveNodes)
 		l.SetOSDFlags("nodown")
@@ -32,6 +34,7 @@ func TestRollingUpdateWaitsUntilCephHasNoticedALostNode(t *testing.T) {
 }
 
 func TestRollingUpdateCountsOnOfflineOSDsOnlyIfAccepted(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92, withFiveNodes)
 	for i := 1; i <= 4; i++ { // only corosync has lost pve5
 		if err := l.Fake.SetMembership(i, []int{1, 2, 3, 4}, true); err != nil {

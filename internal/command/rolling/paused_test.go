@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func newLabWithPausedVM(t *testing.T) *lab {
@@ -21,6 +22,7 @@ func newLabWithPausedVM(t *testing.T) *lab {
 }
 
 func TestAnUpdateKeepsTheMemoryOfAPausedVM(t *testing.T) {
+	testkit.Slow(t)
 	l := newLabWithPausedVM(t)
 	if _, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAlways, Nodes: []string{"pve2"}}); err != nil {
 		t.Fatal(err)

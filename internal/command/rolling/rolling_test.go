@@ -181,6 +181,7 @@ func TestRollingUpdatePlan(t *testing.T) {
 
 // The next run continues.
 func TestRollingUpdateContinuesAfterAnyWrite(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
@@ -218,6 +219,7 @@ func TestRollingUpdateContinuesAfterAnyWrite(t *testing.T) {
 }
 
 func TestFailedRollingUpdateShowsTheState(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name string
 		do   func(l *lab)
@@ -282,6 +284,7 @@ func TestFailedRollingUpdateShowsTheState(t *testing.T) {
 }
 
 func TestRollingUpdateIsRefused(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name string
 		do   func(t *testing.T, l *lab)
@@ -319,6 +322,7 @@ func TestRollingUpdateIsRefused(t *testing.T) {
 }
 
 func TestRollingUpdateFlags(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	w := l.watch()
 	r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve1"}, Reboot: RebootNever})
@@ -347,6 +351,7 @@ func TestRollingUpdateFlags(t *testing.T) {
 }
 
 func TestRollingUpdateKeepsNoout(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	flag("noout")(t, l)
 	r, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto})
@@ -372,6 +377,7 @@ func TestRollingUpdateNotConfirmed(t *testing.T) {
 
 // The installation takes minutes, so the checks before it say nothing about the reboot.
 func TestRollingUpdateChecksAgainBeforeTheReboot(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() {
 		l.Fake.Inject(pvesim.Rule{Command: "ok-to-stop", Status: 16, Reason: "Error EBUSY: unsafe to stop osd(s) at this time"})
@@ -407,6 +413,7 @@ func TestNotRecovered(t *testing.T) {
 
 // A run that is killed during a request does not know its result.
 func TestRollingUpdateContinuesAfterALostReply(t *testing.T) {
+	testkit.Slow(t)
 	tries := 4 * testkit.Effort()
 	l := newRollingLab(t, pvesim.V92)
 	before := l.Fake.Requests()
@@ -454,6 +461,7 @@ func (c interruptClock) Sleep(ctx context.Context, d time.Duration) error {
 }
 
 func TestRollingUpdateRebootsOnceAfterAnInterrupt(t *testing.T) {
+	testkit.Slow(t)
 	l := newRollingLab(t, pvesim.V92)
 	w := l.watch()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -474,6 +482,7 @@ func TestRollingUpdateRebootsOnceAfterAnInterrupt(t *testing.T) {
 }
 
 func TestOperationsThroughPvesh(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
 			l := newRollingLab(t, v)
@@ -501,6 +510,7 @@ func (l *lab) damageList(node string) string {
 }
 
 func TestAnUnreadableListThatTheUpdateDoesNotNeedIsAWarning(t *testing.T) {
+	testkit.Slow(t)
 	for _, node := range []string{"pve1", "pve3"} { // not updated; updated without a reboot
 		t.Run(node, func(t *testing.T) {
 			l := newRollingLab(t, pvesim.V92)

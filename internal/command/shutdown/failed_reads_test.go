@@ -21,6 +21,7 @@ func TestOrderOfAGuestIsReadAgain(t *testing.T) {
 }
 
 func TestHAThatWasNotReadForThePlanIsReadAgain(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		t.Run(string(v), func(t *testing.T) {
 			l := newShutdownLab(t, v)
@@ -40,6 +41,7 @@ func TestHAThatWasNotReadForThePlanIsReadAgain(t *testing.T) {
 
 // While pmxcfs restarts, the API knows only its own node, and no guests.
 func TestListWithoutTheNodesRemovesNoGuest(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	const onlyItself = `{"data":[{"id":"node/pve1","type":"node","node":"pve1","status":"unknown"}]}`
@@ -50,6 +52,7 @@ func TestListWithoutTheNodesRemovesNoGuest(t *testing.T) {
 
 // After a shutdown without quorum, only the file of a node has its guests.
 func TestStartDoesNotFinishANodeWhoseStateItCannotRead(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.addGuest(pvesim.Guest{VMID: 400, Node: 3, Name: "router"}, "order=1")
 	l.switchOff()

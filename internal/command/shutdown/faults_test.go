@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // watchStops returns when each guest has stopped, in the time from now.
@@ -39,6 +40,7 @@ func (l *lab) shutDown(d Shutdown) *ShutdownReport {
 
 // The timeouts add up to far more than the limit, but the guests need less.
 func TestGuestsKeepTheirOrderWhileTimeIsLeft(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	for vmid, startup := range map[int]string{100: "order=1,down=600", 101: "order=2,down=600", 110: "order=3,down=600"} {
 		l.Fake.SetConfig(vmid, "startup", startup)
@@ -52,6 +54,7 @@ func TestGuestsKeepTheirOrderWhileTimeIsLeft(t *testing.T) {
 }
 
 func TestNewerTimeLimitEndsTheOrder(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.SetConfig(200, "startup", "down=600")
 	l.Fake.IgnoreShutdown(200)
@@ -71,6 +74,7 @@ func TestNewerTimeLimitEndsTheOrder(t *testing.T) {
 }
 
 func TestNodeWhoseAPIDoesNotAnswerIsNotEmpty(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	repair := l.Fake.Inject(pvesim.Rule{Path: "/nodes/pve2/*", Status: 595, Reason: "Connection refused"})
 	at := l.watchStops(200, 101, 100)
@@ -85,6 +89,7 @@ func TestNodeWhoseAPIDoesNotAnswerIsNotEmpty(t *testing.T) {
 }
 
 func TestNodeThatDoesNotAnswerAtAllIsNamed(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/pve2/*", Status: 595, Reason: "Connection refused"})
 	l.Cluster.Nodes = &cutSet{Set: l.Cluster.Nodes, only: "pve2"}
@@ -137,6 +142,7 @@ func (a cutAPI) Do(ctx context.Context, method, path string, p pve.Params, out a
 
 // The command runs on a workstation, whose way to the nodes leads through a guest.
 func TestNodeContinuesAShutdownThatHasLostItsCommand(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	set := &cutSet{Set: l.Cluster.Nodes}
 	l.Cluster.Nodes = set
@@ -186,6 +192,7 @@ func (l *lab) resumeFor(node string, d time.Duration) {
 
 // The power fails again while the guests start. The unit that starts them switches the cluster off, and forgets no guest.
 func TestSecondShutdownDuringTheStart(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
@@ -215,6 +222,7 @@ func TestShutdownWithoutQuorum(t *testing.T) {
 }
 
 func TestShutdownThatCannotReadTheStateForgetsNoGuest(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	ctx, cancel := context.WithCancel(t.Context())
 	l.OnEvent("shut down vm:101", cancel)
@@ -230,6 +238,7 @@ func TestShutdownThatCannotReadTheStateForgetsNoGuest(t *testing.T) {
 }
 
 func TestGuestsThatAreLockedOrStillBoot(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V84)
 	l.addGuest(pvesim.Guest{VMID: 400, Node: 3, Name: "broken"}, "")
 	l.Fake.FailStart("vm:400", true)
@@ -258,6 +267,7 @@ func TestGuestsThatAreLockedOrStillBoot(t *testing.T) {
 }
 
 func TestNodeWakesTheOthers(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.WakeOnLAN(2)
 	l.Fake.WakeOnLAN(3)
@@ -278,6 +288,7 @@ func TestNodeWakesTheOthers(t *testing.T) {
 }
 
 func TestStartEndsAlthoughAServiceIsMasked(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Command: "pvestatd pvescheduler", Status: 1, Reason: "Unit pvescheduler.service is masked."})

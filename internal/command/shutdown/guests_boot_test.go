@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // newBootLab has nodes that have run for an hour.
@@ -29,6 +30,7 @@ func (l *lab) resetNode3() {
 }
 
 func TestUptimeDecidesIfANodeDoesNotSayWhetherItBoots(t *testing.T) {
+	testkit.Slow(t)
 	for _, boots := range []bool{true, false} {
 		l := newBootLab(t, pvesim.V92)
 		if boots {
@@ -43,6 +45,7 @@ func TestUptimeDecidesIfANodeDoesNotSayWhetherItBoots(t *testing.T) {
 }
 
 func TestNextWorkerKnowsThatANodeWasBooting(t *testing.T) {
+	testkit.Slow(t)
 	l := newBootLab(t, pvesim.V92)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
 	repair := l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve3/qemu/300/config", Status: 500, Reason: "broken"})
@@ -60,6 +63,7 @@ func TestNextWorkerKnowsThatANodeWasBooting(t *testing.T) {
 }
 
 func TestStartReadsTheBootGuestsThatTheShutdownCouldNotRead(t *testing.T) {
+	testkit.Slow(t)
 	l := newBootLab(t, pvesim.V92)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
 	repair := l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve3/qemu/300/config", Status: 500, Reason: "broken"})
@@ -74,6 +78,7 @@ func TestStartReadsTheBootGuestsThatTheShutdownCouldNotRead(t *testing.T) {
 }
 
 func TestBootStartsNoHAGuest(t *testing.T) {
+	testkit.Slow(t)
 	for name, prepare := range map[string]func(*lab){
 		"state error": func(l *lab) {
 			l.Fake.FailStart("vm:300", true)
@@ -107,6 +112,7 @@ func TestBootStartsNoHAGuest(t *testing.T) {
 }
 
 func TestGuestThatWasStoppedAfterItsNodeMissedTheShutdownStaysOff(t *testing.T) {
+	testkit.Slow(t)
 	for _, byHand := range []bool{true, false} {
 		l := newBootLab(t, pvesim.V92)
 		if err := l.Fake.SetNodeDown(3, true); err != nil {

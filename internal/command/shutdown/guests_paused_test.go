@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAPausedVMShutsDownOrIsInTheReport(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name, status, lock string
 		resumeFails        bool

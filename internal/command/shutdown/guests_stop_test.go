@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestNextActionForAGuestThatShutsDown(t *testing.T) {
@@ -34,6 +35,7 @@ func TestNextActionForAGuestThatShutsDown(t *testing.T) {
 
 // HA is never disarmed, so the shutdown waits for it again when the guests are off. A slow guest starts in that time.
 func TestAGuestThatStartsDuringTheLastWaitForHAIsStopped(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/ha/status/disarm-ha", Status: 200, Body: `{"data":null}`})
 	l.Fake.IgnoreShutdown(300)

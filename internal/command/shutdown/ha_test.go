@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAGuestThatLeavesTheHAStateErrorLateDoesNotStayDisabled(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V84)
 	l.switchOff()
 	if err := l.Fake.SetHAState("vm:100", "stopped"); err != nil {
@@ -35,6 +37,7 @@ func TestAGuestThatLeavesTheHAStateErrorLateDoesNotStayDisabled(t *testing.T) {
 
 // While a resource in the state recovery defers the disarm, the master neither drops commands nor removes ignored resources.
 func TestTheStartArmsAMasterThatKeepsAStopCommand(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.powerOn(1, 2, 3)

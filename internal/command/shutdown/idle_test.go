@@ -10,10 +10,12 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // HA is never disarmed. vm:200 has no HA, and is in the first group together with ct:110.
 func TestGuestWithoutHADoesNotWaitForTheDisarm(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/ha/status/disarm-ha", Status: 200, Body: `{"data":null}`})
 	at := l.watchStops(200, 110)
@@ -27,6 +29,7 @@ func TestGuestWithoutHADoesNotWaitForTheDisarm(t *testing.T) {
 
 // The HA master has crashed, and no other node becomes the master in time.
 func TestHAGuestsShutDownWithoutAnHAMaster(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	master := slices.Index(l.Cluster.Names, l.State().HA.Master)
 	here := l.Cluster.Names[(master+1)%3]

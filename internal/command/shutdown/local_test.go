@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A withoutSSH has a node that answers only through its API.
@@ -26,6 +27,7 @@ func (s withoutSSH) Shell(node string) nodes.Shell {
 }
 
 func TestWorkerPreparesItsNodeWithoutSSH(t *testing.T) {
+	testkit.Slow(t)
 	l := newBootLab(t, pvesim.V92)
 	local := l.Cluster.Nodes.Shell("pve3")
 	l.Cluster.Nodes = withoutSSH{l.Cluster.Nodes, "pve3"}

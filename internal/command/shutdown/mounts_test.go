@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A shutdown can be undone until a node goes off, and a node can stay on. So none of its commands may remove a mount. Those for mounts
 // run here in a mount namespace, with a real mount of the type of a CephFS.
 func TestShutdownLeavesOwnMountsInPlace(t *testing.T) {
+	testkit.Slow(t)
 	dir := t.TempDir()
 	const mount = `mount -i -c -t fuse.ceph-fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 nas "$0" 3<>/dev/fuse`
 	inNamespace := func(script string) ([]byte, error) {

@@ -6,10 +6,12 @@ import (
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The cluster has no HA resources, and its guests stop at once. So nothing else keeps the nodes on until a pager has sent its message.
 func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
+	testkit.Slow(t)
 	for name, c := range map[string]struct {
 		hasPager, readFails   bool
 		within                time.Duration
@@ -49,6 +51,7 @@ func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
 
 // The power fails again, before the start has ended.
 func TestASecondShutdownGivesThePagersItsOwnTime(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.Fake.Advance(2 * time.Hour)

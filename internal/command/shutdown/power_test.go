@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A noSSHSet has a node of which only the API answers. It plays the call that switches this node off.
@@ -68,6 +69,7 @@ func (s noDialSet) Shell(node string) nodes.Shell {
 
 // The battery is low again when the node of the UPS has booted.
 func TestShutdownWaitsForNodesThatBoot(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.powerOn(1)
@@ -88,6 +90,7 @@ func TestShutdownWaitsForNodesThatBoot(t *testing.T) {
 }
 
 func TestNodeThatBootsJustBeforeTheUPSCutsThePowerStartsNoGuest(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.shutDown(Shutdown{Here: "pve1", StayOn: true})
 	l.powerOn(2, 3)

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // replay makes the changes of a file. It has each write of a shutdown by the program of commit e4aa08b, recorded in a lab like this.
@@ -45,6 +46,7 @@ func (l *lab) replay(file string) {
 }
 
 func TestClusterThatTheEarlierReleaseHasShutDownStarts(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		t.Run(string(v), func(t *testing.T) {
 			l := newShutdownLab(t, v)

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // The script runs in a directory that stands for /, with programs that only note their arguments.
 func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
+	testkit.Slow(t)
 	state := savedState{
 		Nodes:  []string{"pve1", "pve2", "pve3"},
 		Guests: []Guest{{VMID: 100, Kind: "qemu", Node: "pve1"}, {VMID: 101, Node: "pve2"}, {VMID: 110, Node: "pve1"}},

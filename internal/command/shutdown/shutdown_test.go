@@ -143,6 +143,7 @@ func TestShutdownAndStart(t *testing.T) {
 
 // A battery for 3 minutes: the backup is cancelled, the guest that does not react is stopped, and Ceph still gets its flag.
 func TestShutdownInThreeMinutes(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.IgnoreShutdown(101)
 	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
@@ -167,6 +168,7 @@ func TestShutdownInThreeMinutes(t *testing.T) {
 
 // A shutdown that was killed after any write can be run again, and taken back.
 func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
 			every := 9 / testkit.Effort()
@@ -219,6 +221,7 @@ func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
 
 // Power comes back while the guests stop: the shutdown ends before the next group, and everything starts again.
 func TestPowerReturnsDuringShutdown(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Cluster.OnEvent = func(e ui.Event) {
 		l.Record(e)
@@ -245,6 +248,7 @@ func TestPowerReturnsDuringShutdown(t *testing.T) {
 
 // A node and an OSD do not come back: the cluster starts without them, and the report names them.
 func TestStartReportsWhatIsMissing(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	if _, err := Run(t.Context(), l.Cluster, Shutdown{Here: "pve1"}); err != nil {
 		t.Fatal(err)
@@ -346,6 +350,7 @@ type shellFunc func(context.Context, nodes.Command) (nodes.Output, error)
 func (f shellFunc) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) { return f(ctx, c) }
 
 func TestTimeOfThePlanCoversATaskThatNeverEnds(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
 	for within, want := range map[time.Duration]string{

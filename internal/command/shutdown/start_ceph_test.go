@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -109,6 +110,7 @@ func TestShutdownSetsOnlyNoout(t *testing.T) {
 }
 
 func TestStartRemovesTheFlagsOfTheEarlierRelease(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOffAsReleased(releasedState)
 	if r := l.boot(); !r.OK() || r.Guests != 4 {
@@ -118,6 +120,7 @@ func TestStartRemovesTheFlagsOfTheEarlierRelease(t *testing.T) {
 }
 
 func TestShutdownContinuesOneOfTheEarlierRelease(t *testing.T) {
+	testkit.Slow(t)
 	for name, set := range map[string][]string{"killed before the flags": nil, "killed between the flags": {"noout", "norebalance", "norecover"}} {
 		t.Run(name, func(t *testing.T) {
 			l := newShutdownLab(t, pvesim.V92)
@@ -139,6 +142,7 @@ func TestShutdownContinuesOneOfTheEarlierRelease(t *testing.T) {
 }
 
 func TestStartKeepsTheFlagsOfTheAdministrator(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name      string
 		switchOff func(*lab)
@@ -170,6 +174,7 @@ var switchOffs = map[string]func(*lab){
 }
 
 func TestStartDoesNotWaitForTheOSDsOfANodeThatIsOff(t *testing.T) {
+	testkit.Slow(t)
 	for name, switchOff := range switchOffs {
 		t.Run(name, func(t *testing.T) {
 			l := newShutdownLab(t, pvesim.V92)
@@ -191,6 +196,7 @@ func TestStartDoesNotWaitForTheOSDsOfANodeThatIsOff(t *testing.T) {
 }
 
 func TestStartDoesNotTrustTheReportFromBeforeTheShutdown(t *testing.T) {
+	testkit.Slow(t)
 	for name, switchOff := range switchOffs {
 		t.Run(name, func(t *testing.T) {
 			l := newShutdownLab(t, pvesim.V92)
@@ -217,6 +223,7 @@ func TestStartDoesNotTrustTheReportFromBeforeTheShutdown(t *testing.T) {
 }
 
 func TestOSDThatDoesNotStartDoesNotHoldTheGuests(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name   string
 		starts time.Duration
@@ -245,6 +252,7 @@ func TestOSDThatDoesNotStartDoesNotHoldTheGuests(t *testing.T) {
 }
 
 func TestStartWithoutAManagerOfCeph(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/mgr", Status: 200, Body: `{"data":[]}`})
@@ -256,6 +264,7 @@ func TestStartWithoutAManagerOfCeph(t *testing.T) {
 }
 
 func TestGuestsStartAlthoughTheMonitorsDoNotAnswer(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.addGuest(pvesim.Guest{VMID: 990, Node: 3, Name: "router", DiskBytes: 1 << 30}, "order=5")
 	l.switchOff()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // after calls do once, when the time has passed.
@@ -40,6 +41,7 @@ func (l *lab) endShutdownAt(event string) {
 }
 
 func TestStartUsesSSHIfTheAPIFailsItsWrites(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V84)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/*/startall", Status: 503, Reason: "Service Unavailable"})
@@ -53,6 +55,7 @@ func TestStartUsesSSHIfTheAPIFailsItsWrites(t *testing.T) {
 }
 
 func TestRequestThatFailsIsNoTryToStartAGuest(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	repairAPI := l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve2/startall", Status: 503, Reason: "Service Unavailable"})
@@ -69,6 +72,7 @@ func TestRequestThatFailsIsNoTryToStartAGuest(t *testing.T) {
 }
 
 func TestVMThatHasMissedTheShutdownIsNotKilledAfterItsEnd(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.IgnoreShutdown(200)
 	l.endShutdownAt("shut down vm:200")
@@ -82,6 +86,7 @@ func TestVMThatHasMissedTheShutdownIsNotKilledAfterItsEnd(t *testing.T) {
 }
 
 func TestGuestThatHangsDoesNotHoldTheLaterOnesForItsWholeTimeout(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.SetConfig(100, "startup", "order=1,down=600")
 	l.Fake.IgnoreShutdown(100)
@@ -105,6 +110,7 @@ func TestBackupThatBeginsDuringTheShutdownIsCancelled(t *testing.T) {
 }
 
 func TestHAIsNotArmedWhileABackupLocksItsGuest(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.endShutdownAt("shut down vm:101")
 	l.Fake.SetLock(110, "backup")
@@ -122,6 +128,7 @@ func TestHAIsNotArmedWhileABackupLocksItsGuest(t *testing.T) {
 
 // HA restarts a container that it moves.
 func TestHAGuestThatIsOffForAMomentIsStartedToo(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Fake.KillGuest(110)
 	l.switchOff()
@@ -147,6 +154,7 @@ func (s bootingSet) Shell(node string) nodes.Shell {
 }
 
 func TestNodeThatStillBootsKeepsItsDropIn(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
@@ -163,6 +171,7 @@ func TestNodeThatStillBootsKeepsItsDropIn(t *testing.T) {
 }
 
 func TestGuestsThatABootWasAboutToStartRunAfterTheShutdown(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
 	l.switchOff()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // pendingWithArmedHA leaves a start that waits for Ceph, after HA has given up on vm:100.
@@ -38,6 +39,7 @@ func (l *lab) requestHA(sid, state string) {
 }
 
 func TestAPendingStartKeepsNewHARequests(t *testing.T) {
+	testkit.Slow(t)
 	for _, c := range []struct {
 		sid, request string
 		shutdown     bool
@@ -87,12 +89,14 @@ func interruptedHAReset(t *testing.T) *lab {
 }
 
 func TestAPendingStartContinuesItsOwnHAReset(t *testing.T) {
+	testkit.Slow(t)
 	l := interruptedHAReset(t)
 	l.timedStart(nil)
 	l.WantRunning(100, true)
 }
 
 func TestAGuestThatAnEarlierReleaseHasLeftDisabledIsMissing(t *testing.T) {
+	testkit.Slow(t)
 	l := interruptedHAReset(t)
 	state, err := readState(t.Context(), l.Cluster, "pve1")
 	if err != nil {
@@ -114,6 +118,7 @@ func TestAGuestThatAnEarlierReleaseHasLeftDisabledIsMissing(t *testing.T) {
 }
 
 func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
+	testkit.Slow(t)
 	for _, l := range []*lab{newShutdownLab(t, pvesim.V84), newShutdownLab(t, pvesim.V92)} {
 		l.switchOff()
 		l.powerOn(1, 2, 3)
@@ -131,6 +136,7 @@ func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
 }
 
 func TestAGuestThatAPersonDisablesAndEnablesDuringTheStartRuns(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V84)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
@@ -143,6 +149,7 @@ func TestAGuestThatAPersonDisablesAndEnablesDuringTheStartRuns(t *testing.T) {
 }
 
 func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V84)
 	repair := l.pendingWithArmedHA()
 	repair()
@@ -154,6 +161,7 @@ func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
 }
 
 func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	if err := l.Fake.SetNodeDown(2, true); err != nil {
 		t.Fatal(err)
@@ -171,6 +179,7 @@ func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
 
 // pve3 has missed the shutdown, and Proxmox VE needs 30 s to start its guests.
 func TestHAIsArmedOnlyAfterTheBootOfANodeThatHasMissedTheShutdown(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	if err := l.Fake.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)

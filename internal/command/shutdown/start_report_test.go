@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAnInterruptedStartDoesNotSayThatTheClusterIsOn(t *testing.T) {
@@ -21,6 +22,7 @@ func TestAnInterruptedStartDoesNotSayThatTheClusterIsOn(t *testing.T) {
 }
 
 func TestTheStartNamesOnlyTheGuestsThatAMaintenanceStillHasToStart(t *testing.T) {
+	testkit.Slow(t)
 	for list, missing := range map[string]int{`{"off":[300]}`: 1, `{"left":[300]}`: 1, `{"noBoot":[300]}`: 0, `damaged`: 0} {
 		l := newShutdownLab(t, pvesim.V92)
 		l.Fake.RunCommand(1, "tee "+MaintenanceFile("pve2"), `{"left":[200]}`) // this guest runs

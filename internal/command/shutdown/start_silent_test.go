@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestStartNeedsCephAlsoIfNooutWasSetBefore(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.SetOSDFlags("noout")
 	l.switchOff()
@@ -20,6 +22,7 @@ func TestStartNeedsCephAlsoIfNooutWasSetBefore(t *testing.T) {
 }
 
 func TestStartRemovesNooutIfTheManagersCannotBeRead(t *testing.T) {
+	testkit.Slow(t)
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/mgr", Status: 500, Reason: "got timeout"})

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A countingSet counts the requests for one path.
@@ -59,6 +60,7 @@ func TestShutdownDoesNotRepeatAFailedReadForABootingNode(t *testing.T) {
 }
 
 func TestUptimeAtTheStartStartsNoGuest(t *testing.T) {
+	testkit.Slow(t)
 	for _, listed := range []bool{true, false} { // the list of the cluster has the uptime
 		l := newBootLab(t, pvesim.V92)
 		l.Fake.Inject(pvesim.Rule{Node: 3, Command: "is-system-running", Times: 1, CloseBefore: true})
@@ -93,6 +95,7 @@ func (l *lab) startWithoutSSH() {
 }
 
 func TestRepairOfSSHIsNoReboot(t *testing.T) {
+	testkit.Slow(t)
 	l := newBootLab(t, pvesim.V92)
 	l.startWithoutSSH()
 	for _, repaired := range []bool{false, true} {
@@ -110,6 +113,7 @@ func TestRepairOfSSHIsNoReboot(t *testing.T) {
 }
 
 func TestNextShutdownDoesNotKeepAGuestThatHasRunWithoutSSH(t *testing.T) {
+	testkit.Slow(t)
 	l := newBootLab(t, pvesim.V92)
 	l.startWithoutSSH()
 	l.Cluster.Nodes = l.Cluster.Nodes.(withoutSSH).Set

@@ -6,10 +6,12 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // After a boot without quorum, pveproxy starts more than a minute late, and `pvecm status` exits with 2.
 func TestStatusOnANodeWithoutQuorumAndAPI(t *testing.T) {
+	testkit.Slow(t)
 	l := newLab(t, pvesim.V92)
 	l.Fake.Partition([]int{1}, []int{2})
 	l.Fake.Advance(20 * time.Second)
@@ -23,6 +25,7 @@ func TestStatusOnANodeWithoutQuorumAndAPI(t *testing.T) {
 }
 
 func TestStatusOnTheOnlyNodeThatHasBooted(t *testing.T) {
+	testkit.Slow(t)
 	for _, corosyncHangs := range []bool{false, true} {
 		l := newLab(t, pvesim.V92)
 		l.LoseNode(2)

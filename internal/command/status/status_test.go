@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -72,6 +73,7 @@ func writeOn(t *testing.T, l *lab, node int, path, text string) {
 }
 
 func TestStatusProblems(t *testing.T) {
+	testkit.Slow(t)
 	lost := func(ids ...int) func(*testing.T, *lab) {
 		return func(t *testing.T, l *lab) {
 			for _, i := range ids {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
+	testkit.Slow(t)
 	c := config(t, "")
 	var err error
 	if c.Alerts, err = alertconfig.Parse([]byte("groups: [{name: a, rules: [{record: b, expr: sum(smartctl_device_power_on_seconds)}]}]")); err != nil {

@@ -37,6 +37,7 @@ func readScenarios(t *testing.T) []hascenario.Scenario {
 
 // The recordings are from the real CRM and LRM of pve-ha-manager 5.2.
 func TestTheHAModelFollowsTheRecordedScenarios(t *testing.T) {
+	testkit.Slow(t)
 	reasons := map[string]string{}
 	for reason, names := range unplayableScenarios() {
 		for _, name := range names {

@@ -3,9 +3,12 @@ package opchaos
 import (
 	"slices"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestEachKnownViolationStillHappens(t *testing.T) {
+	testkit.Slow(t)
 	for _, k := range knownViolations() {
 		t.Run(k.sort, func(t *testing.T) {
 			if _, found := playPlan(t, newPlanWithRoom(k.seed)).violation(k.sort); !found {
@@ -26,6 +29,7 @@ func TestARateHasALimitForEachSizeOfARun(t *testing.T) {
 // These faults of the product are not repaired. They are not in knownViolations, because other causes give violations of the same
 // sorts, and those have to fail a run.
 func TestEachKnownSequenceHasItsViolationsAndNoOther(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		fault string
 		plan  plan

@@ -4,10 +4,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // These moments last only seconds, so a seed misses them after a small change of the product.
 func TestAContainerRunsAgainAfterACrashDuringItsMove(t *testing.T) {
+	testkit.Slow(t)
 	for name, isTime := range map[string]func(*guest) bool{
 		"it shuts down":  func(g *guest) bool { return g.askedAt != 0 },
 		"it is locked":   func(g *guest) bool { return g.lock != "" },

@@ -223,6 +223,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 
 // Without this, a seed would not show its violation again, and a sequence could not be shortened.
 func TestASeedHasTheSameCourseInEachRun(t *testing.T) {
+	testkit.Slow(t)
 	course := func(seed uint64) []string {
 		ofProcess := func(line string) bool { return strings.Contains(line, "[") } // their texts have random IDs
 		return slices.DeleteFunc(playPlan(t, newPlan(seed)).diary, ofProcess)
@@ -262,6 +263,7 @@ func TestTheStartEndsAnHAErrorWhenTheStorageWorks(t *testing.T) {
 
 // A rolling update stops vm:100 for a reboot, and the power fails while it stops the next guest. HA ignores vm:100 after the start too.
 func TestAnUpdateStartsTheGuestThatItStoppedBeforeAPowerCut(t *testing.T) {
+	testkit.Slow(t)
 	p := newPlanWithRoom(7200177)
 	p.shape.guests[2].passthrough = true
 	p.events[0].at += 10 * time.Second

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
 func TestAHalfMovedCephIsNotTakenForAMovedOne(t *testing.T) {
+	testkit.Slow(t)
 	const old, moved = "10.0.10.0/24", "10.50.0.0/24"
 	w := runningWorld(t, 0)
 	setConf := func(networks string) {

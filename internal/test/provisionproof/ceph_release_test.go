@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -43,6 +44,7 @@ func threeOfFour(t *testing.T, release, fourthHas string) *World {
 }
 
 func TestANewNodeGetsTheCephReleaseOfTheCluster(t *testing.T) {
+	testkit.Slow(t)
 	w := threeOfFour(t, "", "")
 	before := len(w.Writes())
 
@@ -68,6 +70,7 @@ func TestANewNodeGetsTheCephReleaseOfTheCluster(t *testing.T) {
 }
 
 func TestCephReleasesAreNotMixed(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct{ name, release, fourthHas, want string }{
 		{"the file names another release", "    release: tentacle\n", "", "the file has release: tentacle, but the cluster runs Ceph squid"},
 		{"the new node has other packages", "", "tentacle", "the cluster runs Ceph squid; install this release on the node"},

@@ -179,6 +179,7 @@ func TestOSDsAreShownBuiltAndImported(t *testing.T) {
 }
 
 func TestPreflightRefusesOSDsThatCannotWork(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct{ name, osds, want string }{
 		{"a missing partition", "{dev: /dev/sda5}", "the node has no disk /dev/sda5 (available disks: /dev/sda [1000 GB, partitions], /dev/sda4 [200 GB, empty]"},
 		{"a boot partition", "{dev: /dev/sda2, wipe: true}", "contains the operating system (EFI)"},
@@ -206,6 +207,7 @@ func TestPreflightRefusesOSDsThatCannotWork(t *testing.T) {
 }
 
 func TestThePlanRefusesOSDsThatCannotWork(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct{ name, osds, want string }{
 		{"no OSD", "", "cannot create pool vms: neither the file nor the cluster has an OSD"},
 		{"a partition of a guest", "{dev: /dev/sde4, wipe: true}", "guest 900 uses this disk"},

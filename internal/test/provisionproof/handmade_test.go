@@ -497,6 +497,7 @@ iface vmbr1 inet dhcp
 
 // TestWhatAClusterIsAlreadyKeepsNobodyFromAChange: a pool of two copies is no good idea, and none of this plan.
 func TestWhatAClusterIsAlreadyKeepsNobodyFromAChange(t *testing.T) {
+	testkit.Slow(t)
 	w := fourPorts(t)
 	apply(t, w)
 	byHand(t, w, "PUT /nodes/pve1/ceph/pool/vm-storage target_size_ratio=0.5 pg_num_min=32 pg_autoscale_mode=on", "PUT /nodes/pve1/ceph/pool/backup-storage size=2 min_size=1",
@@ -505,6 +506,7 @@ func TestWhatAClusterIsAlreadyKeepsNobodyFromAChange(t *testing.T) {
 }
 
 func TestAClusterMayHaveIPv6Only(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range testkit.Sample(t, versions, 1) {
 		t.Run(string(v), func(t *testing.T) {
 			c, err := Homelab("../../..", v)
@@ -579,6 +581,7 @@ func TestThePlanSaysWhatProxmoxVEWouldRefuse(t *testing.T) {
 }
 
 func TestWhatIsBelowGetsItsMTUFirst(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name   string
 		calls  []string
@@ -623,6 +626,7 @@ func TestWhatIsBelowGetsItsMTUFirst(t *testing.T) {
 }
 
 func TestPruneTakesOutWhatTheFileDoesNotName(t *testing.T) {
+	testkit.Slow(t)
 	w := fourPorts(t)
 	apply(t, w)
 	byHand(t, w, "PUT /nodes/NODE/network/vmbr0 type=bridge autostart=1 bridge_ports=eno1~eno3 cidr=10.0.10.1HOST/24 gateway=10.0.10.1", "PUT /nodes/NODE/network",

@@ -276,6 +276,7 @@ func unmanagedStorage(w *World) {
 }
 
 func TestMonitorsGetTheAddressesOfTheFile(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		layout    layout
 		unmanaged bool
@@ -306,6 +307,7 @@ func TestMonitorsGetTheAddressesOfTheFile(t *testing.T) {
 }
 
 func TestANewMonitorGetsAnAddressOfEachFamily(t *testing.T) {
+	testkit.Slow(t)
 	w := fourPorts(t)
 	w.Spec.Spec.Ceph.Monitors = []string{"pve1"}
 	apply(t, w)
@@ -349,6 +351,7 @@ func TestAQuorumDeviceWithIPv6IsImported(t *testing.T) {
 
 // With an API token and no SSH, the addresses that the API does not list come from the monitors, the OSDs and corosync.
 func TestImportWithoutSSHUsesTheAddressesOfTheMonitors(t *testing.T) {
+	testkit.Slow(t)
 	w := fourPorts(t)
 	w.Spec.Spec.Ceph.Monitors = []string{"pve1", "pve2"}
 	apply(t, w)

@@ -16,10 +16,12 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
 func TestNewFieldsChangeNeitherImportNorPlan(t *testing.T) {
+	testkit.Slow(t)
 	c, err := Homelab("../../..", pvesim.V92)
 	must(t, err)
 	w, err := NewWorld(c, pvesim.V92)

@@ -86,6 +86,7 @@ func TestTheStateDecidesWhetherAChangeOfANodeCommandWasMade(t *testing.T) {
 }
 
 func TestANodeLeavesWhileStoragesHaveAbsurdSizes(t *testing.T) {
+	testkit.Slow(t)
 	w, err := NewWorld(smallFile(t, pvesim.V92, 4, oneOSD, ""), pvesim.V92, func(o *pvesim.Options) { o.Real = pvesim.RealAbsurdSizes })
 	must(t, err)
 	t.Cleanup(w.Fake.Close)

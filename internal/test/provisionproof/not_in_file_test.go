@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -70,6 +71,7 @@ func TestADisabledHARuleIsADifference(t *testing.T) {
 }
 
 func TestPortsThatWereAddedByHandAreListed(t *testing.T) {
+	testkit.Slow(t)
 	w := machinesOfFile(t, "testdata/clusters/bonds-and-vlans.yaml")
 	apply(t, w)
 	expect(t, w, verifyStrictly, operation.ExitOK)

@@ -17,7 +17,7 @@ import (
 )
 
 // proveCrashes kills an apply of the file after one of its requests, runs apply again, and compares the cluster with that of
-// a run in peace. It does so for some of the requests, which the commit chooses.
+// a run in peace. It does so for some of the requests, which the seed chooses.
 func proveCrashes(t *testing.T, c *spec.Cluster, v pvesim.Version, some int) {
 	t.Helper()
 	testkit.Slow(t)

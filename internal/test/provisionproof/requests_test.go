@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -54,6 +55,7 @@ func importedBySession(t *testing.T, w *World) string {
 }
 
 func TestTheRequestsForEachVM(t *testing.T) {
+	testkit.Slow(t)
 	const fewVMs, manyVMs = 9, 18
 	few, many := runningWorld(t, fewVMs*4/3), runningWorld(t, manyVMs*4/3)
 

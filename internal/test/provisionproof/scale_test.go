@@ -73,6 +73,7 @@ func (b boundedAPI) Do(ctx context.Context, method, path string, p pve.Params, o
 
 // In the release check, the cluster has 20 nodes with 10 disks each.
 func TestALargeClusterIsBuilt(t *testing.T) {
+	testkit.Slow(t)
 	count, disks := 8, 3
 	if testkit.InReleaseCheck() {
 		count, disks = 20, 10

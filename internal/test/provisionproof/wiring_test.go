@@ -220,6 +220,7 @@ const (
 )
 
 func TestApplyChangesBondsAndBridges(t *testing.T) {
+	testkit.Slow(t)
 	const plainManagement = "nics: {mgmt: {address: 10.0.10.1@, port: eno1}"
 	const plainBridge = "vmbr0: " + mgmtAddress + " bridge-ports eno1"
 	const storage = ", storage: {cidr: 10.0.20.0/24, mtu: 9000}"
@@ -339,6 +340,7 @@ func TestApplyChangesBondsAndBridges(t *testing.T) {
 }
 
 func TestThePlanRefusesBondsAndBridgesThatCannotWork(t *testing.T) {
+	testkit.Slow(t)
 	const (
 		onEno23 = "bonds: {bond1: {ports: [eno2, eno3]}}"
 		ovs     = "iface eno2 inet manual;ovs_type OVSPort;ovs_bridge vmbr1;auto vmbr1;iface vmbr1 inet manual;ovs_type OVSBridge;ovs_ports eno2"

@@ -93,6 +93,7 @@ func TestApplyBuildsTheHomelabAndASecondOneWritesNothing(t *testing.T) {
 }
 
 func TestAPlanForEmptyMachinesIsCompleteAndOnlyReads(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range testkit.Sample(t, versions, 1) {
 		t.Run(string(v), func(t *testing.T) {
 			w := newQuickWorld(t, v)
@@ -120,6 +121,7 @@ func TestAPlanForEmptyMachinesIsCompleteAndOnlyReads(t *testing.T) {
 }
 
 func TestVerifyAcceptsWhatApplyMade(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range testkit.Sample(t, versions, 1) {
 		t.Run(string(v), func(t *testing.T) {
 			w := newQuickWorld(t, v)

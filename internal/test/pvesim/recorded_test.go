@@ -24,6 +24,7 @@ import (
 // The simulator answers recorded requests with the status of the real Proxmox VE, and names the same parameters as wrong.
 // Calls that it does not play are left out: the program does not send them.
 func TestRecordedRequestsAreAnsweredAsByProxmoxVE(t *testing.T) {
+	testkit.Slow(t)
 	own := []string{"testdata/refusals"}
 	for _, name := range []string{"write-transcripts", "write-transcripts-2", "recorded-8.4"} {
 		own = append(own, testkit.Recordings(t, "proxmox/"+name))

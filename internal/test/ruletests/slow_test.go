@@ -23,6 +23,7 @@ const (
 // Each test in which a critical alert fires is repeated with one scrape and one evaluation in a minute. The fault stays as it was when
 // the alert fired.
 func TestSlowEvaluationSilencesNoCriticalAlert(t *testing.T) {
+	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
 	graph := ruleGraph(t)
 	files := unitTests(t)
@@ -33,13 +34,8 @@ func TestSlowEvaluationSilencesNoCriticalAlert(t *testing.T) {
 		}
 		t.Run(alert.Alert, func(t *testing.T) {
 			t.Parallel()
-			all := firings(t, files, alert.Rule)
-			if testkit.Quick(t) {
-				all = all[:1]
-			}
-
 			var tests []string
-			for _, f := range all {
+			for _, f := range firings(t, files, alert.Rule) {
 				if f.step >= slowInterval {
 					continue // the test itself shows it
 				}

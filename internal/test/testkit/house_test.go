@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -43,8 +44,28 @@ func testCode(t *testing.T) []file {
 	})
 }
 
-func parseFiles(t *testing.T, isWanted func(name string) bool) []file {
+// wholeTree is parsed once, because that takes a second.
+var wholeTree = sync.OnceValues(parseTree)
+
+func parseFiles(t *testing.T, isWanted func(name string) bool) (wanted []file) {
 	t.Helper()
+	all, err := wholeTree()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, f := range all {
+		if isWanted("/" + f.name) {
+			wanted = append(wanted, f)
+		}
+	}
+	if len(wanted) < 10 {
+		t.Fatalf("only %d files found below %s", len(wanted), root)
+	}
+	return wanted
+}
+
+func parseTree() ([]file, error) {
 	var all []file
 	err := filepath.WalkDir(root, func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -53,7 +74,7 @@ func parseFiles(t *testing.T, isWanted func(name string) bool) []file {
 		if d.IsDir() && strings.HasPrefix(d.Name(), ".") && p != root {
 			return filepath.SkipDir
 		}
-		if d.IsDir() || !strings.HasSuffix(p, ".go") || !isWanted(p) {
+		if d.IsDir() || !strings.HasSuffix(p, ".go") {
 			return nil
 		}
 		text, err := os.ReadFile(p)
@@ -80,13 +101,7 @@ func parseFiles(t *testing.T, isWanted func(name string) bool) []file {
 		all = append(all, f)
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(all) < 10 {
-		t.Fatalf("only %d files found below %s", len(all), root)
-	}
-	return all
+	return all, err
 }
 
 // Only quorate-lab and tests may use what is below internal/test.
