@@ -58,7 +58,7 @@ test-all: needs-root ## run what CI runs: lint, `make test`, the slow tests, the
 	@.ci/deps headers lab
 	$(call STAGES,$(ALL_STAGES))
 
-release-check: needs-root ## run all tests that CI does not run, in three parts: make release-check [PART=main|operations|simulations [ONLY=regexp]]
+release-check: needs-root ## run all tests that CI does not run whole, in three parts: make release-check [PART=main|operations|simulations [ONLY=regexp]]
 	@.ci/deps headers lab release
 	@GO='$(GO)' $(TIED) .ci/release-check '$(value ONLY)' $(or $(PART),$(notdir $(wildcard .ci/release-tests/*)))
 

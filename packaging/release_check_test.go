@@ -126,14 +126,16 @@ func TestALateChangeRepeatsOnlyTheEntriesThatItAffects(t *testing.T) {
 	testkit.Program(t, "setsid", "util-linux")
 
 	const (
+		commitEdits = "git -c user.name=test -c user.email=test@example.com commit -qam repair && "
+
 		target     = `note,`
 		table      = `one \(1\),two,three,`
 		keptTarget = `note +\d:\d\d  passed, kept from [0-9a-f]+\n`
 		keptTable  = `TestTable +\d:\d\d  passed, kept from [0-9a-f]+\n`
 	)
 	for _, tt := range []struct{ name, change, again, printed string }{
-		{"a note", "echo a >>notes.md && " + commitAll, "", keptTarget + ".*" + keptTable},
-		{"a subject", "echo >>q/q.go && " + commitAll, target, keptTable},
+		{"a note", "echo a >>notes.md && " + commitEdits, "", keptTarget + ".*" + keptTable},
+		{"a subject", "echo >>q/q.go && " + commitEdits, target, keptTable},
 		{"an uncommitted change of a subject", "echo >>q/q.go; ", target, keptTable},
 		{"a new file of a subject", "touch q/new.txt; ", target, keptTable},
 		{"a deleted file of a subject", "rm q/q.go; ", target, keptTable},

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // inProbe runs a line of the shell in a directory with our scripts and some files. It checks the exit code, and patterns of the output.
@@ -70,6 +72,15 @@ func TestAGateThatFailsEndsTheRun(t *testing.T) {
 		`minutes\nouter/broken .* FAILED\nouter .* FAILED\ntotal .* FAILED\n$`)
 	inProbe(t, files, "QUORATE_GATES=good .ci/stages good broken good", 1,
 		`minutes\ngood .* passed\nbroken .* FAILED\ngood .* passed\ntotal .* FAILED\n$`)
+}
+
+// The stage passes only after the other target has begun, and that one would take an hour.
+func TestATargetBesideTheStagesEndsWithThem(t *testing.T) {
+	testkit.Program(t, "setsid", "util-linux")
+	files := map[string]string{"Makefile": "beside:; echo $$$$ >pid; exec sleep 3600\ngood:; until [ -s pid ]; do sleep 0.05; done\n"}
+
+	const ends = `timeout 60 sh -c 'while grep -qs "(sleep) [RS]" /proc/$(cat pid)/stat; do sleep 0.05; done'`
+	inProbe(t, files, "QUORATE_BESIDE=beside timeout 60 .ci/stages good && "+ends, 0, `total .* passed\n$`)
 }
 
 // commitAll makes the directory of a probe a repository, or adds a commit to it.

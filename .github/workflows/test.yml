@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: true # so a failure of gate ends the others
       matrix:
-        stage: [gate, test, long, race, other-labs]
+        stage: [gate, test, other-labs, staticcheck, long, race]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
