@@ -57,14 +57,23 @@ func TestEachPackageThatIsNotTouchedHasItsTurnInTheSample(t *testing.T) {
 	inProbe(t, threePackages(), before+eightSeeds, 0, "^./other\n./proof\n$")
 }
 
-// slowTests returns a test file. Each line is a test, or a row as TEST/ROW, and whether it fails "always" or if it runs as "slow".
+// slowTests returns a test file. Each line is a test, or a row as TEST/ROW, and the case in which it fails.
 func slowTests(lines ...string) string {
-	text := "package p\nimport (\"flag\"; \"testing\")\nvar _ = flag.Lookup\n"
+	const isSlow = `flag.Lookup("test.short").Value.String() == "false"`
+	conditions := map[string]string{
+		"":           "false",
+		"always":     "true",
+		"slow":       isSlow,
+		"seed":       `os.Getenv("QUORATE_SEED") == "7"`,
+		"slow panic": isSlow + ` && func() bool { panic("fault") }()`,
+		"slow hang":  isSlow + ` && func() bool { go panic("test timed out after 1h0m0s"); select {} }()`, // as the alarm of go test does
+	}
+
+	text := "package p\nimport (\"flag\"; \"os\"; \"testing\")\nvar _, _ = flag.Lookup, os.Getenv\n"
 	for _, line := range lines {
 		name, when, _ := strings.Cut(line, " ")
 		test, row, _ := strings.Cut(name, "/")
-		fails := map[string]string{"": "false", "always": "true", "slow": `flag.Lookup("test.short").Value.String() == "false"`}[when]
-		text += fmt.Sprintf("func %s(t *testing.T) { t.Run(%q, func(t *testing.T) { if %s { t.Fail() } }) }\n", test, row, fails)
+		text += fmt.Sprintf("func %s(t *testing.T) { t.Run(%q, func(t *testing.T) { if %s { t.Fail() } }) }\n", test, row, conditions[when])
 	}
 	return text
 }
@@ -83,6 +92,9 @@ func TestASampleFailsOnlyForAFaultOfTheChange(t *testing.T) {
 		{"a new fault beside an old one", slowTests("TestA slow", "TestB"), slowTests("TestA slow", "TestB slow"), 1, broken + ":\nprobe/p TestB\n"},
 		{"another row", slowTests("TestA/one slow"), slowTests("TestA/two slow"), 1, broken + ":\nprobe/p TestA/two\n"},
 		{"an old fault of a quick test", slowTests("TestA always"), slowTests("TestA always"), 1, "FAIL: TestA"},
+		{"an old fault of a quick test with this seed", slowTests("TestA seed"), slowTests("TestA seed"), 0, old},
+		{"a new fault behind an old panic", slowTests("TestA slow panic", "TestB"), slowTests("TestA slow panic", "TestB always"), 1, "FAIL: TestB"},
+		{"a new hang beside an old fault", slowTests("TestA slow", "TestB"), slowTests("TestA slow", "TestB slow hang"), 1, "^$"},
 		{"a package that has never compiled", "package p\nfunc (", "package p\nfunc (", 1, "^$"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -90,7 +102,7 @@ func TestASampleFailsOnlyForAFaultOfTheChange(t *testing.T) {
 				"go.mod": "module probe\n", ".gitignore": "/bin/\n/after\n", "p/p_test.go": tt.before, "after": tt.after,
 				"bin/gotestsum": "#!/bin/sh\nexec go test -json -vet=off \"$@\" >\"$GOTESTSUM_JSONFILE\" 2>&1\n",
 			}
-			inProbe(t, files, pushed+"cp after p/p_test.go && "+commitAll+".ci/unless-old bin/gotestsum ./p", tt.code, tt.printed)
+			inProbe(t, files, pushed+"cp after p/p_test.go && "+commitAll+"QUORATE_SEED=7 .ci/unless-old bin/gotestsum ./p", tt.code, tt.printed)
 		})
 	}
 }
