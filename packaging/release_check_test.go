@@ -168,6 +168,16 @@ func TestTheEntriesOfATableRunEachRowOnce(t *testing.T) {
 	inProbe(t, files, line, 0, `TestTable\+thr\+one +\d:\d\d  passed, try 2\n`, `  passed\none \(1\),three,two,three,$`)
 }
 
+func TestTheRowsOfADeletedLineRunWithTheRestOfTheirTable(t *testing.T) {
+	testkit.Slow(t)
+	testkit.Program(t, "setsid", "util-linux")
+
+	files := probeWith("other 5m p TestTable/two", "other 5m p TestTable/")
+	files[".ci/subjects"] += "notes .ci/release-tests\n"
+	line := commitAll + "FAIL=two " + checkProbe + " >first.log; sed -i /two/d .ci/release-tests/probe; FAIL=two " + checkProbe
+	inProbe(t, files, line, 1, `TestTable +\d:\d\d  FAILED\n`)
+}
+
 func TestAResultDoesNotCountIfTheSourceHasChangedMeanwhile(t *testing.T) {
 	testkit.Program(t, "setsid", "util-linux")
 	inProbe(t, probeWith("other 5m make edit"), commitAll+checkProbe, 1, "the source has changed", "NOT STARTED")
