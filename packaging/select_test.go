@@ -48,6 +48,27 @@ func TestCISelectsThePackagesThatAChangeTouches(t *testing.T) {
 	}
 }
 
+// These use the lists of the project. Each change can break a test that is slow, or only in the release check.
+func TestAChangeAffectsTheTestsThatReadIt(t *testing.T) {
+	const (
+		inCI      = `awk '!/^#/ { print $1, $1, $2 }' .ci/slow-tests`
+		inRelease = `awk '!/^#/ { print $4, $3, "shared," $5 }' .ci/release-tests/*`
+	)
+	for _, tt := range []struct{ changed, lines, affected string }{
+		{".ci/unless-old", inCI, "packaging"},
+		{"internal/nodes/a.go", inCI, "internal/test/provisionproof"},
+		{"internal/test/chaos/a_test.go", inRelease, "slow-model"},
+		{"internal/test/provisionproof/a.go", inRelease, "TestLabReplaceOSDs"},
+		{"internal/secure/a.go", inRelease, "TestLabHonestScrapesBesideEveryAttack"},
+		{"packaging/prometheus/prometheus.yml", inRelease, "TestFixedSeedsGetNoWorse"},
+	} {
+		t.Run(tt.changed, func(t *testing.T) {
+			files := map[string]string{"changes": tt.changed + "\n", "internal/nodes/a.go": "", "internal/test/chaos/a.go": ""}
+			inProbe(t, files, "git init -q && "+tt.lines+" | .ci/affected changes", 0, "(?m)^"+tt.affected+"$")
+		})
+	}
+}
+
 func TestEachPackageThatIsNotTouchedHasItsTurnInTheSample(t *testing.T) {
 	const packages = " './part ./proof ./other' echo"
 	before := pushed + "echo b >>part/a_test.go && "

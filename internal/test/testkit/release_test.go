@@ -149,7 +149,9 @@ func TestTheListsOfCINameSubjectsAndPathsThatExist(t *testing.T) {
 	}
 	for _, fields := range slices.Concat(packages, linesOfCI(t, "release-tests/*")) {
 		for subject := range strings.SplitSeq(fields[len(fields)-1], ",") {
-			if !isSubject[subject] {
+			if strings.Contains(subject, "/") {
+				wantPath(subject)
+			} else if !isSubject[subject] {
 				t.Errorf("%q has the subject %s, which .ci/subjects lacks", fields, subject)
 			}
 		}
