@@ -7,7 +7,8 @@ on:
 permissions:
   contents: read
 concurrency:
-  group: test-${{ github.ref }}
+  # The run of a push tests only what that push has changed, so the next push must not cancel it.
+  group: test-${{ github.ref }}-${{ github.event_name == 'push' && github.sha || '' }}
   cancel-in-progress: true
 jobs:
   test:
