@@ -1,6 +1,8 @@
 package rolling
 
 import (
+	"bytes"
+	"encoding/json"
 	"testing"
 
 	"github.com/quorate/quorate/internal/operation"
@@ -19,6 +21,9 @@ func TestTheStoredStateOfAnUpdateOpensWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 		stored.WantWhole(t, text, update)
+		if again, _ := json.Marshal(update); !bytes.Contains(again, []byte(`"skipped":`)) { // WantWhole takes false for omitted
+			t.Errorf("%s: the key skipped is no longer stored", file)
+		}
 
 		next, _, err := readSavedUpdate(t.Context(), l.Cluster)
 		if err != nil || next.Current == nil || next.Current.Node != node {

@@ -39,6 +39,11 @@ func TestStoredFactsOpenWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	storedfiles.WantWhole(t, state.Sections.NodeFacts, json.RawMessage(again))
+	for _, key := range []string{`"restarts":`, `"bytes":`} { // their stored values are empty, which WantWhole takes for omitted
+		if !bytes.Contains(again, []byte(key)) {
+			t.Errorf("the key %s is no longer stored", key)
+		}
+	}
 
 	c.Observe([]Node{{Name: "pve2", Online: true, Uptime: 4100}})
 	if hangs := c.Hangs(); len(hangs) != 1 || !strings.Contains(hangs[0].Repair(), "--pve.skip-smart") {
