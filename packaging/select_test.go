@@ -40,7 +40,9 @@ func TestCISelectsThePackagesThatAChangeTouches(t *testing.T) {
 		{"a base before the change", pushed + edit + commitAll + commitAll + push + "QUORATE_BASE=HEAD~2 ", both},
 		{"a base after the change", pushed + edit + commitAll + commitAll + "QUORATE_BASE=HEAD~1 ", none},
 		{"an unknown base", pushed + "QUORATE_BASE=0000000 ", all},
-		{"no upstream branch", commitAll + commitAll, all},
+		{"a branch without an upstream", commitAll + "git update-ref refs/remotes/origin/HEAD HEAD && " + edit + commitAll + commitAll, both},
+		{"no origin", commitAll + edit + commitAll, both},
+		{"no earlier commit", commitAll, all},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inProbe(t, threePackages(), tt.before+".ci/select touched '"+all+"' echo", 0, "^"+tt.touched+"\n$")

@@ -42,7 +42,6 @@ func yamlExamples(page string) (all []string) {
 }
 
 func TestEachYAMLExampleOfTheManualIsValid(t *testing.T) {
-	testkit.Slow(t)
 	pages := manualPages(t)
 	cluster := yamlExamples(pages["docs/guides/build-cluster.md"])[0]
 

@@ -6,11 +6,9 @@ import (
 
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestDocsShowTheReport(t *testing.T) {
-	testkit.Slow(t)
 	w := newGuestLab(t, pvesim.V92, operatelab.Homelab, func(o *pvesim.Options) { o.BootTime = 6 * time.Minute })
 	w.Cluster.Name = "homelab"
 	p := &fakePager{w: w}
