@@ -8,11 +8,9 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/stored"
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestOnlyAFirstInstallationIsLimitedToLocalhost(t *testing.T) {
-	testkit.Slow(t)
 	needDpkg(t)
 	const (
 		dropIn    = "etc/systemd/system/quorate.service.d/cluster.conf"
