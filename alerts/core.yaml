@@ -229,6 +229,43 @@ groups:
             First step: On a node, compare the used space of the OSDs with `ceph osd df`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
 
+      # For a minute, a pool refuses writes, because it has reached its quota or an OSD is full. Ceph calls that only a warning.
+      - alert: CephPoolFull
+        expr: count_over_time(group by (cluster) (quorate_ceph_check_raised{name="POOL_FULL"})[140s:15s]) > 4
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Guests hang when they write to a full Ceph pool
+          description: >-
+            A pool in Ceph has reached its quota, or one of its OSDs is full. Guests with disks in this pool cannot write.
+            First step: On a node, run `ceph health detail`, which names the pool. If `ceph df` shows free space, raise its quota.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md
+
+      # No OSD that is up has the newest version of some objects. Ceph finds them again when a restarted OSD is back.
+      - alert: CephObjectsUnfound
+        expr: last_over_time(group by (cluster) (quorate_ceph_check_raised{name="OBJECT_UNFOUND"})[80s:15s])
+        for: 5m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Ceph cannot find some of its data
+          description: >-
+            No OSD that is up has the newest version of some objects. Guests that use them hang.
+            First step: On a node, run `ceph osd tree down`, and start each OSD that it shows. Do not destroy any OSD.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephObjectsUnfound.md
+
+      # Without a manager, nothing reports inactive PGs. Many clusters have only one, so the wait is longer than the reboot of its node.
+      - alert: CephNoActiveMgr
+        expr: last_over_time(group by (cluster) (quorate_ceph_check_raised{name="MGR_DOWN"})[80s:15s])
+        for: 15m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: No Ceph manager is active
+          description: >-
+            No Ceph manager is active. This does not stop guests, but the alerts about unavailable data and full pools cannot fire.
+            First step: On each node with a manager, run `systemctl reset-failed 'ceph-mgr@*'; systemctl restart ceph-mgr.target`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md
+
       # A health check of Ceph reports an error, such as OSD_FULL, for a minute, and is not muted. Insecure keys do not count,
       # and a failed module of the manager is only a warning.
       - alert: CephHealthError
@@ -245,8 +282,8 @@ groups:
       # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The pattern leaves out what the rules above report.
       - alert: CephHealthWarning
         expr: |
-          last_over_time(group by (cluster, name) (
-            quorate_ceph_check_raised{level="warning", name!~"(MON|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL"})[80s:15s])
+          last_over_time(group by (cluster, name) (quorate_ceph_check_raised{level="warning",
+            name!~"(MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND"})[80s:15s])
         for: 15m
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -525,6 +562,49 @@ groups:
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
 
+      # The root disk of a running container has almost no free space. A full disk often has a little for a moment, so the end is delayed.
+      - alert: ContainerDiskFull
+        expr: last_over_time(max by (cluster, node, id, name) (quorate_container_disk_used_ratio > 0.98)[80s:15s])
+        for: 5m
+        keep_firing_for: 5m
+        labels: {severity: critical, subject: guests}
+        annotations:
+          summary: The root disk of {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) is full
+          description: >-
+            The root disk of container {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) on {{ $labels.node }} is
+            {{ $value | humanizePercentage }} full. Its programs can fail, and lose data.
+            First step: Enlarge the disk (container > Resources > Volume Action > Resize), or delete what it does not need. This needs no restart.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskFull.md
+
+      # A ZFS pool is suspended, faulted or unavailable. With only a token, this and the next one are read every few minutes.
+      - alert: ZFSPoolUnavailable
+        expr: max by (cluster, node, pool) (last_over_time(quorate_zfs_pool_fault[35m])) > 1
+        for: 2m
+        labels: {severity: critical, subject: hardware}
+        annotations:
+          summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
+          description: >-
+            ZFS pool {{ $labels.pool }} on {{ $labels.node }} has lost too many disks. Guests with disks there hang, and HA does not move them.
+            First step: Check the cables and the controller of the disks. When `lsblk` shows them again, run `zpool clear {{ $labels.pool }}`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
+
+      # The metadata of an LVM thin pool has almost no free space. Only the package sees that a pool has failed.
+      - alert: ThinPoolMetadataFull
+        expr: |
+          max by (cluster, node, pool) (
+            last_over_time(quorate_thin_pool_metadata_ratio[35m]) > 0.95 or last_over_time(quorate_thin_pool_failed[35m]) == 1)
+        for: 2m
+        labels: {severity: critical, subject: hardware}
+        annotations:
+          summary: Thin pool {{ $labels.pool }} on {{ $labels.node }} has failed, or its metadata is full
+          description: >-
+            Thin pool {{ $labels.pool }} on {{ $labels.node }} has
+            {{ if lt $value 1.0 }}used {{ $value | humanizePercentage }} of its metadata{{ else }}failed, or its metadata is full{{ end }}.
+            Writes of guests with disks there fail now or soon, even if the storage shows free space.
+            First step: On {{ $labels.node }}, run `dmsetup status --target thin-pool --noflush`. If it shows rw, and `pvs` shows all disks,
+            run `lvextend --poolmetadatasize +1G {{ $labels.pool }}`. Otherwise stop the guests in the pool, and follow the runbook.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataFull.md
+
       # A storage is not available on a node that is online. The wait is longer than the reboot of a file server or a backup server.
       - alert: StorageUnavailable
         expr: sum by (cluster, storage) (last_over_time(quorate_storage_unavailable[90s])) > 0
@@ -735,7 +815,8 @@ groups:
           description: >-
             The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is {{ $value | humanizePercentage }} full.
             If the rest is used up, the pool becomes read-only and needs a repair.
-            First step: On {{ $labels.node }}, run `lvextend --poolmetadatasize +1G {{ $labels.pool }}`. The guests can keep running.
+            First step: {{ if lt $value 1.0 }}On {{ $labels.node }}, run `lvextend --poolmetadatasize +1G {{ $labels.pool }}`. The guests can keep running.
+            {{- else }}Follow the alert ThinPoolMetadataFull.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
 
       # SMART's verdict. The serial number identifies the disk, because a name such as sda can change at each boot.
@@ -844,7 +925,7 @@ groups:
       - alert: QuorateExporterTooOld
         expr: |
           group by (cluster, instance) (last_over_time(quorate_source_up[90s]))
-            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 2
+            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 3
         for: 5m
         labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
         annotations:

@@ -64,6 +64,32 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskNearFull.md
           summary: The root disk of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ $labels.node }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
 
+      # The fault that ContainerDiskFull reports.
+      - record: quorate:container_disk_full:seen
+        expr: max by (cluster, node, id, name) (quorate_container_disk_used_ratio{job=~"proxmox|ceph|quorate-ceph"}) > 0.98
+
+      # Above 0 once the fault has lasted, and 0 at its end. Without data, ContainerDiskFull reads the last value.
+      - record: quorate:container_disk_full:lasting
+        expr: |-
+          group without () (quorate:container_disk_full:seen and present_over_time(quorate:container_disk_full:seen[2m15s])) and quorate:container_disk_full:seen offset 2m30s and quorate:container_disk_full:seen offset 5m
+          or 0 * (
+            ((last_over_time(quorate:container_disk_full:lasting[2h]) or last_over_time(quorate:container_disk_full:lasting:last_1d[2h])) > 0) and on (cluster, node) quorate:containers_read unless present_over_time(quorate:container_disk_full:seen[5m])
+          ) unless (quorate:container_disk_full:seen and present_over_time(quorate:container_disk_full:seen[2m15s]))
+
+      # A full disk often has a little space for a moment, so the alert ends only after 5 minutes with space.
+      - alert: ContainerDiskFull
+        expr: |-
+          quorate:container_disk_full:seen and present_over_time(quorate:container_disk_full:seen[2m15s])
+          or 0 * ((last_over_time(quorate:container_disk_full:lasting[2h]) or last_over_time(quorate:container_disk_full:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 5m # like StorageFull
+        labels:
+          severity: critical
+          subject: guests
+        annotations:
+          description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}The programs of the container can fail, and lose data.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskFull.md
+          summary: The root disk of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ $labels.node }} is full{{ with $labels.cluster }} ({{ . }}){{ end }}
+
   # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-guests-containers-last-known
     interval: 4m
@@ -73,3 +99,6 @@ groups:
 
       - record: quorate:container_disk_near_full:lasting:last_1d
         expr: last_over_time(quorate:container_disk_near_full:lasting[22h])
+
+      - record: quorate:container_disk_full:lasting:last_1d
+        expr: last_over_time(quorate:container_disk_full:lasting[22h])

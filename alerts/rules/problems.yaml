@@ -228,6 +228,9 @@ groups:
               quorate:alert:since{alertname="StorageUnavailable"}
               and on (cluster, storage) quorate:alert:since{alertname="GuestStorageLost"}
               or
+              quorate:alert:since{alertname="ContainerDiskNearFull"}
+              and on (cluster, id) quorate:alert:since{alertname="ContainerDiskFull"}
+              or
               quorate:alert:since{alertname="StorageNearFull"}
               and on (cluster, node, storage) quorate:alert:since{alertname="StorageFull"}
               or

@@ -448,6 +448,7 @@ cases:
       NodeMemoryLow{node="pve2"}: 15m
       ContainerMemoryLow{node="pve2", id="lxc/200", name="build"}: 15m
       ContainerDiskNearFull{node="pve2", id="lxc/201", name="dns"}: 15m
+      ContainerDiskFull{node="pve2", id="lxc/201", name="dns"}: 5m
       CephPoolNearFull{pool="k8s"}: 15m
 
   - name: values around their thresholds end no alert
@@ -508,7 +509,7 @@ cases:
   - name: an exporter with only a token is of 0.13.0, and is upgraded after 10 minutes
     remote: true
     series:
-      - 1 quorate_core_metrics_version = 1x39 2x200
+      - 1 quorate_core_metrics_version = 2x39 3x200
     fires:
       QuorateExporterTooOld{instance="pve1:9921", node="pve1"}: 5m
     ends: 10m
@@ -980,3 +981,43 @@ cases:
       - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x43 1x240
       - 13 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
       - 2 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1x11 stale 1x240
+
+  - name: warnings about pools and a container get worse, and stay beside their critical alerts
+    remote: true
+    series:
+      - 1 quorate_zfs_pool_fault{node="pve3", pool="tank"} = 1x39 2x240
+      - 1 quorate_thin_pool_metadata_ratio{node="pve3", pool="pve/data"} = 0.85x127 1x240
+      - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/201", name="dns"} = 0.92x79 1x240
+    fires:
+      ZFSPoolDegraded{node="pve3", pool="tank"}: 5m
+      ZFSPoolUnavailable{node="pve3", pool="tank"}: 12m
+      ContainerDiskNearFull{node="pve2", id="lxc/201", name="dns"}: 15m
+      ContainerDiskFull{node="pve2", id="lxc/201", name="dns"}: 25m
+      ThinPoolMetadataNearFull{node="pve3", pool="pve/data"}: 30m
+      ThinPoolMetadataFull{node="pve3", pool="pve/data"}: 34m
+    lasts: 36m
+
+  - name: a thin pool fails with free metadata, and a ZFS pool is suspended
+    series:
+      - 3 quorate_thin_pool_metadata_ratio{node="pve3", pool="pve/data"} = 0.1
+      - 3 quorate_thin_pool_failed{node="pve3", pool="pve/data"} = 1
+      - 2 quorate_thin_pool_failed{node="pve2", pool="pve/data"} = 0
+      - 2 quorate_zfs_pool_fault{node="pve2", pool="tank"} = 2
+    fires:
+      ThinPoolMetadataFull{node="pve3", pool="pve/data"}: 2m
+      ZFSPoolUnavailable{node="pve2", pool="tank"}: 2m
+      ZFSPoolDegraded{node="pve2", pool="tank"}: 5m
+
+  - name: Ceph calls a full pool, unfound objects and a missing manager only warnings
+    series:
+      - 123 ceph_health_detail{name="POOL_FULL", severity="HEALTH_WARN"} = 1
+      - 123 ceph_health_detail{name="OBJECT_UNFOUND", severity="HEALTH_WARN"} = 1
+      - 123 ceph_health_detail{name="MGR_DOWN", severity="HEALTH_WARN"} = 1
+    fires:
+      CephPoolFull: 1m
+      CephObjectsUnfound: 5m
+      CephNoActiveMgr: 15m
+
+  - name: the only manager is away for a reboot of 12 minutes
+    series:
+      - 123 ceph_health_detail{name="MGR_DOWN", severity="HEALTH_WARN"} = 1x47 0x240

@@ -33,6 +33,16 @@ tests:
               summary: 'The root disk of ct:201 (dns) on pve1 is nearly full (a)'
               description: '100% of the space is used. The programs of the container fail when no space is left.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskNearFull.md
+      - {eval_time: 4m, alertname: ContainerDiskFull}
+      - eval_time: 6m
+        alertname: ContainerDiskFull
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve1, id: lxc/201, name: dns, severity: critical, subject: guests}
+            exp_annotations:
+              summary: 'The root disk of ct:201 (dns) on pve1 is full (a)'
+              description: '100% of the space is used. The programs of the container can fail, and lose data.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskFull.md
+      - {eval_time: 27m, alertname: ContainerDiskFull}
       - {eval_time: 55m, alertname: ContainerMemoryLow}
       - {eval_time: 55m, alertname: ContainerDiskNearFull}
     promql_expr_test:

@@ -27,6 +27,7 @@ const (
 	ClusterQuorumAtRisk       Code = "ClusterQuorumAtRisk"
 	ClusterQuorumLost         Code = "ClusterQuorumLost"
 	ClusterSplitView          Code = "ClusterSplitView"
+	ContainerDiskFull         Code = "ContainerDiskFull"
 	CorosyncLinkDown          Code = "CorosyncLinkDown"
 	CorosyncQdeviceLost       Code = "CorosyncQdeviceLost"
 	DiskFailing               Code = "DiskFailing"

@@ -65,7 +65,7 @@ func containerRisks(s cluster.State) (all []cluster.Problem) {
 				Text:     fmt.Sprintf("%s on %s is short of memory: %.0f %% of %s are used", g, g.Node, 100*use.Memory, human.Size(g.Memory)),
 			})
 		}
-		if IsNearlyFull(use.Disk) {
+		if IsNearlyFull(use.Disk) && !IsFull(use.Disk) {
 			all = append(all, cluster.Problem{
 				Code:     cluster.ContainerDiskNearFull,
 				Severity: cluster.Warning,

@@ -98,3 +98,17 @@ func TestEarlyWarningsAreRisks(t *testing.T) {
 		})
 	}
 }
+
+func TestAFullContainerDiskIsACriticalProblemAndNoRisk(t *testing.T) {
+	s := roomyState()
+	s.Headroom.ContainerDisks[200] = 1
+
+	all := Problems(s)
+	i := slices.IndexFunc(all, func(p cluster.Problem) bool { return p.Code == cluster.ContainerDiskFull })
+	if i < 0 || all[i].Severity != cluster.Critical || all[i].Text != "the root disk of ct:200 (dns) on pve1 is 100 % full" {
+		t.Errorf("problems: %+v", all)
+	}
+	if risks := headroomRisks(s); risks != nil {
+		t.Errorf("risks: %+v", risks)
+	}
+}

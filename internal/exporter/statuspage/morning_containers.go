@@ -46,8 +46,11 @@ func (c *card) addContainers(containers []space) {
 	}
 	text := fmt.Sprintf("%s %.0f %% used", human.Plural(len(names), "root disk", "root disks up to"), 100*containers[0].used)
 	line := verdict.Line{Severity: cluster.Warning, Name: human.ShortList(names), Text: text}
+	if verdict.IsFull(containers[0].used) {
+		line.Severity = cluster.Critical
+	}
 
 	c.lines = slices.Insert(c.lines, min(len(c.lines), maxCardLines-1), line)
-	c.Severity = cluster.Worst(c.Severity, cluster.Warning)
+	c.Severity = cluster.Worst(c.Severity, line.Severity)
 	c.Answer += "; " + human.Count(len(names), "container") + " low on space"
 }

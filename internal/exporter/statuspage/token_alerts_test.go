@@ -41,21 +41,20 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		GuestStorageLost HAFailoverFailed HAManagerDead HAMigrationFailed NodeDown NodeNotBack NodeRebootedUnexpectedly NodeStatusUnknown
 		QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
-		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded`) {
+		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded
+		CephNoActiveMgr CephObjectsUnfound CephPoolFull ContainerDiskFull ThinPoolMetadataFull ZFSPoolUnavailable`) {
 		add(coverage{alert: code}, code)
 	}
 
 	// The core has one alert for several of the full set.
 	add(coverage{alert: "CephHealthWarning"}, `CephDaemonCrash CephFlagsLeftSet CephMgrModuleFailed CephMonClockSkew CephMonDiskLow
-		CephNoActiveMgr CephObjectsUnfound CephPGsStuck CephPoolFull CephSlowOps`)
+		CephPGsStuck CephSlowOps`)
 	add(coverage{alert: "CephHealthError"}, "CephMonDiskCritical CephOSDFull CephPGsDamaged")
 	add(coverage{alert: "CephOSDNearFull"}, "CephOSDBackfillFull")
 	add(coverage{alert: "GuestStorageLost"}, "CephIOPaused")
 	add(coverage{alert: "GuestDown"}, "HAServiceError")
 	add(coverage{alert: "HAManagerDead"}, "HANoMaster")
 	add(coverage{alert: "QuorateSourceDown"}, "NotRead")
-	add(coverage{alert: "ThinPoolMetadataNearFull"}, "ThinPoolMetadataFull")
-	add(coverage{alert: "ZFSPoolDegraded"}, "ZFSPoolUnavailable")
 
 	// The page shows these only as effects of a node that is offline.
 	add(coverage{alert: "NodeDown"}, "HAFailoverDisarmed HAFailoverSlow HARecoveryStuck HAServiceFrozenOnDeadNode MigrationTargetOffline")
@@ -167,6 +166,35 @@ func TestEachProblemWithATokenHasACoreAlertOrAReason(t *testing.T) {
 			t.Errorf("%s: the core has no alert %s", code, c.alert)
 		case c.whyNot != "" && inCore[string(code)]:
 			t.Errorf("%s has a reason for its missing alert, but the core has it", code)
+		}
+	}
+}
+
+// criticalAlerts returns the names of the critical alerts in a set of rules.
+func criticalAlerts(t *testing.T, set fs.FS) map[string]bool {
+	t.Helper()
+	groups, err := alerts.Load(set)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	all := map[string]bool{}
+	for _, g := range groups {
+		for _, r := range g.Rules {
+			if r.Labels["severity"] == "critical" {
+				all[r.Alert] = true
+			}
+		}
+	}
+	return all
+}
+
+// The tests of the verdict check that a critical problem has a critical alert of its name in the full set.
+func TestACriticalProblemWithATokenHasACriticalCoreAlert(t *testing.T) {
+	inFullSet, inCore := criticalAlerts(t, alerts.Rules()), criticalAlerts(t, alerts.Core())
+	for code, c := range tokenCoverage(t) {
+		if inFullSet[string(code)] && c.alert != "" && !inCore[c.alert] {
+			t.Errorf("%s is critical, but the core has only the warning %s", code, c.alert)
 		}
 	}
 }

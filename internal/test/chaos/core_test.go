@@ -29,7 +29,8 @@ func TestTheCoreReportsGuestsThatHang(t *testing.T) {
 	for fault, want := range map[kind]string{
 		pgsPeering:  "CephPGsInactive",
 		osdFull:     "CephHealthError",
-		poolFull:    "CephHealthWarning",
+		poolFull:    "CephPoolFull",
+		unfound:     "CephObjectsUnfound",
 		cephPaused:  "GuestStorageLost",
 		firewalled:  "QuorateSourceDown",
 		storageAway: "GuestStorageLost",

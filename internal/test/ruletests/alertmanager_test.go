@@ -356,6 +356,11 @@ var faults = []fault{
 		told: []string{"DiskLost", "DiskErrors", "ZFSPoolDegraded"},
 	},
 	{
+		name:  "the root disk of a container is full",
+		fires: []string{`ContainerDiskFull{node="pve1",id="lxc/200"}`, `ContainerDiskNearFull{node="pve1",id="lxc/200"}`},
+		told:  []string{"ContainerDiskFull"},
+	},
+	{
 		name:  "a storage is full",
 		fires: []string{`StorageFull{node="pve1",storage="data"}`, `StorageNearFull{node="pve1",storage="data"}`},
 		told:  []string{"StorageFull"},

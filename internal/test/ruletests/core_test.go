@@ -72,14 +72,18 @@ CephHealthError critical ceph name
 CephHealthWarning warning ceph name
 CephMonDown warning ceph ceph_daemon node
 CephMonitorsUnreachable critical ceph
+CephNoActiveMgr critical ceph
 CephOSDDown warning ceph ceph_daemon hostname node
 CephOSDNearFull warning ceph
+CephObjectsUnfound critical ceph
 CephPGsDegraded warning ceph
 CephPGsInactive critical ceph
+CephPoolFull critical ceph
 CephPoolNearFull warning ceph pool
 ClusterQuorumAtRisk warning quorum
 ClusterQuorumLost critical quorum
 ClusterUnreachable critical quorum
+ContainerDiskFull critical guests id name node
 ContainerDiskNearFull warning guests id name node
 ContainerMemoryLow warning guests id name node
 CorosyncLinkDown warning links link
@@ -115,10 +119,12 @@ ReplicationFailed warning backups id
 StorageFull critical backups node storage
 StorageNearFull warning backups node storage
 StorageUnavailable warning backups storage
+ThinPoolMetadataFull critical hardware node pool
 ThinPoolMetadataNearFull warning hardware node pool
 VMPausedAfterMigration critical migration vmid
 VMStoppedByError critical migration status vmid
-ZFSPoolDegraded warning hardware node pool`
+ZFSPoolDegraded warning hardware node pool
+ZFSPoolUnavailable critical hardware node pool`
 
 	fired := map[string][]string{}
 	for _, c := range readCoreCases(t).Cases {

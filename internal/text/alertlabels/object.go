@@ -149,6 +149,8 @@ func About(alert string) []string {
 		return []string{"node"}
 	case "CephOSDSlow":
 		return []string{"node"}
+	case "ContainerDiskFull":
+		return []string{"node", "id"}
 	case "ContainerDiskNearFull":
 		return []string{"node", "id"}
 	case "ContainerMemoryLow":
