@@ -183,11 +183,10 @@ groups:
             If there are none, run `systemctl reset-failed {{ $unit }}; systemctl start {{ $unit }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
 
-      # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them. A few seconds of that are normal.
+      # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them.
+      # The exporter leaves out those that peer one after another, as in a split or a merge.
       - alert: CephPGsInactive
-        expr: |
-          count_over_time(group by (cluster) (
-            (ceph_pg_total - ceph_pg_active > 0 or ceph_pg_stale > 0) and on (job) quorate_source_up)[140s:15s]) > 4
+        expr: count_over_time(group by (cluster) (quorate_ceph_pgs_unavailable > 0)[140s:15s]) > 4
         for: 0s
         keep_firing_for: 1m
         labels: {severity: critical, subject: ceph}
@@ -196,7 +195,7 @@ groups:
           description: >-
             Some placement groups in Ceph are inactive. A guest hangs when it uses one of them.
             This alert also ends if Ceph stops answering, so "resolved" is no proof.
-            First step: On a node, run `ceph osd tree down`, and start the nodes and OSDs that it shows.
+            First step: On a node, run `ceph osd tree down`, and start the nodes and OSDs that it shows. If there are none, read `ceph health detail`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
 
       # Some PGs lack a copy of their data. Ceph calls them degraded, or only undersized if they are empty.

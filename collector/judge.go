@@ -28,10 +28,10 @@ func judgedFamilies() []*Family {
 // Most of its metrics have a series only for an object with a fault. An exporter that restarts without its files cannot know what it has
 // reported before, so it is the rule that ends the alert of an object that is no longer listed.
 type Judge struct {
-	mu       sync.Mutex
-	osds     *faults.OSDWatch
-	osdHosts map[string]string
-	outages  *faults.OutageWatch
+	mu      sync.Mutex
+	osds    *faults.OSDWatch
+	ceph    cephMemory
+	outages *faults.OutageWatch
 
 	downSince map[string]time.Time // since when quorate_guest_down is 1, by the ID of the guest
 }
@@ -61,7 +61,7 @@ func (j *Judge) Observe(m *Metrics, now time.Time, f Facts, tracked *faults.Fact
 		m.addOutages(now, f, tracked, overdue)
 	}
 	j.osds.ObserveNodes(now, f.offlineNodes(), f.departures(lastSigns))
-	j.addOSDsDown(m, now, f)
+	j.addCephFaults(m, now, f)
 }
 
 // judged returns the metrics of the exporter's Judge for the other metrics of this scrape.

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
 )
 
 var (
@@ -17,7 +20,46 @@ var (
 	cephCheckRaised = NewGauge("quorate_ceph_check_raised",
 		"1 for each health check of Ceph that is raised and not muted. Label level is error or warning. "+
 			"A failed module of the manager is only a warning.", "name", "level")
+	pgsUnavailable = NewGauge("quorate_ceph_pgs_unavailable",
+		"Number of PGs that are inactive or stale, without those that only peer for a moment, as in a split or a merge.")
+	pgsAdvance = NewGauge("quorate_ceph_pgs_advancing",
+		"1 if all PGs were active within the last minute, or their number has changed. 0 if some were inactive for 2 minutes. Else absent.")
 )
+
+// cephMemory is what a Judge remembers about Ceph.
+type cephMemory struct {
+	osdHosts map[string]string
+	pgs      faults.PGWatch
+}
+
+func (j *Judge) addCephFaults(m *Metrics, now time.Time, f Facts) {
+	j.addOSDsDown(m, now, f)
+	j.addUnavailablePGs(m, now, f)
+}
+
+func (j *Judge) addUnavailablePGs(m *Metrics, now time.Time, f Facts) {
+	c := &cluster.Ceph{Checks: f.cephChecks()}
+	f.countPGs(c)
+	if c.PGs == 0 { // they were not read, or there is no pool
+		return
+	}
+
+	c.Progress = j.ceph.pgs.Observe(now, c)
+	m.Add(pgsUnavailable, float64(c.UnavailablePGs()))
+	if c.Progress != cluster.PGProgressUnknown {
+		m.Add(pgsAdvance, boolean(c.Progress == cluster.PGsAdvance))
+	}
+}
+
+// readCephJudgements gives the verdict the judgements that the alerts get.
+func (f Facts) readCephJudgements(c *cluster.Ceph) {
+	switch {
+	case f.Is(pgsAdvance.Name, 1):
+		c.Progress = cluster.PGsAdvance
+	case f.Is(pgsAdvance.Name, 0):
+		c.Progress = cluster.PGsStall
+	}
+}
 
 // The values of osdDown. The excuse is the higher one, so that "max" prefers an exporter that has seen the node leave to one that has not.
 const (
@@ -65,9 +107,9 @@ func (j *Judge) noteOSDHosts(f Facts, existing map[string]bool) map[string]strin
 
 	hosts := make(map[string]string, len(existing))
 	for osd := range existing {
-		hosts[osd] = cmp.Or(read[osd], j.osdHosts[osd])
+		hosts[osd] = cmp.Or(read[osd], j.ceph.osdHosts[osd])
 	}
-	j.osdHosts = hosts
+	j.ceph.osdHosts = hosts
 	return hosts
 }
 

@@ -484,9 +484,9 @@ func (r *stateReader) readCeph() {
 	}
 
 	c := r.Ceph
-	c.PGs = r.Sum(metricname.CephPGTotal)
-	c.Unclean = c.PGs - r.Sum(metricname.CephPGClean)
-	r.readPGs(c)
+	r.countPGs(c)
+	c.NoPGs = r.isDown("ceph_mgr") && c.PGs == 0
+	r.readPools(c)
 	c.ToRecover = r.Sum(metricname.CephNumObjectsDegraded) + r.Sum(metricname.CephNumObjectsMisplaced)
 	for _, rate := range r.Each(metricname.CephPoolRecoveringObjectsPerSec) {
 		c.RecoveryRate += rate
@@ -496,6 +496,7 @@ func (r *stateReader) readCeph() {
 	r.readFlags(c)
 	r.readDaemons(c)
 	r.readRebuilds(c)
+	r.readCephJudgements(c)
 }
 
 // cephChecks returns the health checks that Ceph raises, ordered by their codes.
@@ -549,25 +550,29 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 	c.GroupFlagsUnread = raised && len(c.GroupFlags) == 0
 }
 
-// readPGs reads the pools, and counts the placement groups by their fault. There is one metric for each word of a state such as
+// countPGs counts the placement groups by their fault. There is one metric for each word of a state such as
 // active+undersized+degraded. One placement group can therefore count in several metrics, so their sum would be too high.
-func (r *stateReader) readPGs(c *cluster.Ceph) {
-	c.NoPGs = r.isDown("ceph_mgr") && c.PGs == 0
-	c.UnknownPGs = r.Sum(metricname.CephPGUnknown)
-	notActive := max(c.PGs-r.Sum(metricname.CephPGActive)-c.UnknownPGs, 0)
-	becomingActive := r.Sum(metricname.CephPGPeering) + r.Sum(metricname.CephPGActivating) + r.Sum(metricname.CephPGCreating)
+func (f Facts) countPGs(c *cluster.Ceph) {
+	c.PGs = f.Sum(metricname.CephPGTotal)
+	c.Unclean = c.PGs - f.Sum(metricname.CephPGClean)
+	c.UnknownPGs = f.Sum(metricname.CephPGUnknown)
+	notActive := max(c.PGs-f.Sum(metricname.CephPGActive)-c.UnknownPGs, 0)
+	becomingActive := f.Sum(metricname.CephPGPeering) + f.Sum(metricname.CephPGActivating) + f.Sum(metricname.CephPGCreating) +
+		f.Sum(metricname.CephPGPremerge)
 	c.Peering = min(becomingActive, notActive)
 	// A stale placement group keeps the words of its last state, so it can count as active although it is not. The metrics do not show how
 	// many stale ones notActive already includes, so take the larger number.
-	c.Inactive = max(notActive, r.Sum(metricname.CephPGStale)+c.Peering)
+	c.Inactive = max(notActive, f.Sum(metricname.CephPGStale)+c.Peering)
 	c.Stale = c.Inactive - notActive
 
 	// Most undersized placement groups are degraded too, so the larger number counts, not the sum.
-	degraded := r.By(metricname.CephPGDegraded, "pool_id")
-	for pool, undersized := range r.By(metricname.CephPGUndersized, "pool_id") {
+	degraded := f.By(metricname.CephPGDegraded, "pool_id")
+	for pool, undersized := range f.By(metricname.CephPGUndersized, "pool_id") {
 		c.Degraded += int(max(undersized, degraded[pool]))
 	}
+}
 
+func (r *stateReader) readPools(c *cluster.Ceph) {
 	needed := r.By(metricname.CephPoolMinCopies, "pool_id")
 	used := r.By(metricname.CephPoolPercentUsed, "pool_id")
 	for p := range r.Each(metricname.CephPoolMetadata) {

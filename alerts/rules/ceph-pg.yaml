@@ -6,9 +6,11 @@ groups:
     interval: 15s
     rules:
       # The number of inactive PGs. Without a manager, it is -1 if the OSD map shows that there are some.
+      # It is 0 while they only peer one after another, as in a split or a merge.
       - record: quorate:ceph_data_blocked
         expr: |-
-          cluster:ceph_pg_inactive:sum
+          max by (cluster) (quorate_ceph_pgs_unavailable{job=~".+"} unless on (cluster, job, instance) (up{job=~".+"} == 0 or quorate_scrape_copies_omitted{job=~".+"} == 1)) == 0
+          or cluster:ceph_pg_inactive:sum
           or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies{job=~".+"}))
 
       # The time at which it began, for dashboards.

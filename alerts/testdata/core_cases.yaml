@@ -1021,3 +1021,41 @@ cases:
   - name: the only manager is away for a reboot of 12 minutes
     series:
       - 123 ceph_health_detail{name="MGR_DOWN", severity="HEALTH_WARN"} = 1x47 0x240
+
+  - name: the autoscaler merges PGs, as recorded on a real cluster
+    remote: true
+    series:
+      - 1 ceph_pg_total = 193 193 193 193 191 187 183 182 178 176 173 169 167 163 160 158 154 152 148 147 144 142 141 139 136 134 131 129 126 124 122 120 117 115 113 110 110 110x200
+      - 1 ceph_pg_active = 193 193 193 193 191 185 181 181 178 175 173 167 166 163 159 158 153 152 147 146 144 142 139 137 136 132 130 129 125 123 122 120 117 113 112 110 107 110x200
+      - 1 ceph_pg_premerge = 0 0 0 0 0 2 2 1 0 1 0 2 1 0 1 0 1 0 1 1 0 0 2 2 0 2 1 0 1 1 0 0 0 2 1 0 3 0x200
+      - 1 ceph_health_detail{name="PG_AVAILABILITY", severity="HEALTH_WARN"} = 1 1 1 1 0 0 1 0 0 0 0 0 0 0 0 0 0 0 1 0 0 0 0 0 0 0 1 0 0 0 0 0 0 0 1 0 0 0x200
+
+  - name: new PGs move after a split, as recorded on a real cluster
+    series:
+      - 123 ceph_pg_active{pool_id="1"} = 128x3 127 127 127 128 127 128 127 128x240
+      - 123 ceph_pg_peering{pool_id="1"} = 0x3 1 1 1 0 1 0 1 0x240
+
+  - name: PGs hang in peering
+    series:
+      - 123 ceph_pg_active{pool_id="1"} = 128x3 120x240
+      - 123 ceph_pg_peering{pool_id="1"} = 0x3 8x240
+      - 123 ceph_health_detail{name="PG_AVAILABILITY", severity="HEALTH_WARN"} = 0x3 1x240
+    fires:
+      CephPGsInactive: 2m45s
+
+  - name: PGs hang in peering, and Ceph raises no check
+    series:
+      - 123 ceph_pg_active{pool_id="1"} = 128x3 120x240
+      - 123 ceph_pg_peering{pool_id="1"} = 0x3 8x240
+    fires:
+      CephPGsInactive: 4m
+    lasts: 25m
+
+  - name: a pool falls below min_size during a merge
+    remote: true
+    series:
+      - 1 ceph_pg_total = 250-1x240
+      - 1 ceph_pg_active = 250-1x3 242-1x236
+      - 1 ceph_pg_peered = 0x3 4x240
+    fires:
+      CephPGsInactive: 2m

@@ -52,11 +52,23 @@ type Ceph struct {
 	Needed map[string]bool `json:"-"`
 	Unsure string          `json:"-"`
 
-	Fill OSDFill `json:"-"` // only the exporter sets it
+	// Only the exporter sets the next fields.
+	Fill     OSDFill    `json:"-"`
+	Progress PGProgress `json:"-"`
 
 	Layout   *crush.Layout `json:"-"`                  // nil if it was not read; the exporter sets only Rebuilds
 	Rebuilds []Rebuild     `json:"rebuilds,omitempty"` // see forecast.WorstRebuilds
 }
+
+// A PGProgress is what the last readings show about placement groups that peer.
+type PGProgress int
+
+// The values of a PGProgress.
+const (
+	PGProgressUnknown PGProgress = iota
+	PGsAdvance                   // within the last minute, all were active, or a split or merge has changed their number
+	PGsStall                     // some were inactive in each reading of the last minutes
+)
 
 // An OSDFill says how full the OSDs are. All values are from 0 to 1.
 type OSDFill struct {
@@ -89,7 +101,7 @@ func (c *Ceph) CountPGs(state string, n int) {
 	case has("stale"):
 		c.Inactive += n
 	case has("active"):
-	case has("peering", "activating", "creating"):
+	case has("peering", "activating", "creating", "premerge"):
 		c.Inactive += n
 		c.Peering += n
 	default:
@@ -131,14 +143,28 @@ func (c *Ceph) UpOSDs(node string) (ids []int) {
 
 // BlockedPGs returns the number of placement groups that guests cannot use. For a moment, placement groups peer after each change, are
 // stale after the stop of an OSD, and are unknown after a manager failover. So these states count only while Ceph raises PG_AVAILABILITY.
+// Ceph also does that for a moment in a split or a merge, so a known Progress decides about those that peer or are unknown.
 func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
 	}
-	if c.HasCheck(cephhealth.PGAvailability) {
+
+	isRaised := c.HasCheck(cephhealth.PGAvailability)
+	switch {
+	case c.Progress == PGsAdvance && isRaised:
+		return max(c.Inactive-c.Peering, 0)
+	case c.Progress == PGsStall, isRaised:
 		return min(c.Inactive+c.UnknownPGs, c.PGs)
 	}
 	return max(c.Inactive-c.Peering-c.Stale, 0)
+}
+
+// UnavailablePGs is BlockedPGs with the stale ones from their first moment on. It is for the alert, which has its own wait.
+func (c *Ceph) UnavailablePGs() int { return max(c.BlockedPGs(), c.Inactive-c.Peering) }
+
+// OnlyPeers reports whether the health check k comes only from placement groups that peer for a moment, so that it shows no fault.
+func (c *Ceph) OnlyPeers(k Check) bool {
+	return k.Code == cephhealth.PGAvailability && c.Progress == PGsAdvance && c.BlockedPGs() == 0
 }
 
 // HasUnreachedOSD reports whether Ceph counts an OSD of an offline node as up, as in the first seconds after the loss. A node that

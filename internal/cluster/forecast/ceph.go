@@ -80,8 +80,21 @@ func osdLoss(c *cluster.Ceph, f Failure) []cluster.Problem {
 	return []cluster.Problem{{
 		Code: cluster.PGsWouldGoOffline,
 		Text: "Ceph cannot lose " + what + ": placement groups would go offline",
-		Fix:  "start the OSDs that are down, or give the pools more copies",
+		Fix:  osdLossFix(c),
 	}}
+}
+
+// osdLossFix says what to do if Ceph cannot lose some OSDs. Ceph also refuses that while placement groups peer or move, as in a split.
+func osdLossFix(c *cluster.Ceph) string {
+	switch {
+	case c.Up < c.Num:
+		return "start the OSDs that are down, or give the pools more copies"
+	case c.Unclean+c.Inactive+c.UnknownPGs > 0:
+		return "wait until all placement groups are active and clean"
+	case slices.ContainsFunc(c.Pools, func(p pve.Pool) bool { return p.Size <= p.MinSize }):
+		return "give the pools more copies"
+	}
+	return "wait if Ceph splits or merges placement groups, or else give the pools more copies"
 }
 
 // checkLoss returns a problem for each health check that keeps guests from starting on another node. Muted checks count too.

@@ -329,7 +329,7 @@ func checkProblems(s cluster.State, found []cluster.Problem) (all []cluster.Prob
 		p := cluster.Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code, Check: k.Code, Object: checkObject(k)}
 		p.Code, p.Severity = checkAlert(k)
 		isSameFault := func(other cluster.Problem) bool { return other.Code == p.Code && other.Severity != cluster.Unknown }
-		if !k.IsOwnProblem() || slices.ContainsFunc(found, isSameFault) {
+		if !k.IsOwnProblem() || c.OnlyPeers(k) || slices.ContainsFunc(found, isSameFault) {
 			continue
 		}
 

@@ -252,6 +252,10 @@ func cephSection(s cluster.State) Section {
 	for _, check := range ceph.Checks {
 		_, severity := checkAlert(check)
 		l := Line{severity, check.Code, check.Explanation()}
+		if ceph.OnlyPeers(check) {
+			l.Severity = cluster.Info
+			l.Text = "placement groups peer for a moment"
+		}
 		if check.Muted {
 			l.Severity = cluster.Info
 			l.Text += " (muted)"

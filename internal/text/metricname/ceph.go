@@ -43,6 +43,7 @@ const (
 	CephPGClean      = "ceph_pg_clean"
 	CephPGCreating   = "ceph_pg_creating"
 	CephPGDegraded   = "ceph_pg_degraded"
+	CephPGPremerge   = "ceph_pg_premerge"
 	CephPGPeering    = "ceph_pg_peering"
 	CephPGStale      = "ceph_pg_stale"
 	CephPGUndersized = "ceph_pg_undersized"

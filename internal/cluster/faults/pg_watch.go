@@ -1,0 +1,50 @@
+package faults
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+const (
+	// pgStuckTime is the time after which Ceph calls an inactive placement group stuck (mon_pg_stuck_threshold).
+	pgStuckTime = time.Minute
+	// longestPeering is the time without progress after which placement groups count as stuck, also if Ceph does not say so.
+	longestPeering = 2 * time.Minute
+)
+
+// A PGWatch tells placement groups that hang from a sequence of different ones that each peer for some seconds, as in a split or a merge.
+// One reading cannot show that: it has only their number, and Ceph raises PG_AVAILABILITY at once for an idle one that peers.
+//
+// The zero value is ready for use. It is not saved, and not safe for concurrent use.
+type PGWatch struct {
+	readAt       time.Time
+	total        int
+	progressAt   time.Time // of the last reading in which none was inactive, or their total had changed
+	stalledSince time.Time // of the first reading after that
+}
+
+// Observe takes a reading of Ceph that has placement groups, and returns whether they make progress.
+func (w *PGWatch) Observe(now time.Time, c *cluster.Ceph) cluster.PGProgress {
+	if now.Sub(w.readAt).Abs() > longestPeering { // what happened in between is unknown
+		*w = PGWatch{total: c.PGs}
+	}
+
+	switch {
+	case c.Inactive+c.UnknownPGs == 0, c.PGs != w.total:
+		w.progressAt = now
+		w.stalledSince = time.Time{}
+	case w.stalledSince.IsZero():
+		w.stalledSince = now
+	}
+	w.readAt = now
+	w.total = c.PGs
+
+	switch {
+	case now.Sub(w.progressAt).Abs() < pgStuckTime-scrapeJitter:
+		return cluster.PGsAdvance
+	case now.Sub(w.stalledSince) > longestPeering-scrapeJitter:
+		return cluster.PGsStall
+	}
+	return cluster.PGProgressUnknown
+}
