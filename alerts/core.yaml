@@ -26,7 +26,12 @@ groups:
         annotations:
           summary: No node that answers has quorum
           description: >-
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $inRing := printf "max by (node) (corosync_member_up{cluster=%q})" $cluster -}}
+            {{ $listed := printf "pve_up{cluster=%q, id=~'node/.+'} and on (job) quorate_source_up" $cluster -}}
+            {{ $missing := printf "(%s or max by (node) (label_replace(%s, 'node', '$1', 'id', 'node/(.+)'))) == 0" $inRing $listed -}}
             The cluster has no quorum on any node that answers. These nodes cannot start guests, and those with active HA guests reset themselves.
+            {{- with query $missing | sortByLabel "node" }} Missing: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ .Labels.node }}{{ end }}.{{ end }}
             First step: Find out which nodes are off (ping, IPMI), and start them. If all nodes run, repair the corosync network.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
@@ -182,6 +187,22 @@ groups:
             First step: If its node is up, look for disk errors there with `dmesg -T`.
             If there are none, run `systemctl reset-failed {{ $unit }}; systemctl start {{ $unit }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
+
+      # An OSD of a host went down three times, and was never up for 15 minutes in between. A reboot of its node does not count.
+      - alert: CephOSDFlapping
+        expr: |
+          last_over_time(max by (cluster, hostname) (label_replace(quorate_osd_flapping, "hostname", "$1", "osd_host", "(.*)"))[35m:15s]) > 0
+        for: 0s
+        labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
+        annotations:
+          summary: OSDs{{ with $labels.hostname }} on {{ . }}{{ end }} go down again and again
+          description: >-
+            {{ $flapping := "group by (ceph_daemon) (quorate_osd_flapping{cluster=%q, osd_host=%q} > 0)" -}}
+            {{ range $i, $osd := printf $flapping (or $labels.cluster "") (or $labels.hostname "") | query | sortByLabel "ceph_daemon" -}}
+            {{ if $i }}, {{ end }}{{ .Labels.ceph_daemon }}{{ else }}OSDs{{ end }}{{ with $labels.hostname }} on {{ . }}{{ end }} went down
+            up to {{ $value }} times in a row. Each time, guests can hang for some seconds. The cause is usually a network card, a cable or a disk.
+            First step: On that node, look for errors with `dmesg -T`, `ip -s link` and `journalctl -e -u 'ceph-osd@*'`.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md
 
       # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them.
       # The exporter leaves out those that peer one after another, as in a split or a merge.

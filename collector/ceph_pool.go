@@ -48,7 +48,7 @@ func cephPGFamilies() []*Family {
 	return append([]*Family{
 		cephPGTotal, cephDegraded, cephMisplaced, cephUnfound,
 		quorateSurvivable, quorateHostNeeded, quorateRecovery, quorateClientBytes, quorateClientOperations,
-		quorateOldestInactive, pgsUnavailable, pgsAdvance, cephRebuildFill, cephBackfillFull,
+		quorateOldestInactive, pgsUnavailable, pgsAdvance, osdFlapping, cephRebuildFill, cephBackfillFull,
 	}, sortedFamilies(cephPGStates)...)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 var (
@@ -15,6 +16,9 @@ var (
 			"1 for each OSD that is down, then 0 for 10 minutes. 2 while a reboot can explain that: in its first minute, and for 630 s "+
 			"after its node has left the cluster, but at most until 2 minutes after its return. "+
 			"Label osd_host is empty if the host is unknown.", "ceph_daemon", "osd_host")
+	osdFlapping = NewGauge("quorate_osd_flapping",
+		"For an OSD that went down 3 times or more, and was never up for 15 minutes in between: that number. Then 0 for 10 minutes. "+
+			"The absence of its node does not count. Label osd_host is empty if the host is unknown.", "ceph_daemon", "osd_host")
 	osdsKnown = NewGauge("quorate_osds_known",
 		"1 if the OSDs were read, so that quorate_osd_down lists all that are down. Else absent.")
 	cephCheckRaised = NewGauge("quorate_ceph_check_raised",
@@ -29,6 +33,7 @@ var (
 // cephMemory is what a Judge remembers about Ceph.
 type cephMemory struct {
 	osdHosts map[string]string
+	flaps    faults.FlapWatch
 	pgs      faults.PGWatch
 }
 
@@ -58,6 +63,12 @@ func (f Facts) readCephJudgements(c *cluster.Ceph) {
 		c.Progress = cluster.PGsAdvance
 	case f.Is(pgsAdvance.Name, 0):
 		c.Progress = cluster.PGsStall
+	}
+
+	for osd, failures := range f.Each(osdFlapping.Name) {
+		if id, err := pve.ParseOSDID(osd.Label("ceph_daemon")); err == nil && failures > 0 {
+			c.Flapping = append(c.Flapping, int(id))
+		}
 	}
 }
 
@@ -94,6 +105,19 @@ func (j *Judge) addOSDsDown(m *Metrics, now time.Time, f Facts) {
 		default:
 			m.Add(osdDown, osdIsDown, osd, hosts[osd])
 		}
+	}
+	j.addFlappingOSDs(m, now, up, hosts)
+}
+
+func (j *Judge) addFlappingOSDs(m *Metrics, now time.Time, up map[string]bool, hosts map[string]string) {
+	osds := make([]faults.OSDReading, 0, len(up))
+	for osd, isUp := range up {
+		node, _, _ := strings.Cut(hosts[osd], ".")
+		osds = append(osds, faults.OSDReading{Name: osd, Host: hosts[osd], Up: isUp, NodeIsAway: j.osds.IsAway(node)})
+	}
+
+	for _, flap := range j.ceph.flaps.Observe(now, osds) {
+		m.Add(osdFlapping, float64(flap.Failures), flap.OSD, flap.Host)
 	}
 }
 

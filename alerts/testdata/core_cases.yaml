@@ -1059,3 +1059,28 @@ cases:
       - 1 ceph_pg_peered = 0x3 4x240
     fires:
       CephPGsInactive: 2m
+
+  - name: the OSDs of a host go down and up for 20 minutes, and one of another host is restarted twice
+    remote: true
+    series:
+      - 1 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 1x240
+      - 1 ceph_osd_up{ceph_daemon="osd.3"} = 1x3 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 0x5 1x2 1x240
+      - 1 ceph_osd_metadata{ceph_daemon="osd.3", hostname="pve3"} = 1
+      - 1 ceph_osd_up{ceph_daemon="osd.0"} = 1x3 0x1 1x9 0x1 1x240
+      - 1 ceph_osd_metadata{ceph_daemon="osd.0", hostname="pve1"} = 1
+    fires:
+      CephOSDFlapping{hostname="pve3", node="pve3"}: 6m30s
+    lasts: 35m
+    ends: 36m
+
+  - name: an OSD of an unknown host flaps
+    series:
+      - 123 quorate_osd_flapping{ceph_daemon="osd.2", osd_host=""} = 3
+    fires:
+      CephOSDFlapping{node="unknown"}: 0s
+
+  - name: a node is shut down three times for 2 minutes
+    series:
+      - 12 quorate_node_failed{node="pve3"} = _x6 0x5 stale _x13 0x5 stale _x13 0x5 stale
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x9 1x9 0x9 1x9 0x9 1x240
+      - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1

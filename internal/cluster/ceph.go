@@ -55,6 +55,7 @@ type Ceph struct {
 	// Only the exporter sets the next fields.
 	Fill     OSDFill    `json:"-"`
 	Progress PGProgress `json:"-"`
+	Flapping []int      `json:"-"` // the IDs of the OSDs that go down again and again
 
 	Layout   *crush.Layout `json:"-"`                  // nil if it was not read; the exporter sets only Rebuilds
 	Rebuilds []Rebuild     `json:"rebuilds,omitempty"` // see forecast.WorstRebuilds

@@ -19,6 +19,7 @@ const (
 	CephNodeCutOff            Code = "CephNodeCutOff"
 	CephNoActiveMgr           Code = "CephNoActiveMgr"
 	CephOSDDown               Code = "CephOSDDown"
+	CephOSDFlapping           Code = "CephOSDFlapping"
 	CephOSDHostDown           Code = "CephOSDHostDown"
 	CephPGsDegraded           Code = "CephPGsDegraded"
 	CephPGsInactive           Code = "CephPGsInactive"

@@ -28,7 +28,7 @@ func cephProblems(s cluster.State) []cluster.Problem {
 		return nil
 	}
 	daemons := slices.Concat(monitorProblems(s), osdProblems(s))
-	all := slices.Concat(daemons, pgProblems(s, daemons))
+	all := slices.Concat(daemons, pgProblems(s, daemons), flappingProblems(s))
 	all = append(all, checkProblems(s, all)...)
 	return append(all, flagProblems(s)...)
 }

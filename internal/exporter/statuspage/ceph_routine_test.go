@@ -21,3 +21,10 @@ func TestAMergeOfPGsIsAProblemOnlyIfItHangs(t *testing.T) {
 		t.Errorf("a merge that hangs has the problems %+v", v.Problems)
 	}
 }
+
+func TestAFlappingOSDIsAProblemWhileItIsUp(t *testing.T) {
+	v := remoteView(t, `quorate_osd_flapping{ceph_daemon="osd.0",osd_host="pve1"} 3`, `quorate_osd_flapping{ceph_daemon="osd.1",osd_host="pve2"} 0`)
+	if got, _ := cluster.Sentences(v.Problems); !slices.Equal(got, []string{"osd.0 on pve1 went down again and again"}) {
+		t.Errorf("got %q", got)
+	}
+}

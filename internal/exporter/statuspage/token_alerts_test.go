@@ -42,7 +42,7 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
 		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded
-		CephNoActiveMgr CephObjectsUnfound CephPoolFull ContainerDiskFull ThinPoolMetadataFull ZFSPoolUnavailable`) {
+		CephNoActiveMgr CephObjectsUnfound CephOSDFlapping CephPoolFull ContainerDiskFull ThinPoolMetadataFull ZFSPoolUnavailable`) {
 		add(coverage{alert: code}, code)
 	}
 

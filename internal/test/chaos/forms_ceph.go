@@ -46,7 +46,7 @@ func cephForms() []form {
 		says(`All OSDs of {N} are down( \(number: {X}\))?`, alert("CephOSDHostDown"), nodesHold(osdsUpOnNode.is(0)), countsOnNodes(osdsDownOnNode)),
 		says(`Other OSDs of this node are up`, nodesLack(osdsUpOnNode.is(0))),
 		says(`{D} is much slower than other OSDs`, alert("CephOSDSlow")),
-		says(`{D} repeatedly goes down and comes back`, alert("CephOSDFlapping")),
+		says(`{D} repeatedly goes down and comes back|{D}( on {N})? went down again and again`, alert("CephOSDFlapping")),
 		says(`Guests hang because an OSD is full`, alert("CephOSDFull")),
 		says(`An OSD is too full for recovery`, alert("CephOSDBackfillFull")),
 		says(`An OSD is nearly full`, alert("CephOSDNearFull")),

@@ -19,6 +19,8 @@ func singleObjectCases() []namingCase {
 	nameless := []string{`quorate_source_up{source="pve"}`, `pve_guest_info{id="qemu/101", node="pve1"}`}
 	const (
 		noProgress = " makes no progress: the VM changes its memory as fast as QEMU sends it, or nothing is sent."
+		noQuorum   = "The cluster has no quorum on any node that answers. " +
+			"These nodes cannot start guests, and those with active HA guests reset themselves."
 		restartOSD = "If its node is up, look for disk errors there with `dmesg -T`. " +
 			"If there are none, run `systemctl reset-failed ceph-osd@12; systemctl start ceph-osd@12`."
 	)
@@ -77,6 +79,29 @@ func singleObjectCases() []namingCase {
 			want: "Ceph daemon osd.12 on pve3 is down, so its copies of the data are not available.",
 			step: restartOSD,
 		},
+		{
+			name: "flapping OSDs", alert: "CephOSDFlapping", value: 4, labels: map[string]string{"hostname": "pve3"},
+			series: []string{
+				`quorate_osd_flapping{ceph_daemon="osd.4", osd_host="pve3"}`, `quorate_osd_flapping{ceph_daemon="osd.5", osd_host="pve3"}`,
+				`quorate_osd_flapping{ceph_daemon="osd.6", osd_host="pve3"} 0`, `quorate_osd_flapping{ceph_daemon="osd.0", osd_host="pve1"}`,
+			},
+			want: "osd.4, osd.5 on pve3 went down up to 4 times in a row. Each time, guests can hang for some seconds. " +
+				"The cause is usually a network card, a cable or a disk.",
+		},
+		{
+			name: "a missing node", alert: "ClusterQuorumLost",
+			series: []string{
+				`corosync_member_up{node="pve1"}`, `corosync_member_up{node="pve2"} 0`, `corosync_member_up{node="pve3"} 0`,
+				`quorate_source_up{source="pve"}`, `pve_up{id="node/pve2"}`,
+			},
+			want: noQuorum + " Missing: pve2, pve3.",
+		},
+		{
+			name: "a missing node with a token", alert: "ClusterQuorumLost",
+			series: []string{`quorate_source_up{source="pve"}`, `pve_up{id="node/pve1"}`, `pve_up{id="node/pve2"} 0`, `pve_up{id="qemu/100"} 0`},
+			want:   noQuorum + " Missing: pve2.",
+		},
+		{name: "the missing nodes are unknown", alert: "ClusterQuorumLost", want: noQuorum},
 		{
 			name: "an OSD on an unknown node", alert: "CephOSDDown", labels: map[string]string{"ceph_daemon": "osd.12"},
 			want: "Ceph daemon osd.12 is down, so its copies of the data are not available. On any node, `ceph osd tree down` shows where it is.",

@@ -74,6 +74,7 @@ CephMonDown warning ceph ceph_daemon node
 CephMonitorsUnreachable critical ceph
 CephNoActiveMgr critical ceph
 CephOSDDown warning ceph ceph_daemon hostname node
+CephOSDFlapping warning ceph hostname node
 CephOSDNearFull warning ceph
 CephObjectsUnfound critical ceph
 CephPGsDegraded warning ceph
