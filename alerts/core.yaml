@@ -964,9 +964,14 @@ groups:
         annotations:
           summary: An exporter gets no data from {{ $labels.source }}
           description: >-
-            An exporter gets no data from the source {{ $labels.source }}, so alerts that need this data cannot fire.
-            The query `quorate_source_up == 0` shows the exporter.
-            First step: With a token, read `journalctl -e -u 'quorate@*'`, or the log of the container. With the package, run `quorate check` on its node.
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $failed := printf "quorate_source_node_failed{cluster=%q, source=%q}" $cluster $labels.source -}}
+            {{ $down := printf "quorate_source_up{cluster=%q, source=%q} == 0" $cluster $labels.source -}}
+            {{ $nodes := printf "group by (node) (%s or quorate_node_info{cluster=%q} and on (job, instance) %s)" $failed $cluster $down -}}
+            An exporter gets no data from the source {{ $labels.source }}
+            {{- range $i, $n := query $nodes | sortByLabel "node" }}{{ if $i }},{{ else }} of{{ end }} {{ $n.Labels.node }}{{ end }},
+            so alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the exporter.
+            First step: Run `quorate check` as root on the exporter's machine, or read the exporter's log.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
@@ -978,8 +983,18 @@ groups:
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing
           description: >-
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $suspected := "group by (id, name) (quorate_guest_affected_info{cluster=%q, node=%q, effect='storage_suspected'})" -}}
+            {{ with printf $suspected (or $labels.cluster "") $labels.node | query | sortByLabel "id" -}}
+            pvestatd on {{ $labels.node }} probably waits for a storage. That can be one without guests, such as a NAS for backups.
+            Otherwise these running guests can hang: {{ template "five" . }}.
+            First step: Test whether such a guest can still write to its disk. Then check the servers of the shared storages.
+            {{- else -}}
             pvestatd on {{ $labels.node }} is dead, or waits for a storage. The state of the storages of this node is unknown.
             First step: On {{ $labels.node }}, run `pvesm status`. If it hangs, repair that storage. Otherwise run `systemctl restart pvestatd`.
+            {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
 
       # The API token of the exporter expires within a week.
@@ -1004,7 +1019,8 @@ groups:
         annotations:
           summary: The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state
           description: >-
-            The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state. Alerts still work.
+            The exporter{{ with $labels.node }} on {{ . }}{{ end }} cannot save its state.
+            With only a token, it does not read the pools and disks of the nodes. The other alerts still work.
             After a restart, it can miss a failed node, or mistake a stopped guest for one that has crashed.
             First step: Read the error in the exporter's log, and check the free space of its state directory.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md

@@ -1082,5 +1082,5 @@ cases:
   - name: a node is shut down three times for 2 minutes
     series:
       - 12 quorate_node_failed{node="pve3"} = _x6 0x5 stale _x13 0x5 stale _x13 0x5 stale
-      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x9 1x9 0x9 1x9 0x9 1x240
+      - 12 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x9 1x9 0x9 1x9 0x9 1x240
       - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1

@@ -199,7 +199,7 @@ func TestCoreNamesTheGuestsOfItsCluster(t *testing.T) {
 	}
 	otherExporter := inputSeries{`pve_guest_info{job="pve", id="qemu/101", name="stranger"}`, "1"}
 
-	for _, c := range slices.Concat(namingCases(), singleObjectCases(), lostStorageCases(), guestOffCases()) {
+	for _, c := range slices.Concat(namingCases(), singleObjectCases(), lostStorageCases(), guestOffCases(), missingDataCases()) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			for _, cluster := range []string{"", `the "lab" 100%`} {
@@ -219,7 +219,7 @@ func TestTheCoreOfABundleNamesTheGuestsOfItsJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, c := range slices.Concat(namingCases(), singleObjectCases(), lostStorageCases(), guestOffCases()) {
+	for _, c := range slices.Concat(namingCases(), singleObjectCases(), lostStorageCases(), guestOffCases(), missingDataCases()) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			c.play(t, groups, "a", slices.Concat(c.stored("mine", "a", "my_"), strangers("other", "a")))

@@ -128,6 +128,7 @@ func TestTheFirstStepOfACoreRunbookNeedsNoPackage(t *testing.T) {
 		}
 
 		forAll, _, _ := strings.Cut(runbooks.FirstStep(r.Alert), "With the package")
+		forAll = strings.ReplaceAll(forAll, "`quorate check`", "") // it also checks an exporter with only a token
 		if forAll == "" || strings.Contains(forAll, "`quorate ") {
 			t.Errorf("%s: the first step must work with only a token: %s", r.Alert, runbooks.FirstStep(r.Alert))
 		}

@@ -1,0 +1,41 @@
+package ruletests
+
+// missingDataCases returns the descriptions of the alerts about a source or a node that reports nothing.
+func missingDataCases() []namingCase {
+	const cannotFire = ", so alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the exporter."
+	disks := map[string]string{"source": "node_disks"}
+
+	return []namingCase{
+		{
+			name: "a source is down because of some nodes", alert: "QuorateSourceDown", labels: disks,
+			series: []string{
+				`quorate_source_up{source="node_disks"} 0`,
+				`quorate_source_node_failed{source="node_disks", node="pve1", reason="hang"}`,
+				`quorate_source_node_failed{source="node_disks", node="pve2", reason="hang"}`,
+				`quorate_source_node_failed{source="tasks", node="pve3", reason="hang"}`,
+			},
+			want: "An exporter gets no data from the source node_disks of pve1, pve2" + cannotFire,
+		},
+		{
+			name: "a source is down on a node", alert: "QuorateSourceDown", labels: map[string]string{"source": "qemu"},
+			series: []string{`quorate_source_up{source="qemu"} 0`, `quorate_node_info{node="pve2"}`},
+			want:   "An exporter gets no data from the source qemu of pve2" + cannotFire,
+		},
+		{
+			name: "a source is down without a node", alert: "QuorateSourceDown", labels: disks,
+			want: "An exporter gets no data from the source node_disks" + cannotFire,
+		},
+		{
+			name: "a silent node has guests that may hang", alert: "NodeStatusUnknown",
+			series: []string{`quorate_guest_affected_info{effect="storage_suspected", node="pve3", id="qemu/101", name="db"}`},
+			want: "pvestatd on pve3 probably waits for a storage. That can be one without guests, such as a NAS for backups. " +
+				"Otherwise these running guests can hang: vm:101 (db).",
+			step: "Test whether such a guest can still write to its disk. Then check the servers of the shared storages.",
+		},
+		{
+			name: "a silent node has no such guests", alert: "NodeStatusUnknown",
+			want: "pvestatd on pve3 is dead, or waits for a storage. The state of the storages of this node is unknown.",
+			step: "On pve3, run `pvesm status`. If it hangs, repair that storage. Otherwise run `systemctl restart pvestatd`.",
+		},
+	}
+}
