@@ -96,8 +96,8 @@ func (f silenceFlags) clusterFlags() string {
 type selectorFlags struct{ alert, node, guest, labels *[]string }
 
 func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
-	const nodeHelp = "Only alerts that name this node, also those about its links, OSDs and disks. " +
-		"With --alertmanager, also the warnings that its absence causes."
+	const nodeHelp = "Only alerts about this node, its links, OSDs and disks. Those about its guests need --alert or --guest. " +
+		"With --alertmanager and --label cluster=NAME, also the warnings that its absence causes."
 	return selectorFlags{
 		alert:  c.Flag("alert", "Only the alert with this name.").PlaceHolder("NAME").Strings(),
 		node:   c.Flag("node", nodeHelp).PlaceHolder("NODE").Strings(),
@@ -185,12 +185,10 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 				return writeCompactJSON(stdout, added)
 			}
 			printText(stdout, "Added the silence %s\n", added.Describe(time.Now()))
-			switch {
-			case added.Absence:
-				printAbsence(stdout, r.Selector)
-			case selection.IsWholeNode() && *f.alertmanager != "":
-				printText(stdout, "This Alertmanager may serve several clusters. To also cover the warnings about the node's absence, use --label cluster=NAME.\n")
+			if *f.alertmanager != "" {
+				printClusterOfSilence(stdout, selection, r.Selector)
 			}
+			printNodeOfSilence(stdout, r.Selector)
 			if !added.BeginsAfter(time.Now()) {
 				printSilencedAlerts(ctx, stdout, chain, added)
 			}
@@ -200,11 +198,29 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// printAbsence says what a silence covers besides the alerts that name its node.
-func printAbsence(w io.Writer, s client.Selector) {
-	printText(w, "It also covers the warnings that the absence of %s causes: quorum at risk, degraded PGs, and Ceph's flag noout.\n", plaintext.Line(s.Node))
-	if s.Labels["cluster"] == "" {
-		printText(w, "That applies to each cluster in this Alertmanager. To limit a silence to one, use --label cluster=NAME.\n")
+// printClusterOfSilence says to which clusters of the user's own Alertmanager a silence applies, unless the user has named one.
+func printClusterOfSilence(w io.Writer, typed silence.Selection, s client.Selector) {
+	switch cluster := s.Labels["cluster"]; {
+	case typed.Labels["cluster"] != "":
+	case cluster != "":
+		printText(w, "It applies only to the cluster %s, because no other one has an alert now. For another one, use --label cluster=NAME.\n",
+			plaintext.Line(cluster))
+	case typed.IsWholeNode():
+		printText(w, "It applies to each cluster that has a node %s, and does not cover the warnings that its absence causes, such as degraded PGs.\n"+
+			"To cover them, and only one cluster, end it and add it again with --label cluster=NAME.\n", plaintext.Line(s.Node))
+	default:
+		printText(w, "It applies to each cluster in this Alertmanager. To limit a silence to one, use --label cluster=NAME.\n")
+	}
+}
+
+// printNodeOfSilence says how a silence for a node differs from all alerts that name this node.
+func printNodeOfSilence(w io.Writer, s client.Selector) {
+	if s.Absence {
+		printText(w, "It also covers the warnings that the absence of %s causes: quorum at risk, degraded PGs, Ceph's flag noout, "+
+			"a missing standby MDS, and a chassis or rack that is down.\n", plaintext.Line(s.Node))
+	}
+	if s.SparesGuests() {
+		printText(w, "It covers the node itself. Alerts about its guests are still sent, such as HAFailoverFailed.\n")
 	}
 }
 

@@ -82,7 +82,7 @@ func TestASilenceMatchesWhatItsFlagsSayUntilItIsEnded(t *testing.T) {
 	for _, tt := range []struct{ flags, subject, alerts string }{
 		{"--guest 100", "guest 100", "100 does not run, 100 is not replicated, 100 was stopped"},
 		{"--guest vm:1001 --alert GuestDown", "alert GuestDown, guest 1001", "1001 does not run"},
-		{"--node pve2", "node pve2", "S1 is damaged, 1001 does not run"},
+		{"--node pve2", "node pve2", "S1 is damaged"},
 		{"--label serial=S1 --alert DiskDamaged", "alert DiskDamaged, serial=S1", "S1 is damaged"},
 		{"--node pve.", "node pve.", ""},
 	} {
@@ -162,22 +162,111 @@ func TestASilenceForANodeCoversOnlyTheWarningsOfItsAbsence(t *testing.T) {
 	}
 
 	for flags, want := range map[string][]string{
-		"--node pve3 --label cluster=pve":  covered,
-		"--node pve3":                      covered[:1], // it is not known to which cluster the node belongs
+		"--node pve3":                      covered,
 		"--node pve3 --alert NodeNotBack":  covered[:1],
 		"--node pve3 --label subject=ceph": nil,
 	} {
-		var got []string
-		for _, line := range regexp.MustCompile(`(?m)^  \w+: (.*)$`).FindAllStringSubmatch(a.silence(t, 0, strings.Fields("add "+flags)...), -1) {
-			got = append(got, line[1])
+		a.silence(t, 0, strings.Fields("add --label cluster=pve "+flags)...)
+		a.wantHiddenAndEnd(t, flags, want...)
+	}
+}
+
+// wantHiddenAndEnd checks the summaries of the alerts that the only silence hides, and then ends it.
+func (a alertmanager) wantHiddenAndEnd(t *testing.T, flags string, want ...string) {
+	t.Helper()
+	alerts, err := client.Direct("", a.url).Alerts(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, alert := range alerts {
+		if alert.IsSuppressed() {
+			got = append(got, alert.Annotations["summary"])
 		}
-		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
-			t.Errorf("%s covers %q, want %q", flags, got, want)
+	}
+	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		t.Errorf("%s hides %q, want %q", flags, got, want)
+	}
+
+	a.silence(t, 0, "end", a.list(t)[0].ID())
+	if all := a.list(t); len(all) > 0 {
+		t.Fatalf("%s: after its end, the list is %+v", flags, all)
+	}
+}
+
+func TestASilenceForANodeHidesNoAlertAboutItsGuests(t *testing.T) {
+	a := startAlertmanager(t)
+	const (
+		nodeDown = "alertname=NodeDown severity=critical subject=quorum node=pve3"
+		exporter = "alertname=InstanceDown severity=warning node=pve3 id=node/pve3"
+		failover = "alertname=HAFailoverFailed severity=critical subject=ha node=pve3 id=qemu/300"
+		storage  = "alertname=GuestStorageLost severity=critical subject=backups node=pve3 storage=nas"
+	)
+	for _, alert := range []string{
+		nodeDown, exporter, failover, storage,
+		"alertname=GuestDown severity=critical subject=guests node=pve3 id=lxc/301",
+		"alertname=GuestStillDown severity=warning subject=guests node=pve3 id=lxc/302",
+		"alertname=HARecoveryStuck severity=critical subject=ha node=pve3 id=qemu/303",
+		"alertname=HAServiceFrozenOnDeadNode severity=critical subject=ha node=pve3 id=qemu/304",
+		"alertname=VMStoppedByError severity=critical subject=migration node=pve3 vmid=305",
+		"alertname=HAFenceNotConfirmed severity=critical subject=ha node=pve3",
+	} {
+		a.fire(t, alert)
+	}
+
+	for flags, want := range map[string][]string{
+		"--node pve3":                           {nodeDown, exporter},
+		"--label node=pve3":                     {nodeDown, exporter},
+		"--node pve3 --label severity=critical": {nodeDown},
+		"--node pve3 --alert HAFailoverFailed":  {failover},
+		"--node pve3 --guest 300":               {failover},
+		"--node pve3 --label id=qemu/300":       {failover},
+		"--node pve3 --alert GuestStorageLost":  {storage},
+	} {
+		out := a.silence(t, 0, strings.Fields("add "+flags)...)
+		if says := strings.Contains(out, "Alerts about its guests are still sent"); says != (want[0] == nodeDown) {
+			t.Errorf("%s prints:\n%s", flags, out)
 		}
-		a.silence(t, 0, "end", a.list(t)[0].ID())
-		if all := a.list(t); len(all) > 0 {
-			t.Fatalf("%s: after its end, the list is %+v", flags, all)
+		a.wantHiddenAndEnd(t, flags, want...)
+	}
+}
+
+func TestASilenceHidesNothingOfAnotherCluster(t *testing.T) {
+	const degraded = "alertname=CephPGsDegraded severity=warning subject=ceph"
+	const nodeDown = "alertname=NodeDown severity=critical subject=quorum node=pve3"
+	const guestDown = "alertname=GuestDown severity=critical subject=guests id=qemu/300"
+	const inLab = " cluster=lab"
+
+	t.Run("no alert fires yet", func(t *testing.T) {
+		a := startAlertmanager(t)
+		out := a.silence(t, 0, "add", "--node", "pve3")
+		if !strings.Contains(out, "It applies to each cluster") || !strings.Contains(out, "absence") || !strings.Contains(out, "--label cluster=NAME") {
+			t.Error(out)
 		}
+		a.fire(t, nodeDown)
+		a.fire(t, degraded+inLab)
+		a.wantHiddenAndEnd(t, "--node pve3", nodeDown)
+	})
+
+	for flags, want := range map[string][]string{"--node pve3": {degraded, nodeDown}, "--guest 300": {guestDown}} {
+		t.Run("the other cluster fails after "+flags, func(t *testing.T) {
+			a := startAlertmanager(t)
+			a.fire(t, degraded)
+			if out := a.silence(t, 0, strings.Fields("add "+flags)...); !strings.Contains(out, "only to the cluster pve") {
+				t.Error(out)
+			}
+			for _, alert := range []string{nodeDown, guestDown, degraded + inLab, nodeDown + inLab, guestDown + inLab} {
+				a.fire(t, alert)
+			}
+			a.wantHiddenAndEnd(t, flags, want...)
+
+			const refusal = "alerts of the clusters lab, pve: select one, as with --label cluster=lab"
+			if out := a.silence(t, exitFailed, strings.Fields("add "+flags)...); !strings.Contains(out, refusal) || len(a.list(t)) > 0 {
+				t.Errorf("with alerts of both clusters:\n%s", out)
+			}
+			a.silence(t, 0, strings.Fields("add --label cluster=pve "+flags)...)
+			a.wantHiddenAndEnd(t, flags, want...)
+		})
 	}
 }
 

@@ -50,7 +50,7 @@ func (s Selection) Check() error {
 	return nil
 }
 
-// IsWholeNode reports whether the selection means all alerts about a node. The label "cluster" only says which node of that name it is.
+// IsWholeNode reports whether the selection means a node, and no single alert of it. The label "cluster" only says which node of that name it is.
 func (s Selection) IsWholeNode() bool {
 	for name := range s.Labels {
 		if name != "cluster" {
@@ -73,21 +73,12 @@ func (s Selection) Resolve(ctx context.Context, p client.Pager) (client.Selector
 		selector.Guest = guest.VMID
 	}
 	if p.Prometheus == "" {
-		// The user's own Alertmanager can get the core alerts. A pager has the full set, in which the node's alert inhibits its effects.
-		selector.Absence = s.IsWholeNode() && (s.Labels["cluster"] != "" || !mayServeSeveralClusters(ctx, p))
-		return selector, nil
+		return s.inOwnAlertmanager(ctx, p, selector)
 	}
 	if err := checkAlert(ctx, p, s.Alert); err != nil {
 		return client.Selector{}, err
 	}
 	return selector, checkNode(ctx, p, s.Node)
-}
-
-// mayServeSeveralClusters reports whether Quorate's alerts of more than one cluster fire, or the alerts cannot be read. The warnings about
-// the absence of a node do not name it, so only the label "cluster" keeps a silence from hiding those of the other clusters.
-func mayServeSeveralClusters(ctx context.Context, p client.Pager) bool {
-	alerts, err := p.Alerts(ctx, `subject!=""`, `cluster!=""`)
-	return err != nil || slices.ContainsFunc(alerts, func(a client.Alert) bool { return a.Labels["cluster"] != alerts[0].Labels["cluster"] })
 }
 
 func findGuest(ctx context.Context, p client.Pager, guest pve.GuestSelector) (pve.Guest, error) {

@@ -27,13 +27,8 @@ func cutAbsence(matchers []matcher) (rest []matcher, found bool) {
 	}
 	node := matchers[i].Value
 
-	rest = slices.Clone(matchers)
-	for _, wanted := range absenceMatchers(node) {
-		at := slices.IndexFunc(rest, func(m matcher) bool { return m.String() == wanted.String() })
-		if at < 0 {
-			return matchers, false
-		}
-		rest = slices.Delete(rest, at, at+1)
+	if rest, found = cutMatchers(matchers, absenceMatchers(node)); !found {
+		return matchers, false
 	}
 	return append(rest, matcher{Name: "node", Value: node}), true
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Selector selects the alerts that meet all of its conditions. An empty field matches each alert.
+// A Selector selects the alerts that meet all of its conditions. An empty field matches each alert, but see SparesGuests.
 type Selector struct {
 	Alert  string
 	Node   string
@@ -46,6 +46,9 @@ func (s Selector) matchers() [][]matcher {
 		labels = append(labels, matcher{Name: name, Value: s.Labels[name]})
 	}
 	common = append(common, labels...)
+	if s.SparesGuests() {
+		common = append(common, exceptGuestsMatchers()...)
+	}
 
 	if s.Absence {
 		return [][]matcher{common, append(absenceMatchers(s.Node), labels...)}
@@ -105,6 +108,19 @@ func (m matcher) displayText(guests []pve.Guest) string {
 		}
 	}
 	return m.String()
+}
+
+// cutMatchers returns the matchers without those in part. If one of these is missing, it returns them unchanged, and found is false.
+func cutMatchers(matchers, part []matcher) (rest []matcher, found bool) {
+	rest = slices.Clone(matchers)
+	for _, wanted := range part {
+		at := slices.IndexFunc(rest, func(m matcher) bool { return m.String() == wanted.String() })
+		if at < 0 {
+			return matchers, false
+		}
+		rest = slices.Delete(rest, at, at+1)
+	}
+	return rest, true
 }
 
 func compareMatchers(a, b matcher) int { return strings.Compare(a.String(), b.String()) }

@@ -184,6 +184,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 	for _, s := range stored {
 		one := Silence{IDs: []string{s.ID}, Begins: s.StartsAt, Ends: s.EndsAt, By: s.CreatedBy, Comment: s.Comment}
 		s.Matchers, one.Absence = cutAbsence(s.Matchers)
+		s.Matchers, _ = cutMatchers(s.Matchers, exceptGuestsMatchers()) // they are part of the condition "node NAME"
 		var subjects []string
 		for _, m := range slices.SortedFunc(slices.Values(s.Matchers), compareMatchers) {
 			one.Matches = append(one.Matches, m.String())

@@ -8,7 +8,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/alertlabels"
 )
+
+func TestTheAlertsThatASilenceForANodeSparesByNameExist(t *testing.T) {
+	for _, name := range guestAlertsOfNodes() {
+		if about := alertlabels.About(name); !slices.Equal(about, []string{"node"}) {
+			t.Errorf("%s is about %q, want only the node", name, about)
+		}
+	}
+}
 
 func TestNoHalfOfASilenceStaysAfterAnError(t *testing.T) {
 	var requests []string

@@ -1,0 +1,50 @@
+package silence
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// inOwnAlertmanager completes a selector for the user's own Alertmanager, which can serve several clusters with the same node names and
+// VMIDs. If the user has named no cluster, it takes the only one that has alerts, and fails if several have.
+func (s Selection) inOwnAlertmanager(ctx context.Context, p client.Pager, selector client.Selector) (client.Selector, error) {
+	namesNodeOrGuest := selector.Node != "" || selector.Guest != 0
+	if namesNodeOrGuest && s.Labels["cluster"] == "" {
+		switch clusters := clustersWithAlerts(ctx, p); len(clusters) {
+		case 0:
+		case 1:
+			selector.Labels = map[string]string{"cluster": clusters[0]}
+			maps.Copy(selector.Labels, s.Labels)
+		default:
+			return client.Selector{}, fmt.Errorf("this Alertmanager has alerts of the clusters %s: select one, as with --label cluster=%s",
+				plaintext.Line(strings.Join(clusters, ", ")), plaintext.Line(clusters[0]))
+		}
+	}
+
+	// The core warns of the effects of a node's absence; in the full set of a pager, the node's alert inhibits them. These warnings name
+	// no node, so only the label "cluster" keeps a silence from hiding those of another cluster.
+	selector.Absence = s.IsWholeNode() && selector.Labels["cluster"] != ""
+	return selector, nil
+}
+
+// clustersWithAlerts returns the sorted names of the clusters for which one of Quorate's alerts fires. It returns none if the alerts
+// cannot be read, so that silencing still works.
+func clustersWithAlerts(ctx context.Context, p client.Pager) []string {
+	alerts, err := p.Alerts(ctx, `subject!=""`, `cluster!=""`)
+	if err != nil {
+		return nil
+	}
+
+	var names []string
+	for _, a := range alerts {
+		names = append(names, a.Labels["cluster"])
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
