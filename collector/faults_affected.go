@@ -7,14 +7,20 @@ import (
 )
 
 var guestAffected = NewGauge("quorate_guest_affected_info",
-	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work or probably hangs, monitors if it "+
+	"1 for each guest that runs on this node and is hit by a fault. Label effect is storage if one of its storages does not work or probably hangs, "+
+		"storage_suspected if its node waits either for its storage or for one without running guests, monitors if it "+
 		"has disks in Ceph and the monitors do not answer, and reset if the watchdog is about to reset the node.", "node", "id", "name", "effect")
+
+const effectStorageSuspected = "storage_suspected"
 
 // addAffectedGuests adds the running guests that a fault hits. It covers only the guests of this node, because a node that cannot reach
 // Ceph cannot tell whether the other nodes can.
 func (s *Scrape) addAffectedGuests(m *Metrics, state cluster.State) {
 	for _, g := range verdict.GuestsWithoutStorage(s.exporter.withLastDisks(state)) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "storage")
+	}
+	for _, g := range verdict.GuestsOnSuspectedStorage(state) {
+		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, effectStorageSuspected)
 	}
 	for _, g := range verdict.GuestsOnSilentCeph(state) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "monitors")

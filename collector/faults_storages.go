@@ -14,7 +14,7 @@ var (
 			"An exporter on a node has another node only while that is silent, and the value is 0. Absent without quorum.", "node")
 	storageHangs = NewGauge("quorate_storage_probably_hangs",
 		"1 for a shared storage if running guests of the node have disks there, and pvestatd has stopped reporting on this node: "+
-			"although it runs, or together with that of other nodes. Else absent.", "node", "storage")
+			"although it runs, or together with that of other nodes. Else absent, also if a file server without running guests can be the cause.", "node", "storage")
 	storageUnavailable = NewGauge("quorate_storage_unavailable",
 		"1 if a storage is not available on the node, else 0. Absent without quorum, while pvestatd sends nothing, "+
 			"and while a fault of Ceph or of a local pool explains it.", "node", "storage")

@@ -13,8 +13,19 @@ func (s *Scrape) addSilences(state *cluster.State) {
 		state.Nodes[i].ShutsDown = n.Silent && s.shutsDown(*state, n.Name)
 	}
 
-	if source := s.exporter.sources.PVE; source != nil && source.Silences != nil {
-		source.Silences.AddTo(state)
+	source := s.exporter.sources.PVE
+	if source == nil || source.Silences == nil {
+		return
+	}
+	source.Silences.AddTo(state)
+
+	if source.Nodes != nil && source.Nodes.Watch != nil {
+		configs := source.Nodes.Watch.Storages()
+		for i, v := range state.Storages {
+			if config, isKnown := configs[v.Name]; isKnown {
+				state.Storages[i].Config = &config
+			}
+		}
 	}
 }
 
@@ -45,11 +56,17 @@ func (s *Scrape) withLastSeen(state cluster.State) cluster.State {
 	return state.WithLostGuests()
 }
 
-// AddSilentNodes marks the online nodes of s that are silent in the metrics of an exporter, and those on which a storage probably hangs.
+// AddSilentNodes marks the online nodes of s that are silent in the metrics of an exporter, and those that probably wait for a storage.
 // It is for a state from a single read of the API, which shows a silent node only after five minutes.
 func (f Facts) AddSilentNodes(s *cluster.State) {
 	seen := f.readLossState(s.At).State
 	hangs := f.By(storageHangs.Name, "node")
+	for g := range f.Each(guestAffected.Name) {
+		if g.Label("effect") == effectStorageSuspected {
+			hangs[g.Label("node")] = 1
+		}
+	}
+
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		inMetrics, _ := seen.Node(n.Name)

@@ -26,6 +26,7 @@ type silentCluster struct {
 	exporter *testExporter
 	nasType  string
 	services LocalServices // may be nil
+	second   secondStorage // none if its type is ""
 
 	boot, now time.Time
 	offline   map[string]bool
@@ -34,6 +35,13 @@ type silentCluster struct {
 
 	state cluster.State
 	facts Facts
+}
+
+// A secondStorage is a further shared storage, with the name second.
+type secondStorage struct {
+	kind, server string
+	nodes        []string
+	hasGuest     bool // vm:102 has a disk there
 }
 
 var silentClusterNodes = []string{"pve1", "pve2", "pve3"}
@@ -51,10 +59,18 @@ func newSilentCluster(t *testing.T) *silentCluster {
 func (c *silentCluster) startExporter() {
 	now := func() time.Time { return c.now }
 	tracker, _ := faults.New(nil, c.now) // only a saved memory can be wrong
-	failover := &pve.Failover{FailoverConfig: pve.ParseFailoverConfig(map[string]string{"storage.cfg": "nfs: nas\nrbd: rbd\n"},
+	config := "nfs: nas\n\tserver 10.0.0.8\n\nrbd: rbd\n"
+	if c.second.kind != "" {
+		config += fmt.Sprintf("\n%s: second\n\tserver %s\n", c.second.kind, c.second.server)
+	}
+	diskOf102 := "rbd:b"
+	if c.second.hasGuest {
+		diskOf102 = "second:b"
+	}
+	failover := &pve.Failover{FailoverConfig: pve.ParseFailoverConfig(map[string]string{"storage.cfg": config},
 		map[pve.GuestID]pve.GuestNeeds{
 			pve.IDOfVM(101): pve.NeedsOf("qemu", "pve1", pve.Settings{"scsi0": "nas:a"}),
-			pve.IDOfVM(102): pve.NeedsOf("qemu", "pve2", pve.Settings{"scsi0": "rbd:b"}),
+			pve.IDOfVM(102): pve.NeedsOf("qemu", "pve2", pve.Settings{"scsi0": diskOf102}),
 			pve.IDOfVM(103): pve.NeedsOf("qemu", "pve3", pve.Settings{"scsi0": "rbd:c"}),
 		})}
 
@@ -100,7 +116,11 @@ func (c *silentCluster) Resources(context.Context) (all []pve.Resource, _ error)
 		}
 		all = append(all, node, guest)
 
-		for storage, kind := range map[string]string{"local": "dir", "nas": c.nasType, "rbd": "rbd"} {
+		kinds := map[string]string{"local": "dir", "nas": c.nasType, "rbd": "rbd"}
+		if slices.Contains(c.second.nodes, name) {
+			kinds["second"] = c.second.kind
+		}
+		for storage, kind := range kinds {
 			row := pve.Resource{ID: "storage/" + name + "/" + storage, Type: "storage", Node: name, Status: "unknown"}
 			row.Storage = pve.Text(storage)
 			row.PluginType = kind
@@ -154,7 +174,7 @@ func (c *silentCluster) want(series ...string) {
 		got = append(got, s.Label("storage")+" on "+s.Label("node"))
 	}
 	for s := range c.facts.Each(guestAffected.Name) {
-		got = append(got, s.Label("id")+" "+s.Label("name"))
+		got = append(got, s.Label("id")+" "+s.Label("name")+" "+s.Label("effect"))
 	}
 
 	if !slices.Equal(got, series) {
@@ -164,7 +184,7 @@ func (c *silentCluster) want(series ...string) {
 
 func (c *silentCluster) wantHang() {
 	c.t.Helper()
-	c.want("nas on pve1", "qemu/101 web")
+	c.want("nas on pve1", "qemu/101 web storage")
 }
 
 func TestOldValuesOfASilentNodeAreOmitted(t *testing.T) {
@@ -337,6 +357,72 @@ func TestWhichTypesOfSharedStorageAreBlamed(t *testing.T) {
 	}
 }
 
+func TestASilenceThatAStorageWithoutGuestsExplainsIsOnlyAWarning(t *testing.T) {
+	const otherServer = "10.0.0.9"
+	all := silentClusterNodes
+	for _, tt := range []struct {
+		name       string
+		second     secondStorage
+		silent     []string
+		isCritical bool
+	}{
+		{"a NAS for backups", secondStorage{"nfs", otherServer, all, false}, all, false},
+		{"a Windows share", secondStorage{"cifs", otherServer, all, false}, all, false},
+		{"a NAS of the silent nodes", secondStorage{"nfs", otherServer, all[:2], false}, all[:2], false},
+		{"both work on another node", secondStorage{"nfs", otherServer, all, false}, all[:2], false},
+		{"a NAS that a silent node lacks", secondStorage{"nfs", otherServer, all[:2], false}, all, true},
+		{"a NAS with a guest of another node", secondStorage{"nfs", otherServer, all, true}, all, true},
+		{"another share of the same NAS", secondStorage{"cifs", "10.0.0.8", all, false}, all, true},
+		{"a backup server, whose requests time out", secondStorage{"pbs", otherServer, all, false}, all, true},
+		{"an iSCSI target below LVM", secondStorage{"iscsi", otherServer, all, false}, all, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := newSilentCluster(t)
+			c.second = tt.second
+			c.startExporter()
+			c.wait(time.Minute)
+			c.hang(tt.silent...)
+			c.wait(time.Minute)
+
+			for range 2 { // the second time, Proxmox VE has dropped the values
+				if tt.isCritical {
+					c.wantHang()
+				} else {
+					c.wantSuspicion()
+				}
+				c.wait(6 * time.Minute)
+			}
+
+			c.resume(tt.silent...)
+			c.wait(15 * time.Second)
+			c.want()
+		})
+	}
+}
+
+// wantSuspicion checks that only a warning names vm:101, also in a state that has its silent nodes from the metrics.
+func (c *silentCluster) wantSuspicion() {
+	c.t.Helper()
+	c.want("qemu/101 web storage_suspected")
+
+	state := c.state
+	state.Nodes = slices.Clone(state.Nodes)
+	state.Nodes[0].WaitsForStorage = false
+	c.facts.AddSilentNodes(&state)
+
+	const want = "it probably waits for storage nas or second, and 1 running guest has disks on nas: vm:101"
+	isNamed := false
+	for _, p := range verdict.Problems(state) {
+		if p.Severity == cluster.Critical {
+			c.t.Errorf("a problem is critical: %s", p.Sentence())
+		}
+		isNamed = isNamed || p.Code == cluster.NodeStatusUnknown && strings.Contains(p.Sentence(), want)
+	}
+	if !isNamed {
+		c.t.Errorf("the problems lack %q: %v", want, verdict.Problems(state))
+	}
+}
+
 // unitStates is an API that answers each request with one active-state of systemd.
 type unitStates string
 
@@ -352,7 +438,7 @@ func (state unitStates) GetOnce(_ context.Context, _ string, out any) error {
 }
 
 func TestOneSilentNodeBlamesItsStorageIfPvestatdRuns(t *testing.T) {
-	for state, want := range map[unitStates][]string{"active": {"nas on pve1", "qemu/101 web"}, "failed": nil, "inactive": nil} {
+	for state, want := range map[unitStates][]string{"active": {"nas on pve1", "qemu/101 web storage"}, "failed": nil, "inactive": nil} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newSilentCluster(t)
 			local := nodefacts.NewLocal(state, "pve1", func() bool { return true }, func() time.Time { return c.now }, slog.New(slog.DiscardHandler))

@@ -248,7 +248,7 @@ groups:
           severity: warning
           subject: exporter
         annotations:
-          description: pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.
+          description: 'pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too.{{ $affected := printf "quorate_guest_affected_info{cluster=%q, effect=''storage_suspected'', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") -}} {{ with printf "group by (id, name) (%s unless timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~''proxmox|ceph|quorate-ceph''})))" $affected | query | sortByLabel "id" }} That can hit {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }}: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}.{{ end }} Alerts about the storages of this node cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
           summary: pvestatd on node {{ $labels.node }} reports nothing{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -191,7 +191,7 @@ groups:
         short: pvestatd does not report
         title: 'pvestatd on node {{ $labels.node }} reports nothing'
         end: Proxmox VE knows the status of guests on node {{ $labels.node }} again
-        description: 'pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too. Alerts about the storages of this node cannot fire.'
+        description: 'pvestatd on {{ $labels.node }} is dead or hangs. If it waits for a storage, guests with disks there hang too.$affected_guests(storage_suspected, That can hit $counted(guest, guests)) Alerts about the storages of this node cannot fire.'
 
       - alert: QuorateLinksNotMeasured
         # Corosync uses the link, but the exporters get no answer on it. So no alert about delay or loss can fire for this link.

@@ -57,7 +57,7 @@ macros:
     parameters: [SERIES, LABEL]
     text: 'SERIES{cluster={{ printf "%q" $labels.cluster }}, LABEL={{ printf "%q" $labels.LABEL }}} == 1'
 
-  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is storage, monitors or reset. A series that
+  # A sentence with the guests that the exporters report as affected, after a space. EFFECT is a value of the label effect. A series that
   # has ended while Prometheus was off stays for 5 minutes, so only those of the last scrape count.
   - name: affected_guests
     parameters: [EFFECT, HEAD]

@@ -535,8 +535,19 @@ tests:
       - {series: 'pve_uptime_seconds{cluster="a", instance="pve3:9921", job="proxmox", id="node/pve2"}', values: '7x80'}
       - {series: 'pve_up{cluster="a", instance="pve3:9921", job="proxmox", id="node/pve3"}', values: '1x80'}
       - {series: 'pve_uptime_seconds{cluster="a", instance="pve3:9921", job="proxmox", id="node/pve3"}', values: '7x20 stale'}
+      - series: 'quorate_guest_affected_info{cluster="a", instance="pve3:9921", job="proxmox", node="pve3", id="qemu/300", name="db", effect="storage_suspected"}'
+        values: '_x36 1x43'
     alert_rule_test:
       - {eval_time: 7m, alertname: NodeStatusUnknown}
+      # Only in the text: the list of guests.
+      - eval_time: 10m
+        alertname: NodeStatusUnknown
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'pvestatd on node pve3 reports nothing (a)'
+              description: 'pvestatd on pve3 is dead or hangs. If it waits for a storage, guests with disks there hang too. That can hit 1 guest: vm:300 (db). Alerts about the storages of this node cannot fire.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
       - eval_time: 8m
         alertname: NodeStatusUnknown
         exp_alerts:

@@ -18,6 +18,9 @@ type Storage struct {
 	Used      int64
 
 	UsageUnknown bool
+
+	// Config is set by a remote exporter while a node is silent, because its State has no Failover without HA guests.
+	Config *pve.Storage `json:"-"`
 }
 
 // InCeph reports whether the storage is RBD or CephFS.

@@ -197,8 +197,7 @@ func nodeProblems(s cluster.State) (all []cluster.Problem) {
 			all = append(all, p)
 		}
 		if n.Silent && !n.ShutsDown {
-			text := n.SilenceText() + "; check `systemctl status pvestatd` and the storages there"
-			all = append(all, cluster.Problem{Code: cluster.NodeStatusUnknown, Severity: cluster.Warning, Subject: n.Name, Text: text})
+			all = append(all, silentNodeProblem(s, n))
 		}
 	}
 

@@ -38,9 +38,9 @@ func (c StorageCondition) title() string {
 	return "storage " + c.Name + " on " + c.Node
 }
 
-// guestsHave returns the start of a sentence about the guests, such as "2 running guests have".
-func (c StorageCondition) guestsHave() string {
-	return human.Count(len(c.guests), "running guest") + human.Plural(len(c.guests), " has", " have")
+// runningGuestsHave returns the start of a sentence about the guests, such as "2 running guests have".
+func runningGuestsHave(count int) string {
+	return human.Count(count, "running guest") + human.Plural(count, " has", " have")
 }
 
 // StorageConditions returns the state of each storage, ordered by name and node. It ignores the reports of nodes that are offline or
@@ -170,7 +170,7 @@ func storageFindings(s cluster.State) (all []cluster.Problem) {
 			p.Next = "if it does, these guests hang, and HA does not move them"
 			p.OtherAlerts = []cluster.Code{cluster.StorageUnavailable}
 		case c.code == cluster.GuestStorageLost:
-			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, c.guestsHave())
+			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, runningGuestsHave(len(c.guests)))
 			p.Guests = c.guests
 			p.Next = "such guests hang or get I/O errors, and HA does not move them"
 			p.OtherAlerts = []cluster.Code{cluster.StorageUnavailable}

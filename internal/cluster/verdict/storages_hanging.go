@@ -27,7 +27,16 @@ func HangingStorages(s cluster.State) (all []HangingStorage) {
 }
 
 // guestsOnHangingStorage returns the running guests of the node of a storage that have disks there, if that storage probably hangs.
-func guestsOnHangingStorage(s cluster.State, v cluster.Storage) (all []pve.Guest) {
+func guestsOnHangingStorage(s cluster.State, v cluster.Storage) []pve.Guest {
+	guests := guestsOfWaitingNode(s, v)
+	if guests == nil || len(otherCausesOfSilence(s, v)) > 0 {
+		return nil
+	}
+	return guests
+}
+
+// guestsOfWaitingNode returns the running guests of the node of a storage that have disks there, if that node may wait for the storage.
+func guestsOfWaitingNode(s cluster.State, v cluster.Storage) (all []pve.Guest) {
 	n, _ := s.Node(v.Node)
 	if !n.WaitsForStorage || !v.CanBlockPvestatd() || waitsForCephFS(s) {
 		return nil
@@ -70,5 +79,5 @@ func (c *StorageCondition) addHang(s cluster.State, reports []cluster.Storage) {
 // hangText returns the text of the problem of a storage that probably hangs.
 func (c StorageCondition) hangText() string {
 	nodes := human.ShortList(c.hangsOn)
-	return fmt.Sprintf("%s probably hangs on %s: pvestatd has stopped reporting, and %s disks there", c.title(), nodes, c.guestsHave())
+	return fmt.Sprintf("%s probably hangs on %s: pvestatd has stopped reporting, and %s disks there", c.title(), nodes, runningGuestsHave(len(c.guests)))
 }

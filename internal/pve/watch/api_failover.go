@@ -21,6 +21,8 @@ type apiFailover struct {
 	needs  haNeeds
 	log    *source.ChangeLog
 
+	storages slowFact[map[string]pve.Storage] // also without HA resources
+
 	mu        sync.Mutex
 	questions *pve.Questions // from the last scrape; nil if it has no question for the nodes
 	replicas  nodeReplicas   // from the last scrape
@@ -49,6 +51,8 @@ func (c *ClusterWatch) EnableForecast() {
 		config: slowFact[haConfig]{interval: haConfigInterval},
 		needs:  haNeeds{byID: map[pve.GuestID]haGuest{}},
 		log:    source.NewChangeLog(c.log, "cannot read the configuration of HA for the forecast", "the configuration of HA is read again"),
+
+		storages: slowFact[map[string]pve.Storage]{interval: haConfigInterval},
 	}
 }
 
@@ -57,7 +61,12 @@ func (n *nodeWatch) forecastSteps() []*roundStep {
 	if n.cluster.failover == nil {
 		return nil
 	}
-	return []*roundStep{{run: n.ifOnline(n.cluster.readHAConfig)}, {run: n.ifOnline(n.readNeeds)}, {run: n.ifOnline(n.readOffer)}}
+	return []*roundStep{
+		{run: n.ifOnline(n.cluster.readHAConfig)},
+		{run: n.ifOnline(n.readNeeds)},
+		{run: n.ifOnline(n.readOffer)},
+		{run: n.ifOnline(n.readStorages)},
+	}
 }
 
 // readHAConfig reads the configuration of HA, if that is due. Without HA resources, that takes one request.

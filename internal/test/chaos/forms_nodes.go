@@ -72,6 +72,7 @@ func nodeForms() []form {
 		// In the model, only a node that has been outside of the cluster lacks a status.
 		says(`pvestatd on node {N} reports nothing|pvestatd on {N} is dead or hangs`, nodesLack(sendsStatus)),
 		details(`If it waits for a storage, guests with disks there hang too`, `Alerts about the storages of this node cannot fire`),
+		says(`That can hit {X} guests?: {G}`, countsGuests, thereIs(statusStale)),
 		says(`pvestatd on {N} reports nothing, so the state of its guests and storages is unknown`, nodesLack(sendsStatus)),
 		says(`The exporter of node {N} does not answer`, alert("QuorateDown")),
 		says(`The exporter on node {N} gets no data from pve`, alert("QuorateSourceDown")),
