@@ -166,13 +166,20 @@ func TestTheTableOfStoragesHasTheForecastsOfTheRules(t *testing.T) {
 func TestAPoolIsFullWhenItsSpaceOrItsQuotaIsUsedUp(t *testing.T) {
 	inputs := []input{
 		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="1",pool="steady"}`, "0x2 0.125 0.1875 0.375"},
+		{`pool:ceph_pool_free_raw_bytes:min{cluster="a",pool_id="1",pool="steady"}`, "0x2 14 13 10"},
 		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="2",pool="import"}`, "0x2 0.125 0.125 0.5"},
+		{`pool:ceph_pool_free_raw_bytes:min{cluster="a",pool_id="2",pool="import"}`, "0x2 14 14 8"},
 		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="3",pool="quota"}`, "0x2 0.125 0.1875 0.25"},
+		{`pool:ceph_pool_free_raw_bytes:min{cluster="a",pool_id="3",pool="quota"}`, "0x2 14 13 12"},
 		{`pool:ceph_pool_quota_used:max{cluster="a",pool_id="3",pool="quota"}`, "0x2 0.25 0.375 0.5"},
+		// It keeps 2 bytes, while other pools use up its free space.
+		{`pool:ceph_pool_percent_used:max{cluster="a",pool_id="4",pool="shared"}`, "0x2 0.1 0.125 0.1667"},
+		{`pool:ceph_pool_free_raw_bytes:min{cluster="a",pool_id="4",pool="shared"}`, "0x2 18 14 10"},
 	}
 	test := columnTest(fullFirstTable(), 0,
 		sample{`{place="Ceph pool steady"}`, 10},
 		sample{`{place="Ceph pool import"}`, noForecast},
+		sample{`{place="Ceph pool shared"}`, 2.5},
 		sample{`{place="Ceph pool quota"}`, 4})
 
 	// One step stands for a day, because promtool would evaluate all rules for two days.

@@ -169,3 +169,40 @@ func TestAnExporterThatIsTooOldGivesNoAllClearForGuests(t *testing.T) {
 	withoutRules(t, upgraded, wantTile(t, uidCluster, "Guests down", "a", 0), wantAllClear(reportedOffTable(), "All guests run"),
 		wantTile(t, uidCluster, "HA guests", "a", ok))
 }
+
+func TestAnHAGuestIsOKOnlyIfAnExporterWouldSeeItsFault(t *testing.T) {
+	// Each exporter lists vm:100 on pve1 and vm:200 on pve2. guestUp is the series pve_up of vm:200, or "" for none.
+	exporter := func(instance, up, guestUp string) []input {
+		of := func(labels string) string { return `{cluster="a",instance="` + instance + `"` + labels + `}` }
+		series := map[string]string{`up` + of(""): up, `pve_cluster_quorum` + of(""): "1", `quorate_guests_known` + of(""): "1"}
+		for id, node := range map[string]string{"qemu/100": "pve1", "qemu/200": "pve2"} {
+			series[`pve_guest_info`+of(`,id="`+id+`",node="`+node+`"`)] = "1"
+			series[`pve_ha_requested_state`+of(`,id="`+id+`",state="started"`)] = "1"
+		}
+		series[`pve_up`+of(`,id="qemu/100"`)] = "1"
+		if guestUp != "" {
+			series[`pve_up`+of(`,id="qemu/200"`)] = guestUp
+		}
+		if instance == "token" {
+			series[`quorate_remote_up`+of("")] = "1"
+		} else {
+			series[`quorate_guests_running`+of(`,node="`+instance+`"`)] = "1"
+		}
+		return constant(series)
+	}
+	const ok, unknown, starting = 0, 1, 2
+
+	for name, tt := range map[string]struct {
+		inputs []input
+		want   float64
+	}{
+		"both exporters answer":          {append(exporter("pve1", "1", "1"), exporter("pve2", "1", "1")...), ok},
+		"that of one node is down":       {append(exporter("pve1", "1", "1"), exporter("pve2", "0", "1")...), unknown},
+		"one node has none":              {exporter("pve1", "1", "1"), unknown},
+		"another exporter knows a fault": {append(exporter("pve1", "1", "0"), exporter("pve2", "0", "1")...), starting},
+		"a token stands in":              {append(exporter("token", "1", "1"), exporter("pve2", "0", "1")...), ok},
+		"a token lacks one status":       {exporter("token", "1", ""), unknown},
+	} {
+		t.Run(name, func(t *testing.T) { withoutRules(t, tt.inputs, wantTile(t, uidCluster, "HA guests", "a", tt.want)) })
+	}
+}

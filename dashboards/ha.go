@@ -91,14 +91,19 @@ and on (cluster, id) (` + haRunning + quorumInStep + `)`
 
 func worstHAGuestTile(title string) Panel {
 	const about = "The worst state of all HA guests. A guest that was stopped on purpose counts as OK. " +
-		"unknown: an exporter is too old to report each halted VM."
+		"unknown: a guest has no status, or the exporter of its node does not answer or is too old."
 	// No guest has the state "stopped" here, so its number is free.
 	const tooOld = `pve_ha_requested_state{CLUSTER, state="started"} == 1 unless on (cluster, instance) quorate_guests_known`
+	// Only the exporter of its node, or one with a token, reports that a guest is halted.
+	const unread = `pve_ha_requested_state{CLUSTER, state="started"} == 1 unless on (cluster, id) (
+    (pve_guest_info and on (cluster, node) (quorate_guests_running` + withQuorum + `)
+    or pve_guest_info and on (cluster, instance) quorate_remote_up) and on (cluster, instance, id) pve_up` + withQuorum + `)`
 	words := haWords()
 	words[1] = Word{1, "unknown", purple, ""}
 
 	return tile(title, about, `max by (cluster) ((`+haFaults(current)+`  or 0 * (`+haStopped+` or `+haRunning+`)
   or `+tooOld+`
+  or `+unread+`
 )`+withQuorum+`)`).words(words...).none("no HA data")
 }
 

@@ -562,10 +562,26 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}'
 
-      # The time until the storage is full. It is calculated from the smaller growth of the last two days, so a disk that was
-      # moved to the storage once does not count.
+      # Storages in one ZFS pool share their free space: if one grows, the size of the others shrinks. A root file system has no series.
+      - record: quorate:storage_free:bytes
+        expr: |-
+          (1 - quorate:storage_used:ratio) * (
+            max by (cluster, node, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, id) group_left () max by (cluster, id) (pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"})) or max by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, id) group_left () max by (cluster, id) (pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"}))
+          )
+
+      # The time until the storage is full. It is calculated from the smaller loss of free space of the last two days, so a disk that was
+      # moved to the storage once does not count. Without the free bytes, the used share stands for them.
       - record: quorate:storage_full:seconds
         expr: |-
+          86400 * quorate:storage_free:bytes
+          / (
+            (
+              (quorate:storage_free:bytes offset 1d - quorate:storage_free:bytes)
+              < (quorate:storage_free:bytes offset 2d - quorate:storage_free:bytes offset 1d)
+              or (quorate:storage_free:bytes offset 2d - quorate:storage_free:bytes offset 1d)
+            ) > 0
+          )
+          or
           86400 * (1 - quorate:storage_used:ratio)
           / (
             (
@@ -599,7 +615,7 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          description: It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}
+          description: Its free space has shrunk for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} fills up{{ with $labels.cluster }} ({{ . }}){{ end }}'
 

@@ -189,6 +189,12 @@ groups:
           max by (cluster, pool_id) ((ceph_pool_percent_used{job=~".+"} unless (ceph_pool_percent_used{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})))
             * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info
 
+      # The free space of a pool, with its copies. Pools on the same OSDs share it, so it shrinks by the growth of all of them.
+      - record: pool:ceph_pool_free_raw_bytes:min
+        expr: |-
+          min by (cluster, pool_id) ((ceph_pool_bytes_used{job=~".+"} unless (ceph_pool_bytes_used{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})) * (1 / ((ceph_pool_percent_used{job=~".+"} unless (ceph_pool_percent_used{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"})) > 0) - 1))
+            * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info
+
       # How much of its quota a pool uses, in bytes or objects, whichever is more. No series without a quota.
       - record: pool:ceph_pool_quota_used:max
         expr: |-

@@ -1,5 +1,9 @@
 # Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
 macros:
+  # The size of each storage on each node.
+  - name: storage_sizes
+    text: pve_storage_info * on (cluster, id) group_left () max by (cluster, id) (pve_disk_size_bytes{id=~"storage/.+"})
+
   # The dot gets the other nodes to which the backup jobs of the guest are limited. The caller adds {{ else }} or {{ end }}.
   - name: with_other_job_nodes
     text: >-
@@ -532,10 +536,26 @@ groups:
         end: $storage() is no longer nearly full
         description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}If the rest is used up, {{ if eq $labels.storage "/" }}services of the node fail{{ else }}guests with disks there stop, and backups to it fail{{ end }}.'
 
-      # The time until the storage is full. It is calculated from the smaller growth of the last two days, so a disk that was
-      # moved to the storage once does not count.
+      # Storages in one ZFS pool share their free space: if one grows, the size of the others shrinks. A root file system has no series.
+      - record: quorate:storage_free:bytes
+        expr: |
+          (1 - quorate:storage_used:ratio) * (
+            max by (cluster, node, storage) ($storage_sizes()) or max by (cluster, storage) ($storage_sizes())
+          )
+
+      # The time until the storage is full. It is calculated from the smaller loss of free space of the last two days, so a disk that was
+      # moved to the storage once does not count. Without the free bytes, the used share stands for them.
       - record: quorate:storage_full:seconds
         expr: |
+          86400 * quorate:storage_free:bytes
+          / (
+            (
+              (quorate:storage_free:bytes offset 1d - quorate:storage_free:bytes)
+              < (quorate:storage_free:bytes offset 2d - quorate:storage_free:bytes offset 1d)
+              or (quorate:storage_free:bytes offset 2d - quorate:storage_free:bytes offset 1d)
+            ) > 0
+          )
+          or
           86400 * (1 - quorate:storage_used:ratio)
           / (
             (
@@ -559,4 +579,4 @@ groups:
         short: A storage may be full in days
         title: '$storage() fills up'
         end: $storage() no longer fills up
-        description: 'It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}'
+        description: 'Its free space has shrunk for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}'

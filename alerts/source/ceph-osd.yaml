@@ -219,19 +219,21 @@ groups:
   - name: ceph-growth
     interval: 1m
     rules:
+      # Pools whose free space falls below 5 % of their size within five days. The value is that limit. The pools together must use more
+      # than is free. A pool that is nearly empty, such as .mgr, shares its free space with a larger one, and gets no alert of its own.
       - record: quorate:ceph_pool_grows:trend
         expr: |
-          predict_linear(pool:ceph_pool_percent_used:max[2d], 5 * 86400) > 0.95
-          and $threshold(CephPoolNearFull) >= pool:ceph_pool_percent_used:max > 0.5
+          0.05 * pool:ceph_pool_free_raw_bytes:min / (1 - pool:ceph_pool_percent_used:max)
+          > predict_linear(pool:ceph_pool_free_raw_bytes:min[2d], 5 * 86400)
+          and $threshold(CephPoolNearFull) >= pool:ceph_pool_percent_used:max > 0.1
+          and pool:ceph_pool_free_raw_bytes:min < on (cluster) group_left () sum by (cluster) (max by (cluster, pool_id) (ceph_pool_bytes_used))
 
-      # One import also makes such a trend. So the pool must still grow that fast, or have done so on each of the last two days.
+      # One import also makes such a trend. So the free space must still shrink that fast, or have done so on each of the last two days.
       - alert: CephPoolGrowth
         fault: |
-          quorate:ceph_pool_grows:trend and (
-            predict_linear(pool:ceph_pool_percent_used:max[2h], 5 * 86400) > 0.95
-            or pool:ceph_pool_percent_used:max + 5 * delta(pool:ceph_pool_percent_used:max[1d]) > 0.95
-            and pool:ceph_pool_percent_used:max + 5 * delta(pool:ceph_pool_percent_used:max[1d] offset 1d) > 0.95
-          )
+          quorate:ceph_pool_grows:trend > predict_linear(pool:ceph_pool_free_raw_bytes:min[2h], 5 * 86400)
+          or quorate:ceph_pool_grows:trend > pool:ceph_pool_free_raw_bytes:min + 5 * delta(pool:ceph_pool_free_raw_bytes:min[1d])
+          and quorate:ceph_pool_grows:trend > pool:ceph_pool_free_raw_bytes:min + 5 * delta(pool:ceph_pool_free_raw_bytes:min[1d] offset 1d)
         recorded_as: quorate:ceph_pool_grows:seen
         healthy: |
           $held() and on (cluster) pool:ceph_pool_percent_used:max
@@ -243,5 +245,5 @@ groups:
         object: [pool]
         short: A Ceph pool may be full in days
         title: Ceph pool {{ $labels.pool }} may be full in five days
-        end: Ceph pool {{ $labels.pool }} no longer grows that fast
-        description: "Pool {{ $labels.pool }} keeps growing. At this rate it is full in five days."
+        end: Ceph pool {{ $labels.pool }} no longer fills that fast
+        description: "The free space of pool {{ $labels.pool }} keeps shrinking. At this rate it is full in five days."

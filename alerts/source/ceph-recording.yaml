@@ -165,6 +165,11 @@ groups:
         expr: |
           max by (cluster, pool_id) (ceph_pool_percent_used)
             * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info
+      # The free space of a pool, with its copies. Pools on the same OSDs share it, so it shrinks by the growth of all of them.
+      - record: pool:ceph_pool_free_raw_bytes:min
+        expr: |
+          min by (cluster, pool_id) (ceph_pool_bytes_used * (1 / (ceph_pool_percent_used > 0) - 1))
+            * on (cluster, pool_id) group_left (pool) pool:ceph_pool_metadata:info
       # How much of its quota a pool uses, in bytes or objects, whichever is more. No series without a quota.
       - record: pool:ceph_pool_quota_used:max
         expr: |

@@ -230,6 +230,19 @@ tests:
           - exp_labels: {severity: warning, subject: backups, storage: tank, node: pve1}
             exp_annotations:
               summary: 'Storage tank of pve1 fills up'
-              description: 'It has grown for two days. At this rate it is full in 3d 1h 20m 0s.'
+              description: 'Its free space has shrunk for two days. At this rate it is full in 3d 1h 20m 0s.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
       - {eval_time: 60h, alertname: StorageNearFull, exp_alerts: []}
+
+  # Another dataset of its ZFS pool grows by 96 bytes a day, so its size shrinks. After 60 hours, 260 bytes are free.
+  - name: a storage whose free space another one uses up
+    interval: 30m
+    input_series:
+      - {series: 'pve_storage_info{job="proxmox",instance="pve1:9221",id="storage/pve1/tank",node="pve1",storage="tank",plugintype="zfspool",content="images"}', values: '1x150'}
+      - {series: 'pve_storage_shared{job="proxmox",instance="pve1:9221",id="storage/pve1/tank"}', values: '0x150'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="storage/pve1/tank"}', values: '1x150'}
+      - {series: 'pve_disk_size_bytes{job="proxmox",instance="pve1:9221",id="storage/pve1/tank"}', values: '600-2x150'}
+      - {series: 'pve_disk_usage_bytes{job="proxmox",instance="pve1:9221",id="storage/pve1/tank"}', values: '100x150'}
+    promql_expr_test:
+      - {eval_time: 60h, expr: 'round(max(quorate:storage_full:seconds) / 3600)', exp_samples: [{labels: '{}', value: 65}]}
+      - {eval_time: 60h, expr: 'count(ALERTS{alertname="StorageGrowth",alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}

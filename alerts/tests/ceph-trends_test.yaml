@@ -82,8 +82,11 @@ tests:
       - {series: 'ceph_pool_quota_objects{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '0x100'}
       - {series: 'ceph_pool_quota_objects{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '0x100'}
       - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0.55+0.0005x100'}
+      - {series: 'ceph_pool_bytes_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '55000+50x100'}
       - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '0.55+0.0005x100'}
+      - {series: 'ceph_pool_bytes_used{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '55000+50x100'}
       - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '0.55+0.0005x100'}
+      - {series: 'ceph_pool_bytes_used{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '55000+50x100'}
     alert_rule_test:
       - eval_time: 5h
         alertname: CephPoolGrowth
@@ -94,7 +97,7 @@ tests:
           - exp_labels: {severity: warning, subject: ceph, pool_id: 1, pool: rbd}
             exp_annotations:
               summary: 'Ceph pool rbd may be full in five days'
-              description: 'Pool rbd keeps growing. At this rate it is full in five days.'
+              description: 'The free space of pool rbd keeps shrinking. At this rate it is full in five days.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolGrowth.md
       - eval_time: 7h
         alertname: CephPoolNearFull
@@ -108,6 +111,7 @@ tests:
       - {series: 'ceph_pool_objects{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '1000x100'}
       - {series: 'ceph_pool_quota_objects{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0x100'}
       - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0.55+0.00007x100'}
+      - {series: 'ceph_pool_bytes_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '55000+7x100'}
     alert_rule_test:
       - eval_time: 8h
         alertname: CephPoolGrowth

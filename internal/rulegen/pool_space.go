@@ -8,27 +8,27 @@ const (
 	poolQuotaUsed = "pool:ceph_pool_quota_used:max"
 )
 
+// poolFree is the free space of a pool. It also shrinks if other pools on the same OSDs grow.
+const poolFree = "pool:ceph_pool_free_raw_bytes:min"
+
 // PoolUsed is a query for the share of its space or of its quota that each Ceph pool uses, whichever is higher.
 const PoolUsed = "(" + poolQuotaUsed + " > " + poolSpaceUsed + " or " + poolSpaceUsed + ")"
 
-// PoolFullSeconds returns a query for the time until each growing Ceph pool has used up its space or its quota. The
+// PoolFullSeconds returns a query for the time until each Ceph pool has used up its space or its quota. The
 // status page and the dashboards both use it. It is not recorded, because no alert reads it.
 func PoolFullSeconds() string {
 	// The label limit keeps both series of a pool with a quota.
 	const earlier = `min without (limit) (%s
 or label_replace(%s, "limit", "quota", "", ""))`
-	return fmt.Sprintf(earlier, secondsUntilFull(poolSpaceUsed), secondsUntilFull(poolQuotaUsed))
+	ofSpace := secondsUntilGone(func(offset string) string { return poolFree + offset })
+	ofQuota := secondsUntilGone(func(offset string) string { return "(1 - " + poolQuotaUsed + offset + ")" })
+	return fmt.Sprintf(earlier, ofSpace, ofQuota)
 }
 
-// secondsUntilFull returns a query for the time until a share is 1.
-func secondsUntilFull(share string) string {
-	return fmt.Sprintf("86400 * (1 - %s) / %s", share, dailyGrowth(share))
-}
-
-// dailyGrowth returns a query for the growth of a selector in a day, if it has grown on each of the last two. Like the forecast for
-// storages, it takes the smaller growth, so that a single import does not count.
-func dailyGrowth(selector string) string {
-	lastDay := fmt.Sprintf("(%s - %[1]s offset 1d)", selector)
-	dayBefore := fmt.Sprintf("(%s offset 1d - %[1]s offset 2d)", selector)
-	return fmt.Sprintf("((%s < %s or %[2]s) > 0)", lastDay, dayBefore)
+// secondsUntilGone returns a query for the time until a rest is 0, if it has shrunk on each of the last two days. Like the forecast for
+// storages, it takes the smaller loss, so that a single import does not count.
+func secondsUntilGone(rest func(offset string) string) string {
+	lastDay := fmt.Sprintf("(%s - %s)", rest(" offset 1d"), rest(""))
+	dayBefore := fmt.Sprintf("(%s - %s)", rest(" offset 2d"), rest(" offset 1d"))
+	return fmt.Sprintf("86400 * %s / ((%s < %s or %[3]s) > 0)", rest(""), lastDay, dayBefore)
 }

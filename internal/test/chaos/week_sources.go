@@ -216,5 +216,6 @@ func (s siteSources) readCeph(ctx context.Context) (ceph.Snapshot, error) {
 		states["active+clean"]--
 		states["active+clean+scrubbing+deep"]++
 	}
-	return snapshot, json.Unmarshal(fmt.Appendf(nil, `{"pools": [{"id": 1, "stats": {"percent_used": %g}}]}`, used), &mgr.Usage)
+	bytesUsed := poolSize * float64(s.storageNamed("rbd").Size) * used
+	return snapshot, json.Unmarshal(fmt.Appendf(nil, `{"pools": [{"id": 1, "stats": {"percent_used": %g, "bytes_used": %g}}]}`, used, bytesUsed), &mgr.Usage)
 }

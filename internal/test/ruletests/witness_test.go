@@ -59,6 +59,7 @@ func TestRulesReadOnlyWitnesses(t *testing.T) {
 		"quorate:node_lost:start":                                  newestWins,
 
 		"quorate:storage_used:ratio":          ownStorage,
+		"quorate:storage_free:bytes":          ownStorage,
 		"quorate:storage_unmeasured":          ownStorage,
 		"quorate:failover_impossible:lasting": "needs to know in the same scrape that HA is disarmed, and an old value only delays an end",
 	}
