@@ -116,7 +116,7 @@ func pveClusterFamilies() []*Family {
 	return slices.Concat([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
 		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
-		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes,
+		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes, sourceNodeFailed,
 	}, pveNumbers.families, logFamilies())
 }
 

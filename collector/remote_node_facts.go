@@ -22,6 +22,8 @@ func (r *RemoteNodes) collectNodeFacts(m *Metrics, d pveData, isCurrent bool) {
 
 	m.remote.services = r.Facts.Services.Recent()
 	m.remote.hangs = r.Facts.Hangs()
+	m.remote.factFailures = r.Facts.Failures(r.URLs.BadURLs() != nil)
+	m.remote.unknownDisks = r.Facts.WithUnknownDisks()
 	m.addRemoteServices(r.Facts.Services)
 	m.addRemoteZFSPools(r.Facts.ZFSPools)
 	m.addRemoteThinPools(r.Facts.ThinPools)
@@ -77,12 +79,4 @@ func (m *Metrics) addRemoteDisks(node string, last nodefacts.Reading[[]nodefacts
 			add(diskWear, *d.Wear)
 		}
 	}
-}
-
-// clusterHangs returns the requests after which a node is no longer asked.
-func (r *remoteFacts) clusterHangs() (all []cluster.HangingRequest) {
-	for _, h := range r.hangs {
-		all = append(all, cluster.HangingRequest{Node: h.Node, What: h.Fact, Since: h.Since, Repair: h.Repair()})
-	}
-	return all
 }

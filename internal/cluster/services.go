@@ -12,3 +12,10 @@ type HangingRequest struct {
 	Since  time.Time
 	Repair string
 }
+
+// UnreadFacts are facts of nodes that a remote exporter fails to read.
+type UnreadFacts struct {
+	Nodes []string
+	What  string // such as "the pools and disks"
+	Why   string
+}

@@ -75,11 +75,13 @@ type State struct {
 	HangingRequests []HangingRequest // only of a remote exporter
 
 	// Only a remote exporter fills the next fields.
-	DisksOn     map[pve.GuestID][]string // the storages with disks of each guest whose configuration was read
-	BadURLs     []string                 // why URLs of online nodes do not work, and what to do
-	TokenExpiry time.Time                // zero if the API token does not expire
-	FailedTasks []FailedTask
-	Undecided   []int // the VMIDs of guests that are off, and of which the tracker of faults cannot say that they may be
+	DisksOn      map[pve.GuestID][]string // the storages with disks of each guest whose configuration was read
+	BadURLs      []string                 // why URLs of online nodes do not work, and what to do
+	UnreadFacts  []UnreadFacts
+	UnknownDisks []string  // the online nodes whose pools or disks have no recent values, as before their first read
+	TokenExpiry  time.Time // zero if the API token does not expire
+	FailedTasks  []FailedTask
+	Undecided    []int // the VMIDs of guests that are off, and of which the tracker of faults cannot say that they may be
 
 	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered

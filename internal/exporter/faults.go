@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/store"
+	remoteapi "github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/wait"
@@ -72,6 +73,9 @@ func (f *Config) openStore(ctx context.Context, s *Sources, root *privsep.Client
 	}
 
 	kept, err := store.Open(saved)
+	if cluster, isRemote := s.remote.(*remoteapi.Cluster); isRemote && f.StateDir != "" {
+		kept = s.stateOfCluster(ctx, kept, cluster, log)
+	}
 	if f.StateDir != "" {
 		// The files stay open until the process ends, because a source can save while it stops.
 		kept.SaveWith(func(data []byte) error { return files.save(context.WithoutCancel(ctx), data) })

@@ -131,7 +131,9 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		s.PVE = &collector.PVESource{API: cluster, Facts: facts, Remote: cluster, Nodes: &collector.RemoteNodes{URLs: cluster}}
 		s.PVE.Silences = faults.NewSilences(time.Now)
 		s.Statuses["pve"] = []func() source.Status{cluster.Status, cluster.URLStatus}
+	}
 
+	if on("pve") && !s.skipsNodeFacts {
 		nodes := nodefacts.NewCluster(cluster, !s.skipsSMART, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Facts = nodes

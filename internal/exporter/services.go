@@ -14,6 +14,10 @@ const haManagerProcesses = "/sys/fs/cgroup/system.slice/" + pve.UnitHAManager + 
 
 // openServices lets an exporter on a node ask the API for the states of services, and for its certificate.
 func (s *Sources) openServices(client *pve.Client, log *slog.Logger) {
+	if s.skipsNodeFacts {
+		return
+	}
+
 	managerRuns := func() bool {
 		pids, err := os.ReadFile(haManagerProcesses)
 		return err == nil && len(pids) > 0

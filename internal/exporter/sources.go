@@ -39,6 +39,9 @@ type Config struct {
 	PVE PVEConfig
 	// StateDir stores the faults, the failed backups, the list of disks and the reason for the last boot. With "", a restart loses them.
 	StateDir string
+	// SkipsNodeFacts is for a process beside the exporter. It sends no request that can block a worker of pvedaemon, because the exporter
+	// may have blocked two already.
+	SkipsNodeFacts bool
 }
 
 // Sources has the open sources of one of the two processes.
@@ -48,7 +51,8 @@ type Sources struct {
 	remote   pve.API                           // nil unless the exporter is remote
 	loops    []func(context.Context) error
 
-	skipsSMART bool
+	skipsSMART     bool
+	skipsNodeFacts bool
 }
 
 // Loop adds a background function, which Start runs. run should return when its context ends. If it returns an error, the program ends.
@@ -80,7 +84,7 @@ const hwmon = "/sys/class/hwmon"
 // Open opens the sources of the web process, for the collectors that are on. A daemon that does not run is not an error, but an invalid
 // configuration file is.
 func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collector string) bool, log *slog.Logger) (*Sources, error) {
-	s := &Sources{Statuses: map[string][]func() source.Status{}}
+	s := &Sources{Statuses: map[string][]func() source.Status{}, skipsNodeFacts: f.SkipsNodeFacts}
 	m, err := call[machine](ctx, root, readMachine)
 	if err != nil {
 		return nil, err

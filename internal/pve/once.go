@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptrace"
+	"strings"
 	"sync/atomic"
 )
 
@@ -45,6 +46,19 @@ func (e *Error) showsEnd() bool {
 		return true
 	}
 	return e.Status <= http.StatusNotImplemented
+}
+
+// IsTimeoutAtNode reports whether a pveproxy has waited in vain for pvedaemon, or for the node to which it has forwarded the request. It
+// gives the same status with another text if that connection breaks.
+func IsTimeoutAtNode(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Status == 596 && strings.Contains(e.Text, "timed out")
+}
+
+// IsRefusedAtNode reports whether a pveproxy has found the port of pvedaemon closed, or that of the node to which it forwards the request.
+func IsRefusedAtNode(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Status == 595 && strings.Contains(e.Text, "refused")
 }
 
 // sendOnce sends a read to the current endpoint. net/http repeats a read only on a connection that it has used before.

@@ -19,6 +19,9 @@ type Status struct {
 	LastReason string            // the Reason of the last call that failed
 }
 
+// A NodeFailure is a node that keeps a source of a whole cluster down.
+type NodeFailure struct{ Source, Node, Reason string }
+
 // Stats counts the calls to one source. It is safe for concurrent use.
 type Stats struct {
 	name string

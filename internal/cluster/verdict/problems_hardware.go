@@ -26,7 +26,7 @@ func lostDiskOf(s cluster.State, o pve.OSD) string {
 
 // hardwareProblems returns the problems of lost disks, of degraded or broken local pools, and of exporters that fail to report their node.
 func hardwareProblems(s cluster.State) (all []cluster.Problem) {
-	all = append(diskProblems(s), hangProblems(s)...)
+	all = slices.Concat(diskProblems(s), hangProblems(s), unreadFactProblems(s))
 
 	for _, b := range s.Blind {
 		text := fmt.Sprintf("%s of %s: %s; run `quorate check` there", b.What, b.Node, b.Why)

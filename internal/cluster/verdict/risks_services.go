@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // serviceRisks returns a risk for each failed service whose failure has no effect at first. The others have problems about their effects.
@@ -35,6 +36,19 @@ func hangProblems(s cluster.State) (all []cluster.Problem) {
 			Text:     fmt.Sprintf("%s has not answered the request for %s, so the exporter sends it no more of that kind", h.Node, h.What),
 			Next:     h.Repair,
 		})
+	}
+	return all
+}
+
+// unreadFactProblems returns a problem for the facts of nodes that a remote exporter fails to read. Their faults would not show.
+func unreadFactProblems(s cluster.State) (all []cluster.Problem) {
+	for _, u := range s.UnreadFacts {
+		p := cluster.Problem{Code: cluster.NotRead, Severity: cluster.Unknown, Subject: "exporter"}
+		p.Text = fmt.Sprintf("%s of %s are not read: %s", u.What, human.ShortList(u.Nodes), u.Why)
+		if len(u.Nodes) == 1 {
+			p.Subject = u.Nodes[0]
+		}
+		all = append(all, p)
 	}
 	return all
 }

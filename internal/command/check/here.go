@@ -42,6 +42,8 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		return r, err
 	}
 	p.ApplyRemoteDefaults()
+	p.Sources.StateDir = "" // it belongs to the running exporter
+	p.Sources.SkipsNodeFacts = true
 	node := exporter.Exists(p.Sources.PVE.Etc)
 	address, port, err := ownAddress(p.ListenAddresses()[0])
 	if err != nil {
@@ -89,11 +91,11 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	}
 
 	if p.Sources.IsRemote() {
-		r.Items = append(withRemoteAdvice(r.Items), checkRemote(ctx, p, client, m, log)...)
+		r.Items = slices.Concat(withRemoteAdvice(r.Items), checkRemote(ctx, p, client, m, log), running.nodeFailures())
 		return r, nil
 	}
 	if running != nil && running.isRemote() {
-		r.Items = withRemoteAdvice(r.Items)
+		r.Items = append(withRemoteAdvice(r.Items), running.nodeFailures()...)
 		if !node {
 			r.Items = append(r.Items, running.remoteItems()...)
 			return r, nil

@@ -29,6 +29,7 @@ type view struct {
 	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
 	Affected      []verdict.Line    // guests that do not work, by their state
 	Unjudged      *unjudgedGuests
+	UnknownDisks  []string // the nodes whose pools or disks are not read yet
 	Tiles         []verdict.Tile
 	Cards         []card
 	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
@@ -46,6 +47,8 @@ func (v view) Verdict() string {
 		return "healthy, but " + v.Unjudged.Summary()
 	case v.Remote && v.alertingRisks() > 0:
 		return "healthy, but with " + human.Count(v.alertingRisks(), "warning")
+	case v.UnknownDisks != nil:
+		return "healthy, but the disks of " + human.ShortList(v.UnknownDisks) + " are not read yet"
 	}
 	return "healthy"
 }
@@ -104,6 +107,7 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	load := newLoads(f)
 	v.Affected = affectedGuests(v.Problems, guests)
 	v.Unjudged = newUnjudgedGuests(s, v.Problems)
+	v.UnknownDisks = s.UnknownDisks
 	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
 

@@ -20,6 +20,7 @@ const (
 	ownBackups   = "backups"
 	nodeBackups  = "nodeBackups"
 	quorumDevice = "quorumDevice"
+	ofCluster    = "cluster"
 	nodeFacts    = "nodeFacts"
 )
 

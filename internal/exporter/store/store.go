@@ -50,11 +50,12 @@ type section struct {
 type Store struct {
 	write func([]byte) error // nil without SaveWith
 
-	mu       sync.Mutex
-	isSaved  bool            // the last write has the data of all sections
-	tracker  *faults.Tracker // nil without NewTracker
-	top      section         // that of the tracker
-	sections map[string]*section
+	mu        sync.Mutex
+	isSaved   bool // the last write has the data of all sections
+	isDropped bool
+	tracker   *faults.Tracker // nil without NewTracker
+	top       section         // that of the tracker
+	sections  map[string]*section
 }
 
 // Open returns a Store that continues from the result of Bytes, which can be empty. If that is damaged, it returns an error together with
@@ -185,6 +186,10 @@ func (s *section) update() (changed bool, err error) {
 
 // encode adds the sections to the object of the tracker. It does not parse that object, which can have megabytes.
 func (s *Store) encode() ([]byte, error) {
+	if s.isDropped {
+		return fmt.Appendf(nil, `{"version":%d}`, formatVersion), nil
+	}
+
 	all := map[string]json.RawMessage{}
 	for name, one := range s.sections {
 		if one.data != nil {

@@ -34,14 +34,16 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 			pve.UnitChrony:    Add(r, service(pve.UnitChrony, 10*time.Minute)),
 		},
 		ZFSPools:  Add(r, ZFSPools()),
-		zfsCaches: Add(r, zfsCaches(r.onlineNodes)),
+		zfsCaches: Add(r, zfsCaches(r)),
 		ThinPools: Add(r, ThinPools()),
 
 		CertificateEnds: Add(r, CertificateEnd(now)),
 	}
 	c.SharedMemory = Add(r, sharedMemory(c.zfsCaches))
 	if readsSMART {
-		c.Disks = Add(r, Disks())
+		c.Disks = addDisks(r)
+	} else {
+		log.Debug("a read is left out", "fact", Disks().Name, "reason", "--pve.skip-smart is set")
 	}
 	return c
 }

@@ -27,15 +27,15 @@ func daemonLanes() []Lane { return []Lane{OfSystemd, OfDisks} }
 func (r *Reader) askDaemon(ctx context.Context, n Node) {
 	defer func() { _ = r.save() }() // if a hold stays in the Store, that is safe, and the next request reports the error
 
+	r.lookForRestartTask(ctx, n.Name)
+
 	hasAnswered := false
 	var probeErr error
 	for _, lane := range daemonLanes() {
 		of := nodeLane{n.Name, lane}
-		r.lookForRestart(ctx, of)
-
 		for _, t := range r.dueTasks(n, lane) {
 			if !hasAnswered && probeErr == nil {
-				probeErr = r.probe(ctx, n.Name)
+				probeErr = probe(ctx, r.api, n.Name)
 				hasAnswered = probeErr == nil
 			}
 			if ctx.Err() != nil {
@@ -46,8 +46,7 @@ func (r *Reader) askDaemon(ctx context.Context, n Node) {
 				continue
 			}
 
-			if hangs := r.readGuarded(ctx, t, n); hangs {
-				r.lookForRestart(ctx, of)
+			if isHeld := r.readGuarded(ctx, t, n); isHeld {
 				r.logResult(ctx, of)
 				return
 			}
@@ -58,11 +57,11 @@ func (r *Reader) askDaemon(ctx context.Context, n Node) {
 
 // probe returns an error unless pvedaemon answers a request that runs no program. Without that test, a pvedaemon that others have blocked
 // would look like a hang of our own request, and close its lane.
-func (r *Reader) probe(ctx context.Context, node string) error {
+func probe(ctx context.Context, api API, node string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
-	err := r.api.GetOnce(ctx, pve.NodePath(node, "hosts"), nil)
+	err := api.GetOnce(ctx, pve.NodePath(node, "hosts"), nil)
 	if err == nil || pve.IsKind(err, pve.NotImplemented) {
 		return nil
 	}
@@ -75,35 +74,65 @@ func (r *Reader) fail(t task, n Node, err error) {
 	t.fail(n.Name, n.listedAt, err)
 }
 
-// readGuarded reads a fact while its lane is closed in the Store, so that it stays closed if the exporter is killed.
-func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (hangs bool) {
-	of := nodeLane{n.Name, t.lane()}
+// readGuarded reads a fact while it has a hold in the Store, so that the hold stays if the exporter is killed. It reports whether the hold
+// stays after the read.
+func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (isHeld bool) {
 	h := &hold{Node: n.Name, Lane: t.lane(), Key: t.key(), Sent: moment{At: r.now(), Uptime: n.Uptime}, isAwaited: true}
-	r.setHold(of, h)
+	r.mu.Lock()
+	doubt := r.dueDoubt(t, n)
+	if doubt != nil {
+		doubt.repeatedAt = n.listedAt
+	}
+	r.holds = append(r.holds, h)
+	r.mu.Unlock()
+
+	api := &guardedAPI{api: r.api}
+	if t.isOfCluster() {
+		api.api = r.nearestAPI(n)
+	}
 
 	// systemctl ends by itself when systemd does not answer, so a full disk of the exporter need not stop the reads of services.
 	if err := r.save(); err != nil && t.lane() == OfDisks {
-		r.setHold(of, nil)
-		r.fail(t, n, fmt.Errorf("not read, because the state directory cannot be written: %w", err))
-		return false
+		r.fail(t, n, fmt.Errorf("%w: %w", errNotSaved, err))
+	} else {
+		t.read(ctx, api, n, n.listedAt)
 	}
 
-	api := &guardedAPI{api: r.api}
-	t.read(ctx, api, n, n.listedAt)
+	if api.unanswered != nil {
+		r.keepHold(ctx, h, api.unanswered)
+		return true
+	}
 
 	r.mu.Lock()
-	h.isAwaited = false
-	if api.unanswered == nil {
-		delete(r.holds, of)
+	defer r.mu.Unlock()
+	r.dropHold(h)
+	if api.hasRun {
+		r.endHolds(n.Name, "the same request was answered", func(other *hold) bool { return other == doubt })
 	}
-	r.mu.Unlock()
-	return api.unanswered != nil
+	return false
+}
+
+// keepHold decides whether a request that has failed with err hangs, or was cut off.
+//
+// It hangs if pveproxy has waited in vain for pvedaemon. A node that forwards the request gives the same error if it cannot reach the
+// target, so the pveproxy of the target must answer afterwards. If our own timeout ends first, the way to pveproxy was lost.
+func (r *Reader) keepHold(ctx context.Context, h *hold, err error) {
+	restarts, proxyErr := readRestarts(ctx, r.api, h.Node)
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	h.isAwaited = false
+	h.HasTimedOut = pve.IsTimeoutAtNode(err) && proxyErr == nil
+	h.Restarts = restarts
+	h.lookedAt = r.now()
+	r.log.Debug("a request got no answer", "node", h.Node, "fact", r.hangOf(h).Fact, "hangs", h.HasTimedOut, "err", err)
 }
 
 // A guardedAPI sends the requests of one read, each only once. After one without an answer, it sends no more.
 type guardedAPI struct {
 	api        API
 	unanswered error
+	hasRun     bool // the program of the last request has run to its end
 }
 
 // Do implements pve.API for reads. If ctx ends during the request, it waits for stopGrace.
@@ -123,5 +152,6 @@ func (g *guardedAPI) Do(ctx context.Context, _, path string, _ pve.Params, out a
 	if errors.Is(err, pve.ErrMayStillRun) {
 		g.unanswered = err
 	}
+	g.hasRun = err == nil || pve.IsKind(err, pve.Server) || pve.IsKind(err, pve.Type) || pve.IsKind(err, pve.NotImplemented)
 	return err
 }

@@ -10,13 +10,17 @@
 // the client has disconnected. If all workers are blocked, logins to the node's web interface and API fail. So:
 //
 //   - A node gets one such request at a time, and only just after its pvedaemon has answered a request that runs no program.
-//   - A request is recorded in the Store before it is sent, and is never retried.
-//   - If it gets no answer, or the exporter is killed meanwhile, that node gets no more requests of the same Lane. They resume when the
-//     node has booted, a task has restarted its pvedaemon, or pvestatd has completed the same program. There is no timeout, because the
-//     worker can stay blocked for any time.
+//   - A request is recorded in the Store before it is sent. Until it is answered, it counts as a blocked worker, also after a restart.
+//     A node with two such requests gets no further one.
+//   - A request that got no answer closes its Lane for that node.
+//   - If it was cut off, or the exporter was killed meanwhile, it is a doubt. It is sent once more after some minutes, and an answer opens
+//     the Lane.
+//   - If it has timed out, it is a hang, and the worker can stay blocked for any time. The Lane opens when the node has booted, its
+//     pvedaemon was restarted, or pvestatd has completed the same program.
 //
 // # Goroutines
 //
 // The caller starts Run, which ends with its context. Each call of Observe begins a round, so nothing is read without scrapes. A round
-// has two goroutines for each node: one for pveproxy and one for pvedaemon. No scrape waits for them.
+// has two goroutines for each node: one for pveproxy and one for pvedaemon. No scrape waits for them. Between the rounds, a third one
+// watches a node with a hang for a restart of its pvedaemon.
 package nodefacts

@@ -32,6 +32,12 @@ type Fact[T any] struct {
 
 	// Wanted reports whether a node is asked. nil means each node.
 	Wanted func(Node) bool
+	// Unwanted says why a node is not asked, for the log.
+	Unwanted string
+	// IsOfCluster is set if one node gives the fact for all, and its request is not forwarded. Wanted chooses that node.
+	IsOfCluster bool
+	// IsOutdated reports whether another fact shows that a value has changed since it was read. It can be nil.
+	IsOutdated func(n Node, last T, readAt time.Time) bool
 	// EveryAfter returns the interval after a certain value of a node, or 0 for Every. It can be nil.
 	EveryAfter func(Node, T) time.Duration
 	// RunByPVEStatd reports whether the node's report shows that pvestatd has completed the program of this fact. It can be nil.
@@ -41,6 +47,8 @@ type Fact[T any] struct {
 const (
 	// readSlack is the time that a read can need after it is due: until the next scrape, and for the answer.
 	readSlack = time.Minute
+	// faultInterval is the interval of a cheap fact while it shows a fault.
+	faultInterval = time.Minute
 	// dueSlack keeps a read from slipping to the next scrape.
 	dueSlack = 2 * time.Second
 	// joinShare is the part of its interval by which a fact is read early if its node is asked anyway. So the facts share one probe.
@@ -75,7 +83,13 @@ type task interface {
 	key() string
 	name() string
 	lane() Lane
+	isOfCluster() bool
+	canRead(Node) bool
+	isWanted(Node) bool
+	whyUnwanted() omission
 	isDue(n Node, joins bool) bool
+	isMissing(node string) bool
+	isLacking(Node) bool
 	read(ctx context.Context, api pve.API, n Node, now time.Time)
 	fail(node string, now time.Time, err error)
 	result(node string) (wasAsked bool, err error)
@@ -100,18 +114,19 @@ func (v *Values[T]) Last() map[string]Reading[T] {
 	v.reader.mu.Lock()
 	defer v.reader.mu.Unlock()
 
-	now := v.reader.now()
 	all := make(map[string]Reading[T], len(v.byNode))
 	for name, last := range v.byNode {
-		if last.Read.At.IsZero() {
-			continue
+		if !last.Read.At.IsZero() {
+			all[name] = Reading[T]{Value: last.Value, At: last.Read.At, IsRecent: v.isRecent(v.reader.nodes[name], last)}
 		}
-		n := v.reader.nodes[name]
-		isYoung := now.Sub(last.Read.At).Abs() < 2*v.interval(n, last.Value)+readSlack
-		isOffline := n.Name != "" && !n.Online
-		all[name] = Reading[T]{Value: last.Value, At: last.Read.At, IsRecent: isYoung && !isOffline && !n.hasBootedSince(last.Read)}
 	}
 	return all
+}
+
+func (v *Values[T]) isRecent(n Node, last *reading[T]) bool {
+	isYoung := v.reader.now().Sub(last.Read.At).Abs() < 2*v.interval(n, last.Value)+readSlack
+	isOffline := n.Name != "" && !n.Online
+	return isYoung && !isOffline && !n.hasBootedSince(last.Read)
 }
 
 // Recent returns the value of each node that has a recent one. v can be nil.
@@ -138,19 +153,35 @@ func (v *Values[T]) interval(n Node, last T) time.Duration {
 	return v.fact.Every
 }
 
-func (v *Values[T]) isWanted(n Node) bool { return v.fact.Wanted == nil || v.fact.Wanted(n) }
+func (v *Values[T]) isWanted(n Node) bool  { return v.fact.Wanted == nil || v.fact.Wanted(n) }
+func (v *Values[T]) whyUnwanted() omission { return omission(v.fact.Unwanted) }
+func (v *Values[T]) isOfCluster() bool     { return v.fact.IsOfCluster }
+func (v *Values[T]) canRead(n Node) bool   { return !v.fact.IsOfCluster || n.hasURL() }
+
+// isMissing reports whether a node has answered that it lacks the request.
+func (v *Values[T]) isMissing(node string) bool {
+	last := v.byNode[node]
+	return last != nil && !last.triedAt.IsZero() && last.err == nil
+}
+
+// isLacking reports whether a node could give the fact, and has no recent value.
+func (v *Values[T]) isLacking(n Node) bool {
+	last := v.byNode[n.Name]
+	hasValue := last != nil && v.isRecent(n, last)
+	return v.isWanted(n) && !v.isMissing(n.Name) && !hasValue
+}
 
 // isDue reports whether the fact is read in the round of n. joins says whether that round has a request for the node anyway.
 func (v *Values[T]) isDue(n Node, joins bool) bool {
 	now := n.listedAt
 	last := v.byNode[n.Name]
 	switch {
-	case !v.isWanted(n):
-		return false
 	case last == nil:
 		return true
 	case !last.triedAt.IsZero():
 		return now.Sub(last.triedAt) >= v.retryAfter(last.err)-dueSlack
+	case v.fact.IsOutdated != nil && v.fact.IsOutdated(n, last.Value, last.Read.At):
+		return true
 	}
 
 	every := v.interval(n, last.Value)
@@ -208,12 +239,23 @@ func (v *Values[T]) isRunByPVEStatd(n Node) bool {
 	return v.fact.RunByPVEStatd != nil && v.fact.RunByPVEStatd(n)
 }
 
-// follow drops the readings of nodes that have left the cluster, or for which the fact is no longer wanted.
+// follow drops the readings of nodes that have left the cluster, or for which the fact is no longer wanted. A fact of the cluster keeps
+// its value until the next node has given one.
 func (v *Values[T]) follow(nodes map[string]Node) {
+	awaitsSuccessor := v.fact.IsOfCluster
+	for name, last := range v.byNode {
+		if n, isMember := nodes[name]; isMember && v.isWanted(n) && !last.Read.At.IsZero() {
+			awaitsSuccessor = false
+		}
+	}
+
 	for name, last := range v.byNode {
 		n, isMember := nodes[name]
+		isUnwanted := n.Online && !v.isWanted(n)
 		switch {
-		case !isMember, n.Online && !v.isWanted(n):
+		case isUnwanted && awaitsSuccessor && !last.Read.At.IsZero():
+			v.byNode[name] = &reading[T]{Value: last.Value, Read: last.Read}
+		case !isMember, isUnwanted:
 			delete(v.byNode, name)
 		case n.hasBootedSince(last.Read):
 			last.Read.HasEnded = true

@@ -37,15 +37,40 @@ func (s *memoryStore) Save(data []byte) error {
 	return s.err
 }
 
+type lockedBuffer struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (b *lockedBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+// lines returns the lines that have a text, without their time and level.
+func (b *lockedBuffer) lines(with string) (all []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for line := range strings.Lines(b.text.String()) {
+		if strings.Contains(line, with) {
+			all = append(all, strings.TrimSpace(line[strings.Index(line, "msg="):]))
+		}
+	}
+	return all
+}
+
 // A site is an exporter that asks pve2 of a simulated cluster, through pve1. The test decides what its scrapes see of that node.
 type site struct {
 	*nodefacts.Cluster
 	t     *testing.T
 	sim   *pvesim.Cluster
+	token string
 	api   nodefacts.API
 	store *memoryStore
 	now   time.Time
 	node  nodefacts.Node
+	log   lockedBuffer // at the level debug
 }
 
 func newSite(t *testing.T, options pvesim.Options) *site {
@@ -64,24 +89,30 @@ func newSite(t *testing.T, options pvesim.Options) *site {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id, secret, _ := strings.Cut(token, "=")
-	auth := pve.Auth{TokenID: id, TokenSecret: pve.NewSecret(secret)}
-	client, err := pve.New(pve.Config{Endpoints: []string{sim.Node(1).Addr()}, Auth: auth, TLS: pve.TLSConfig{Insecure: true}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = client.Close() })
 
-	s := &site{t: t, sim: sim, api: client, store: &memoryStore{}, now: time.Unix(1_800_000_000, 0)}
+	s := &site{t: t, sim: sim, token: token, store: &memoryStore{}, now: time.Unix(1_800_000_000, 0)}
+	s.api = s.client(1)
 	s.node = nodefacts.Node{Name: "pve2", Online: true, Uptime: 86400, Storages: map[string]bool{"lvmthin": true}}
 	s.restart()
 	return s
 }
 
+// client returns a client for the URL of a node.
+func (s *site) client(node int) *pve.Client {
+	id, secret, _ := strings.Cut(s.token, "=")
+	auth := pve.Auth{TokenID: id, TokenSecret: pve.NewSecret(secret)}
+	client, err := pve.New(pve.Config{Endpoints: []string{s.sim.Node(node).Addr()}, Auth: auth, TLS: pve.TLSConfig{Insecure: true}})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { _ = client.Close() })
+	return client
+}
+
 // restart replaces the exporter by one that has only the content of the store.
 func (s *site) restart() {
 	s.t.Helper()
-	s.Cluster = nodefacts.NewCluster(s.api, true, func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
+	s.Cluster = nodefacts.NewCluster(s.api, true, func() time.Time { return s.now }, slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	if err := s.Keep(s.store); err != nil {
 		s.t.Fatal(err)
 	}
@@ -128,12 +159,18 @@ func (s *site) source(lane nodefacts.Lane) string {
 	return "absent"
 }
 
+// run runs a command on pve2, and lets it end.
 func (s *site) run(command string) {
+	s.t.Helper()
+	s.begin(command)
+	s.sim.Advance(2 * time.Second)
+}
+
+func (s *site) begin(command string) {
 	s.t.Helper()
 	if exit, _, stderr := s.sim.RunCommand(2, command, ""); exit != 0 {
 		s.t.Fatalf("%s: %s", command, stderr)
 	}
-	s.sim.Advance(2 * time.Second)
 }
 
 func want[T comparable](t *testing.T, what string, got, wanted T) {

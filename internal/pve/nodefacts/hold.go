@@ -1,32 +1,44 @@
 package nodefacts
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
-// restartInterval is the time between two reads of the tasks of a node with a closed lane.
-const restartInterval = time.Minute
+const (
+	// maxHolds leaves one of the three workers of pvedaemon free.
+	maxHolds = 2
+	// doubtPause is the time after which a request that was cut off is sent once more. It is shorter than QuorateSourceDown waits.
+	doubtPause = 3 * time.Minute
+)
 
-// A hold is a request that may still block a worker of pvedaemon. It closes its lane for its node.
+// A hold is a request that may still block a worker of pvedaemon. It is a hang if it has timed out, and otherwise a doubt.
 type hold struct {
 	Node string `json:"node"`
 	Lane Lane   `json:"lane"`
 	Key  string `json:"fact"`
 	Sent moment `json:"sent"`
+	// HasTimedOut is set if pveproxy has waited in vain for pvedaemon. Releases up to 0.14.0 have not stored it.
+	HasTimedOut bool `json:"timedOut,omitempty"`
 	// WasSilent is set once pvestatd has reported nothing after the request.
 	WasSilent bool `json:"wasSilent,omitempty"`
 	// Restarts has the UPIDs of the restarts of pvedaemon that the first read of the tasks has found. It is nil before that read. With
 	// them, no clocks need to be compared.
 	Restarts []string `json:"restarts"`
 
-	isAwaited bool // this exporter still waits for the answer
-	lookedAt  time.Time
+	isAwaited  bool // this exporter still waits for the answer
+	lookedAt   time.Time
+	repeatedAt time.Time // of the last attempt to send a doubt once more
 }
+
+// The values of Hang.Reason.
+const (
+	ReasonHang   = "hang"
+	ReasonCutOff = "cut_off"
+)
 
 // A Hang is a request that got no answer, and whose worker may still be blocked.
 type Hang struct {
@@ -34,109 +46,158 @@ type Hang struct {
 	Lane  Lane
 	Fact  string // its name
 	Since time.Time
+	// IsRepeated is set if the request was only cut off, and is sent once more.
+	IsRepeated bool
 
 	key string
 }
 
 // hangOf describes a hold. An earlier exporter can have stored it for a fact that this one does not read.
 func (r *Reader) hangOf(h *hold) Hang {
-	hang := Hang{Node: h.Node, Lane: h.Lane, Fact: "facts of the node", Since: h.Sent.At, key: h.Key}
-	for _, t := range r.tasks {
-		if t.key() == h.Key {
-			hang.Fact = t.name()
-		}
+	hang := Hang{Node: h.Node, Lane: h.Lane, Fact: "facts of the node", Since: h.Sent.At, IsRepeated: r.isRepeatable(h), key: h.Key}
+	if t := r.taskOf(h); t != nil {
+		hang.Fact = t.name()
 	}
 	return hang
 }
 
 func (h Hang) Error() string {
+	if h.IsRepeated {
+		return fmt.Sprintf("the request for %s was cut off; %s", h.Fact, h.Repair())
+	}
 	return fmt.Sprintf("the request for %s got no answer, and may still block a worker of pvedaemon, so no such request follows; %s", h.Fact, h.Repair())
 }
 
 // Reason distinguishes a hang from other errors in a source.ChangeLog.
-func (Hang) Reason() string { return "hang" }
+func (h Hang) Reason() string {
+	if h.IsRepeated {
+		return ReasonCutOff
+	}
+	return ReasonHang
+}
 
 // Repair says how the lane is opened again.
 func (h Hang) Repair() string {
-	repair := fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", h.Node)
+	repair := HangRepair(h.Node)
+	if h.IsRepeated {
+		repair = "the exporter sends it once more after " + human.Duration(doubtPause)
+	}
 	if h.key == keyOfSMART { // Proxmox VE wakes one disk after the other, and pveproxy waits for only 30 s
-		repair += "; if its disks sleep or are slow, first start the exporter with --pve.skip-smart"
+		repair += "; if the disks sleep or are slow, first start the exporter with --pve.skip-smart"
 	}
 	return repair
 }
 
-// closedBy returns the hold that closes a lane, or nil. r.mu must be locked.
+// HangRepair says how the workers of a node are freed. Unlike a restart with systemctl, this one also counts if no exporter runs meanwhile.
+func HangRepair(node string) string {
+	return fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", node)
+}
+
+// Hangs returns the unanswered requests that keep a lane of an online node closed, ordered by node. Of a request that was sent twice, it
+// returns the first.
+func (r *Reader) Hangs() (all []Hang) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for _, n := range r.sortedNodes() {
+		var listed []string
+		for _, h := range r.unanswered(n.Name) {
+			if n.Online && r.closedBy(nodeLane{n.Name, h.Lane}) != nil && !slices.Contains(listed, h.Key) {
+				listed = append(listed, h.Key)
+				all = append(all, r.hangOf(h))
+			}
+		}
+	}
+	return all
+}
+
+// The methods from here on need r.mu.
+
+// unanswered returns the holds of a node for which this exporter no longer waits, the oldest first.
+func (r *Reader) unanswered(node string) (all []*hold) {
+	for _, h := range r.holds {
+		if h.Node == node && !h.isAwaited {
+			all = append(all, h)
+		}
+	}
+	return all
+}
+
+// taskOf returns the task that can send the request of a hold, or nil.
+func (r *Reader) taskOf(h *hold) task {
+	for _, t := range r.tasks {
+		if t.key() == h.Key && t.canRead(r.nodes[h.Node]) {
+			return t
+		}
+	}
+	return nil
+}
+
+// isRepeatable reports whether a hold is a doubt, and a worker would stay free if its request hung twice.
+func (r *Reader) isRepeatable(h *hold) bool {
+	return !h.HasTimedOut && len(r.unanswered(h.Node)) < maxHolds && r.taskOf(h) != nil
+}
+
+// closedBy returns the hold that closes a lane, or nil. A doubt that no task can settle closes nothing by itself, but counts as a worker.
 //
 // If systemd or rrdcached hangs, as with a dead system disk, any program can hang. So such a hold also closes the lane of the disks.
 func (r *Reader) closedBy(of nodeLane) *hold {
-	if h := r.holds[of]; h != nil || of.lane != OfDisks {
-		return h
+	if of.lane == InProxy {
+		return nil
 	}
-	return r.holds[nodeLane{of.node, OfSystemd}]
+
+	holds := r.unanswered(of.node)
+	for _, h := range holds {
+		isInLane := h.Lane == of.lane || h.Lane == OfSystemd
+		if isInLane && (h.HasTimedOut || r.taskOf(h) != nil) {
+			return h
+		}
+	}
+	if len(holds) >= maxHolds {
+		return holds[0]
+	}
+	return nil
 }
 
-// setHold closes a lane, or opens it with nil.
-func (r *Reader) setHold(of nodeLane, h *hold) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if h == nil {
-		delete(r.holds, of)
-	} else {
-		r.holds[of] = h
+// dueDoubt returns the doubt for which a node gets the request of a task once more now, or nil.
+func (r *Reader) dueDoubt(t task, n Node) *hold {
+	for _, h := range r.unanswered(n.Name) {
+		// An age is negative if our clock was set back.
+		pause := min(n.listedAt.Sub(h.Sent.At).Abs(), n.listedAt.Sub(h.repeatedAt).Abs())
+		if h.Key == t.key() && r.isRepeatable(h) && pause >= doubtPause-dueSlack {
+			return h
+		}
+	}
+	return nil
+}
+
+// endHolds ends the unanswered holds of a node that match. The next request saves that.
+func (r *Reader) endHolds(node, evidence string, matches func(*hold) bool) {
+	for _, h := range r.unanswered(node) {
+		if matches(h) {
+			r.log.Debug("a request no longer blocks a worker of pvedaemon", "node", node, "fact", r.hangOf(h).Fact, "reason", evidence)
+			r.dropHold(h)
+		}
 	}
 }
 
-// followHolds ends the holds for which the last scrape has evidence. The next request saves that. r.mu must be locked.
+func (r *Reader) dropHold(h *hold) {
+	r.holds = slices.DeleteFunc(r.holds, func(other *hold) bool { return other == h })
+}
+
+// followHolds ends the holds for which the last scrape has evidence.
+//
+// A node that is not listed keeps its holds: a pmxcfs that has started without corosync lists only its own node.
 func (r *Reader) followHolds() {
-	for of, h := range r.holds {
-		// A node that is not listed keeps its hold: a pmxcfs that has started without corosync lists only its own node.
-		n, isListed := r.nodes[of.node]
-		if h.isAwaited || !isListed {
-			continue
+	for _, n := range r.nodes {
+		for _, h := range r.unanswered(n.Name) {
+			h.WasSilent = h.WasSilent || n.Silent
 		}
 
-		// pvestatd has waited too, and has completed the same program since.
-		h.WasSilent = h.WasSilent || n.Silent
-		hasCompleted := h.WasSilent && n.hasNewReport && slices.ContainsFunc(r.tasks, func(t task) bool {
-			return t.key() == h.Key && t.isRunByPVEStatd(n)
+		r.endHolds(n.Name, "the node has booted", func(h *hold) bool { return n.hasBootedSince(h.Sent) })
+		r.endHolds(n.Name, "pvestatd has waited too, and has completed the same program", func(h *hold) bool {
+			t := r.taskOf(h)
+			return h.WasSilent && n.hasNewReport && t != nil && t.isRunByPVEStatd(n)
 		})
-		if n.hasBootedSince(h.Sent) || hasCompleted {
-			delete(r.holds, of)
-		}
-	}
-}
-
-// lookForRestart ends a hold if a task has restarted pvedaemon since, which gives it three new workers. pveproxy answers this request.
-func (r *Reader) lookForRestart(ctx context.Context, of nodeLane) {
-	r.mu.Lock()
-	h := r.holds[of]
-	isDue := h != nil && r.now().Sub(h.lookedAt) >= restartInterval-dueSlack
-	if isDue {
-		h.lookedAt = r.now()
-	}
-	r.mu.Unlock()
-	if !isDue {
-		return
-	}
-
-	tasks, err := pve.Read[[]pve.Task](ctx, r.api, pve.NodePath(of.node, "tasks?typefilter=srvrestart"))
-	if err != nil {
-		return // the hold is reported already
-	}
-	restarts := []string{}
-	for _, t := range tasks {
-		// The status does not matter: a restart from the web interface ends its own task.
-		if t.Type == "srvrestart" && t.ID == "pvedaemon" {
-			restarts = append(restarts, t.UPID)
-		}
-	}
-
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if h.Restarts == nil {
-		h.Restarts = restarts
-	}
-	if slices.ContainsFunc(restarts, func(upid string) bool { return !slices.Contains(h.Restarts, upid) }) {
-		delete(r.holds, of)
 	}
 }

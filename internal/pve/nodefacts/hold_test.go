@@ -3,14 +3,17 @@ package nodefacts_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAProgramThatHangsBlocksOneWorkerAcrossRestarts(t *testing.T) {
@@ -136,22 +139,116 @@ func (a spyAPI) GetOnce(ctx context.Context, path string, out any) error {
 	return a.API.GetOnce(ctx, path, out)
 }
 
-func TestAnExporterThatIsKilledInARequestDoesNotRepeatIt(t *testing.T) {
-	s := newSite(t, pvesim.Options{})
-	s.sim.HangPrograms(2, "zpool")
+// killInRequest plays until pve2 gets a request whose path has a text, for at most 15 minutes. Then an exporter starts that has only what
+// was stored when that request was sent. It reports whether there was such a request.
+func (s *site) killInRequest(text string) bool {
 	var atKill []byte
-	s.api = spyAPI{s.api, func(path string) {
-		if strings.HasSuffix(path, "/zfs") {
+	api := s.api
+	s.api = spyAPI{api, func(path string) {
+		if strings.Contains(path, text) && atKill == nil {
 			atKill = s.store.Load()
 		}
 	}}
 	s.restart()
-	s.play(2 * time.Minute)
+	for i := 0; i < 15 && atKill == nil; i++ {
+		s.scrape(time.Minute)
+	}
 
-	s.store = &memoryStore{data: atKill}
+	if atKill != nil {
+		s.store = &memoryStore{data: atKill}
+	}
+	s.api = api
 	s.restart()
-	s.play(10 * time.Minute)
-	want(t, "blocked workers", s.sim.BlockedWorkers(2), 1)
+	return atKill != nil
+}
+
+func TestARequestInWhichTheExporterWasKilledIsSentOnceMore(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	want(t, "killed", s.killInRequest("disks/zfs"), true)
+	s.play(2 * time.Minute)
+	want(t, "requests after 2 minutes", s.requests("disks/zfs"), 1)
+
+	s.play(2 * time.Minute)
+	want(t, "requests after 4 minutes", s.requests("disks/zfs"), 2)
+	want(t, "the source", s.source(nodefacts.OfDisks), "up")
+}
+
+func TestAWorkerStaysFreeWhileZpoolAndThenSystemctlHangAndTheExporterIsKilledThreeTimes(t *testing.T) {
+	// A kill hits the next request for the pools or for a service. If none is sent any more, it hits an idle exporter.
+	const pools, services = "disks/zfs", "services/"
+	for _, kills := range [][]string{
+		{pools, pools, services},
+		{pools, services, services},
+		{pools, services, pools},
+		{"idle", services, services},
+		{"idle", "idle", "idle"},
+	} {
+		t.Run(strings.Join(kills, " "), func(t *testing.T) {
+			s := newSite(t, pvesim.Options{})
+			s.sim.HangPrograms(2, "zpool")
+			s.killInRequest(kills[0])
+			s.sim.HangPrograms(2, "zpool", "systemctl")
+			s.killInRequest(kills[1])
+			s.killInRequest(kills[2])
+			for range 3 {
+				s.scrape(13 * time.Hour)
+				s.play(4 * time.Minute)
+			}
+
+			want(t, "blocked workers", s.sim.BlockedWorkers(2), 2)
+			want(t, "the error of another client", s.api.GetOnce(t.Context(), "/nodes/pve2/hosts", nil), nil)
+			want(t, "the source of the disks", s.source(nodefacts.OfDisks), "down")
+			want(t, "the source of the services", s.source(nodefacts.OfSystemd), "down")
+
+			s.sim.HangPrograms(2)
+			s.run(strings.Split(s.Hangs()[0].Repair(), "`")[1])
+			s.play(2 * time.Minute)
+			want(t, "the source of the disks after the repair", s.source(nodefacts.OfDisks), "up")
+		})
+	}
+}
+
+func TestARestartOfPvedaemonWithSystemctlEndsAHang(t *testing.T) {
+	s := hangingSite(t, "zpool")
+	s.WatchPorts(t.Context())
+	s.play(2 * time.Minute)
+	want(t, "the source before", s.source(nodefacts.OfDisks), "down")
+
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = s.Run(ctx) })
+	probes := s.requests("hosts")
+	s.Observe([]nodefacts.Node{s.node})
+	poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}
+	poll.Until(t, "a look at the port", func() bool { return s.requests("hosts") > probes })
+
+	s.begin("systemctl restart pvedaemon") // no scrape follows while its port is closed
+	poll.Until(t, "the end of the hang", func() bool { return s.Hangs() == nil })
+	stop()
+	running.Wait()
+
+	s.sim.Advance(2 * time.Second)
+	s.restart()
+	s.play(2 * time.Minute)
+	want(t, "the source", s.source(nodefacts.OfDisks), "up")
+
+	probes = s.requests("hosts")
+	s.WatchPorts(t.Context())
+	want(t, "looks at the port afterwards", s.requests("hosts")-probes, 0)
+}
+
+func TestARestartOfPveproxyDoesNotEndAHang(t *testing.T) {
+	for name, rule := range map[string]pvesim.Rule{
+		"it is down":                   {Path: "/nodes/pve2/*"},
+		"it is back after one request": {Path: "/nodes/pve2/hosts", Times: 1},
+	} {
+		s := hangingSite(t, "zpool")
+		rule.Status = 595
+		rule.Reason = "Connection refused"
+		s.sim.Inject(rule)
+		s.WatchPorts(t.Context())
+		want(t, name+": hangs", len(s.Hangs()), 1)
+	}
 }
 
 func TestAnExporterThatStopsWaitsForItsAnswer(t *testing.T) {
@@ -180,7 +277,7 @@ func TestDisksAreNotReadIfAHangCouldBeForgottenOrIsLikely(t *testing.T) {
 		prepare func(*site)
 		source  string
 	}{
-		"no state directory":     {func(s *site) { s.store.isMissing = true }, "absent"},
+		"no state directory":     {func(s *site) { s.store.isMissing = true }, "down"},
 		"a full state directory": {func(s *site) { s.store.err = errors.New("no space left on device") }, "down"},
 		"pvestatd is silent":     {func(s *site) { s.node.Silent = true }, "absent"},
 	} {
@@ -197,26 +294,104 @@ func TestDisksAreNotReadIfAHangCouldBeForgottenOrIsLikely(t *testing.T) {
 	}
 }
 
-func TestARequestIsRepeatedOnlyIfItHasEnded(t *testing.T) {
+func TestARequestIsRepeatedUnlessItHasTimedOut(t *testing.T) {
+	timeout := pvesim.Rule{Status: 596, Reason: "Connection timed out"}
 	for name, tt := range map[string]struct {
-		rule  pvesim.Rule
-		hangs int
+		rule     pvesim.Rule
+		requests int // within 5 minutes
+		source   string
 	}{
-		"the connection is lost":     {pvesim.Rule{LoseReply: true}, 1},
-		"a proxy gives up":           {pvesim.Rule{Status: http.StatusGatewayTimeout, Reason: "Gateway Timeout"}, 1},
-		"pveproxy cannot connect":    {pvesim.Rule{Status: 595, Reason: "Connection refused"}, 0},
-		"pvedaemon reports an error": {pvesim.Rule{Status: http.StatusInternalServerError, Reason: "received interrupt"}, 0},
+		"the connection is lost":       {pvesim.Rule{LoseReply: true}, 2, "up"},
+		"a load balancer loses it":     {pvesim.Rule{Status: http.StatusBadGateway, Reason: "Bad Gateway"}, 2, "up"},
+		"a load balancer gives up":     {pvesim.Rule{Status: http.StatusGatewayTimeout, Reason: "Gateway Timeout"}, 2, "up"},
+		"the forwarding node loses it": {pvesim.Rule{Status: 596, Reason: "Connection reset by peer"}, 2, "up"},
+		"pveproxy cannot connect":      {pvesim.Rule{Status: 595, Reason: "Connection refused"}, 2, "up"},
+		"pvedaemon reports an error":   {pvesim.Rule{Status: http.StatusInternalServerError, Reason: "received interrupt"}, 2, "up"},
+		"pveproxy has waited for 30 s": {timeout, 1, "down"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, pvesim.Options{})
 			tt.rule.Path = "/nodes/pve2/disks/zfs"
+			tt.rule.Times = 1
 			s.sim.Inject(tt.rule)
-			s.play(3 * time.Minute)
+			s.play(5 * time.Minute)
 
-			want(t, "hangs", len(s.Hangs()), tt.hangs)
-			want(t, "requests", s.requests("disks/zfs"), 2-tt.hangs)
+			want(t, "requests", s.requests("disks/zfs"), tt.requests)
+			want(t, "the source", s.source(nodefacts.OfDisks), tt.source)
 		})
 	}
+}
+
+func TestATimeoutOnTheWayToANodeIsNoHang(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	for _, path := range []string{"disks/zfs", "tasks"} {
+		s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/" + path, Times: 1, Status: 596, Reason: "Connection timed out"})
+	}
+	s.play(5 * time.Minute)
+	want(t, "the source", s.source(nodefacts.OfDisks), "up")
+}
+
+// A lostAPI fails as the client does when its own time for a request ends.
+type lostAPI struct {
+	nodefacts.API
+	path string
+	left *int
+}
+
+func (a lostAPI) GetOnce(ctx context.Context, path string, out any) error {
+	if path == a.path && *a.left > 0 {
+		*a.left--
+		return errors.Join(&pve.Error{Kind: pve.Timeout}, pve.ErrMayStillRun)
+	}
+	return a.API.GetOnce(ctx, path, out)
+}
+
+func TestThePowerCutOfTheForwardingNodeIsNoHangOfAnother(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	s.api = lostAPI{s.api, "/nodes/pve2/services/chrony/state", new(1)}
+	s.restart()
+	s.play(2 * time.Minute)
+	want(t, "the request is sent again", s.Hangs()[0].IsRepeated, true)
+
+	s.play(3 * time.Minute)
+	want(t, "the source of the services", s.source(nodefacts.OfSystemd), "up")
+	want(t, "the source of the disks", s.source(nodefacts.OfDisks), "up")
+}
+
+func TestLostAnswersDoNotAddUp(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	for range 4 {
+		s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/disks/lvmthin", Times: 1, LoseReply: true})
+		s.play(15 * time.Minute)
+		want(t, "the source", s.source(nodefacts.OfDisks), "up")
+	}
+}
+
+func TestARequestThatIsCutOffTwiceIsNotSentAgain(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/disks/zfs", LoseReply: true})
+	s.play(30 * time.Minute)
+	want(t, "requests", s.requests("disks/zfs"), 2)
+	want(t, "the reason", s.Hangs()[0].Reason(), nodefacts.ReasonHang)
+}
+
+func TestADoubtIsSettledAlsoIfItsFactIsNoLongerWanted(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/services/pvestatd/state", Times: 1, LoseReply: true})
+	s.node.Silent = true
+	s.scrape(time.Minute)
+	s.node.Silent = false
+	s.play(5 * time.Minute)
+	want(t, "the source", s.source(nodefacts.OfDisks), "up")
+}
+
+func TestADoubtAboutSMARTStopsNothingOnceThatIsTurnedOff(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	want(t, "killed", s.killInRequest("disks/list"), true)
+	s.Cluster = nodefacts.NewCluster(s.api, false, func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
+	want(t, "the error of the store", s.Keep(s.store), nil)
+	s.play(2 * time.Minute)
+	want(t, "the source", s.source(nodefacts.OfDisks), "up")
 }
 
 func TestAPvedaemonThatOthersHaveBlockedIsNoHangOfOurs(t *testing.T) {

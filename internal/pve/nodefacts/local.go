@@ -30,11 +30,13 @@ func NewLocal(api API, self string, managerRuns func() bool, now func() time.Tim
 
 	statistics := pvestatd()
 	statistics.Wanted = func(n Node) bool { return n.Silent && n.Name == self }
+	statistics.Unwanted = "its reports show that it runs, or it is of another node"
 	managers := haManager()
 	managers.Wanted = func(n Node) bool {
 		master := *l.master.Load()
 		return master != "" && n.Name != master && !l.isStandby.Load()
 	}
+	managers.Unwanted = "HA has no guests, the node is the HA master, or this node has a standby manager"
 
 	l.services = Services{pve.UnitPVEStatd: Add(l.Reader, statistics), pve.UnitHAManager: Add(l.Reader, managers)}
 

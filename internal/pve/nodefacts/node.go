@@ -19,9 +19,13 @@ type Node struct {
 	// Storages has the types of its storages, such as lvmthin. A value is true if a storage of that type is available.
 	Storages map[string]bool
 
-	listedAt     time.Time // the time of that scrape
-	hasNewReport bool      // its uptime has changed since the scrape before
+	client       *pve.Client // for its own URL; nil if none works
+	listedAt     time.Time   // the time of that scrape
+	hasNewReport bool        // its uptime has changed since the scrape before
 }
+
+// hasURL reports whether a request can reach the node without being forwarded.
+func (n Node) hasURL() bool { return n.IsEndpoint || n.client != nil }
 
 // Nodes returns the members of a cluster with quorum. silent has a key for each node whose pvestatd reports nothing.
 func Nodes(members pve.Members, resources []pve.Resource, silent map[string]bool) []Node {

@@ -3,8 +3,6 @@ package nodefacts
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -21,6 +19,12 @@ type API interface {
 	GetOnce(ctx context.Context, path string, out any) error
 }
 
+// A Router is an API with the URLs of several nodes, as remote.Cluster implements it.
+type Router interface {
+	// ClientOf returns the client for a working URL of a node, or nil. It sends no request.
+	ClientOf(node string) *pve.Client
+}
+
 // A Reader asks the nodes for facts. It is safe for concurrent use.
 type Reader struct {
 	api      API
@@ -33,18 +37,27 @@ type Reader struct {
 	saving sync.Mutex // keeps the saves in the order of their contents
 	saved  []byte
 
-	mu    sync.Mutex
-	nodes map[string]Node
-	busy  map[route]bool
-	holds map[nodeLane]*hold
-	logs  map[nodeLane]*source.ChangeLog
+	mu      sync.Mutex
+	nodes   map[string]Node
+	busy    map[route]bool
+	holds   []*hold // the oldest first
+	logs    map[nodeLane]*source.ChangeLog
+	omitted map[nodeTask]omission // at the last scrape
 }
 
-// A route is a daemon of a node. It gets one request at a time.
+// A route gets one request at a time.
 type route struct {
-	node    string
-	isProxy bool
+	node string
+	kind routeKind
 }
+
+type routeKind int
+
+const (
+	toProxy routeKind = iota
+	toDaemon
+	toPort // of pvedaemon; these requests run no program
+)
 
 type nodeLane struct {
 	node string
@@ -59,7 +72,6 @@ func NewReader(api API, now func() time.Time, log *slog.Logger) *Reader {
 		now:      now,
 		observed: make(chan struct{}, 1),
 		busy:     map[route]bool{},
-		holds:    map[nodeLane]*hold{},
 		logs:     map[nodeLane]*source.ChangeLog{},
 	}
 }
@@ -77,19 +89,36 @@ func (r *Reader) Observe(members []Node) {
 		before, wasSeen := r.nodes[n.Name]
 		n.listedAt = r.now()
 		n.hasNewReport = wasSeen && !n.Silent && n.Uptime > 0 && n.Uptime != before.Uptime
+		if router, isRouter := r.api.(Router); isRouter {
+			n.client = router.ClientOf(n.Name)
+		}
 		nodes[n.Name] = n
 	}
 	r.nodes = nodes
 
+	r.followHolds()
 	for _, t := range r.tasks {
 		t.follow(nodes)
 	}
-	r.followHolds()
+	r.logOmissions()
 
 	select {
 	case r.observed <- struct{}{}:
 	default:
 	}
+}
+
+// sortedNodes returns the members of the last scrape. r.mu must be locked.
+func (r *Reader) sortedNodes() []Node {
+	return slices.SortedFunc(maps.Values(r.nodes), func(a, b Node) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// nearestAPI returns the API at the URL of a node, or else the one that forwards its requests.
+func (r *Reader) nearestAPI(n Node) API {
+	if n.client != nil {
+		return n.client
+	}
+	return r.api
 }
 
 // onlineNodes returns the sorted names of the nodes that were online at the last scrape.
@@ -104,16 +133,23 @@ func (r *Reader) Run(ctx context.Context) error {
 	var rounds sync.WaitGroup
 	defer rounds.Wait()
 
-	if r.store == nil && slices.ContainsFunc(r.tasks, func(t task) bool { return t.lane() == OfDisks }) {
+	if r.lacksStore() {
 		r.log.Warn("the pools and disks of the nodes are not read; set --state.dir, so that no restart repeats a request that hangs")
 	}
 
+	var portsDue <-chan time.Time // nil while no port is watched
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-r.observed:
 			r.startRound(ctx, &rounds)
+		case <-portsDue:
+			portsDue = nil
+		}
+
+		if portsDue == nil && r.watchPorts(ctx, &rounds) {
+			portsDue = time.After(portInterval)
 		}
 	}
 }
@@ -122,13 +158,34 @@ func (r *Reader) startRound(ctx context.Context, rounds *sync.WaitGroup) {
 	for to, n := range r.claimRoutes() {
 		rounds.Go(func() {
 			defer r.release(to)
-			if to.isProxy {
+			if to.kind == toProxy {
 				r.askProxy(ctx, n)
 			} else {
 				r.askDaemon(ctx, n)
 			}
 		})
 	}
+}
+
+// watchPorts looks once for a restart of pvedaemon on each node that needs one, and reports whether there is such a node.
+func (r *Reader) watchPorts(ctx context.Context, rounds *sync.WaitGroup) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	stuck := r.stuckNodes()
+	for _, n := range stuck {
+		to := route{n.Name, toPort}
+		if r.busy[to] {
+			continue
+		}
+
+		r.busy[to] = true
+		rounds.Go(func() {
+			defer r.release(to)
+			r.lookForClosedPort(ctx, n)
+		})
+	}
+	return stuck != nil
 }
 
 // claimRoutes returns the routes of online nodes that have work and are not busy, and marks them as busy.
@@ -139,8 +196,14 @@ func (r *Reader) claimRoutes() map[route]Node {
 	claimed := map[route]Node{}
 	for _, n := range r.nodes {
 		for _, t := range r.tasks {
-			to := route{n.Name, t.lane() == InProxy}
-			if n.Online && !r.busy[to] && (r.mayRead(t, n, false) || r.holds[nodeLane{n.Name, t.lane()}] != nil) {
+			to := route{n.Name, toProxy}
+			hasWork := r.mayRead(t, n, false)
+			if t.lane() != InProxy {
+				to.kind = toDaemon
+				hasWork = hasWork || r.unanswered(n.Name) != nil
+			}
+
+			if n.Online && hasWork && !r.busy[to] {
 				r.busy[to] = true
 				claimed[to] = n
 			}
@@ -153,16 +216,6 @@ func (r *Reader) release(to route) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.busy, to)
-}
-
-// mayRead reports whether a node gets the request of a task now. r.mu must be locked.
-//
-// If zpool or lvs hangs, pvestatd usually hangs too. So the disks are read only just after a new report.
-func (r *Reader) mayRead(t task, n Node, joins bool) bool {
-	if t.lane() == OfDisks && (r.store == nil || !n.hasNewReport) {
-		return false
-	}
-	return r.closedBy(nodeLane{n.Name, t.lane()}) == nil && t.isDue(n, joins)
 }
 
 // dueTasks returns the tasks of a lane for which a node is asked now.
@@ -183,82 +236,4 @@ func (r *Reader) askProxy(ctx context.Context, n Node) {
 		t.read(ctx, r.api, n, n.listedAt)
 	}
 	r.logResult(ctx, nodeLane{n.Name, InProxy})
-}
-
-// result reports whether a node was asked in a lane, and returns the first error. r.mu must be locked.
-func (r *Reader) result(of nodeLane) (wasAsked bool, err error) {
-	if h := r.closedBy(of); h != nil && !h.isAwaited {
-		return true, r.hangOf(h)
-	}
-
-	for _, t := range r.tasks {
-		if t.lane() != of.lane {
-			continue
-		}
-		asked, taskErr := t.result(of.node)
-		wasAsked = wasAsked || asked
-		if taskErr != nil {
-			err = cmp.Or(err, fmt.Errorf("%s: %w", t.name(), taskErr))
-		}
-	}
-	return wasAsked, err
-}
-
-func (r *Reader) logResult(ctx context.Context, of nodeLane) {
-	if ctx.Err() != nil { // the exporter stops, which is no failure
-		return
-	}
-
-	r.mu.Lock()
-	_, err := r.result(of)
-	if r.logs[of] == nil {
-		log := r.log.With("node", of.node, "source", string(of.lane))
-		r.logs[of] = source.NewChangeLog(log, "cannot read facts of a node", "the facts of the node are read again")
-	}
-	changes := r.logs[of]
-	r.mu.Unlock()
-	changes.Report(err)
-}
-
-// Statuses returns a function for the source of each lane. A source exists if an online node was asked. It is down if the last read of
-// such a node has failed, or if its lane is closed.
-//
-// A node that does not answer at all counts only for the source of the services, and not while hasBadURL is true. So it is reported once.
-func (r *Reader) Statuses(hasBadURL func() bool) (all []func() source.Status) {
-	for _, lane := range []Lane{InProxy, OfSystemd, OfDisks} {
-		all = append(all, func() source.Status { return r.status(lane, lane != OfSystemd || hasBadURL()) })
-	}
-	return all
-}
-
-func (r *Reader) status(lane Lane, skipsSilence bool) source.Status {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	s := source.Status{Name: string(lane), Up: true}
-	for _, n := range r.nodes {
-		wasAsked, err := r.result(nodeLane{n.Name, lane})
-		isSilence := errors.Is(err, errNoDaemon) || pve.IsKind(err, pve.NodeUnreachable) || pve.IsKind(err, pve.Timeout)
-		if !n.Online || isSilence && skipsSilence {
-			continue
-		}
-		s.Configured = s.Configured || wasAsked
-		s.Up = s.Up && err == nil
-	}
-	return s
-}
-
-// Hangs returns the unanswered requests that keep a lane of an online node closed, ordered by node.
-func (r *Reader) Hangs() (all []Hang) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	for _, node := range slices.Sorted(maps.Keys(r.nodes)) {
-		for _, lane := range daemonLanes() {
-			if h := r.holds[nodeLane{node, lane}]; h != nil && !h.isAwaited && r.nodes[node].Online {
-				all = append(all, r.hangOf(h))
-			}
-		}
-	}
-	return all
 }

@@ -20,7 +20,7 @@ func service(unit string, every time.Duration) Fact[pve.ServiceState] {
 		EveryAfter: func(n Node, state pve.ServiceState) time.Duration {
 			isDoubtfulManager := unit == pve.UnitHAManager && n.UsesHA && state != pve.ServiceRunning
 			if state == pve.ServiceFailed || isDoubtfulManager {
-				return min(every, time.Minute)
+				return min(every, faultInterval)
 			}
 			return 0
 		},
@@ -34,6 +34,7 @@ func haManager() Fact[pve.ServiceState] { return service(pve.UnitHAManager, 5*ti
 func pvestatd() Fact[pve.ServiceState] {
 	f := service(pve.UnitPVEStatd, 30*time.Second)
 	f.Wanted = func(n Node) bool { return n.Silent }
+	f.Unwanted = "its reports show that it runs"
 	return f
 }
 

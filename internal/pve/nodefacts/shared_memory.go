@@ -22,6 +22,7 @@ func sharedMemory(caches *Values[map[string]ZFSCache]) Fact[int64] {
 			}
 			return false
 		},
+		Unwanted: "the history of the node has the cache of ZFS, or is not read yet",
 		Read: func(ctx context.Context, api pve.API, node string, _ int64) (int64, error) {
 			status, err := pve.Read[struct {
 				KSM struct{ Shared pve.Int }

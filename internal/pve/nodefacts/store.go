@@ -24,6 +24,7 @@ const storedVersion = 1
 // The keys of the stored facts. They are data, and no message shows them: another key would drop what an exporter has stored.
 const (
 	keyOfService   = "the service " // and its unit
+	keyOfDiskList  = "disk list"
 	keyOfSMART     = "the health of disks"
 	keyOfThinPools = "thin pools"
 	keyOfZFSCaches = "the cache of ZFS"
@@ -53,7 +54,7 @@ func (r *Reader) Keep(store Store) error {
 		return fmt.Errorf("read the saved facts of the nodes: %w", err)
 	}
 	for _, h := range s.Holds { // also those of a later version, because forgetting one can block a node
-		r.holds[nodeLane{h.Node, h.Lane}] = &h
+		r.holds = append(r.holds, &h)
 	}
 	if s.Version != storedVersion {
 		return fmt.Errorf("the saved facts of the nodes have the unknown version %d", s.Version)
@@ -97,7 +98,7 @@ func (r *Reader) marshal() (_ []byte, err error) {
 	for _, h := range r.holds {
 		s.Holds = append(s.Holds, *h)
 	}
-	slices.SortFunc(s.Holds, func(a, b hold) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Lane, b.Lane)) })
+	slices.SortStableFunc(s.Holds, func(a, b hold) int { return cmp.Compare(a.Node, b.Node) })
 
 	for _, t := range r.tasks {
 		if t.lane() == InProxy {

@@ -2,6 +2,7 @@ package nodefacts
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -12,6 +13,11 @@ type ThinPool struct {
 	Name     string  `json:"name"`     // pve/data
 	Metadata float64 `json:"metadata"` // the used fraction
 }
+
+// fullMetadata is the used fraction above which the metadata is a risk, as in the alert ThinPoolMetadataNearFull.
+const fullMetadata = 0.8
+
+func (p ThinPool) isNearlyFull() bool { return p.Metadata > fullMetadata }
 
 // ThinPools returns the fact of `lvs`, for nodes with a storage in a thin pool.
 func ThinPools() Fact[[]ThinPool] {
@@ -24,6 +30,13 @@ func ThinPools() Fact[[]ThinPool] {
 		Wanted: func(n Node) bool {
 			_, has := n.Storages["lvmthin"]
 			return has
+		},
+		Unwanted: "the node has no LVM-thin storage",
+		EveryAfter: func(_ Node, pools []ThinPool) time.Duration {
+			if slices.ContainsFunc(pools, ThinPool.isNearlyFull) {
+				return faultInterval
+			}
+			return 0
 		},
 		// For the status of such a storage, pvestatd runs the same command over all volume groups.
 		RunByPVEStatd: func(n Node) bool { return n.Storages["lvmthin"] },

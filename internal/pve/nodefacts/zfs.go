@@ -2,6 +2,7 @@ package nodefacts
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,18 +18,28 @@ type ZFSPool struct {
 // ZFSPools returns the fact of `zpool list`. Each node is asked, because the pool from which it boots need not be a storage.
 func ZFSPools() Fact[[]ZFSPool] {
 	return Fact[[]ZFSPool]{
-		Key:   keyOfZFSPools,
-		Name:  "ZFS pools",
-		Lane:  OfDisks,
-		Every: 5 * time.Minute,
-		Read:  readZFSPools,
-		EveryAfter: func(_ Node, pools []ZFSPool) time.Duration {
-			if len(pools) == 0 {
-				return time.Hour
-			}
-			return 0
-		},
+		Key:        keyOfZFSPools,
+		Name:       "ZFS pools",
+		Lane:       OfDisks,
+		Every:      5 * time.Minute,
+		Read:       readZFSPools,
+		EveryAfter: zfsInterval,
 	}
+}
+
+// zfsInterval is short while a pool has a fault, so that its repair shows soon. It is long for a node without pools, unless one may still
+// be imported: a storage needs it, or the node has booted within a day.
+func zfsInterval(n Node, pools []ZFSPool) time.Duration {
+	_, hasStorage := n.Storages["zfspool"]
+	hasJustBooted := n.Uptime > 0 && time.Duration(n.Uptime)*time.Second < day
+
+	switch {
+	case slices.ContainsFunc(pools, func(p ZFSPool) bool { return p.State != "online" }):
+		return faultInterval
+	case len(pools) == 0 && !hasStorage && !hasJustBooted:
+		return time.Hour
+	}
+	return 0
 }
 
 func readZFSPools(ctx context.Context, api pve.API, node string, last []ZFSPool) (pools []ZFSPool, err error) {

@@ -1,8 +1,10 @@
 package nodefacts
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -29,23 +31,19 @@ type historyRow struct {
 // zfsCaches returns the fact of the caches of all nodes. Only the history of a node has that size, since Proxmox VE 9.
 //
 // Such a request is not forwarded: the pvedaemon of the node that gets it reads the history from its own files, and waits for its rrdcached
-// without a limit. So this is a fact of that node. online returns the names of the online nodes.
-func zfsCaches(online func() []string) Fact[map[string]ZFSCache] {
+// without a limit. So this is a fact of that node.
+func zfsCaches(r *Reader) Fact[map[string]ZFSCache] {
+	histories := &historyNodes{reader: r, failedAt: map[string]time.Time{}}
 	return Fact[map[string]ZFSCache]{
-		Key:    keyOfZFSCaches,
-		Name:   "the cache of ZFS",
-		Lane:   OfSystemd,
-		Every:  5 * time.Minute,
-		Wanted: func(n Node) bool { return n.IsEndpoint },
-		Read: func(ctx context.Context, api pve.API, _ string, _ map[string]ZFSCache) (_ map[string]ZFSCache, err error) {
-			caches := map[string]ZFSCache{}
-			for _, node := range online() {
-				if caches[node], err = readZFSCache(ctx, api, node); err != nil {
-					return nil, err
-				}
-			}
-			return caches, nil
-		},
+		Key:   keyOfZFSCaches,
+		Name:  "the cache of ZFS",
+		Lane:  OfSystemd,
+		Every: 5 * time.Minute,
+		Read:  histories.read,
+
+		IsOfCluster: true,
+		Wanted:      func(n Node) bool { return n.Name == histories.chosen() },
+		Unwanted:    "another node gives it for all nodes",
 		EveryAfter: func(_ Node, caches map[string]ZFSCache) time.Duration {
 			every := time.Hour
 			for _, c := range caches {
@@ -60,6 +58,65 @@ func zfsCaches(online func() []string) Fact[map[string]ZFSCache] {
 			return every
 		},
 	}
+}
+
+// failurePause is how long other nodes are preferred to one that has given no history.
+const failurePause = time.Hour
+
+// historyNodes chooses the node that is asked for the histories of all nodes.
+type historyNodes struct {
+	reader   *Reader
+	failedAt map[string]time.Time // reader.mu guards it
+}
+
+// chosen returns the online node with a URL that is most likely to answer, or "". reader.mu must be locked.
+func (h *historyNodes) chosen() string {
+	var candidates []Node
+	for _, n := range h.reader.nodes {
+		if n.Online && n.hasURL() {
+			candidates = append(candidates, n)
+		}
+	}
+	if candidates == nil {
+		return ""
+	}
+
+	byRank := func(a, b Node) int { return cmp.Or(h.rank(a)-h.rank(b), cmp.Compare(a.Name, b.Name)) }
+	return slices.MinFunc(candidates, byRank).Name
+}
+
+// rank is lowest for the best node. That of the scrapes is preferred, because its URL has just worked.
+func (h *historyNodes) rank(n Node) int {
+	rank := 0
+	if h.reader.closedBy(nodeLane{n.Name, OfSystemd}) != nil {
+		rank += 4
+	}
+	if n.listedAt.Sub(h.failedAt[n.Name]).Abs() < failurePause {
+		rank += 2
+	}
+	if !n.IsEndpoint {
+		rank++
+	}
+	return rank
+}
+
+// read asks one node for the caches of all online nodes.
+func (h *historyNodes) read(ctx context.Context, api pve.API, asked string, _ map[string]ZFSCache) (_ map[string]ZFSCache, err error) {
+	caches := map[string]ZFSCache{}
+	hasHistory := false
+	for _, node := range h.reader.onlineNodes() {
+		if caches[node], err = readZFSCache(ctx, api, node); err != nil {
+			break
+		}
+		hasHistory = hasHistory || caches[node] != ZFSCache{}
+	}
+
+	if err != nil || !hasHistory {
+		h.reader.mu.Lock()
+		h.failedAt[asked] = h.reader.now()
+		h.reader.mu.Unlock()
+	}
+	return caches, err
 }
 
 func readZFSCache(ctx context.Context, api pve.API, node string) (ZFSCache, error) {

@@ -38,29 +38,77 @@ func TestTheCacheOfZFSIsKnownWithoutPoolsOrWithProxmoxVE9(t *testing.T) {
 	}
 }
 
-func TestAHistoryThatHangsIsRequestedOnceForAllNodes(t *testing.T) {
-	s := newSite(t, pvesim.Options{})
-	members := pve.Members{Node: "pve1"}
-	for _, name := range []string{"pve1", "pve2", "pve3"} {
-		members.Nodes = append(members.Nodes, pve.Member{Name: name, Online: pve.Bool{V: true, Known: true}})
-	}
-	round := func() {
-		s.now = s.now.Add(time.Hour)
-		s.Observe(nodefacts.Nodes(members, nil, nil))
-		s.Round(t.Context())
-	}
-	round()
-	want(t, "the sizes", fmt.Sprint(s.ZFSCacheSizes()), "map[pve1:0 pve2:0 pve3:0]")
+// A routerAPI has the URL of each node.
+type routerAPI struct {
+	nodefacts.API
+	clients map[string]*pve.Client
+}
 
-	before := len(s.sim.Calls())
+func (a routerAPI) ClientOf(node string) *pve.Client { return a.clients[node] }
+
+// historySite returns a site with three nodes that have a cache, and a function that plays its scrapes, which ask pve1.
+func historySite(t *testing.T, urls ...int) (s *site, play func(time.Duration)) {
+	s = newSite(t, pvesim.Options{})
+	members := pve.Members{Node: "pve1"}
+	for i := 1; i <= 3; i++ {
+		members.Nodes = append(members.Nodes, pve.Member{Name: fmt.Sprint("pve", i), Online: pve.Bool{V: true, Known: true}})
+		s.sim.SetZFSPools(i, pvesim.ZFSPool{Name: "rpool", Health: "ONLINE"})
+		s.sim.FillZFSCache(i, int64(i))
+	}
+
+	router := routerAPI{s.api, map[string]*pve.Client{}}
+	for _, i := range urls {
+		router.clients[fmt.Sprint("pve", i)] = s.client(i)
+	}
+	s.api = router
+	s.restart()
+
+	return s, func(d time.Duration) {
+		for range d / time.Minute {
+			s.now = s.now.Add(time.Minute)
+			s.Observe(nodefacts.Nodes(members, nil, nil))
+			s.Round(t.Context())
+		}
+	}
+}
+
+func TestAnotherNodeGivesTheCachesIfOneFails(t *testing.T) {
+	for name, tt := range map[string]struct {
+		rule pvesim.Rule
+		gaps int
+	}{
+		"its rrdcached hangs": {pvesim.Rule{Path: "/nodes/*/rrddata", Node: 1, Status: 596, Reason: "Connection timed out"}, 0},
+		"its systemctl hangs": {pvesim.Rule{Path: "/nodes/pve1/services/*/state", Status: 596, Reason: "Connection timed out"}, 0},
+		"one answer is lost":  {pvesim.Rule{Path: "/nodes/*/rrddata", Node: 1, Times: 1, LoseReply: true}, 0},
+		"it has no history":   {pvesim.Rule{Path: "/nodes/*/rrddata", Node: 1, Status: 500, Reason: "RRD error"}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, play := historySite(t, 1, 2, 3)
+			play(time.Minute)
+			s.sim.Inject(tt.rule)
+
+			gaps := 0
+			for range 30 {
+				play(time.Minute)
+				if fmt.Sprint(s.ZFSCacheSizes()) != "map[pve1:1 pve2:2 pve3:3]" {
+					gaps++
+				}
+			}
+			want(t, "scrapes without the sizes", gaps, tt.gaps)
+		})
+	}
+}
+
+func TestAHistoryThatHangsIsRequestedOnceForAllNodes(t *testing.T) {
+	s, play := historySite(t, 1)
 	s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/rrddata", Status: 596, Reason: "Connection timed out"})
 	for range 3 {
 		s.restart()
-		round()
+		play(6 * time.Minute)
 	}
 
 	var asked []string
-	for _, call := range s.sim.Calls()[before:] {
+	for _, call := range s.sim.Calls() {
 		if strings.HasSuffix(call.Path, "/rrddata") {
 			asked = append(asked, call.Path)
 		}

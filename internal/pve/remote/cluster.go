@@ -80,6 +80,13 @@ func (c *Cluster) Views() []View {
 	return views
 }
 
+// LastMembers returns the members of the last view with quorum, or the zero value. It sends no request.
+func (c *Cluster) LastMembers() pve.Members {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.members
+}
+
 // Run checks the URLs and reads the votes, until ctx ends. Without that, a wrong second URL would show only when the first node fails.
 // It also logs the first answer, so that a user sees that the flags are right.
 func (c *Cluster) Run(ctx context.Context, log *slog.Logger) error {

@@ -10,6 +10,7 @@ import (
 )
 
 const (
+	urlSource = "pve_urls"
 	// checkTick is how often Run looks for URLs that are due.
 	checkTick = 5 * time.Second
 	// checkInterval is the time between two checks of a URL that does not work. Of the others, one is checked in this time.
@@ -140,7 +141,7 @@ func (c *Cluster) BadURLs() (all []error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.endpoints {
-		if e.url.failures >= lastingFailures && !c.isExplained(e.url) && e.foreign == nil {
+		if c.isBad(e) {
 			all = append(all, showAdvice(c.advise(e, e.url.failure)))
 		}
 	}
@@ -149,6 +150,36 @@ func (c *Cluster) BadURLs() (all []error) {
 		all = append(all, showAdvice(c.votes.err))
 	}
 	return all
+}
+
+// URLFailures returns the nodes of BadURLs. It lacks that of a URL which has never answered.
+func (c *Cluster) URLFailures() (all []source.NodeFailure) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.endpoints {
+		isListed := slices.ContainsFunc(all, func(f source.NodeFailure) bool { return f.Node == e.url.node })
+		if c.isBad(e) && e.url.node != "" && !isListed {
+			all = append(all, source.NodeFailure{Source: urlSource, Node: e.url.node, Reason: source.Reason(e.url.failure)})
+		}
+	}
+	return all
+}
+
+// isBad reports whether a URL fails again and again, although its node is online. c.mu must be locked.
+func (c *Cluster) isBad(e *endpoint) bool {
+	return e.url.failures >= lastingFailures && !c.isExplained(e.url) && e.foreign == nil
+}
+
+// ClientOf returns the client for a URL at which only this node has answered, and which has worked at its last read. It can return nil.
+func (c *Cluster) ClientOf(node string) *pve.Client {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.endpoints {
+		if e.url.node == node && e.url.failure == nil && !e.url.isShared {
+			return e.client
+		}
+	}
+	return nil
 }
 
 // sharedAddresses returns the addresses at which different nodes have answered.
@@ -169,7 +200,7 @@ func (c *Cluster) URLStatus() source.Status {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return source.Status{Name: "pve_urls", Configured: c.lastErr == nil && c.last.Quorate, Up: isUp}
+	return source.Status{Name: urlSource, Configured: c.lastErr == nil && c.last.Quorate, Up: isUp}
 }
 
 // Outside returns the nodes that have answered without quorum at two checks in a row. A node that boots joins within seconds.

@@ -31,6 +31,13 @@ const (
 	lastingFailure = time.Minute
 )
 
+// The names of the sources.
+const (
+	taskSource        = "tasks"
+	logSource         = "task_logs"
+	replicationSource = "replication"
+)
+
 // A ClusterWatch reads through the API what the exporters on the nodes read from their files: tasks, boots, backups, replication jobs,
 // subscriptions, and the configurations of the guests. It has a TaskWatch and a BackupTracker for each node. It is safe for concurrent use.
 type ClusterWatch struct {
@@ -72,6 +79,8 @@ type ClusterView struct {
 	Paused []PausedVM
 	// Err says what cannot be read. It is set only if reads have failed for a minute.
 	Err error
+	// Failures has the nodes that keep the sources of the watch down.
+	Failures []source.NodeFailure
 
 	vms     map[pve.GuestID]vmHistory // nil if the guests were not read
 	backups map[string]BackupTimes
@@ -85,7 +94,7 @@ func NewClusterWatch(api pve.API, now func() time.Time, log *slog.Logger) *Clust
 		api:     api,
 		now:     now,
 		log:     log,
-		stats:   source.NewStats("tasks", now),
+		stats:   source.NewStats(taskSource, now),
 		changes: source.NewChangeLog(log, "cannot read the tasks or the guests of a node", "the tasks and the guests of all nodes are read again"),
 		configs: guestConfigs{byID: map[pve.GuestID]guestConfig{}},
 		nodes:   map[string]*nodeWatch{},
@@ -100,14 +109,22 @@ func (c *ClusterWatch) Status() source.Status { return c.stats.Status() }
 
 // ReplicationStatus returns the state of the source replication. It exists only with quorum, and if an online node may have a job.
 func (c *ClusterWatch) ReplicationStatus() source.Status {
-	isAsked, err := c.replicationResult()
-	return source.Status{Name: "replication", Configured: isAsked && c.hasQuorum.Load(), Up: err == nil}
+	isAsked, failures := c.replicationResult()
+	return source.Status{Name: replicationSource, Configured: isAsked && c.hasQuorum.Load(), Up: failures == nil}
 }
 
 // LogStatus returns the state of the source task_logs. It exists only with quorum, and is down if an online node fails to send a log.
 func (c *ClusterWatch) LogStatus() source.Status {
-	fails := func(n *nodeWatch) bool { return n.hasUnreadLog.Load() && n.isOnline() }
-	return source.Status{Name: "task_logs", Configured: c.hasQuorum.Load(), Up: !slices.ContainsFunc(c.nodeWatches(), fails)}
+	return source.Status{Name: logSource, Configured: c.hasQuorum.Load(), Up: c.logFailures() == nil}
+}
+
+func (c *ClusterWatch) logFailures() (all []source.NodeFailure) {
+	for _, n := range c.nodeWatches() {
+		if n.hasUnreadLog.Load() && n.isOnline() {
+			all = append(all, source.NodeFailure{Source: logSource, Node: n.name, Reason: "other"})
+		}
+	}
+	return all
 }
 
 // Read reads the tasks of the cluster. members and resources must be complete, and from a node with quorum. They must have been read
@@ -133,9 +150,11 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	ctx, cancel = context.WithTimeout(ctx, nodeWait)
 	defer cancel()
 	nodes := slices.SortedFunc(maps.Keys(listings), func(a, b *nodeWatch) int { return strings.Compare(a.name, b.name) })
+	errs := make([]error, len(nodes))
 	views, err := parallel.Map(nodes, func(n *nodeWatch) (NodeView, error) {
 		view, err := n.readTasks(ctx, listings[n])
 		if err != nil {
+			errs[slices.Index(nodes, n)] = err
 			err = fmt.Errorf("node %s: %w", n.name, err)
 		}
 		return view, err
@@ -145,7 +164,12 @@ func (c *ClusterWatch) Read(ctx context.Context, members pve.Members, resources 
 	view.Guests, view.Outdated = c.configs.all()
 	for i, n := range nodes {
 		view.Nodes[n.name] = views[i]
+		if errs[i] != nil {
+			view.Failures = append(view.Failures, source.NodeFailure{Source: taskSource, Node: n.name, Reason: source.Reason(errs[i])})
+		}
 	}
+	_, ofReplication := c.replicationResult()
+	view.Failures = slices.Concat(view.Failures, ofReplication, c.logFailures())
 
 	view.Migrations = runningMigrations(tasks, members)
 	c.pauses.observe(&view, resources, c.now())

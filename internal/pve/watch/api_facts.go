@@ -1,14 +1,13 @@
 package watch
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
 )
 
 const (
@@ -160,8 +159,8 @@ func (n *nodeWatch) replicatedGuests(jobs []configuredReplication) (vmids []int)
 	return vmids
 }
 
-// replicationResult reports whether an online node was asked for its replication jobs, and returns the first error of such a read.
-func (c *ClusterWatch) replicationResult() (isAsked bool, err error) {
+// replicationResult reports whether an online node was asked for its replication jobs, and returns those for which that has failed.
+func (c *ClusterWatch) replicationResult() (isAsked bool, failures []source.NodeFailure) {
 	for _, n := range c.nodeWatches() {
 		_, isRecent, nodeErr := n.replication.get(c.now())
 		if !isRecent || !n.isOnline() {
@@ -170,8 +169,8 @@ func (c *ClusterWatch) replicationResult() (isAsked bool, err error) {
 
 		isAsked = true
 		if nodeErr != nil {
-			err = cmp.Or(err, fmt.Errorf("read the replication jobs of %s: %w", n.name, nodeErr))
+			failures = append(failures, source.NodeFailure{Source: replicationSource, Node: n.name, Reason: source.Reason(nodeErr)})
 		}
 	}
-	return isAsked, err
+	return isAsked, failures
 }

@@ -382,6 +382,9 @@ func startUnits(s *shell) {
 			s.locked, s.apiDown, s.stale = false, false, false
 			s.updatePorts()
 		}
+		if name == "pvedaemon" && slices.Contains(s.words, "restart") {
+			s.restartDaemon()
+		}
 		delete(s.halted, name)
 		s.units[name] = &unit{program: s.programOf(name)}
 		if name == "quorate" {

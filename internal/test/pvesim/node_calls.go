@@ -301,13 +301,19 @@ func aptRefresh(q *call) any {
 }
 
 func listDisks(q *call) any {
-	q.runPrograms("lvs", "zpool", "smartctl")
+	q.runPrograms("lvs", "zpool")
+	if !q.flag("skipsmart") {
+		q.runPrograms("smartctl")
+	}
 
 	rows := list{}
 	for _, d := range q.n.wholeDisks() {
 		row := obj{
 			"devpath": d.Dev, "size": d.Bytes, "type": d.Type, "model": d.Model, "serial": d.Serial, "vendor": "FAKE", "wwn": "unknown", "gpt": bit(d.hasGPT()),
 			"health": d.Health, "wearout": d.Wearout, "by_id_link": d.nextLink(), "osdid": -1, "osdid-list": nil, "mounted": 0,
+		}
+		if q.flag("skipsmart") {
+			maps.Copy(row, obj{"health": "UNKNOWN", "wearout": "N/A"})
 		}
 		if u := d.used(); u != "" {
 			row["used"] = u

@@ -3,6 +3,7 @@ package pvesim
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // The requests that run a program in a worker of pvedaemon: PVE::API2::Services, Disks::ZFS and Disks::LVMThin.
@@ -27,6 +28,8 @@ type programs struct {
 	thinPools []ThinPool
 	hanging   []string // the programs that do not end
 	blocked   []string // the program for which each blocked worker waits
+
+	daemonStartsAt time.Time // until then, nothing listens at the port of pvedaemon
 }
 
 // SetZFSPools replaces the pools of node i.
@@ -68,11 +71,20 @@ func daemonTimeout() *refusal {
 	return &refusal{status: 596, text: "Connection timed out", noBody: true, after: 30}
 }
 
-// needWorker lets a request that pvedaemon answers wait in vain if no worker is free.
+// restartDaemon is `systemctl restart pvedaemon`. It kills the workers, and the new process opens the port after it has loaded the API.
+func (n *node) restartDaemon() {
+	n.blocked = nil
+	n.daemonStartsAt = n.c.now.Add(2 * time.Second)
+}
+
+// needWorker lets a request that pvedaemon answers fail while that starts, and wait in vain if no worker is free.
 func (q *call) needWorker() {
 	path := q.m.Path
 	isOfDaemon := slices.Contains([]string{"/access/ticket", "/cluster/status", "/nodes/{node}/hosts"}, path) ||
 		strings.HasPrefix(path, "/nodes/{node}/disks/") || strings.HasPrefix(path, "/nodes/{node}/services/")
+	if isOfDaemon && q.c.now.Before(q.n.daemonStartsAt) {
+		panic(&refusal{status: 595, text: "Connection refused", noBody: true})
+	}
 	if isOfDaemon && len(q.n.blocked) >= daemonWorkers {
 		panic(daemonTimeout())
 	}
