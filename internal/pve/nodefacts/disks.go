@@ -25,9 +25,6 @@ type Disk struct {
 	Wear    *float64 `json:"wear"`    // the used fraction of the rated endurance; nil if it is unknown
 }
 
-// doubtfulWear is the wear from which the attributes of a SATA disk are read.
-const doubtfulWear = 0.5
-
 // Disks returns the fact of smartctl. Its interval is long, because the call of smartctl in Proxmox VE wakes a disk in standby.
 func Disks() Fact[[]Disk] {
 	return Fact[[]Disk]{Key: keyOfSMART, Name: "the health of disks", Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
@@ -50,21 +47,25 @@ func readDisks(ctx context.Context, api pve.API, node string, last []Disk) (disk
 
 	for _, row := range rows {
 		d := row.disk()
-		if d.needsDetails() {
+		lacksDetails := false
+		if row.needsDetails() {
 			details, err := pve.Read[smartDetails](ctx, api, pve.NodePath(node, "disks/smart?disk="+url.QueryEscape(d.Path)))
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
-			if err == nil { // otherwise the list counts
-				d.correct(details)
+			if err != nil {
+				details = smartDetails{}
 			}
+			d.correct(details)
+			lacksDetails = details.isEmpty()
 		}
 
-		// A disk that no longer answers keeps its last fault.
-		i := slices.IndexFunc(last, func(before Disk) bool { return before.identity() == d.identity() })
-		if i >= 0 && d.Failing == nil {
-			d.Wear = cmp.Or(d.Wear, last[i].Wear)
-			if last[i].IsFailing() {
+		// A disk that no longer answers keeps its last wear and fault.
+		if i := slices.IndexFunc(last, func(before Disk) bool { return before.identity() == d.identity() }); i >= 0 {
+			if d.Failing == nil || lacksDetails {
+				d.Wear = cmp.Or(d.Wear, last[i].Wear)
+			}
+			if d.Failing == nil && last[i].IsFailing() {
 				d.Failing = new(true)
 			}
 		}
@@ -109,33 +110,37 @@ func (d Disk) IsFailing() bool { return d.Failing != nil && *d.Failing }
 
 func (d Disk) identity() string { return cmp.Or(d.Serial, d.Path) }
 
-// needsDetails reports whether the list may give a false alarm. An NVMe disk also fails there while it is too hot. And the wear of a SATA
-// disk is from an attribute that counts upwards on some models.
-func (d Disk) needsDetails() bool {
+// needsDetails reports whether the list may be wrong. An NVMe disk also fails there while it is too hot. And the wear of a SATA disk is from
+// an attribute that counts upwards on some models. Only a SAS disk has the health OK.
+func (row diskRow) needsDetails() bool {
+	d := row.disk()
 	if d.Type == "nvme" {
 		return d.IsFailing()
 	}
-	return d.Wear != nil && *d.Wear >= doubtfulWear
+	return d.Wear != nil && row.Health != "OK"
 }
 
-// smartDetails is the answer to disks/smart. It has attributes for a SATA disk, and otherwise text.
+// smartDetails is the answer to disks/smart. It has attributes for a SATA disk, and otherwise text. It has neither if smartctl has failed.
 type smartDetails struct {
 	Text       pve.Text
+	Wearout    pve.Float // only if a standard defines it, as for NVMe and SAS
 	Attributes []struct {
 		Name, Raw pve.Text
 		Value     pve.Float
 	}
 }
 
+func (s smartDetails) isEmpty() bool { return s.Text == "" && len(s.Attributes) == 0 }
+
 var criticalWarning = lazyregexp.New(`Critical Warning:\s+0x([0-9a-fA-F]{2})`)
 
-// correct judges the disk as an exporter on its node would.
+// correct judges the disk as an exporter on its node would. Without details, the verdict of the list counts, and not the wear of a SATA disk.
 func (d *Disk) correct(details smartDetails) {
 	if found := criticalWarning.FindStringSubmatch(string(details.Text)); found != nil {
 		warnings, _ := strconv.ParseUint(found[1], 16, 8) // the pattern has checked it
 		d.Failing = new(hardware.NVMeFails(int(warnings), *cmp.Or(d.Wear, new(0.0))))
 	}
-	if len(details.Attributes) == 0 {
+	if d.Type == "nvme" || details.Wearout.Known {
 		return
 	}
 
@@ -144,7 +149,7 @@ func (d *Disk) correct(details smartDetails) {
 		attributes = append(attributes, hardware.Attribute{Name: string(a.Name), Value: a.Value.V, Raw: string(a.Raw)})
 	}
 	d.Wear = nil
-	if wear, known := hardware.WearOf(strings.ReplaceAll(d.Model, "_", " "), attributes); known {
+	if wear, known := hardware.WearOfModel(strings.ReplaceAll(d.Model, "_", " "), attributes); known {
 		d.Wear = &wear
 	}
 }

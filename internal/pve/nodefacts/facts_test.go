@@ -112,15 +112,47 @@ func (a fixedAPI) Do(_ context.Context, _, path string, _ pve.Params, out any) e
 	return json.Unmarshal([]byte(a[path]), out)
 }
 
+// attributes returns the answer to disks/smart for a SATA disk. Each attribute is "NAME VALUE RAW".
+func attributes(all ...string) string {
+	var rows []string
+	for _, a := range all {
+		f := strings.Fields(a)
+		rows = append(rows, fmt.Sprintf(`{"name": %q, "value": %s, "raw": %q}`, f[0], f[1], f[2]))
+	}
+	return `{"attributes": [` + strings.Join(rows, ",") + `]}`
+}
+
+// For a pool that has failed, lvs gives no usage, and Proxmox VE makes 0 of that.
+func TestAThinPoolWithoutUsageIsUnknownAndKeepsItsFault(t *testing.T) {
+	api := fixedAPI{"disks/lvmthin": `[{"vg": "pve", "lv": "data", "lv_state": "a", "metadata_size": 1000, "metadata_used": 0}]`}
+	for before, wanted := range map[float64]string{0.4: "[]", 0.99: "[{pve/data 0.99}]"} {
+		pools, err := nodefacts.ThinPools().Read(t.Context(), api, "pve2", []nodefacts.ThinPool{{Name: "pve/data", Metadata: before}})
+		want(t, "the error", err, nil)
+		want(t, fmt.Sprint("after ", before), fmt.Sprint(pools), wanted)
+	}
+}
+
 func TestTheHealthAndTheWearOfADisk(t *testing.T) {
-	const attribute = `{"attributes": [{"name": "Media_Wearout_Indicator", "value": 2, "raw": "2"}]}`
+	const a400 = `"type": "ssd", "model": "KINGSTON_SA400S37960G", "health": "PASSED", "wearout": `
+	attribute := attributes("Media_Wearout_Indicator 2 2")
 	failed := []nodefacts.Disk{{Path: "/dev/sdb", Serial: "A", Failing: new(true), Wear: new(0.9)}}
 	for _, tt := range []struct {
 		name, row, details string
 		last               []nodefacts.Disk
 		want               string
 	}{
-		{"SATA", `"type": "ssd", "health": "PASSED", "wearout": 93`, "", nil, "false 0.07"},
+		{"SATA", `"type": "ssd", "health": "PASSED", "wearout": 93`, attributes("Percent_Lifetime_Remain 93 7"), nil, "false 0.07"},
+		{"SATA without details", `"type": "ssd", "health": "PASSED", "wearout": 3`, "", nil, "false null"},
+		{"SATA that no longer gives details", `"type": "ssd", "health": "PASSED", "wearout": 3`, "", failed, "false 0.9"},
+		{"A400 that counts upwards", a400 + "14", attributes("SSD_Life_Left 14 86"), nil, "false 0.14"},
+		{"new A400", a400 + "0", attributes("SSD_Life_Left 0 100"), nil, "false 0"},
+		{"worn A400", a400 + "95", attributes("SSD_Life_Left 95 5"), nil, "false 0.95"},
+		{"other Phison", `"type": "ssd", "health": "PASSED", "wearout": 100`, attributes("SSD_Life_Left 100 9", "Bad_Blk_Ct_Erl/Lat 100 0/3"), nil, "false 0.91"},
+		{"Silicon Motion", `"type": "ssd", "health": "PASSED", "wearout": 100`, attributes("Remaining_Lifetime_Perc 100 8", "TLC_Writes_32MiB 100 7"), nil, "false 0.92"},
+		{"UV400", `"type": "ssd", "model": "KINGSTON_SUV400S37240G", "health": "PASSED", "wearout": 1`, attributes("SSD_Life_Left 1 99"), nil, "false 0.99"},
+		{"unknown family", `"type": "ssd", "health": "PASSED", "wearout": 14`, attributes("SSD_Life_Left 14 86"), nil, "false null"},
+		{"unknown family with equal values", `"type": "ssd", "health": "PASSED", "wearout": 9`, attributes("SSD_Life_Left 9 9"), nil, "false 0.91"},
+		{"unknown family without a raw value", `"type": "ssd", "health": "PASSED", "wearout": 10`, attributes("SSD_Life_Left 10 0"), nil, "false 0.9"},
 		{"SAS with decimals", `"type": "ssd", "health": "OK", "wearout": 87.5`, "", nil, "false 0.125"},
 		{"SAS", `"type": "hdd", "health": "OK", "wearout": "N/A"`, "", nil, "false null"},
 		{"RAID volume", `"health": "UNKNOWN", "wearout": "N/A"`, "", nil, "null null"},

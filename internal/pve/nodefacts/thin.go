@@ -43,7 +43,7 @@ func ThinPools() Fact[[]ThinPool] {
 	}
 }
 
-func readThinPools(ctx context.Context, api pve.API, node string, _ []ThinPool) (pools []ThinPool, err error) {
+func readThinPools(ctx context.Context, api pve.API, node string, last []ThinPool) (pools []ThinPool, err error) {
 	rows, err := pve.Read[[]struct {
 		VG, LV pve.Text
 		State  pve.Text  `json:"lv_state"`
@@ -52,9 +52,16 @@ func readThinPools(ctx context.Context, api pve.API, node string, _ []ThinPool) 
 	}](ctx, api, pve.NodePath(node, "disks/lvmthin"))
 
 	for _, row := range rows {
-		isInactive := row.State == "-" // Proxmox VE gives 0 for its unknown usage
-		if row.Size.V > 0 && row.Used.Known && !isInactive {
-			pools = append(pools, ThinPool{Name: string(row.VG + "/" + row.LV), Metadata: row.Used.V / row.Size.V})
+		name := string(row.VG + "/" + row.LV)
+		faulty := slices.IndexFunc(last, func(p ThinPool) bool { return p.Name == name && p.isNearlyFull() })
+
+		// Each pool uses some metadata. Proxmox VE gives 0 if lvs has no value: for an inactive pool, and for one that has failed.
+		switch {
+		case row.State == "-":
+		case row.Size.V > 0 && row.Used.V > 0:
+			pools = append(pools, ThinPool{Name: name, Metadata: row.Used.V / row.Size.V})
+		case faulty >= 0:
+			pools = append(pools, last[faulty])
 		}
 	}
 	return pools, err

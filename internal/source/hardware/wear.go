@@ -33,7 +33,7 @@ func (r Report) Wear() (ratio float64, known bool) {
 		}
 		attributes = append(attributes, Attribute{Name: a.Text("name"), Value: value, Raw: a.Text("raw.string")})
 	}
-	return WearOf(r.Text("model_family")+" "+r.Model(), attributes)
+	return wearOf(r.Text("model_family")+" "+r.Model(), attributes)
 }
 
 // An Attribute is a SMART attribute of a SATA disk.
@@ -43,9 +43,30 @@ type Attribute struct {
 	Raw   string
 }
 
-// WearOf returns the wear of a SATA SSD from its attributes. family has its model, and its family if that is known. If several attributes
-// give the remaining life, the worst one counts, because some stay at 100 for the whole life of the disk.
-func WearOf(family string, attributes []Attribute) (ratio float64, known bool) {
+// WearOfModel returns the wear of a SATA SSD whose family in smartctl's database is not given, as by the API of Proxmox VE. It is unknown
+// if it depends on that family, and neither the model nor the names of the attributes show it.
+func WearOfModel(model string, attributes []Attribute) (ratio float64, known bool) {
+	isNamedAsInRaw := func(a Attribute) bool { return namesOfCountsInRaw.MatchString(a.Name) }
+	switch {
+	case modelCountsInRaw.MatchString(model), slices.ContainsFunc(attributes, isNamedAsInRaw):
+		return wearOf("Phison "+model, attributes)
+	case modelCountsInValue.MatchString(model):
+		return wearOf(model, attributes)
+	}
+	return wearOf(model, slices.DeleteFunc(slices.Clone(attributes), dependsOnFamily))
+}
+
+// dependsOnFamily reports whether an attribute gives another life in the families of countsInRaw than in the others. Many of the others
+// leave the raw value at 0 or 1. In the former, such a raw value comes only with a value of 99 or 100.
+func dependsOnFamily(a Attribute) bool {
+	raw, hasRaw := Report{"raw": a.Raw}.Number("raw")
+	isPercentage := hasRaw && raw <= 100 && (raw > 1 || a.Value >= 99)
+	return (a.Name == "SSD_Life_Left" || a.Name == "Remaining_Lifetime_Perc") && isPercentage && raw != a.Value
+}
+
+// wearOf returns the wear of a SATA SSD from its attributes. family has its family and its model. If several attributes give the remaining
+// life, the worst one counts, because some stay at 100 for the whole life of the disk.
+func wearOf(family string, attributes []Attribute) (ratio float64, known bool) {
 	for _, a := range attributes {
 		if left, ok := lifeLeft(family, a); ok {
 			ratio = max(ratio, (100-left)/100)
@@ -89,6 +110,11 @@ var (
 	countsDown = lazyregexp.New(`(?i)samsung|\bMZ7|intel|solidigm|\bSSDSC|plextor|RealSSD`)
 	// countsInRaw matches the families that have the remaining percentage in the raw value. Their normalized value can stay at 100.
 	countsInRaw = lazyregexp.New(`Phison|Silicon Motion`)
+	// namesOfCountsInRaw matches the names that smartctl's database gives to attributes only in these families.
+	namesOfCountsInRaw = lazyregexp.New(`Phison|SiliconMotion|^Bad_Blk_Ct_(Erl/Lat|Lat/Erl)$|^TLC_Writes_32MiB$`)
+	// modelCountsInRaw and modelCountsInValue match common models whose raw value and value add up to 100, in opposite ways.
+	modelCountsInRaw   = lazyregexp.New(`^KINGSTON +SA400`)
+	modelCountsInValue = lazyregexp.New(`^KINGSTON +SUV[45]00`)
 )
 
 // lifeLeft returns the remaining percentage of the endurance from the SMART attribute a. known is false unless the attribute is known to

@@ -1,6 +1,7 @@
 package pvesim
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -105,6 +106,7 @@ func serviceCalls() map[string]handler {
 	return map[string]handler{
 		"GET " + n + "services/{service}/state":    serviceState,
 		"POST " + n + "services/{service}/restart": restartService,
+		"GET " + n + "disks/smart":                 smartData,
 		"GET " + n + "disks/zfs":                   listZFSPools,
 		"GET " + n + "disks/lvmthin":               listThinPools,
 	}
@@ -135,6 +137,20 @@ func restartService(q *call) any {
 			n.blocked = nil
 		}
 	})
+}
+
+// smartData follows PVE::Diskmanage::get_smart_data. An SSD counts as those of Micron do.
+func smartData(q *call) any {
+	d := q.n.findDisk(q.str("disk"))
+	refuseIf(d == nil, 500, "%s is not a valid block device", q.str("disk"))
+	q.runPrograms("smartctl")
+
+	if d.Type == "nvme" {
+		text := fmt.Sprintf("Critical Warning: %s\nPercentage Used: %d%%\n", choose(d.Health == "PASSED", "0x00", "0x08"), 100-d.Wearout)
+		return obj{"type": "text", "health": d.Health, "wearout": d.Wearout, "text": text}
+	}
+	life := obj{"id": "202", "name": "Percent_Lifetime_Remain", "value": d.Wearout, "normalized": d.Wearout, "raw": fmt.Sprint(100 - d.Wearout)}
+	return obj{"type": "ata", "health": d.Health, "attributes": list{life}}
 }
 
 func listZFSPools(q *call) any {
