@@ -48,7 +48,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 	switch {
 	case t.Rows == nil:
 	case s.Remote:
-		t.Note = "The disks of all nodes, read twice a day."
+		t.Note = "The disks of all nodes, read twice a day, and when a bad one is replaced."
 	default:
 		t.Note = "The disks and sensors of " + cmp.Or(s.Reader, "this node") + ". Each node shows its own."
 	}

@@ -49,6 +49,8 @@ const (
 	readSlack = time.Minute
 	// faultInterval is the interval of a cheap fact while it shows a fault.
 	faultInterval = time.Minute
+	// faultMemory is how long that interval outlasts a fault. So one that comes and goes is seen again before its alert has ended.
+	faultMemory = 10 * time.Minute
 	// dueSlack keeps a read from slipping to the next scrape.
 	dueSlack = 2 * time.Second
 	// joinShare is the part of its interval by which a fact is read early if its node is asked anyway. So the facts share one probe.
@@ -74,6 +76,7 @@ type reading[T any] struct {
 	Value T      `json:"value"`
 	Read  moment `json:"read"` // zero until a read has worked
 
+	faultAt time.Time // of the last read whose value has shortened the interval
 	triedAt time.Time // of the last read, if that has failed
 	err     error
 }
@@ -185,6 +188,9 @@ func (v *Values[T]) isDue(n Node, joins bool) bool {
 	}
 
 	every := v.interval(n, last.Value)
+	if now.Sub(last.faultAt).Abs() < faultMemory {
+		every = min(every, faultInterval)
+	}
 	if joins {
 		every -= min(every/joinShare, readSlack)
 	}
@@ -211,12 +217,23 @@ func (v *Values[T]) read(ctx context.Context, api pve.API, n Node, now time.Time
 	defer v.reader.mu.Unlock()
 	switch {
 	case err == nil:
-		v.byNode[n.Name] = &reading[T]{Value: value, Read: moment{At: now, Uptime: n.Uptime}}
+		v.keep(n, value, now)
 	case pve.IsKind(err, pve.NotImplemented):
 		v.fail(n.Name, now, nil)
 	default:
 		v.fail(n.Name, now, err)
 	}
+}
+
+func (v *Values[T]) keep(n Node, value T, now time.Time) {
+	next := &reading[T]{Value: value, Read: moment{At: now, Uptime: n.Uptime}}
+	if last := v.byNode[n.Name]; last != nil {
+		next.faultAt = last.faultAt
+	}
+	if v.interval(n, value) < v.fact.Every {
+		next.faultAt = now
+	}
+	v.byNode[n.Name] = next
 }
 
 func (v *Values[T]) fail(node string, now time.Time, err error) {

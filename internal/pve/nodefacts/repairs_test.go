@@ -3,6 +3,7 @@ package nodefacts_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,6 +23,20 @@ func TestTheRepairOfAPoolShowsWithinAMinute(t *testing.T) {
 	s.play(time.Minute)
 	want(t, "ZFS", fmt.Sprint(s.ZFSPools.Recent()), "map[pve2:[{rpool online}]]")
 	want(t, "thin pools", fmt.Sprint(s.ThinPools.Recent()), "map[pve2:[{pve/data 0.4}]]")
+}
+
+func TestAFaultThatReturnsShowsWithinAMinute(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	for _, health := range []string{"DEGRADED", "ONLINE", "DEGRADED", "ONLINE"} {
+		s.sim.SetZFSPools(2, pvesim.ZFSPool{Name: "rpool", Health: health})
+		s.play(2 * time.Minute)
+		want(t, "the state", s.ZFSPools.Recent()["pve2"][0].State, strings.ToLower(health))
+	}
+
+	s.play(10 * time.Minute)
+	before := s.requests("disks/zfs")
+	s.play(10 * time.Minute)
+	want(t, "requests in 10 quiet minutes", s.requests("disks/zfs")-before, 2)
 }
 
 func TestTheImportOfAMissingPoolShowsWithinFiveMinutes(t *testing.T) {

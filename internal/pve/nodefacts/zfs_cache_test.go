@@ -88,7 +88,7 @@ func TestAnotherNodeGivesTheCachesIfOneFails(t *testing.T) {
 			s.sim.Inject(tt.rule)
 
 			gaps := 0
-			for range 30 {
+			for range 14 { // longer than a value is recent
 				play(time.Minute)
 				if fmt.Sprint(s.ZFSCacheSizes()) != "map[pve1:1 pve2:2 pve3:3]" {
 					gaps++
