@@ -67,6 +67,7 @@ func TestWithOnlyATokenEachIncidentFiresItsAlerts(t *testing.T) {
 			s.startExporter(t)
 			s.startPrometheus(t)
 			s.awaitSeries(t, `count_over_time(ceph_health_status[1h]) >= 3 unless on () ALERTS`)
+			s.awaitSeries(t, allDisksAreRead)
 			s.wantOnPage(t, "lab1: healthy\n")
 
 			if err := tt.fault(s.Cluster); err != nil {
@@ -86,6 +87,8 @@ func TestWithOnlyATokenEachIncidentFiresItsAlerts(t *testing.T) {
 	}
 }
 
+const allDisksAreRead = `count(group by (node) (quorate_disk_info)) == count(pve_node_info)`
+
 func TestWithOnlyATokenSmallSetupsRaiseNothing(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -100,6 +103,7 @@ func TestWithOnlyATokenSmallSetupsRaiseNothing(t *testing.T) {
 			s.startPrometheus(t)
 
 			s.awaitSeries(t, `sum_over_time(pve_cluster_quorum[1h]) >= 3 unless on () (ALERTS or ceph_health_status)`)
+			s.awaitSeries(t, allDisksAreRead)
 			s.wantOnPage(t, "healthy\n")
 		})
 	}

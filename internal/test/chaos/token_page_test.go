@@ -21,7 +21,10 @@ func TestTheTokensPageTellsAStopFromACrash(t *testing.T) {
 	playTokenCases(t, []tokenCase{
 		{name: "a stop is no fault, also after a restart", begin: stops, look: func(r *tokenRun) {
 			restartAt(restart)(r)
-			if r.now > warmUp {
+			switch since := r.now - warmUp - restart; {
+			case since == 0, since == usualInterval: // this exporter has no saved state
+				r.wantHeadline("healthy, but the disks of pve1, pve2, pve3 are not read yet")
+			case r.now > warmUp:
 				r.wantHeadline("healthy")
 			}
 		}},
