@@ -77,6 +77,9 @@ func TestEveryReplyObeysTheSchemasReturns(t *testing.T) {
 				if strings.HasSuffix(path, "/rrddata") {
 					path += "?timeframe=month"
 				}
+				if strings.HasSuffix(path, "/disks/smart") {
+					path += "?disk=/dev/sda"
+				}
 				checkReturn(t, "GET "+m.Path, cl.must(path), returns[m.Path])
 			}
 			t.Logf("version=%s replies=%d", v, n)
