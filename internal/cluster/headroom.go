@@ -46,7 +46,7 @@ func (s State) hasCurrentValues(node string) bool {
 // gives it back on demand. So the share is unknown if the size of the cache is.
 func (s State) MemoryUse(n Node) (share float64, known bool) {
 	cache, isRead := s.Headroom.ZFSCache[n.Name]
-	if !isRead || n.Memory <= 0 || !s.hasCurrentValues(n.Name) {
+	if !isRead || n.Memory <= 0 || n.MemoryUsed <= 0 || !s.hasCurrentValues(n.Name) {
 		return 0, false
 	}
 	return float64(max(n.MemoryUsed-cache, 0)) / float64(n.Memory), true
