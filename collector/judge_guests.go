@@ -16,8 +16,9 @@ const excusedByFailover = "failover"
 
 var (
 	guestDown = NewGauge("quorate_guest_down",
-		"1 for a guest that has been in quorate_guest_off_timestamp_seconds for 30 s, with the cause ha, onboot, oom_kill or interrupted. "+
-			"0 before and for 10 minutes after that, with the tag no-alert, and while it is in quorate_guest_excused.", "node", "id", "name")
+		"1 for a guest that has been in quorate_guest_off_timestamp_seconds for 30 s, with the cause ha, onboot, oom_kill or interrupted, "+
+			"or with node_lost after a failed start on another node. 0 before and for 10 minutes after that, with the tag no-alert, and while it "+
+			"is in quorate_guest_excused.", "node", "id", "name")
 	guestExcused = NewGauge("quorate_guest_excused",
 		"1 for a guest that other exporters can wrongly report as down. Either its process runs, and Proxmox VE has an old status. Or it may "+
 			"wait for its start: its node has booted less than 15 minutes ago, and still runs a task, such as Start all. "+
@@ -40,8 +41,10 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 	j.outages.Observe(now, ongoing, boots)
 
 	mayBeOff := map[string]bool{}
+	failsOnNewNode := map[string]bool{}
 	for _, g := range tracked {
 		mayBeOff[g.ID.Label()] = g.NoAlert
+		failsOnNewNode[g.ID.Label()] = g.FailsOnNewNode
 	}
 	starting := f.nodesThatStartGuests(now)
 	excused := f.excusedGuests(starting)
@@ -55,7 +58,7 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 	tasks := f.By(tasksRunning.Name, "node")
 	for outage, since := range f.Each(guestOffAt.Name) {
 		node, id := outage.Label("node"), outage.Label("id")
-		if !faults.Cause(outage.Label("cause")).IsFault() {
+		if !faults.Cause(outage.Label("cause")).IsFault() && !failsOnNewNode[id] {
 			continue
 		}
 

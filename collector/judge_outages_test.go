@@ -194,3 +194,16 @@ func TestANodeThatOmitsTheCopiesKeepsOnlyTheOutagesThatItHasWitnessed(t *testing
 	(&ring{self: "pve1"}).omitFaultsOfOthers(f)
 	wantJudged(t, f, guestOutage, "id", map[string]float64{"qemu/100": 1, "qemu/200": 1})
 }
+
+func TestAGuestOfALostNodeIsDownOnlyIfItFailsOnItsNewNode(t *testing.T) {
+	now := time.Now()
+	var m Metrics
+	for _, id := range []string{"qemu/100", "qemu/101"} {
+		m.Add(guestOffAt, float64(now.Add(-time.Hour).Unix()), "pve1", id, "", string(faults.NodeLost))
+	}
+	tracked := faults.Facts{Off: []faults.OffGuest{{ID: vmID(100), FailsOnNewNode: true}, {ID: vmID(101)}}}
+
+	var judged Metrics
+	NewJudge(now).Observe(&judged, now, factsOf(&m), &tracked)
+	wantJudged(t, factsOf(&judged), guestDown, "id", map[string]float64{"qemu/100": 1})
+}

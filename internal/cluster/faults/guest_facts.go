@@ -24,6 +24,8 @@ type OffGuest struct {
 	Cause      Cause
 	Since      time.Time // since when the guest is off; zero if the outage has ended
 	NoAlert    bool      // it has the tag no-alert
+	// FailsOnNewNode is true if the guest was taken over from a lost node, and has not run although a task has tried to start it.
+	FailsOnNewNode bool
 }
 
 // AddTo adds a guest that is still off to s.Ended or s.Missing. It leaves out the causes that the verdict finds without the
@@ -34,7 +36,9 @@ func (g OffGuest) AddTo(s *cluster.State) {
 	case g.Since.IsZero():
 	case g.Cause == Ended:
 		s.Ended = append(s.Ended, end)
-	case g.Cause == StartsAtBoot, g.Cause == Interrupted && s.Remote: // a remote state has no pager, whose alert would name the guest
+	case g.Cause == StartsAtBoot, g.FailsOnNewNode:
+		s.Missing = append(s.Missing, end)
+	case g.Cause == Interrupted && s.Remote: // a remote state has no pager, whose alert would name the guest
 		s.Missing = append(s.Missing, end)
 	}
 }
@@ -64,6 +68,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 			off := OffGuest{ID: id, Name: cmp.Or(g.Off.Name, g.Name), Node: g.Node, Cause: g.Off.Cause, NoAlert: g.NoAlert}
 			if g.Off.isOngoing() {
 				off.Since = g.Off.Since
+				off.FailsOnNewNode = g.Own.cause() == NodeLost && g.Off.Cause == NodeLost && !s.IsOffline(g.Node)
 			}
 			f.Off = append(f.Off, off)
 		}

@@ -42,6 +42,8 @@ type outage struct {
 
 func (o outage) isOngoing() bool { return o.Cause != "" && o.Until.IsZero() }
 
+func (o outage) isWithLostNode() bool { return o.isOngoing() && o.Cause == NodeLost }
+
 // A Cause says why it is reported that a guest is off: why the guest should run, or how it has ended.
 type Cause string
 
@@ -286,7 +288,7 @@ func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 
 // causeOf returns the Cause to report if the guest is off, or "" if the guest is allowed to be off. Each node can decide that for an HA
 // guest, and for a guest that was lost with its node. For other guests, only their own node can.
-func (t *Tracker) causeOf(id pve.GuestID, g guest, r Reading) Cause {
+func (t *Tracker) causeOf(id pve.GuestID, g guest, s status, r Reading) Cause {
 	switch {
 	case r.hasLeft(id, g):
 		return ""
@@ -296,7 +298,7 @@ func (t *Tracker) causeOf(id pve.GuestID, g guest, r Reading) Cause {
 		return UnderHA
 	case g.HA != "":
 		return ""
-	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At) && !r.knowsEndOf(g):
+	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At) && !r.knowsEndOf(g, s):
 		return NodeLost
 	}
 	return g.Own.cause()
@@ -341,7 +343,7 @@ func (r Reading) isRebootOver(g guest, agent pve.HALRM) bool {
 // its current status.
 func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pve.HAService, r Reading) outage {
 	now := r.State.At
-	cause := t.causeOf(id, g, r)
+	cause := t.causeOf(id, g, s, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
 	hasEnded := g.Ran || g.Own.EndedBy != "" || cause == StartsAtBoot && r.wasStartedLongAgo(g)
 
@@ -362,7 +364,7 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pv
 		if d := t.memory.Absent[g.Node]; cause == NodeLost && d.Fate == cluster.Alive && o.Since.Equal(d.At) {
 			o.Since = cmp.Or(t.memory.Silent[g.Node], d.At)
 		}
-	case cause == Interrupted, cause == NodeLost, isMissing && isOverdue:
+	case cause == Interrupted && !g.Own.hasStartAfterEnd(), cause == NodeLost, isMissing && isOverdue:
 		// An outage begins.
 		o = outage{Since: cmp.Or(t.lossTimeOf(before), g.Own.EndedAt, due), Cause: cause}
 	case isMissing && r.State.HasQuorum():
@@ -402,7 +404,7 @@ func (t *Tracker) isLostWithNode(g guest, now time.Time) bool {
 	if g.Ran && t.memory.Absent[g.Node].How == cluster.Failed {
 		return true
 	}
-	return g.Off.isOngoing() && g.Off.Cause == NodeLost && now.Sub(g.Off.Since) < guestEndRetention
+	return g.Off.isWithLostNode() && now.Sub(g.Off.Since) < guestEndRetention
 }
 
 // lossTimeOf returns when a running guest was lost with its node. It returns zero if the guest was not lost, or if the time is unknown.
