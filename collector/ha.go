@@ -78,6 +78,7 @@ var haStateNumbers = haServiceNumbers.only(metricname.PVEHAServiceFailedStarts)
 func HASpec() Spec {
 	// The buckets are dense where failovers usually end: after about 140 s, or 200 s if the HA master was on the lost node.
 	durations := newDurationHistogram(haFailoverDuration, 60, 90, 120, 150, 180, 210, 240, 300, 420, 600, 900, 1800, 3600)
+	var failovers openFailovers
 	return Spec{
 		Name: "ha", Scope: Cluster,
 		Help: "High availability in Proxmox VE: states of nodes and guests, activity of the HA manager, fencing and failovers.",
@@ -103,7 +104,7 @@ func HASpec() Spec {
 			for id, d := range v.Counts.InProgress {
 				m.Add(haInProgress, d.Seconds(), id)
 			}
-			for _, c := range withOpenFailovers(s.Open, v.Counts.Conditions) {
+			for _, c := range failovers.addTo(v.Counts.Conditions, s.Open, v.HA.At) {
 				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)
 			}
 

@@ -2,6 +2,7 @@ package collector
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster/faults"
@@ -9,11 +10,23 @@ import (
 	"github.com/quorate/quorate/internal/pve/hawatch"
 )
 
-// withOpenFailovers returns the conditions of HA, and the condition "lost" of each guest for which only an earlier exporter has seen it.
+// openFailovers follows the failovers whose start only an earlier exporter has seen. Its zero value works, and is safe for concurrent use.
+type openFailovers struct {
+	mu      sync.Mutex
+	endedAt map[hawatch.Subject]time.Time
+}
+
+// addTo returns the conditions of HA, and the condition "lost" of each guest for which only an earlier exporter has seen it.
 // Once HA has given up on a guest, its status no longer shows the lost node. open may be nil.
-func withOpenFailovers(open *faults.Open, all []hawatch.Condition) []hawatch.Condition {
+func (o *openFailovers) addTo(all []hawatch.Condition, open *faults.Open, now time.Time) []hawatch.Condition {
 	if open == nil || all == nil {
 		return all
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.endedAt == nil {
+		o.endedAt = map[hawatch.Subject]time.Time{}
 	}
 
 	var begun []faults.Fault
@@ -37,21 +50,34 @@ func withOpenFailovers(open *faults.Open, all []hawatch.Condition) []hawatch.Con
 		if hasLost[f.Object] {
 			return pve.Bool{Known: true}
 		}
-		// Without a 0, the rules keep the last value for 90 s. The alert would then end during the next start of the guest.
 		if !hasAny[f.Object] {
-			all = append(all, lostCondition(*f, 0))
+			o.endedAt[lostSubject(*f)] = now
 		}
 		return pve.Bool{V: hasAny[f.Object], Known: true}
 	})
 
 	for _, f := range counted {
 		if c, isGivenUp := givenUp[f.Object]; isGivenUp && !hasLost[f.Object] {
-			all = append(all, lostCondition(f, c.Lasted))
+			all = append(all, hawatch.Condition{Subject: lostSubject(f), Lasted: c.Lasted})
+		}
+	}
+	return o.addEnds(all, now)
+}
+
+// addEnds adds the value 0 for each failover that has just ended. Without it, the rules keep the last value for 90 s, and the alert would
+// end during the next start of the guest. The 0 stays for some time, because not each read is a scrape.
+func (o *openFailovers) addEnds(all []hawatch.Condition, now time.Time) []hawatch.Condition {
+	for subject, at := range o.endedAt {
+		isListed := slices.ContainsFunc(all, func(c hawatch.Condition) bool { return c.Subject == subject })
+		if isListed || now.Sub(at).Abs() > hawatch.EndedRetention {
+			delete(o.endedAt, subject)
+		} else {
+			all = append(all, hawatch.Condition{Subject: subject})
 		}
 	}
 	return all
 }
 
-func lostCondition(f faults.Fault, lasted time.Duration) hawatch.Condition {
-	return hawatch.Condition{Subject: hawatch.Subject{Kind: hawatch.KindLost, ID: f.Object, Node: f.Node}, Lasted: lasted}
+func lostSubject(f faults.Fault) hawatch.Subject {
+	return hawatch.Subject{Kind: hawatch.KindLost, ID: f.Object, Node: f.Node}
 }

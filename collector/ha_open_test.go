@@ -29,13 +29,14 @@ func TestAFailedFailoverKeepsItsLostNodeAcrossARestart(t *testing.T) {
 		{"it has run", healthy, ""},
 		{"the exporter sees the end of the failover", conditions{of(hawatch.KindLost, "pve2", 0), inError}, ""},
 	} {
+		var failovers openFailovers
 		open := faults.NewOpen(time.Now)
-		withOpenFailovers(open, conditions{of(hawatch.KindLost, "pve2", time.Minute)})
-		withOpenFailovers(open, tt.between)
+		failovers.addTo(conditions{of(hawatch.KindLost, "pve2", time.Minute)}, open, time.Now())
+		failovers.addTo(tt.between, open, time.Now())
 
 		got := ""
-		for _, c := range withOpenFailovers(open, conditions{inError}) {
-			if c.Kind == hawatch.KindLost {
+		for _, c := range failovers.addTo(conditions{inError}, open, time.Now()) {
+			if c.Kind == hawatch.KindLost && c.Lasted > 0 {
 				got += c.Node
 			}
 		}
@@ -45,13 +46,31 @@ func TestAFailedFailoverKeepsItsLostNodeAcrossARestart(t *testing.T) {
 	}
 }
 
-func TestTheEndOfAFailoverFromBeforeARestartIsReported(t *testing.T) {
+// A request for the status page can be the first read after the end.
+func TestEachReadOfTwoMinutesShowsTheEndOfAFailoverFromBeforeARestart(t *testing.T) {
 	lost := hawatch.Subject{Kind: hawatch.KindLost, ID: "qemu/100", Node: "pve2"}
+	now := time.Now()
 	open := faults.NewOpen(time.Now)
-	withOpenFailovers(open, []hawatch.Condition{{Subject: lost, Lasted: time.Minute}})
+	var failovers openFailovers
+	failovers.addTo([]hawatch.Condition{{Subject: lost, Lasted: time.Minute}}, open, now)
 
 	disabled := []hawatch.Condition{{Subject: hawatch.Subject{Kind: hawatch.KindError, ID: "qemu/100"}}}
-	if got := withOpenFailovers(open, disabled); !slices.Contains(got, hawatch.Condition{Subject: lost}) {
-		t.Errorf("the conditions %v lack the end of %v", got, lost)
+	for _, after := range []time.Duration{0, time.Second, 2 * time.Minute, 3 * time.Minute} {
+		got := failovers.addTo(disabled, open, now.Add(after))
+		if hasEnd := slices.Contains(got, hawatch.Condition{Subject: lost}); hasEnd != (after <= 2*time.Minute) {
+			t.Errorf("%s after the end, the conditions are %v", after, got)
+		}
+	}
+}
+
+func TestANewFailoverReplacesTheEndOfAnOldOne(t *testing.T) {
+	lost := []hawatch.Condition{{Subject: hawatch.Subject{Kind: hawatch.KindLost, ID: "qemu/100", Node: "pve2"}, Lasted: time.Minute}}
+	open := faults.NewOpen(time.Now)
+	var failovers openFailovers
+	failovers.addTo(lost, open, time.Now())
+	failovers.addTo([]hawatch.Condition{}, open, time.Now())
+
+	if got := failovers.addTo(lost, open, time.Now()); !slices.Equal(got, lost) {
+		t.Errorf("got %v, want %v", got, lost)
 	}
 }

@@ -43,8 +43,8 @@ type Condition struct {
 }
 
 const (
-	// haEndedRetention is how long a condition that is over is still reported, so that a scrape sees that it has ended.
-	haEndedRetention = 2 * time.Minute
+	// EndedRetention is how long a condition that is over is still reported, so that a scrape sees that it has ended.
+	EndedRetention = 2 * time.Minute
 	// haSettleTime applies to conditions that wait for a pmxcfs lock: after a node has joined or left, their timers stay reset for this
 	// time. It is long enough for a scrape to see the reset.
 	haSettleTime = time.Minute
@@ -128,7 +128,7 @@ func (c *haConditions) observe(s haSnapshot) {
 			c.timers[subject] = haTimer{ended: c.at}
 		}
 	}
-	maps.DeleteFunc(c.timers, func(_ Subject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > haEndedRetention })
+	maps.DeleteFunc(c.timers, func(_ Subject, t haTimer) bool { return !t.ended.IsZero() && c.at.Sub(t.ended) > EndedRetention })
 }
 
 // observeHeartbeats updates the heartbeats of the manager and the LRMs, and records when a node has joined or left.
