@@ -33,7 +33,8 @@ type Judge struct {
 	ceph    cephMemory
 	outages *faults.OutageWatch
 
-	downSince map[string]time.Time // since when quorate_guest_down is 1, by the ID of the guest
+	downSince map[string]time.Time     // since when quorate_guest_down is 1, by the ID of the guest
+	excuses   map[string]faults.Reason // why quorate_guest_down is 0 for a guest that is off, by its ID
 }
 
 // NewJudge returns the Judge of an exporter that starts at a time.
@@ -73,6 +74,9 @@ func (s *Scrape) judged(f Facts) (m Metrics) {
 
 	now := s.exporter.opts.Now()
 	s.exporter.judge.Observe(&m, now, f, tracked)
+	if tracked != nil {
+		s.exporter.decisions.report(s.exporter.sources.Faults, s.exporter.judge)
+	}
 	m.addUnexpectedBoots(now, f, s.metrics.remote)
 	return m
 }

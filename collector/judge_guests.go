@@ -2,6 +2,7 @@ package collector
 
 import (
 	"cmp"
+	"maps"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -13,6 +14,15 @@ const minGuestAlertTime = 2 * time.Minute
 
 // excusedByFailover is the label reason of a guest that is off, and that the alert about its failover reports.
 const excusedByFailover = "failover"
+
+// Why a guest that is off although it should run does not count as down.
+const (
+	reasonNoAlertTag  faults.Reason = "it has the tag no-alert"
+	reasonHasProcess  faults.Reason = "its process runs, and Proxmox VE has an old status"
+	reasonNodeStarts  faults.Reason = "its node has booted less than 15 minutes ago, and still runs a task, such as Start all"
+	reasonInFailover  faults.Reason = "the alert about its failover reports it"
+	reasonUnconfirmed faults.Reason = "it has been seen off for less than 30 s"
+)
 
 var (
 	guestDown = NewGauge("quorate_guest_down",
@@ -40,10 +50,12 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 	}
 	j.outages.Observe(now, ongoing, boots)
 
-	mayBeOff := map[string]bool{}
+	tagged := map[string]faults.Reason{}
 	failsOnNewNode := map[string]bool{}
 	for _, g := range tracked {
-		mayBeOff[g.ID.Label()] = g.NoAlert
+		if g.NoAlert {
+			tagged[g.ID.Label()] = reasonNoAlertTag
+		}
 		failsOnNewNode[g.ID.Label()] = g.FailsOnNewNode
 	}
 	starting := f.nodesThatStartGuests(now)
@@ -54,6 +66,7 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 
 	failovers := f.failovers()
 	downSince := map[string]time.Time{}
+	j.excuses = map[string]faults.Reason{}
 	overdue = outages{}
 	tasks := f.By(tasksRunning.Name, "node")
 	for outage, since := range f.Each(guestOffAt.Name) {
@@ -62,7 +75,8 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 			continue
 		}
 
-		hasExcuse := mayBeOff[id] || excused[id] || starting[node]
+		excuse := cmp.Or(tagged[id], excused[id], starting[node])
+		hasExcuse := excuse != ""
 		offFor := now.Sub(time.Unix(int64(since), 0))
 		_, knowsExcuses := tasks[node]
 		if since > 0 && offFor > faults.GuestDownDelay && !j.outages.IsConfirmed(id) && knowsExcuses && !hasExcuse {
@@ -74,11 +88,14 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 		mayHaveAlert := now.Sub(reportedAt) >= minGuestAlertTime // an excuse would end that alert
 		if isDown && since > 0 && !mayHaveAlert && failovers[id].explainsOutage(offFor) {
 			m.Add(guestExcused, 1, id, excusedByFailover)
+			excuse = reasonInFailover
 			isDown = false
 		}
 
 		if isDown {
 			downSince[id] = reportedAt
+		} else if since > 0 {
+			j.excuses[id] = cmp.Or(excuse, reasonUnconfirmed)
 		}
 		m.Add(guestDown, boolean(isDown), node, id, outage.Label("name"))
 	}
@@ -86,31 +103,38 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 	return overdue
 }
 
-// nodesThatStartGuests returns the nodes whose guests may wait for their turn to start.
-func (f Facts) nodesThatStartGuests(now time.Time) map[string]bool {
+// addExcuses adds why each guest that was off in the last scrape does not count as down, by its ID.
+func (j *Judge) addExcuses(all map[string]faults.Reason) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	maps.Copy(all, j.excuses)
+}
+
+// nodesThatStartGuests returns the nodes whose guests may wait for their turn to start, with that excuse.
+func (f Facts) nodesThatStartGuests(now time.Time) map[string]faults.Reason {
 	boots := f.By(bootTime.Name, "node")
-	starting := map[string]bool{}
+	starting := map[string]faults.Reason{}
 	for tasks, count := range f.Each(tasksRunning.Name) {
 		node := tasks.Label("node")
 		if boot, known := boots[node]; known && cluster.StartsGuests(now.Sub(time.Unix(int64(boot), 0)), count > 0) {
-			starting[node] = true
+			starting[node] = reasonNodeStarts
 		}
 	}
 	return starting
 }
 
-// excusedGuests returns the IDs of the guests that have a process despite their status, or are on one of the nodes in starting.
-func (f Facts) excusedGuests(starting map[string]bool) map[string]bool {
-	excused := map[string]bool{}
+// excusedGuests returns, by ID, the excuses of the guests that have a process despite their status, or are on one of the nodes in starting.
+func (f Facts) excusedGuests(starting map[string]faults.Reason) map[string]faults.Reason {
+	excused := map[string]faults.Reason{}
 	for g, hasProcess := range f.Each(guestProcessUp.Name) {
 		if hasProcess == 1 {
-			excused[g.Label("id")] = true
+			excused[g.Label("id")] = reasonHasProcess
 		}
 	}
 
 	for g := range f.Each(pveOnBoot.Name) { // it has each guest of the node, also without the API
-		if starting[g.Label("node")] {
-			excused[g.Label("id")] = true
+		if excuse, isStarting := starting[g.Label("node")]; isStarting {
+			excused[g.Label("id")] = excuse
 		}
 	}
 	return excused

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -17,6 +18,7 @@ import (
 type judgedCluster struct {
 	sixNodes
 	apiFails, osdIsUp bool
+	log               *slog.Logger // may be nil
 }
 
 func (c *judgedCluster) ClusterStatus(context.Context) (pve.Members, error) {
@@ -56,8 +58,9 @@ func (c *judgedCluster) start(t *testing.T) func(Filter) Facts {
 		return s, err
 	}
 
+	log := cmp.Or(c.log, slog.New(slog.DiscardHandler))
 	e, err := NewExporter([]Spec{CorosyncSpec(), PVESpec(), HASpec(), CephSpec(), FaultsSpec()}, sources,
-		Options{Clusters: ScopeAll, Timeout: time.Minute, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }})
+		Options{Clusters: ScopeAll, Timeout: time.Minute, Log: log, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,6 +56,7 @@ type Exporter struct {
 	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
 	states     seenStates
 	judge      *Judge
+	decisions  decisionLog
 
 	replicationFaults, backupFaults *recentFaults
 }
@@ -77,6 +78,7 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	}
 
 	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewJudge(o.Now())}
+	e.decisions.log = o.Log
 	e.replicationFaults = newRecentFaults(src.Open, faults.FailedReplication)
 	e.backupFaults = newRecentFaults(src.Open, faults.OverdueBackup)
 	for _, s := range specs {

@@ -15,6 +15,7 @@
 // Open has the faults whose start only an earlier exporter has seen, and Silences the nodes whose pvestatd reports nothing.
 //
 // The package does no I/O and starts no goroutines. The exporter calls the Tracker, Open and Silences, and saves their Memory.
+// For its debug log, it asks the Tracker for its Decisions.
 //
 // # Terms
 //

@@ -68,7 +68,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 			off := OffGuest{ID: id, Name: cmp.Or(g.Off.Name, g.Name), Node: g.Node, Cause: g.Off.Cause, NoAlert: g.NoAlert}
 			if g.Off.isOngoing() {
 				off.Since = g.Off.Since
-				off.FailsOnNewNode = g.Own.cause() == NodeLost && g.Off.Cause == NodeLost && !s.IsOffline(g.Node)
+				off.FailsOnNewNode = g.failsOnNewNode(s)
 			}
 			f.Off = append(f.Off, off)
 		}

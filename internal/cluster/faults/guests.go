@@ -28,6 +28,15 @@ type guest struct {
 // without quorum.
 func (g guest) staysOn(node string) bool { return g.Node == node && g.HA == "" }
 
+// failsOnNewNode reports whether the guest was taken over from a lost node, and has not run although a task has tried to start it.
+func (g guest) failsOnNewNode(s cluster.State) bool {
+	return g.Off.isWithLostNode() && g.Own.cause() == NodeLost && !s.IsOffline(g.Node)
+}
+
+func (g guest) hasOwnAlert(s cluster.State) bool {
+	return g.Off.isOngoing() && g.Off.Cause.IsFault() || g.failsOnNewNode(s)
+}
+
 // An outage is a time in which a guest does not run, although nobody has stopped it.
 type outage struct {
 	Since time.Time `json:"since"`
@@ -76,6 +85,7 @@ func (t *Tracker) observeGuests(r Reading) {
 	all, listed := t.listGuests(r)
 	t.noteBackups(r)
 	services := r.managedServices()
+	clear(t.excuses)
 
 	for id, g := range all {
 		service := services[id.String()]
@@ -111,7 +121,16 @@ func (t *Tracker) observeGuests(r Reading) {
 			g.Own.Wish = wishRun
 		}
 
-		g.Off = t.outageOf(id, g, before[id], status, service, r)
+		cause, whyAllowed := t.causeOf(id, g, status, r)
+		g.Off = t.outageOf(id, g, before[id], cause, status, service, r)
+		switch {
+		case status == running, shown.IsOn() && status == unknown, g.hasOwnAlert(r.State):
+		case cause == "":
+			t.excuses[id] = whyAllowed
+		default:
+			t.excuses[id] = r.whyNotDown(g, cause, status, service)
+		}
+
 		g.Ran = t.hasRun(g, shown)
 		if g.Ran {
 			g.Stopped = time.Time{}
@@ -286,22 +305,24 @@ func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 	return g.Ran
 }
 
-// causeOf returns the Cause to report if the guest is off, or "" if the guest is allowed to be off. Each node can decide that for an HA
+// causeOf returns the Cause to report if the guest is off, or else why it is allowed to be off. Each node can decide that for an HA
 // guest, and for a guest that was lost with its node. For other guests, only their own node can.
-func (t *Tracker) causeOf(id pve.GuestID, g guest, s status, r Reading) Cause {
+func (t *Tracker) causeOf(id pve.GuestID, g guest, s status, r Reading) (Cause, Reason) {
 	switch {
 	case r.hasLeft(id, g):
-		return ""
+		return "", reasonLeftNode
 	case r.isDisarmed() && g.Own.Wish == wishStop: // while HA is disarmed, a task can stop an HA guest on purpose
-		return ""
+		return "", reasonStoppedDisarmed
 	case g.HA == pve.HARequestStarted:
-		return UnderHA
+		return UnderHA, ""
 	case g.HA != "":
-		return ""
+		return "", reasonNotRequested
 	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At) && !r.knowsEndOf(g, s):
-		return NodeLost
+		return NodeLost, ""
+	case g.Own.cause() != "":
+		return g.Own.cause(), ""
 	}
-	return g.Own.cause()
+	return "", r.whyMayBeOff(id, g)
 }
 
 func (r Reading) isDisarmed() bool { return r.HA != nil && r.HA.Arming == pve.HADisarmed }
@@ -339,11 +360,10 @@ func (r Reading) isRebootOver(g guest, agent pve.HALRM) bool {
 	return hasExited && !hasRunInThisBoot
 }
 
-// outageOf returns the outage of a guest after a reading. g is the guest's updated record, before its record from the last reading, and s
-// its current status.
-func (t *Tracker) outageOf(id pve.GuestID, g, before guest, s status, service pve.HAService, r Reading) outage {
+// outageOf returns the outage of a guest after a reading. g is the guest's updated record, before its record from the last reading, cause
+// the result of causeOf, and s its current status.
+func (t *Tracker) outageOf(id pve.GuestID, g, before guest, cause Cause, s status, service pve.HAService, r Reading) outage {
 	now := r.State.At
-	cause := t.causeOf(id, g, s, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
 	hasEnded := g.Ran || g.Own.EndedBy != "" || cause == StartsAtBoot && r.wasStartedLongAgo(g)
 

@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -15,11 +14,18 @@ import (
 type departure struct {
 	At     time.Time         `json:"at,omitzero"`
 	How    cluster.Departure `json:"how,omitempty"`
+	Why    Reason            `json:"why,omitempty"`    // saved, because a user restarts the exporter to get the debug log
 	Guests int               `json:"guests,omitempty"` // how many guests ran on the node
 	Fate   cluster.Life      `json:"fate,omitempty"`   // whether the node still answered on Ceph's networks after it left
 
 	// RanOutside is set by a remote exporter if the node has answered without quorum since.
 	RanOutside bool `json:"ranOutside,omitempty"`
+}
+
+func (d departure) judged(how cluster.Departure, why Reason) departure {
+	d.How = how
+	d.Why = why
+	return d
 }
 
 const (
@@ -53,7 +59,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 
 	absent := t.departuresFromRing(now, before, paused)
 	t.noteLeftRing(absent)
-	maps.DeleteFunc(t.leftByTasks, func(node string, _ cluster.Departure) bool { return isMember(s, node) })
+	maps.DeleteFunc(t.leftByTasks, func(node string, _ Departure) bool { return isMember(s, node) })
 	if (paused || restarted) && s.Ring.V.Sequence != t.memory.Ring { // an absent node can have been back in between
 		clear(t.leftByTasks)
 	}
@@ -85,8 +91,6 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, paused bool) map[string]departure {
 	// A recorded failure is uncertain if the ring has changed unobserved: the failed node can have come back and been shut down since.
 	missedChange := before.Members == nil && t.ring.Ring.V.Sequence != t.memory.Ring
-	// It is also uncertain without quorum, because this node may be the one that has failed.
-	cannotConfirmFailure := missedChange || !t.ring.Quorate
 
 	absent := map[string]departure{}
 	for _, m := range t.ring.Members {
@@ -101,11 +105,16 @@ func (t *Tracker) departuresFromRing(now time.Time, before corosync.Snapshot, pa
 			// A shutdown is assumed if no token was lost. But a token can have been lost unnoticed during the pause, so the kind of the
 			// departure is unknown.
 			if paused && d.How == cluster.ShutDown {
-				d.How = ""
+				d = d.judged("", reasonRingUnwatched)
 			}
 		}
-		if d.How == cluster.Failed && cannotConfirmFailure {
-			d.How = ""
+
+		switch {
+		case d.How != cluster.Failed:
+		case missedChange:
+			d = d.judged("", reasonRingUnwatched)
+		case !t.ring.Quorate:
+			d = d.judged("", reasonOwnQuorumLost)
 		}
 		absent[m.Name] = d
 	}
@@ -151,11 +160,11 @@ func (t *Tracker) departureAt(now time.Time) departure {
 		// The node failed when the token stalled. But on a bad network the token can have been late for minutes before that, so go back at
 		// most as long as corosync needs to drop a node.
 		earliest := t.tokenLostAt.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringFormationTimeout)
-		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed}
+		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed, Why: reasonTokenLost}
 	case totem.SinceToken.Known:
-		return departure{At: now, How: cluster.ShutDown}
+		return departure{At: now, How: cluster.ShutDown, Why: reasonNoTokenLost}
 	}
-	return departure{At: now}
+	return departure{At: now, Why: reasonNoTokenData}
 }
 
 func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.Compare) }
@@ -176,7 +185,7 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 		// A status from well after the departure shows that the node was back in the cluster while this exporter did not watch.
 		const margin = 2 * time.Minute
 		if lrm.Updated.Sub(d.At) > margin {
-			t.memory.Absent[lrm.Node] = departure{At: lrm.Updated}
+			t.memory.Absent[lrm.Node] = departure{At: lrm.Updated, Why: reasonWasBack}
 			t.changes++
 			continue
 		}
@@ -186,8 +195,7 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 		couldWrite := t.memory.QuorumLost.IsZero() || !d.At.After(t.memory.QuorumLost)
 		wasActiveUntilDeparture := lrm.Mode == pve.LRMModeActive && d.At.Sub(lrm.Updated) < pve.HADeadAfter
 		if d.How == cluster.ShutDown && couldWrite && wasActiveUntilDeparture {
-			d.How = cluster.Failed
-			t.memory.Absent[lrm.Node] = d
+			t.memory.Absent[lrm.Node] = d.judged(cluster.Failed, reasonAgentActive)
 			t.changes++
 		}
 	}
@@ -205,7 +213,7 @@ func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 		a := cluster.Absence{Node: n.Name}
 		if watches || r.State.Remote {
 			a.Since = t.memory.Absent[n.Name].At
-			a.How = cmp.Or(t.memory.Absent[n.Name].How, t.leftByTasks[n.Name])
+			a.How = t.departureOf(n.Name).How
 		}
 		a.Life = t.lifeOf(a, r)
 		all = append(all, a)

@@ -47,11 +47,12 @@ func (t *Tracker) explainAbsences(r Reading) {
 			d = departure{}
 		}
 
-		var how cluster.Departure
-		if t.hasLeftInOrder(node, d.At, agent, signs, r) {
-			how = cluster.ShutDown
+		inOrder, why := t.hasLeftInOrder(node, d.At, agent, signs, r)
+		left := Departure{Why: why}
+		if inOrder {
+			left.How = cluster.ShutDown
 		}
-		t.leftByTasks[node] = how
+		t.leftByTasks[node] = left
 	}
 }
 
@@ -69,11 +70,11 @@ func (d departure) isOutdated(agent pve.HALRM, signs pve.ShutdownSigns, now time
 	return !d.At.IsZero() && lastSign.Sub(d.At) > maxReadingGap && !isAhead(lastSign, now)
 }
 
-// hasLeftInOrder reports whether a node was shut down. seenAt is when it has left, or zero if that was not seen.
+// hasLeftInOrder reports whether a node was shut down, and why. seenAt is when it has left, or zero if that was not seen.
 //
 // A shutdown has two signs: the task stopall, and then a new mode of the HA agent (LRM.pm, shutdown_request). The API has the mode only if
 // HA was ever used. A user can also cause either sign alone, so one is enough only if no guest was left running.
-func (t *Tracker) hasLeftInOrder(node string, seenAt time.Time, agent pve.HALRM, signs pve.ShutdownSigns, r Reading) bool {
+func (t *Tracker) hasLeftInOrder(node string, seenAt time.Time, agent pve.HALRM, signs pve.ShutdownSigns, r Reading) (bool, Reason) {
 	left := cmp.Or(seenAt, latest(agent.Updated, signs.LastTask))
 	hasStoppedAll := signs.StoppedAllBefore(left)
 	mode := agent.Mode
@@ -84,24 +85,41 @@ func (t *Tracker) hasLeftInOrder(node string, seenAt time.Time, agent pve.HALRM,
 	ran, unseen := t.guestsLeftOn(node, left, signs, r)
 	switch mode {
 	case pve.LRMModeShutdown:
-		return true
+		return true, reasonAgentShutdown
 	case pve.LRMModeRestart: // also after `systemctl stop pve-ha-lrm`
-		return hasStoppedAll || ran+unseen == 0
+		if hasStoppedAll {
+			return true, reasonStoppedAll
+		}
+		return judgeByGuestsLeft(ran + unseen)
 	case pve.LRMModeMaintenance: // a shutdown does not change it
 		if !hasStoppedAll {
-			return ran+unseen == 0
+			return judgeByGuestsLeft(ran + unseen)
 		}
 	case pve.LRMModeActive, pve.LRMModeDisarm:
 		// Without quorum, the agent cannot write the new mode. So only a status from after stopall shows that the node stayed up.
 		if !agent.Updated.Before(signs.StoppedAll) {
-			return false
+			return false, reasonAgentStayedUp
 		}
 	}
 
 	if seenAt.IsZero() && mode == "" { // stopall can have been a bulk shutdown long before the loss
 		ran += unseen
 	}
-	return hasStoppedAll && (ran == 0 || signs.Stops == nil)
+	switch {
+	case !hasStoppedAll:
+		return false, reasonNoStopAll
+	case ran > 0 && signs.Stops != nil:
+		return false, reasonGuestsLeft
+	}
+	return true, reasonStoppedAll
+}
+
+// judgeByGuestsLeft is hasLeftInOrder for a node whose only sign of a shutdown is the mode of its HA agent.
+func judgeByGuestsLeft(guests int) (bool, Reason) {
+	if guests > 0 {
+		return false, reasonGuestsLeft
+	}
+	return true, reasonAgentStopped
 }
 
 // guestsLeftOn counts the guests of an offline node that no task has tried to stop: those that ran, and those that were never seen.

@@ -33,7 +33,8 @@ type Tracker struct {
 	parts       partWatch
 	// leftByTasks has what the tasks show about absent nodes whose departure corosync has not shown. It is not saved, because a node can
 	// come back and fail while the exporter is down.
-	leftByTasks map[string]cluster.Departure
+	leftByTasks map[string]Departure
+	excuses     map[pve.GuestID]Reason // of the last reading; see Decisions
 
 	remoteReadAt map[string]time.Time // ownReadAt of each node, in a remote exporter
 	onlineAt     map[string]time.Time // when a remote exporter last read each node as online
@@ -64,7 +65,8 @@ func New(saved []byte, now time.Time) (*Tracker, error) {
 	t := &Tracker{changes: 1, backupAt: map[pve.GuestID]time.Time{}}
 	t.continuity = map[string]cluster.Continuity{}
 	t.parts = newPartWatch()
-	t.leftByTasks = map[string]cluster.Departure{}
+	t.leftByTasks = map[string]Departure{}
+	t.excuses = map[pve.GuestID]Reason{}
 	t.remoteReadAt = map[string]time.Time{}
 	t.onlineAt = map[string]time.Time{}
 	t.memory = memory{Version: memoryVersion, Began: now, Absent: map[string]departure{}, Guests: map[pve.GuestID]guest{}}
