@@ -241,6 +241,12 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 	return h
 }
 
+// DelaysDisarming reports whether the manager goes on with a service although it should disarm HA. It first ends each fence and each
+// recovery that has begun (Manager.pm, handle_disarm).
+func (h HA) DelaysDisarming(s HAService) bool {
+	return h.Arming == HADisarming && (s.State == HAServiceFence || s.State == HAServiceRecovery)
+}
+
 // HADeadAfter is the age of a status after which Proxmox VE considers a CRM or LRM dead.
 const HADeadAfter = 30 * time.Second
 

@@ -200,6 +200,18 @@ func TestAPCIMappingNamesAllThatItsDeviceHas(t *testing.T) {
 	}
 }
 
+func TestAFenceThatHasBegunEndsBeforeHAIsDisarmed(t *testing.T) {
+	for state, want := range map[pve.HAState]Outcome{pve.HAServiceFence: Starts, pve.HAServiceFreeze: Disarmed} {
+		s := clustertest.WithGuest("", nil)
+		s.Nodes[0].Online = false
+		s.HA.Arming = pve.HADisarming
+		s.HA.Services[0].State = state
+		if got := Outlooks(s)["vm:100"]; got.Outcome != want {
+			t.Errorf("in the state %s: got %+v, want %s", state, got, want)
+		}
+	}
+}
+
 func TestAPathThatNoExporterSeesIsUnknown(t *testing.T) {
 	for _, exporter := range []string{"pve2", "pve3"} {
 		wantResults(t, nil, func(s *cluster.State) { s.Failover.Self = exporter }, map[string]string{

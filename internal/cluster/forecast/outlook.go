@@ -79,7 +79,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 	unknown := Outlook{Outcome: OutcomeUnknown, Code: cluster.NodeDown, Next: "it is unknown whether HA restarts %s: check `ha-manager status`"}
 
 	switch {
-	case f.IsDisarmed():
+	case f.IsDisarmed() && !f.HA.DelaysDisarming(v):
 		return Outlook{Outcome: Disarmed, Code: cluster.HAFailoverDisarmed, Next: "nothing restarts %s while HA is disarmed"}
 	case v.IsUnlisted():
 		return unknown

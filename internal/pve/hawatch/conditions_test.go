@@ -88,6 +88,8 @@ func TestHAConditionsAfterFiveMinutes(t *testing.T) {
 		{"lost while disarmed, and armed again", both(lost, guest("freeze", "pve3"), func(h *pve.HA) { h.LRMs[2].Mode = "disarm" }),
 			"agent pve3 1s, failover qemu/1 4m50s, lost qemu/1 pve3 1s, unfenced qemu/1 pve3 4m50s"},
 		{"lost while disarmed", both(lost, disarmedWithAgent3("disarm")), "agent pve3 1s, disarmed qemu/1 1s, failover qemu/1 1s, lost qemu/1 pve3 1s"},
+		{"its fence delays the disarming", both(lost, guest("fence", "pve3"), func(h *pve.HA) { h.Arming = pve.HADisarming }),
+			"agent pve3 1s, failover qemu/1 1s, fence pve3 3m50s, lost qemu/1 pve3 4m50s"},
 		{"lost before it was disarmed", both(lost, disarmedWithAgent3("active")), "agent pve3 1s, disarmed qemu/1 4m50s, failover qemu/1 1s, lost qemu/1 pve3 4m50s"},
 	} {
 		t.Run(c.name, func(t *testing.T) { newHAStory(t).keep(5*time.Minute, c.change).has(c.want) })

@@ -71,7 +71,7 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 	switch {
 	case tracked, stranded:
 		found[failover] = timerRuns
-		if s.disarmed {
+		if s.isDisarmedFor(service) {
 			// The LRM of a node that was lost before HA was disarmed still has the mode "active". The manager recovers the services of that
 			// node only when HA is armed again.
 			lostWhileArmed := tracked || s.lrms[service.Node].Mode == pve.LRMModeActive
@@ -84,4 +84,9 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, service pve
 			found[failover] = false
 		}
 	}
+}
+
+// isDisarmedFor reports whether the command to disarm HA has halted a service.
+func (s haSnapshot) isDisarmedFor(service pve.HAService) bool {
+	return s.disarmed && !s.ha.DelaysDisarming(service)
 }

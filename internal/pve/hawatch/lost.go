@@ -29,7 +29,7 @@ func (c *haConditions) findLost(found haFindings, s haSnapshot, lost map[string]
 
 		// A node that is lost while HA is disarmed does not reset itself, so its guests may still run, and no failover is due. If they are
 		// frozen, they stay so after HA is armed again.
-		lostWhileDisarmed := s.disarmed && !found[Subject{Kind: KindDisarmed, ID: service.ID()}]
+		lostWhileDisarmed := s.isDisarmedFor(service) && !found[Subject{Kind: KindDisarmed, ID: service.ID()}]
 		staysFrozen := service.Node == origin.lostWith && service.State == pve.HAServiceFreeze && s.lrms[service.Node].Mode == pve.LRMModeDisarm
 		// An LRM starts only a few services at a time. So the time of those that wait begins again with each start on their node.
 		isQueued := progressing[service.Node] && service.State == pve.HAServiceStarted
