@@ -88,6 +88,8 @@ type Sources struct {
 
 	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
 	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)
+	// PausedArrivals judges the VMs in qemu.View.ArrivedPaused; see watch.PausedArrivals. It may be nil.
+	PausedArrivals func(context.Context, map[int]time.Time) map[int]time.Duration
 }
 
 // Specs returns all collectors, in the order of docs/reference/metrics.md.

@@ -114,7 +114,7 @@ func MigrationSpec() Spec {
 			if err != nil {
 				return fmt.Errorf("migrations: %w", err)
 			}
-			addMigrations(m, withOpenVMFaults(s.Open, v.View))
+			addMigrations(m, withOpenVMFaults(s.Open, withPausedArrivals(ctx, s, v.View)))
 			return nil
 		},
 	}

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"context"
 	"maps"
 	"strconv"
 	"time"
@@ -10,6 +11,18 @@ import (
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/qemu"
 )
+
+// withPausedArrivals returns a view of QEMU that also has the VMs which a migration has left paused while no exporter ran.
+func withPausedArrivals(ctx context.Context, s Sources, v qemu.View) qemu.View {
+	if s.PausedArrivals == nil || len(v.ArrivedPaused) == 0 {
+		return v
+	}
+
+	paused := s.PausedArrivals(ctx, v.ArrivedPaused)
+	maps.Copy(paused, v.Stopped)
+	v.Stopped = paused
+	return v
+}
 
 // withOpenVMFaults returns a view of QEMU in which the pauses and the silences that an earlier exporter has reported continue. Each ends
 // with its process. open may be nil.

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -79,4 +80,33 @@ func TestAFaultOfQEMUContinuesAfterARestartOnlyForTheSameProcess(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAPauseFromBeforeTheExporterCountsIfTheTasksShowItsMigration(t *testing.T) {
+	now := time.Now()
+	tracker := qemu.NewTracker(now)
+	arrived := qemu.Migration{Status: "completed"}
+	sample := func(vmid int, state string, m qemu.Migration) {
+		tracker.Sampled(vmid, qemu.Sample{At: now, VMState: state, Started: now.Add(-time.Hour), Migration: m})
+	}
+	sample(100, "paused", arrived)
+	sample(101, "paused", qemu.Migration{}) // it was started here
+	sample(102, "running", arrived)
+	sample(102, "paused", arrived)
+
+	src := Sources{
+		Migrations: func(context.Context) (Migrations, error) { return Migrations{View: tracker.View(now)}, nil },
+		PausedArrivals: func(_ context.Context, processes map[int]time.Time) map[int]time.Duration {
+			paused := map[int]time.Duration{}
+			for vmid, started := range processes {
+				paused[vmid] = now.Sub(started)
+			}
+			return paused
+		},
+	}
+	var m Metrics
+	if err := MigrationSpec().Collect(t.Context(), src, &m); err != nil {
+		t.Fatal(err)
+	}
+	wantJudged(t, factsOf(&m), migrationStopped, "vmid", map[string]float64{"100": 3600})
 }

@@ -74,6 +74,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		s.ShutdownSigns = func(ctx context.Context) (map[string]pve.ShutdownSigns, error) {
 			return watch.ReadShutdownSigns(ctx, client)
 		}
+		s.PausedArrivals = watch.NewPausedArrivals(client, m.Name, time.Now, log).Judge
 	}
 
 	if on("ha") && !m.Node {

@@ -62,6 +62,8 @@ type process struct {
 
 	paused      bool // a migration has paused the guest
 	pausedSince time.Time
+	// arrivedPaused is true if a migration started the process before the Tracker, and the guest has been paused in each sample.
+	arrivedPaused bool
 }
 
 // NewTracker returns a Tracker that counts the migrations which end after now.
@@ -103,6 +105,12 @@ func (t *Tracker) Sampled(vmid int, s Sample) {
 	case s.VMState == statePostmigrate && p.isFirstSample: // only a migration from this node leads to this state
 		p.pause(s.At)
 	}
+
+	wasTarget := s.Migration.Status == statusCompleted && s.Migration.sourcePhase() == phaseIdle
+	if p.isFirstSample {
+		p.arrivedPaused = wasTarget && !p.isNew
+	}
+	p.arrivedPaused = p.arrivedPaused && s.VMState == statePaused
 
 	p.last = s
 	p.isFirstSample = false

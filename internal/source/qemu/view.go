@@ -70,6 +70,9 @@ type View struct {
 	Silent map[int]time.Duration
 	// Stopped has the guests that a migration has paused and that are still paused, with the time since the pause began.
 	Stopped map[int]time.Duration
+	// ArrivedPaused has the VMs that migrated here before this exporter started, and have been paused for as long as it has seen them.
+	// QEMU does not show why. The value is that of Started.
+	ArrivedPaused map[int]time.Time
 	// SourceStopped has the time when a guest stopped running here because of its migration. DestinationRunning has the time when a guest
 	// started to run here after its migration. A time between two samples is estimated as their middle.
 	SourceStopped, DestinationRunning map[int]time.Time
@@ -108,6 +111,7 @@ func (t *Tracker) View(at time.Time) View {
 		Halted:             map[int]string{},
 		Silent:             map[int]time.Duration{},
 		Stopped:            map[int]time.Duration{},
+		ArrivedPaused:      map[int]time.Time{},
 		SourceStopped:      maps.Clone(t.stopped),
 		DestinationRunning: maps.Clone(t.resumed),
 		MovedPaused:        maps.Clone(t.movedPaused),
@@ -145,6 +149,9 @@ func (t *Tracker) View(at time.Time) View {
 
 		if isHalted(p.last.VMState) {
 			v.Halted[id] = p.last.VMState
+		}
+		if p.arrivedPaused {
+			v.ArrivedPaused[id] = p.last.Started
 		}
 		if p.last.VMState == stateInmigrate {
 			v.Arriving = append(v.Arriving, id)

@@ -1,0 +1,65 @@
+package watch
+
+import (
+	"errors"
+	"log/slog"
+	"testing"
+	"time"
+)
+
+// judgeArrival returns a function that asks about vm:100, whose process on pve2 has started 10.5 minutes ago.
+func judgeArrival(s *apiSite) func() time.Duration {
+	p := NewPausedArrivals(s, "pve2", func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
+	processes := map[int]time.Time{100: s.now.Add(-630 * time.Second)}
+	return func() time.Duration { return p.Judge(s.t.Context(), processes)[100] }
+}
+
+func TestOnlyItsFailedMigrationExplainsAPausedArrival(t *testing.T) {
+	const problems = "migration problems"
+	type task struct {
+		node, kind, status string
+		endedAgo           time.Duration
+	}
+	failed := task{"pve1", "qmigrate", problems, 10 * time.Minute}
+
+	for name, tt := range map[string]struct {
+		tasks []task
+		want  time.Duration
+	}{
+		"the migration has failed":      {[]task{failed, {"pve2", "qmstart", "OK", 590 * time.Second}}, 10 * time.Minute},
+		"it has succeeded":              {[]task{{"pve1", "qmigrate", "OK", 10 * time.Minute}}, 0},
+		"the VM was paused before":      {[]task{{"pve1", "qmpause", "OK", time.Hour}, failed}, 0},
+		"it was resumed, and paused":    {[]task{failed, {"pve2", "qmresume", "OK", 5 * time.Minute}}, 0},
+		"only an earlier one is listed": {[]task{{"pve1", "qmigrate", problems, time.Hour}}, 0},
+		"a migration from here fails":   {[]task{{"pve2", "qmigrate", problems, time.Minute}}, 0},
+		"its tasks have left the lists": {nil, 0},
+	} {
+		s := newAPISite(t)
+		for _, one := range tt.tasks {
+			s.addTask(one.node, one.kind, "100", one.status, one.endedAgo, "")
+		}
+
+		if got := judgeArrival(s)(); got != tt.want {
+			t.Errorf("%s: paused for %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+func TestTheTasksOfAPausedArrivalAreReadUntilTheyAnswer(t *testing.T) {
+	s := newAPISite(t)
+	s.addTask("pve1", "qmigrate", "100", "migration problems", 10*time.Minute, "")
+	judge := judgeArrival(s)
+
+	s.failures["/cluster/tasks"] = errors.New("no answer")
+	judge()
+	clear(s.failures)
+
+	var got time.Duration
+	for range 20 {
+		s.now = s.now.Add(15 * time.Second)
+		got = judge()
+	}
+	if got != 15*time.Minute || len(s.requests) != 2 {
+		t.Errorf("paused for %s after the requests %q, want 15m after two", got, s.requests)
+	}
+}
