@@ -129,6 +129,9 @@ func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 		state := []string{"stale+undersized+degraded+peered", "undersized+degraded+peered", "active+undersized+degraded", "active"}[copies]
 		p.PGs.Degraded += measured.Number(poolSize-copies) * 1000
 		if pg.backfills {
+			if len(states) == 0 && copies == poolSize {
+				state += c.lackOfCopies(&p.PGs)
+			}
 			state += "+remapped+backfilling"
 			p.PGs.RecoveryBytesPerSec = 100 << 20
 		} else if copies == poolSize {
@@ -153,6 +156,20 @@ func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 		c.addDetails(&p)
 	}
 	return p
+}
+
+// lackOfCopies returns the flags of a placement group that backfills and also lacks copies. Ceph raises PG_DEGRADED only while one has
+// such a flag (PGMap.cc, get_health_checks).
+func (c *cephCluster) lackOfCopies(sum *ceph.PGSummary) string {
+	switch w := c.world; {
+	case w.has(pgsUndersized):
+		sum.Degraded += 1000
+		return "+undersized+degraded"
+	case w.has(pgsDegraded):
+		sum.Degraded += 1000
+		return "+degraded"
+	}
+	return ""
 }
 
 // damage returns the flags of a damaged placement group. Ceph raises PG_DAMAGED only while one has them.
