@@ -48,6 +48,13 @@ groups:
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
           ))
 
+      # The guests that a migration has locked.
+      - record: quorate:guest_in_migration
+        expr: |-
+          group by (cluster, id) (pve_lock_state{state="migrate", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          ))
+
       # Absent for a node whose pvestatd reports nothing.
       - record: quorate:node_uptime:seconds
         expr: |-
@@ -81,6 +88,12 @@ groups:
       # Guests that ran when their status was last known. A storage that hangs also stops pvestatd.
       - record: quorate:guest_ran
         expr: (quorate:guest_up or on (cluster, id) (last_over_time(quorate:guest_up:last[2h]) or last_over_time(quorate:guest_up:last:last_1d[2h])) and on (cluster, id, node) quorate:guest_listed) == 1
+
+      # Nodes that were lost with running HA guests, which stay off because HA is disarmed. `quorate shutdown` disarms it on purpose.
+      - record: quorate:node_lost_while_disarmed
+        expr: |-
+          group by (cluster, node) (quorate:guest_of_absent_node{outcome="disarmed"} and on (cluster, id) quorate:guest_ran)
+          unless on (cluster) quorate_shutdown_timestamp_seconds{job="pager", state="off"}
 
       # Guests that need not run. The request of HA counts before the tasks and options of the guest.
       - record: quorate:guest_excused

@@ -84,7 +84,7 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.
+          description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. {{- with printf "group by (id, name) (quorate:guest_went_off:held{cluster=%q} > 0)" (or $labels.cluster "") | query | sortByLabel "id" }} {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }} may be off: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- end }} No other alert of this cluster can fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
           summary: No node of the cluster answers{{ with $labels.cluster }} ({{ . }}){{ end }}
 
@@ -310,7 +310,7 @@ groups:
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
       # same time. One that has booted and does not join is not included. Nor is any node after `pvecm expected`: a person lowers the
-      # votes because the missing nodes do not come back.
+      # votes because the missing nodes do not come back. Nor is one whose HA guests wait for a person, because HA is disarmed.
       - record: quorate:node_boots
         expr: |-
           quorate:node_absent == 1
@@ -321,6 +321,7 @@ groups:
             unless corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} >= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"}
           )
           unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1))
+          unless quorate:node_lost_while_disarmed
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused

@@ -183,28 +183,46 @@ groups:
         end: vm:{{ $labels.vmid }} no longer {{ if eq $labels.status "no-answer" }}hangs{{ else }}has the status {{ $labels.status }}{{ end }}
         description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer.{{ end }}'
 
+      # Migrations whose progress is unknown. Either their source is online and is not read, and the VM still has its lock. Or they have
+      # been read for too short a time since.
+      - record: quorate:migration_unread
+        expr: |
+          group by (cluster, vmid) (
+            (
+              last_over_time(qemu_migration_active[1h]) == 1 and on (cluster, instance) $vms_unread()
+              or last_over_time(qemu_migration_active[1h]) == 1 and on (cluster, instance, vmid) qemu_vm_silent_seconds
+            )
+            unless on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 0)
+            and on (cluster, vmid) label_replace(last_over_time(quorate:guest_in_migration[1m]), "vmid", "$1", "id", "qemu/(.+)")
+            or qemu_migration_active == 1
+            unless (last_over_time(qemu_migration_converging[1m] offset 150s) or min_over_time(qemu_migration_converging[1m]) == 1)
+          )
+
       # An average, because such a migration looks good for some seconds now and then.
       - alert: MigrationNotConverging
         # While QEMU slows a VM down, single passes over its memory shrink by chance. So the share of the time counts.
         # The metric begins after the first pass, and the offset gives QEMU time from then on.
-        expr: |
-          max by (cluster, vmid) (
+        fault: |
+          group by (cluster, vmid) (
             avg_over_time(qemu_migration_converging[4m]) < 0.6
             and min_over_time(qemu_migration_converging[1m]) == 0
             and last_over_time(qemu_migration_converging[1m] offset 150s)
             and qemu_migration_converging
           )
           and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
+        recorded_as: quorate:migration_stalls
+        healthy: $held() unless quorate:migration_unread
+        hold: 1d
+        while: on (cluster, vmid) quorate:migration_unread
         for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         severity: warning
         about: [vmid]
-        ends_by_itself: a migration without a source is over
         short: The migration makes no progress
         title: >-
           $migrated_vm() can freeze for a long time at the end of its migration$from_to(
           qemu_migration_active{vmid=%q}, qemu_migration_incoming{vmid=%q})
         end: the migration of vm:{{ $labels.vmid }} makes progress, or has ended
-        # The alert also ends if the source's exporter does not answer or cannot read QEMU, and for some minutes after such a gap.
+        # The alert also ends if the source is not read, and then leaves the cluster, or the lock of the VM is no longer reported.
         end_if: >-
           {{ $vm := printf "{cluster=%q, vmid=%q}" $labels.cluster $labels.vmid }}vector(1) unless on () (
           last_over_time(qemu_migration_active{{ $vm }}[1h]) == 1 and on (cluster, job, instance) (

@@ -101,7 +101,11 @@ groups:
         short: No node answers Prometheus
         title: 'No node of the cluster answers'
         end: the nodes answer again
-        description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
+        description: >-
+          All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown.
+          {{- with printf "group by (id, name) (quorate:guest_went_off:held{cluster=%q} > 0)" (or $labels.cluster "") | query | sortByLabel "id" }}
+          $counted(guest, guests) may be off: $guests().
+          {{- end }} No other alert of this cluster can fire.
 
       # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
       - record: quorate:quorum_lost
@@ -328,13 +332,14 @@ groups:
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
       # same time. One that has booted and does not join is not included. Nor is any node after `pvecm expected`: a person lowers the
-      # votes because the missing nodes do not come back.
+      # votes because the missing nodes do not come back. Nor is one whose HA guests wait for a person, because HA is disarmed.
       - record: quorate:node_boots
         expr: |
           quorate:node_absent == 1
           and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
           unless on (cluster) $lowered_votes()
+          unless quorate:node_lost_while_disarmed
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused

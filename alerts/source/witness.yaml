@@ -146,6 +146,11 @@ states:
     record: quorate:guest_in_backup
     expr: group by (cluster, id) $witnessed(pve_lock_state{state="backup"} == 1)
 
+  # The guests that a migration has locked.
+  - group: quorate-guests
+    record: quorate:guest_in_migration
+    expr: group by (cluster, id) $witnessed(pve_lock_state{state="migrate"} == 1)
+
   # Absent for a node whose pvestatd reports nothing.
   - group: quorate-guests
     record: quorate:node_uptime:seconds
