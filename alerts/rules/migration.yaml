@@ -159,21 +159,6 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
           summary: vm:{{ $labels.vmid }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") (print "qemu/" $labels.vmid) | query }} ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
-      # Migrations whose progress is unknown. Either their source is online and is not read, and the VM still has its lock. Or they have
-      # been read for too short a time since.
-      - record: quorate:migration_unread
-        expr: |-
-          group by (cluster, vmid) (
-            (
-              last_over_time(qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}[1h]) == 1 and on (cluster, instance) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration", job=~"proxmox|ceph|quorate-ceph"} == 0)
-              or last_over_time(qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}[1h]) == 1 and on (cluster, instance, vmid) qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
-            )
-            unless on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 0)
-            and on (cluster, vmid) label_replace(last_over_time(quorate:guest_in_migration[1m]), "vmid", "$1", "id", "qemu/(.+)")
-            or qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"} == 1
-            unless (last_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[1m] offset 150s) or min_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[1m]) == 1)
-          )
-
       # The fault that MigrationNotConverging reports.
       - record: quorate:migration_stalls
         expr: |-
@@ -190,7 +175,16 @@ groups:
         expr: |-
           group without () (quorate:migration_stalls and present_over_time(quorate:migration_stalls[45s])) and quorate:migration_stalls offset 15s and quorate:migration_stalls offset 30s
           or 0 * (
-            ((last_over_time(quorate:migration_stalls:lasting[2h]) or last_over_time(quorate:migration_stalls:lasting:last_1d[2h])) > 0) unless quorate:migration_unread
+            ((last_over_time(quorate:migration_stalls:lasting[2h]) or last_over_time(quorate:migration_stalls:lasting:last_1d[2h])) > 0) unless group by (cluster, vmid) (
+            (
+              last_over_time(qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}[1h]) == 1 and on (cluster, instance) (up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration", job=~"proxmox|ceph|quorate-ceph"} == 0)
+              or last_over_time(qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}[1h]) == 1 and on (cluster, instance, vmid) qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
+            )
+            unless on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 0)
+            and on (cluster, vmid) label_replace(last_over_time(quorate:guest_in_migration[1m]), "vmid", "$1", "id", "qemu/(.+)")
+            or qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"} == 1
+            unless (last_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[1m] offset 150s) or min_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[1m]) == 1)
+          )
           ) unless (quorate:migration_stalls and present_over_time(quorate:migration_stalls[45s]))
 
       # An average, because such a migration looks good for some seconds now and then.
@@ -200,7 +194,7 @@ groups:
       - alert: MigrationNotConverging
         expr: |-
           quorate:migration_stalls and present_over_time(quorate:migration_stalls[45s])
-          or ((last_over_time(quorate:migration_stalls:lasting[2h]) or last_over_time(quorate:migration_stalls:lasting:last_1d[2h])) > 0) and on (cluster, vmid) quorate:migration_unread
+          or ((last_over_time(quorate:migration_stalls:lasting[2h]) or last_over_time(quorate:migration_stalls:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         labels:
           severity: warning

@@ -310,7 +310,7 @@ groups:
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
       # same time. One that has booted and does not join is not included. Nor is any node after `pvecm expected`: a person lowers the
-      # votes because the missing nodes do not come back. Nor is one whose HA guests wait for a person, because HA is disarmed.
+      # votes because the missing nodes do not come back.
       - record: quorate:node_boots
         expr: |-
           quorate:node_absent == 1
@@ -321,7 +321,6 @@ groups:
             unless corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} >= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"}
           )
           unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1))
-          unless quorate:node_lost_while_disarmed
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused

@@ -46,12 +46,6 @@ groups:
       - record: quorate:guest_ran
         expr: (quorate:guest_up or on (cluster, id) $last_known(quorate:guest_up:last, 1d) and on (cluster, id, node) quorate:guest_listed) == 1
 
-      # Nodes that were lost with running HA guests, which stay off because HA is disarmed. `quorate shutdown` disarms it on purpose.
-      - record: quorate:node_lost_while_disarmed
-        expr: |
-          group by (cluster, node) (quorate:guest_of_absent_node{outcome="disarmed"} and on (cluster, id) quorate:guest_ran)
-          unless on (cluster) quorate_shutdown_timestamp_seconds{job="pager", state="off"}
-
       # Guests that need not run. The request of HA counts before the tasks and options of the guest.
       - record: quorate:guest_excused
         expr: |

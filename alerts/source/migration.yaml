@@ -10,6 +10,21 @@ macros:
   - name: vms_unread
     text: '(up{job="proxmox"} == 0 or quorate_scrape_collector_success{collector="migration"} == 0)'
 
+  # Migrations whose progress is unknown. Either their source is online and is not read, and the VM still has its lock. Or they have
+  # been read for too short a time since.
+  - name: migrations_unread
+    text: |
+      group by (cluster, vmid) (
+        (
+          last_over_time(qemu_migration_active[1h]) == 1 and on (cluster, instance) $vms_unread()
+          or last_over_time(qemu_migration_active[1h]) == 1 and on (cluster, instance, vmid) qemu_vm_silent_seconds
+        )
+        unless on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 0)
+        and on (cluster, vmid) label_replace(last_over_time(quorate:guest_in_migration[1m]), "vmid", "$1", "id", "qemu/(.+)")
+        or qemu_migration_active == 1
+        unless (last_over_time(qemu_migration_converging[1m] offset 150s) or min_over_time(qemu_migration_converging[1m]) == 1)
+      )
+
   # The nodes whose exporters have a result for a query. In that query, %q stands for the vmid.
   - name: nodes_reporting
     parameters: [QUERY]
@@ -183,21 +198,6 @@ groups:
         end: vm:{{ $labels.vmid }} no longer {{ if eq $labels.status "no-answer" }}hangs{{ else }}has the status {{ $labels.status }}{{ end }}
         description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer.{{ end }}'
 
-      # Migrations whose progress is unknown. Either their source is online and is not read, and the VM still has its lock. Or they have
-      # been read for too short a time since.
-      - record: quorate:migration_unread
-        expr: |
-          group by (cluster, vmid) (
-            (
-              last_over_time(qemu_migration_active[1h]) == 1 and on (cluster, instance) $vms_unread()
-              or last_over_time(qemu_migration_active[1h]) == 1 and on (cluster, instance, vmid) qemu_vm_silent_seconds
-            )
-            unless on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 0)
-            and on (cluster, vmid) label_replace(last_over_time(quorate:guest_in_migration[1m]), "vmid", "$1", "id", "qemu/(.+)")
-            or qemu_migration_active == 1
-            unless (last_over_time(qemu_migration_converging[1m] offset 150s) or min_over_time(qemu_migration_converging[1m]) == 1)
-          )
-
       # An average, because such a migration looks good for some seconds now and then.
       - alert: MigrationNotConverging
         # While QEMU slows a VM down, single passes over its memory shrink by chance. So the share of the time counts.
@@ -211,9 +211,8 @@ groups:
           )
           and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
         recorded_as: quorate:migration_stalls
-        healthy: $held() unless quorate:migration_unread
+        healthy: $held() unless $migrations_unread()
         hold: 1d
-        while: on (cluster, vmid) quorate:migration_unread
         for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         severity: warning
         about: [vmid]

@@ -332,14 +332,13 @@ groups:
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
       # same time. One that has booted and does not join is not included. Nor is any node after `pvecm expected`: a person lowers the
-      # votes because the missing nodes do not come back. Nor is one whose HA guests wait for a person, because HA is disarmed.
+      # votes because the missing nodes do not come back.
       - record: quorate:node_boots
         expr: |
           quorate:node_absent == 1
           and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
           unless on (cluster) $lowered_votes()
-          unless quorate:node_lost_while_disarmed
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused

@@ -3,26 +3,6 @@ rule_files: [../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
 group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-pause, quorate-targets]
 tests:
-  - name: quorum is lost from 2m to 5m; HA is disarmed; pve2 ran an HA guest, and that of pve3 was stopped before
-    interval: 15s
-    input_series:
-      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x40'}
-      - {series: 'corosync_quorate{job="proxmox",instance="pve1:9921"}', values: '1x7 0x11 1x20'}
-      - {series: 'pve_cluster_quorum{job="proxmox",instance="pve1:9921"}', values: '1x7 0x11 1x20'}
-      - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x40'}
-      - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x7 0x32'}
-      - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node="pve3",node_id="3"}', values: '1x7 0x32'}
-      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/102",node="pve2",name="db"}', values: '1x40'}
-      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/103",node="pve3",name="web"}', values: '1x40'}
-      - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="qemu/102"}', values: '1x7 stale'}
-      - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="qemu/103"}', values: '0x7 stale'}
-      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1:9921",id="qemu/102",node="pve2",name="db",outcome="disarmed"}', values: '_x20 1x20'}
-      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1:9921",id="qemu/103",node="pve3",name="web",outcome="disarmed"}', values: '_x20 1x20'}
-    promql_expr_test:
-      - eval_time: 6m
-        expr: 'count by (node, guests) (ALERTS{alertname="NodeDown",alertstate="firing"})'
-        exp_samples: [{labels: '{node="pve2",guests="off"}', value: 1}]
-
   - name: a guest is off before all nodes fall silent
     interval: 15s
     input_series:

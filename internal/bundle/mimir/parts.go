@@ -16,8 +16,11 @@ func parts() map[string][]part {
 		"quorate-backup-ages": {{name: "cluster", copies: []string{"quorate:guest_status_unknown"}, rules: []string{
 			"quorate:cluster_backup_age:seconds", "quorate:replication_failed:*", "quorate:not_backed_up", "quorate:guest_not_backed_up:*",
 		}}},
-		"quorate-guests": {{name: "other", rules: []string{"quorate:guest_up:last", "quorate:guest_ran", "quorate:guest_lost", "GuestRestartLoop", "quorate:guest_in_question*", "quorate:guest_went_off*"}}},
-		"ceph-mon":       {{name: "quorum", rules: []string{"quorate:ceph_mon*", "quorate:ceph_clock_skew*"}}},
+		"quorate-guests": {{name: "other", rules: []string{
+			"quorate:guest_up:last", "quorate:guest_ran", "quorate:guest_lost", "GuestRestartLoop", "quorate:guest_in_question*", "quorate:guest_went_off*",
+			"quorate:guest_in_migration",
+		}}},
+		"ceph-mon": {{name: "quorum", rules: []string{"quorate:ceph_mon*", "quorate:ceph_clock_skew*"}}},
 		"ceph-pg": {{name: "copies", rules: []string{
 			"quorate:ceph_no_spare_copy*", "quorate:ceph_undersized*", "quorate:ceph_copies_return", "quorate:ceph_degraded*", "quorate:ceph_stuck*",
 		}}},

@@ -36,6 +36,7 @@ const (
 	reasonNoTokenData    Reason = "corosync has no statistics of its token"
 	reasonRingUnwatched  Reason = "this exporter did not watch corosync all the time"
 	reasonOwnQuorumLost  Reason = "this node has lost quorum, so it may be the one that has failed"
+	reasonLostDisarmed   Reason = "it left with running guests and without a shutdown, and HA is disarmed"
 	reasonAgentActive    Reason = "its HA agent was active until the node left"
 	reasonWasBack        Reason = "it has a sign of life from after the departure that this exporter saw"
 	reasonRanOutside     Reason = "its API has answered without quorum"

@@ -33,7 +33,8 @@ func (t *Tracker) unexplainedAbsences() (nodes []string) {
 // explainAbsences asks the tasks about each node whose departure corosync has not shown. It does so once for each absence, because the
 // tasks of an absent node do not change. It must run before the guests of the reading are observed.
 //
-// The tasks can only show a shutdown. Any other departure stays unknown, which the alerts treat as a failure.
+// The tasks can only show a shutdown. Any other departure stays unknown, which the alerts treat as a failure, unless the node may still
+// boot after a loss of quorum. But while HA is disarmed, that loss resets no node, so one that was seen leaving with guests has failed.
 func (t *Tracker) explainAbsences(r Reading) {
 	if r.ShutdownSigns == nil || r.HA == nil || r.State.Guests == nil {
 		return
@@ -48,11 +49,15 @@ func (t *Tracker) explainAbsences(r Reading) {
 		}
 
 		inOrder, why := t.hasLeftInOrder(node, d.At, agent, signs, r)
-		left := Departure{Why: why}
-		if inOrder {
-			left.How = cluster.ShutDown
+		switch {
+		case inOrder:
+			t.leftByTasks[node] = Departure{How: cluster.ShutDown, Why: why}
+		case r.isDisarmed() && d.Guests > 0:
+			t.memory.Absent[node] = d.judged(cluster.Failed, reasonLostDisarmed)
+			t.changes++
+		default:
+			t.leftByTasks[node] = Departure{Why: why}
 		}
-		t.leftByTasks[node] = left
 	}
 }
 

@@ -93,3 +93,31 @@ func TestTheTasksAreReadOnceAndOnlyForAnUnseenDeparture(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeThatIsLostWithTheQuorumHasFailedIfHAIsDisarmed(t *testing.T) {
+	for name, tt := range map[string]struct {
+		arming     string
+		stoppedAll bool
+		want       cluster.Departure
+	}{
+		"HA is disarmed":                 {pve.HADisarmed, false, cluster.Failed},
+		"its watchdog can have reset it": {pve.HAArmed, false, ""},
+		"it has stopped its guests":      {pve.HADisarmed, true, cluster.ShutDown},
+	} {
+		n := newNode(t)
+		n.ha = &pve.HA{Arming: tt.arming}
+		n.signs = map[string]pve.ShutdownSigns{}
+		if tt.stoppedAll {
+			n.stopAll(300)
+		}
+		n.waitForToken()
+		n.setMembers("pve1")
+		n.run(5 * time.Minute)
+		n.setMembers("pve1", "pve2")
+		n.run(10 * time.Second)
+
+		if got := n.facts.Absences; len(got) != 1 || got[0].How != tt.want {
+			t.Errorf("%s: got %v, want pve3 with %q", name, got, tt.want)
+		}
+	}
+}
