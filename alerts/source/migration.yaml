@@ -216,6 +216,7 @@ groups:
         for: 30s # with the offset, 3 minutes after the first pass; Proxmox VE can force the end after 4.5
         severity: warning
         about: [vmid]
+        ends_by_itself: without data of its source, it stays only while other nodes report the lock of its VM
         short: The migration makes no progress
         title: >-
           $migrated_vm() can freeze for a long time at the end of its migration$from_to(
