@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -15,12 +16,11 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// TestLabANodeIsOffByTheGuide follows the recipe for planned work, with a token and the unchanged core.yaml. It runs in real time, because
-// the waits of the exporter and of Ceph count too.
+// TestLabANodeIsOffByTheGuide follows the recipe for planned work, with a token and core.yaml. Only its long waits are
+// shortened. The work lasts until the exporter no longer takes it for a reboot, which is longer than Ceph waits to mark an OSD out.
 func TestLabANodeIsOffByTheGuide(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	t.Parallel()
-	const work = 30 * time.Minute
 	l := newLab(t, lab.Options{Ceph: true, NoErasure: true, PVE: true, PVESSH: true, Operable: true, HAPace: 10, Prometheus: []lab.Pace{1}})
 	if _, err := l.CephCLI(t.Context(), "tell", "mon.*", "config", "set", "mon_osd_down_out_interval", "600"); err != nil { // Ceph's default
 		t.Fatal(err)
@@ -48,16 +48,16 @@ func TestLabANodeIsOffByTheGuide(t *testing.T) {
 	site.awaitSeries(t, `count(ceph_osd_up == 0) == 2 and on () pve_up{id="node/pve2"} == 0`)
 	pve1.log(t, "pve2 is off")
 
-	end := time.Now().Add(work)
-	testkit.Poll{Every: time.Minute, Limit: 2 * work}.Until(t, "the end of the work", func() bool {
-		box.wantEmpty(t)
-		return time.Now().After(end)
-	})
-	box.wantEmpty(t)
-	site.awaitSeries(t, `min(min_over_time(ceph_osd_in[1h])) == 1 and max(max_over_time(ceph_pg_remapped[1h])) == 0`)
+	const (
+		work      = 11 * time.Minute // quorate_osd_down allows 630 s for a reboot
+		groupWait = 45 * time.Second // a little more than that of the example
+	)
+	box.wantEmptyFor(t, work)
 	for _, alert := range []string{"NodeNotBack", "ClusterQuorumAtRisk", "CephMonDown", "CephOSDDown", "CephPGsDegraded", "CephHealthWarning"} {
 		site.awaitSeries(t, ourAlert(alert))
 	}
+	box.wantEmptyFor(t, groupWait)
+	site.awaitSeries(t, `min(min_over_time(ceph_osd_in[1h])) == 1 and max(max_over_time(ceph_pg_remapped[1h])) == 0`)
 	pve1.log(t, "the warnings fire, no mail has come, and no PG has moved")
 
 	if err := l.Inject(t.Context(), "node-down", "3"); err != nil {
@@ -65,6 +65,15 @@ func TestLabANodeIsOffByTheGuide(t *testing.T) {
 	}
 	box.await(t, "CRITICAL pve: No node that answers has quorum")
 	pve1.log(t, "the critical mail has come")
+}
+
+func (b *mailbox) wantEmptyFor(t *testing.T, d time.Duration) {
+	t.Helper()
+	end := time.Now().Add(d)
+	testkit.Poll{Every: 5 * time.Second, Limit: 2 * d}.Until(t, "the end of the time without mail", func() bool {
+		b.wantEmpty(t)
+		return time.Now().After(end)
+	})
 }
 
 func (b *mailbox) wantEmpty(t *testing.T) {
@@ -85,8 +94,10 @@ func watchWithAToken(t *testing.T, l *lab.Lab, alertmanager string) *tokenSite {
 	}
 	site.startExporter(t)
 
+	// The waits of 10 minutes and more, and that of CephOSDDown.
+	core := regexp.MustCompile(` for: (\d\dm|270s)\n`).ReplaceAllString(readExample(t, "../alerts/core.yaml"), " for: 30s\n")
 	config := strings.NewReplacer(
-		"[core.yaml]", fmt.Sprintf("[%q]", write(t, "core.yaml", readExample(t, "../alerts/core.yaml"))),
+		"[core.yaml]", fmt.Sprintf("[%q]", write(t, "core.yaml", core)),
 		"localhost:9921", strings.TrimPrefix(site.exporter.url, "http://"),
 	).Replace(testkit.CoreConfig(t, "../../../docs/01-token.md"))
 	config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}\n", alertmanager)
