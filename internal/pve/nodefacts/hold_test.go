@@ -128,6 +128,29 @@ func TestAnEarlierRestartOfPvedaemonIsNoEvidence(t *testing.T) {
 	want(t, "blocked workers", s.sim.BlockedWorkers(2), 1)
 }
 
+func TestARestartThatSystemctlHasRefusedFreesNoWorker(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	s.sim.HangPrograms(2, "zpool")
+	s.sim.Inject(pvesim.Rule{TaskType: "srvrestart", TaskStatus: "command 'systemctl restart pvedaemon' failed: exit code 1"})
+	for range 3 {
+		s.play(3 * time.Minute)
+		s.sim.RunCommand(2, "pvesh create /nodes/pve2/services/pvedaemon/restart", "")
+		s.sim.Advance(2 * time.Second)
+	}
+	want(t, "blocked workers", s.sim.BlockedWorkers(2), 1)
+}
+
+func TestARestartThatHasEndedItsOwnTaskEndsAHang(t *testing.T) {
+	for _, status := range []string{"unexpected status", "command 'systemctl restart pvedaemon' failed: received interrupt"} {
+		s := hangingSite(t, "zpool")
+		s.sim.Inject(pvesim.Rule{TaskType: "srvrestart", TaskStatus: status})
+		s.sim.RunCommand(2, "pvesh create /nodes/pve2/services/pvedaemon/restart", "")
+		s.sim.Advance(2 * time.Second)
+		s.play(3 * time.Minute)
+		want(t, status, s.source(nodefacts.OfDisks), "up")
+	}
+}
+
 // A spyAPI calls a function before each request to pvedaemon.
 type spyAPI struct {
 	nodefacts.API

@@ -3,6 +3,7 @@ package nodefacts
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -30,8 +31,9 @@ func readRestarts(ctx context.Context, api pve.API, node string) ([]string, erro
 
 	restarts := []string{}
 	for _, t := range tasks {
-		// The status does not matter: a restart from the web interface ends its own task.
-		if t.Type == "srvrestart" && t.ID == "pvedaemon" {
+		// A restart from the web interface ends its own task with a signal. But systemctl gives an exit code if systemd does not answer.
+		hasFailed := strings.Contains(string(t.Status), "failed: exit code")
+		if t.Type == "srvrestart" && t.ID == "pvedaemon" && !hasFailed {
 			restarts = append(restarts, t.UPID)
 		}
 	}
