@@ -73,7 +73,7 @@ type historyNodes struct {
 func (h *historyNodes) chosen() string {
 	var candidates []Node
 	for _, n := range h.reader.nodes {
-		if n.Online && n.hasURL() {
+		if n.Online && n.hasURL() && !h.mayReachBlockedNode(n) {
 			candidates = append(candidates, n)
 		}
 	}
@@ -83,6 +83,13 @@ func (h *historyNodes) chosen() string {
 
 	byRank := func(a, b Node) int { return cmp.Or(h.rank(a)-h.rank(b), cmp.Compare(a.Name, b.Name)) }
 	return slices.MinFunc(candidates, byRank).Name
+}
+
+// mayReachBlockedNode reports whether the request for n can reach a node that has not answered an earlier one. Behind a load balancer, any
+// node can get it, so the holds of n do not limit it.
+func (h *historyNodes) mayReachBlockedNode(n Node) bool {
+	isOfOtherNode := func(held *hold) bool { return held.Key == keyOfZFSCaches && held.Node != n.Name }
+	return n.client == nil && slices.ContainsFunc(h.reader.holds, isOfOtherNode)
 }
 
 // rank is lowest for the best node. That of the scrapes is preferred, because its URL has just worked.

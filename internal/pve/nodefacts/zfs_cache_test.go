@@ -116,3 +116,25 @@ func TestAHistoryThatHangsIsRequestedOnceForAllNodes(t *testing.T) {
 	want(t, "requests", fmt.Sprint(asked), "[/nodes/pve1/rrddata /nodes/pve2/rrddata]")
 	want(t, "the node that is blocked", s.Hangs()[0].Node, "pve1")
 }
+
+func TestAHistoryThatHangsBehindALoadBalancerBlocksOneWorker(t *testing.T) {
+	s, _ := historySite(t) // no node has a URL of its own
+	s.sim.Inject(pvesim.Rule{Path: "/nodes/*/rrddata", Node: 1, Status: 596, Reason: "Connection timed out"})
+
+	online := pve.Bool{V: true, Known: true}
+	members := pve.Members{Nodes: []pve.Member{{Name: "pve1", Online: online}, {Name: "pve2", Online: online}, {Name: "pve3", Online: online}}}
+	for i := range 9 { // each scrape reaches another node, and each request for a history reaches pve1
+		members.Node = members.Nodes[i%3].Name
+		s.now = s.now.Add(time.Minute)
+		s.Observe(nodefacts.Nodes(members, nil, nil))
+		s.Round(t.Context())
+	}
+
+	requests := 0
+	for _, call := range s.sim.Calls() {
+		if strings.HasSuffix(call.Path, "/rrddata") {
+			requests++
+		}
+	}
+	want(t, "requests that hang on pve1", requests, 1)
+}
