@@ -82,8 +82,15 @@ func (p *PausedArrivals) read(ctx context.Context, processes map[int]time.Time, 
 			continue
 		}
 
-		a := arrival{process: process}
 		m, found := vmHistory{pausedAt: now}.pausingMigration(vm, tasks)
+		if found {
+			if tasks, err = p.withOwnTasks(ctx, vm, tasks); err != nil {
+				return err
+			}
+			m, found = vmHistory{pausedAt: now}.pausingMigration(vm, tasks)
+		}
+
+		a := arrival{process: process}
 		if found && process.Sub(m.End) < staleAfter { // else the migration that has started the process is no longer listed
 			a.pausedSince = m.End
 		} else {
@@ -92,4 +99,17 @@ func (p *PausedArrivals) read(ctx context.Context, processes map[int]time.Time, 
 		p.judged[vmid] = a
 	}
 	return nil
+}
+
+// withOwnTasks adds all tasks of a VM on this node. The list of the cluster has only the last 25 of each node, so it can lack the one with
+// which a person has paused the VM.
+func (p *PausedArrivals) withOwnTasks(ctx context.Context, vm pve.Guest, tasks []NodeTask) ([]NodeTask, error) {
+	own, err := readNodeTasks(ctx, p.api, pve.NodePath(p.node, fmt.Sprintf("tasks?source=all&vmid=%d", vm.VMID)))
+	if err != nil {
+		return nil, fmt.Errorf("read the tasks of VM %d: %w", vm.VMID, err)
+	}
+
+	tasks = slices.Concat(tasks, NodeView{knownTasks: own}.tasksOf(vm))
+	slices.SortFunc(tasks, compareStarts)
+	return tasks, nil
 }

@@ -1,10 +1,13 @@
 package watch
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // judgeArrival returns a function that asks about vm:100, whose process on pve2 has started 10.5 minutes ago.
@@ -59,7 +62,29 @@ func TestTheTasksOfAPausedArrivalAreReadUntilTheyAnswer(t *testing.T) {
 		s.now = s.now.Add(15 * time.Second)
 		got = judge()
 	}
-	if got != 15*time.Minute || len(s.requests) != 2 {
-		t.Errorf("paused for %s after the requests %q, want 15m after two", got, s.requests)
+	if got != 15*time.Minute || len(s.requests) != 3 {
+		t.Errorf("paused for %s after the requests %q, want 15m after two for the cluster and one for the node", got, s.requests)
+	}
+}
+
+// A busyCluster lists only its first task under /cluster/tasks, which has the last 25 of each node.
+type busyCluster struct{ *apiSite }
+
+func (c busyCluster) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
+	if all := c.tasks; path == "/cluster/tasks" {
+		c.tasks = all[:1]
+		defer func() { c.tasks = all }()
+	}
+	return c.apiSite.Do(ctx, method, path, params, out)
+}
+
+func TestAPauseByAPersonCountsAfterItHasLeftTheTasksOfTheCluster(t *testing.T) {
+	s := newAPISite(t)
+	s.addTask("pve1", "qmigrate", "100", "migration problems", 48*time.Hour, "")
+	s.addTask("pve2", "qmpause", "100", "OK", 24*time.Hour, "")
+
+	p := NewPausedArrivals(busyCluster{s}, "pve2", func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
+	if got := p.Judge(t.Context(), map[int]time.Time{100: s.now.Add(-48*time.Hour - 30*time.Second)}); len(got) != 0 {
+		t.Errorf("a migration has paused %v, want no VM", got)
 	}
 }
