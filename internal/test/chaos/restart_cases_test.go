@@ -106,6 +106,27 @@ func cephRestartCases() []restartCase {
 				r.breakUnit(r.nodes[2], unitMon, unitDead)
 			},
 		},
+		{
+			name: "both managers are dead", cluster: ceph, alerts: []string{"CephNoActiveMgr"},
+			begin: func(r *restartRun) {
+				r.breakUnit(r.nodes[0], unitMgr, unitDead)
+				r.breakUnit(r.nodes[1], unitMgr, unitDead)
+			},
+		},
+		{
+			name: "a pool is full, and objects are unfound", cluster: ceph, alerts: []string{"CephPoolFull", "CephObjectsUnfound"},
+			begin: func(r *restartRun) {
+				r.beginCondition(subject{kind: poolFull})
+				r.beginCondition(subject{kind: unfound})
+			},
+		},
+		{
+			// Only a long time without a failure shows the repair.
+			name: "an OSD flaps", cluster: ceph, alerts: []string{"CephOSDFlapping pve1"}, endsWithin: restartWatched,
+			begin: func(r *restartRun) {
+				r.beginCondition(subject{kind: osdFlaps, node: r.nodes[0], daemon: r.ceph.osds[0]})
+			},
+		},
 	}
 }
 
@@ -239,9 +260,10 @@ func earlyRestartCases() []restartCase {
 	return []restartCase{
 		{
 			name: "memory and space are used up, and an HA agent is dead", cluster: rowCluster{containers: true, ceph: true, idle: true},
-			alerts: []string{"ContainerMemoryLow", "ContainerDiskNearFull", "CephPoolNearFull", "HALRMDead", "NodeMemoryLow"},
+			alerts: []string{"ContainerMemoryLow", "ContainerDiskNearFull", "ContainerDiskFull", "CephPoolNearFull", "HALRMDead", "NodeMemoryLow"},
 			begin: func(r *restartRun) {
 				r.headroom.isUsedUp = true
+				r.headroom.hasFullContainers = true
 				r.breakUnit(r.faultyNode(), unitLRM, unitDead)
 			},
 		},
@@ -251,7 +273,7 @@ func earlyRestartCases() []restartCase {
 		},
 		{
 			name: "pools fail, and a standby HA manager is dead", hasThinPools: true,
-			alerts: []string{"ZFSPoolDegraded", "ThinPoolMetadataNearFull", "NodeServiceDown"},
+			alerts: []string{"ZFSPoolDegraded", "ZFSPoolUnavailable", "ThinPoolMetadataNearFull", "ThinPoolMetadataFull", "NodeServiceDown"},
 			begin: func(r *restartRun) {
 				r.beginCondition(subject{kind: zfsSuspended, node: r.nodes[0]})
 				r.beginCondition(subject{kind: thinPoolFull, node: r.nodes[2]})
@@ -259,7 +281,7 @@ func earlyRestartCases() []restartCase {
 			},
 		},
 		{
-			name: "a pool fails, and its node is then no longer asked", onlyToken: []string{"ZFSPoolDegraded", "NodeStatusUnknown"},
+			name: "a pool fails, and its node is then no longer asked", onlyToken: []string{"ZFSPoolDegraded", "ZFSPoolUnavailable", "NodeStatusUnknown"},
 			before: func(r *restartRun) { r.beginCondition(subject{kind: zfsSuspended, node: r.faultyNode()}) },
 			begin:  func(r *restartRun) { r.breakUnit(r.faultyNode(), unitPvestatd, unitDead) },
 		},

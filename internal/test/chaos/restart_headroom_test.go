@@ -21,6 +21,7 @@ type headroom struct {
 	withoutJob         *guest    // no backup job selects it
 	hasBadDisk         bool      // each node has an SSD that fails, and is worn out
 	isUsedUp           bool      // the memory of all nodes and guests, the disks of the containers, and a Ceph pool without a storage
+	hasFullContainers  bool      // with isUsedUp: their disks have no space at all
 }
 
 const (
@@ -37,6 +38,9 @@ func (h *headroom) useUp(all []pve.Resource) {
 		if r.Type == pve.KindContainer {
 			all[i].MaxDisk = r.MaxMem
 			all[i].Disk = all[i].Mem
+			if h.hasFullContainers {
+				all[i].Disk = r.MaxMem
+			}
 		}
 	}
 }
