@@ -48,9 +48,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
 
       # A node with quorum does not get the vote of the quorum device. The server of the device can reboot in about 4 minutes.
+      # The vote has been missing for 5 of the last 10 minutes.
       - alert: CorosyncQdeviceLost
-        expr: max by (cluster) (last_over_time(quorate_qdevice_lost[90s])) == 1
-        for: 5m
+        expr: |
+          count_over_time(group by (cluster) (quorate_qdevice_lost == 1)[10m:15s]) > 18
+          and on (cluster) max_over_time(quorate_qdevice_lost[90s]) == 1
+        for: 30s
         labels: {severity: warning, subject: quorum}
         annotations:
           summary: The quorum device does not vote
@@ -156,7 +159,7 @@ groups:
       # A monitor is not in the quorum of Ceph's monitors. The alert also ends if the monitor was removed.
       - alert: CephMonDown
         expr: |
-          last_over_time(min by (cluster, ceph_daemon) (ceph_mon_quorum_status and on (job) quorate_source_up)[35m:15s]) == 0
+          last_over_time(min by (cluster, ceph_daemon) (min_over_time(ceph_mon_quorum_status[80s]) and on (job) quorate_source_up)[35m:15s]) == 0
           and on (cluster, ceph_daemon)
             (ceph_mon_quorum_status or last_over_time(ceph_mon_quorum_status[35m]) unless on (cluster, job) ceph_mon_quorum_status)
         for: 15m
@@ -276,7 +279,7 @@ groups:
 
       # Without a manager, nothing reports inactive PGs. Many clusters have only one, so the wait is longer than the reboot of its node.
       - alert: CephNoActiveMgr
-        expr: last_over_time(group by (cluster) (quorate_ceph_check_raised{name="MGR_DOWN"})[80s:15s])
+        expr: last_over_time(group by (cluster) (quorate_ceph_check_raised{name="MGR_DOWN"})[2m:15s])
         for: 15m
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -399,7 +402,7 @@ groups:
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[320s:15s]) > 12)
         for: 0s
-        keep_firing_for: 1m
+        keep_firing_for: 2m
         labels: {severity: critical, subject: backups}
         annotations:
           summary: Running guests have lost a storage, or it probably hangs
@@ -598,7 +601,7 @@ groups:
 
       # A ZFS pool is suspended, faulted or unavailable. With only a token, this and the next one are read every few minutes.
       - alert: ZFSPoolUnavailable
-        expr: max by (cluster, node, pool) (last_over_time(quorate_zfs_pool_fault[35m])) > 1
+        expr: max by (cluster, node, pool) (max_over_time(quorate_zfs_pool_fault[90s]) or last_over_time(quorate_zfs_pool_fault[35m])) > 1
         for: 2m
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -627,7 +630,7 @@ groups:
 
       # A storage is not available on a node that is online. The wait is longer than the reboot of a file server or a backup server.
       - alert: StorageUnavailable
-        expr: sum by (cluster, storage) (last_over_time(quorate_storage_unavailable[90s])) > 0
+        expr: sum by (cluster, storage) (max_over_time(quorate_storage_unavailable[90s])) > 0
         for: 15m
         labels: {severity: warning, subject: backups}
         annotations:
@@ -709,7 +712,7 @@ groups:
     rules:
       # The cache of ZFS does not count. The delay of the end keeps a value near the threshold from sending one message after another.
       - alert: NodeMemoryLow
-        expr: max by (cluster, node) (last_over_time(quorate_node_memory_used_ratio[90s])) > 0.9
+        expr: max by (cluster, node) (max_over_time(quorate_node_memory_used_ratio[90s])) > 0.9
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: hardware}
@@ -722,7 +725,7 @@ groups:
 
       # The file cache does not count. The exporter leaves out containers below 0.5, also for the next alert.
       - alert: ContainerMemoryLow
-        expr: max by (cluster, node, id, name) (last_over_time(quorate_container_memory_used_ratio[90s])) > 0.95
+        expr: max by (cluster, node, id, name) (max_over_time(quorate_container_memory_used_ratio[90s])) > 0.95
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: guests}
@@ -736,7 +739,7 @@ groups:
 
       # Proxmox VE reports only the root disk of a container, and no file system of a VM.
       - alert: ContainerDiskNearFull
-        expr: max by (cluster, node, id, name) (last_over_time(quorate_container_disk_used_ratio[90s])) > 0.9
+        expr: max by (cluster, node, id, name) (max_over_time(quorate_container_disk_used_ratio[90s])) > 0.9
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: guests}
@@ -750,7 +753,7 @@ groups:
 
       # A pool without a storage in Proxmox VE, such as one for Kubernetes. StorageNearFull names the others.
       - alert: CephPoolNearFull
-        expr: max by (cluster, pool) (last_over_time(quorate_ceph_pool_used_ratio[90s])) > 0.85
+        expr: max by (cluster, pool) (max_over_time(quorate_ceph_pool_used_ratio[90s])) > 0.85
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: ceph}
@@ -813,7 +816,7 @@ groups:
       # The alert of a pool or disk that was removed ends after the time in [brackets].
       # A ZFS pool is not online. The value is 2 if it is suspended, faulted or unavailable.
       - alert: ZFSPoolDegraded
-        expr: max by (cluster, node, pool) (last_over_time(quorate_zfs_pool_fault[35m])) > 0
+        expr: max by (cluster, node, pool) (max_over_time(quorate_zfs_pool_fault[90s]) or last_over_time(quorate_zfs_pool_fault[35m])) > 0
         for: 5m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -891,12 +894,15 @@ groups:
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
       # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself,
       # or was started again without its flags, so that it reads no cluster.
+      # The last two lines add up shorter outages that follow each other. One outage gives them at most 8 samples.
       - alert: ClusterUnreachable
         expr: |
           max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
             or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) <= 0
+          or 0 * (count_over_time((
+            max by (cluster) ((quorate_remote_up or up) and on (job) last_over_time(pve_cluster_quorum[2m])) == 0)[6m:15s]) > 10)
         for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
@@ -915,10 +921,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
 
       # None of the exporters that answer could read Ceph's monitors for 30 s, and then for the wait. An election takes up to 30 s.
+      # Shorter outages count if they fill 2 of the last 3 minutes.
       - alert: CephMonitorsUnreachable
         expr: |
           last_over_time(max by (cluster) (
             max_over_time(quorate_source_up{source="ceph"}[40s]) and quorate_source_up)[35m:15s]) == 0
+          or count_over_time((max by (cluster) (quorate_source_up{source="ceph"}) == 0)[3m:15s]) > 7
         for: 1m
         keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
@@ -931,7 +939,9 @@ groups:
 
       # An exporter does not answer, while another one of the same cluster does. The label node is the target without domain and port.
       - alert: QuorateDown
-        expr: last_over_time(min by (cluster, instance) (up and on (cluster, job) quorate_source_up)[35m:15s]) == 0 and on (cluster, instance) up
+        expr: |
+          last_over_time(min by (cluster, instance) (min_over_time(up[80s]) and on (cluster, job) quorate_source_up)[35m:15s]) == 0
+          and on (cluster, instance) up
         for: 15m
         labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
         annotations:
@@ -956,9 +966,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
 
       # One or more exporters answer, but cannot read a source, such as corosync, the API of Proxmox VE or Ceph's manager.
+      # That was so for 5 of the last 15 minutes.
       - alert: QuorateSourceDown
-        expr: group by (cluster, source) (last_over_time(quorate_source_up[80s]) == 0)
-        for: 5m
+        expr: |
+          count_over_time(group by (cluster, source) (quorate_source_up == 0)[15m:15s]) > 18
+          and on (cluster, source) min_over_time(quorate_source_up[80s]) == 0
+        for: 30s
         keep_firing_for: 2m
         labels: {severity: warning, subject: exporter}
         annotations:
@@ -975,10 +988,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
-      # A node that shuts down does not count.
+      # A node that shuts down does not count. The end is delayed, because one report hides the next hang for these 5 minutes and the wait.
       - alert: NodeStatusUnknown
         expr: max by (cluster, node) (last_over_time(quorate_node_status_unknown[90s])) == 1
         for: 2m
+        keep_firing_for: 8m
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing
@@ -1013,7 +1027,7 @@ groups:
 
       # The exporter cannot write to its state directory. One with only a token has no label node.
       - alert: QuorateFaultsNotSaved
-        expr: max by (cluster, node) (last_over_time(quorate_faults_unsaved[90s])) == 1
+        expr: max by (cluster, node) (max_over_time(quorate_faults_unsaved[90s])) == 1
         for: 30m
         labels: {severity: warning, subject: exporter}
         annotations:

@@ -59,14 +59,16 @@ func parseWait(t *testing.T, text string) time.Duration {
 func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 	t.Helper()
 	wait := parseWait(t, r.For)
-	if m := regexp.MustCompile(`(?s)count_over_time.*:15s\]\) > (\d+)`).FindStringSubmatch(r.Expr); m != nil {
+	lasting, _, _ := strings.Cut(r.Expr, "\nor ") // a count after that is for a fault that comes and goes
+	if m := regexp.MustCompile(`(?s)count_over_time.*:15s\]\) > (\d+)`).FindStringSubmatch(lasting); m != nil {
 		steps, err := strconv.Atoi(m[1])
 		if err != nil {
 			t.Fatal(err)
 		}
 		wait += time.Duration(steps) * coreStep
 	}
-	if m := regexp.MustCompile(`max_over_time\([^\[]+\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
+	// The best value in a range delays an alert. The worst one only delays its end.
+	if m := regexp.MustCompile(`max_over_time\(quorate_source_up[^\[]+\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
 		wait += parseWait(t, m[1]).Truncate(coreStep)
 	}
 	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": tracker.OSDDownDelay, "quorate_guest_down": tracker.GuestDownDelay} {
