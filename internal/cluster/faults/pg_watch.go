@@ -22,6 +22,7 @@ type PGWatch struct {
 	total        int
 	progressAt   time.Time // of the last reading in which none was inactive, or their total had changed
 	stalledSince time.Time // of the first reading after that
+	stuckAt      time.Time // of the last reading that came pgStuckTime after the progress, with the same total
 }
 
 // Observe takes a reading of Ceph that has placement groups, and returns whether they make progress.
@@ -37,13 +38,21 @@ func (w *PGWatch) Observe(now time.Time, c *cluster.Ceph) cluster.PGProgress {
 	case w.stalledSince.IsZero():
 		w.stalledSince = now
 	}
+	if c.PGs != w.total {
+		w.stuckAt = time.Time{}
+	}
 	w.readAt = now
 	w.total = c.PGs
 
-	switch {
-	case now.Sub(w.progressAt).Abs() < pgStuckTime-scrapeJitter:
+	// A short pause between two hangs is no progress.
+	hangsAgain := !w.stalledSince.IsZero() && now.Sub(w.stuckAt).Abs() < longestPeering
+	if now.Sub(w.progressAt).Abs() >= pgStuckTime-scrapeJitter {
+		w.stuckAt = now
+	} else if !hangsAgain {
 		return cluster.PGsAdvance
-	case now.Sub(w.stalledSince) > longestPeering-scrapeJitter:
+	}
+
+	if now.Sub(w.stalledSince) > longestPeering-scrapeJitter {
 		return cluster.PGsStall
 	}
 	return cluster.PGProgressUnknown

@@ -62,3 +62,24 @@ func TestTwoDistantReadingsShowNoStall(t *testing.T) {
 		t.Errorf("got %d", got)
 	}
 }
+
+func TestAShortPauseBetweenTwoHangsIsNoProgress(t *testing.T) {
+	const readings, want = ".xxxxx...xx..........xx", "....11...11............" // x if PGs peer, and 1 if they do not advance
+	var w PGWatch
+	got := ""
+	for i, r := range readings {
+		c := &cluster.Ceph{PGs: 128}
+		if r == 'x' {
+			c.CountPGs("peering", 2)
+		}
+
+		if w.Observe(time.Unix(15*int64(i), 0), c) == cluster.PGsAdvance {
+			got += "."
+		} else {
+			got += "1"
+		}
+	}
+	if got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
