@@ -190,7 +190,11 @@ func (r *restartRun) migrateWithoutEnd() {
 	var report func()
 	report = func() {
 		sent := (r.now - start).Seconds() / 10
-		log(fmt.Sprintf("migration active, transferred %.1f GiB of 2.0 GiB VM-state, 102.4 MiB/s, VM dirties lots of memory: 110.0 MiB/s", sent))
+		line := fmt.Sprintf("migration active, transferred %.1f GiB of 2.0 GiB VM-state, 102.4 MiB/s", sent)
+		if r.hasFor(r.plainGuest(), migrationStalls) {
+			line += ", VM dirties lots of memory: 110.0 MiB/s"
+		}
+		log(line)
 		r.after(tick, report)
 	}
 	r.after(tick, report)
@@ -207,7 +211,8 @@ func storageRestartCases() []restartCase {
 	return []restartCase{
 		{
 			name: "the NAS hangs", needsState: true, alerts: []string{"GuestStorageLost", "NodeStatusUnknown"},
-			begin: func(r *restartRun) { r.hangStorage() },
+			slowReads: []string{"/nodes/pve1/services/pvestatd/state"},
+			begin:     func(r *restartRun) { r.hangStorage() },
 		},
 		{
 			name: "the NAS is lost, and a local storage is full", alerts: []string{"GuestStorageLost", "StorageUnavailable", "StorageNearFull", "StorageFull"},
@@ -260,7 +265,8 @@ func earlyRestartCases() []restartCase {
 	return []restartCase{
 		{
 			name: "memory and space are used up, and an HA agent is dead", cluster: rowCluster{containers: true, ceph: true, idle: true},
-			alerts: []string{"ContainerMemoryLow", "ContainerDiskNearFull", "ContainerDiskFull", "CephPoolNearFull", "HALRMDead", "NodeMemoryLow"},
+			alerts:    []string{"ContainerMemoryLow", "ContainerDiskNearFull", "ContainerDiskFull", "CephPoolNearFull", "HALRMDead", "NodeMemoryLow pve2"},
+			slowReads: []string{"/nodes/pve1/rrddata", "/nodes/pve2/disks/zfs"},
 			begin: func(r *restartRun) {
 				r.headroom.isUsedUp = true
 				r.headroom.hasFullContainers = true
@@ -273,7 +279,8 @@ func earlyRestartCases() []restartCase {
 		},
 		{
 			name: "pools fail, and a standby HA manager is dead", hasThinPools: true,
-			alerts: []string{"ZFSPoolDegraded", "ZFSPoolUnavailable", "ThinPoolMetadataNearFull", "ThinPoolMetadataFull", "NodeServiceDown"},
+			alerts:    []string{"ZFSPoolDegraded", "ZFSPoolUnavailable", "ThinPoolMetadataNearFull", "ThinPoolMetadataFull", "NodeServiceDown"},
+			slowReads: []string{"/nodes/pve1/disks/zfs", "/nodes/pve2/services/pve-ha-crm/state", "/nodes/pve3/disks/lvmthin"},
 			begin: func(r *restartRun) {
 				r.beginCondition(subject{kind: zfsSuspended, node: r.nodes[0]})
 				r.beginCondition(subject{kind: thinPoolFull, node: r.nodes[2]})
@@ -287,8 +294,9 @@ func earlyRestartCases() []restartCase {
 		},
 		{
 			// A disk that was replaced has no series, so its alerts end when the rules drop their last value.
-			name: "disks fail", alerts: []string{"DiskFailing", "DiskWearOut"}, readAfter: 12 * time.Hour, endsWithin: restartWatched,
-			before: func(r *restartRun) { r.headroom.hasBadDisk = true },
+			name: "disks fail", alerts: []string{"DiskFailing pve2", "DiskWearOut pve2"}, readAfter: 12 * time.Hour, endsWithin: restartWatched,
+			slowReads: []string{"/nodes/pve2/disks/list"},
+			before:    func(r *restartRun) { r.headroom.hasBadDisk = true },
 		},
 	}
 }

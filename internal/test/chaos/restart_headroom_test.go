@@ -22,15 +22,21 @@ type headroom struct {
 	hasBadDisk         bool      // each node has an SSD that fails, and is worn out
 	isUsedUp           bool      // the memory of all nodes and guests, the disks of the containers, and a Ceph pool without a storage
 	hasFullContainers  bool      // with isUsedUp: their disks have no space at all
+	isNearlyFull       bool      // the local storages and the metadata of the thin pools
+	hasDegradedPools   bool      // those of ZFS that are online
 }
 
 const (
 	usedUpShare        = 0.97
+	nearlyFullPercent  = 92
 	poolWithoutStorage = "kubernetes"
 )
 
 func (h *headroom) useUp(all []pve.Resource) {
 	for i, r := range all {
+		if h.isNearlyFull && r.Storage == "local" {
+			all[i].Disk.V = max(r.Disk.V, r.MaxDisk.V*nearlyFullPercent/100)
+		}
 		if !h.isUsedUp || !r.MaxMem.Known {
 			continue
 		}
@@ -63,6 +69,13 @@ func (h *headroom) amend(request string, answer any) any {
 		return append(answer.([]object), object{"devpath": "/dev/nvme9n1", "serial": "bad", "type": "nvme", "health": "FAILED!", "wearout": 10})
 	case strings.HasSuffix(request, "/certificates/info"):
 		return []object{{"filename": "pve-ssl.pem", "notbefore": epoch().Add(-700 * day).Unix(), "notafter": h.certificateEnd().Unix()}}
+	case what == "zfs" && h.hasDegradedPools:
+		if pool := answer.([]object)[0]; pool["health"] == "ONLINE" {
+			pool["health"] = "DEGRADED"
+		}
+	case what == "lvmthin" && h.isNearlyFull:
+		pool := answer.([]object)[0]
+		pool["metadata_used"] = max(pool["metadata_used"].(uint64), nearlyFullPercent)
 	case what == "pool" && h.isUsedUp:
 		pool := answer.([]object)[0]
 		pool["pool_name"] = poolWithoutStorage
@@ -73,14 +86,18 @@ func (h *headroom) amend(request string, answer any) any {
 
 // equip changes the sources of the package.
 func (h *headroom) equip(e *exporter, all *collector.Sources) {
-	api := headroomAPI{all.PVE.API, h}
-	all.PVE.API = api
-	all.PVE.Facts = collector.NewPVEFacts(api, nil)
+	all.PVE.API = headroomAPI{all.PVE.API, h}
 	all.PVENode.CertificateEnd = h.certificateEnd
 
 	all.Pools = func(ctx context.Context) (hardware.Pools, error) {
 		pools, err := e.localPools(ctx)
 		pools.ZFSCache.Known = true
+		if h.hasDegradedPools && pools.ZFS[0].State == "online" {
+			pools.ZFS[0].State = "degraded"
+		}
+		if h.isNearlyFull {
+			pools.Thin[0].MetadataUsed = max(pools.Thin[0].MetadataUsed, nearlyFullPercent)
+		}
 		return pools, err
 	}
 

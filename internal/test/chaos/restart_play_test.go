@@ -41,6 +41,9 @@ type restartCase struct {
 	begin  func(*restartRun) // after the warm-up; it can be nil
 	repair func(*restartRun) // what repairAll does not do; it can be nil
 
+	// slowReads are the paths of the requests to pvedaemon that show the faults to a token, at most one for each node.
+	slowReads []string
+
 	unscraped  time.Duration // after begin, for a fault that needs days. The exporters run, but Prometheus does not
 	readAfter  time.Duration // the same after the repair, for a fact that a token reads seldom
 	lasts      time.Duration // replaces restartWatched for an event whose alert ends by itself
@@ -66,9 +69,7 @@ func (c restartCase) run(t *testing.T, b *bundle) {
 
 		play := func(name string, check func(*restartRun)) {
 			t.Run(string(w)+"/"+name, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					r := c.start(t, b, w)
-					defer func() { t.Log(r.alerts.story()) }()
+				c.play(t, b, w, func(r *restartRun) {
 					r.playUntilAllFire()
 					check(r)
 				})
@@ -81,6 +82,15 @@ func (c restartCase) run(t *testing.T, b *bundle) {
 	}
 }
 
+// play starts the exporters of one way, and calls check in simulated time.
+func (c restartCase) play(t *testing.T, b *bundle, w way, check func(*restartRun)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := c.start(t, b, w)
+		defer func() { t.Log(r.alerts.story()) }()
+		check(r)
+	})
+}
+
 // A restartRun is a case that is played in one way. It must run in a bubble of testing/synctest.
 type restartRun struct {
 	t   *testing.T
@@ -90,11 +100,14 @@ type restartRun struct {
 	week *week // nil without a site
 
 	wanted      []string
+	rules       []*coreRule // all of the core
 	exporters   restartExporters
 	alerts      *coreStates // evaluates the rules of the wanted alerts
 	next        time.Duration
 	isUnscraped bool
+	nextScrape  time.Duration // until then, the rules are evaluated on the last scrape
 
+	lost     lostAnswers
 	headroom headroom
 	saveErr  error // of each write to the state directory
 }
@@ -120,10 +133,16 @@ func (c restartCase) start(t *testing.T, b *bundle, w way) *restartRun {
 	} else {
 		r.startWithPackage(b, s)
 	}
-	r.alerts.core.rules = where(r.alerts.core.rules, func(rule *coreRule) bool {
-		return slices.ContainsFunc(r.wanted, func(alert string) bool { return alertNameOf(alert) == rule.Alert })
-	})
+	r.rules = r.alerts.core.rules
+	r.watch()
 	return r
+}
+
+// watch selects the rules that are evaluated: those of the wanted alerts, and of some others. It must come before the first scrape.
+func (r *restartRun) watch(others ...string) {
+	r.alerts.core.rules = where(r.rules, func(rule *coreRule) bool {
+		return slices.ContainsFunc(slices.Concat(r.wanted, others), func(alert string) bool { return alertNameOf(alert) == rule.Alert })
+	})
 }
 
 // playUntil plays until isDone returns true after an evaluation of the core. It returns false if that has not happened within a time.
@@ -142,7 +161,9 @@ func (r *restartRun) playUntil(limit time.Duration, isDone func() bool) bool {
 		})
 
 		if now%usualInterval == 0 && !r.isUnscraped {
-			r.exporters.scrape()
+			if now >= r.nextScrape {
+				r.exporters.scrape()
+			}
 			r.alerts.evaluate()
 			if isDone() {
 				return true
@@ -162,16 +183,26 @@ func (r *restartRun) playUnscraped(d time.Duration) {
 
 func (r *restartRun) playUntilAllFire() {
 	r.playFor(warmUp)
-	if r.c.begin != nil {
-		r.after(tick, func() { r.c.begin(r) })
-	}
+	r.after(tick, r.begin)
 	r.playUnscraped(r.c.unscraped)
+	r.wantFiring(r.wanted, restartFiresWithin)
+}
 
-	missing := func() []string {
-		return where(r.wanted, func(alert string) bool { return !slices.ContainsFunc(r.alerts.firing(), isAlert(alert)) })
+func (r *restartRun) begin() {
+	if r.c.begin != nil {
+		r.c.begin(r)
 	}
-	if !r.playUntil(restartFiresWithin, func() bool { return missing() == nil }) {
-		r.t.Fatalf("before any restart, %q do not fire", missing())
+}
+
+// missing returns those of some alerts that do not fire.
+func (r *restartRun) missing(alerts []string) []string {
+	return where(alerts, func(alert string) bool { return !slices.ContainsFunc(r.alerts.firing(), isAlert(alert)) })
+}
+
+// wantFiring plays until some alerts fire, and ends the test if they do not within a time.
+func (r *restartRun) wantFiring(alerts []string, limit time.Duration) {
+	if !r.playUntil(limit, func() bool { return r.missing(alerts) == nil }) {
+		r.t.Fatalf("%q do not fire within %s", r.missing(alerts), limit)
 	}
 }
 
@@ -193,20 +224,25 @@ func (r *restartRun) restart() {
 }
 
 func (r *restartRun) checkAlertsLast() {
-	firing, stoppedAt := r.alerts.firing(), r.now
+	firing := r.alerts.firing()
 	r.restart()
+	r.wantLasting(firing)
+
+	r.after(tick, r.repairAll)
+	r.checkAlertsEnd()
+}
+
+// wantLasting plays on, and checks that some alerts stay true.
+func (r *restartRun) wantLasting(firing []*tokenAlert) {
 	r.playFor(cmp.Or(r.c.lasts, restartWatched))
 	for _, a := range firing {
 		switch {
 		case a.endedAt > 0:
-			r.t.Errorf("%s ends %s after the exporters have stopped, although its fault lasts", a.subject(), a.endedAt-stoppedAt)
+			r.t.Errorf("%s ends at %s, although its fault lasts", a.subject(), a.endedAt)
 		case r.now-a.lastSeenAt > usualInterval:
-			r.t.Errorf("%s fires only because of its keep_firing_for, since %s after the exporters have stopped", a.subject(), a.lastSeenAt-stoppedAt)
+			r.t.Errorf("%s fires only because of its keep_firing_for, since %s", a.subject(), a.lastSeenAt)
 		}
 	}
-
-	r.after(tick, r.repairAll)
-	r.checkAlertsEnd()
 }
 
 func (r *restartRun) checkRepairWhileAway() {

@@ -37,6 +37,7 @@ type qemuProcess struct {
 	state          string
 	wasTarget      bool      // a migration has started it
 	migratingSince time.Time // zero unless it is the source of a migration
+	stalls         bool      // the guest changes its memory as fast as that migration sends it
 	hangs          bool
 }
 
@@ -77,6 +78,7 @@ func newQEMUProcess(v viewpoint, g *guest) qemuProcess {
 
 func (p *qemuProcess) follow(v viewpoint, g *guest) {
 	p.hangs = v.hasFor(g, qemuHangs)
+	p.stalls = v.hasFor(g, migrationStalls)
 	p.state = cmp.Or(g.halted, "running")
 	if g.halted == pausedByMigration {
 		p.state = "paused"
@@ -106,7 +108,7 @@ func (m *qemuMonitors) Query(_ context.Context, path string, _ bool) (qemu.Sampl
 }
 
 // migration returns the reply to query-migrate. The target keeps the status "completed", and has no numbers. On the source, a pass over
-// the memory takes 20 s, and the guest changes it as fast as QEMU sends it.
+// the memory takes 20 s.
 func (p qemuProcess) migration() qemu.Migration {
 	const memory, pageSize, bytesPerSecond = 2 << 30, 4096, 100 << 20
 	switch {
@@ -115,7 +117,10 @@ func (p qemuProcess) migration() qemu.Migration {
 		ram := raw.MigrationStats{
 			Total: memory, Remaining: memory, Transferred: int64(elapsed.Seconds() * bytesPerSecond),
 			DirtySyncCount: 1 + int64(elapsed/migrationTime), PageSize: pageSize,
-			DirtyPagesRate: bytesPerSecond / pageSize, Mbps: bytesPerSecond * 8 / 1e6,
+			DirtyPagesRate: bytesPerSecond / pageSize / 2, Mbps: bytesPerSecond * 8 / 1e6,
+		}
+		if p.stalls {
+			ram.DirtyPagesRate *= 2
 		}
 		return qemu.Migration{Status: "active", MigrationInfo: raw.MigrationInfo{TotalTime: new(elapsed.Milliseconds()), RAM: &ram}}
 	case p.wasTarget:

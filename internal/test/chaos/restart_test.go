@@ -35,7 +35,8 @@ type missingCase struct {
 	reason string
 }
 
-func missingRestartCases() []missingCase {
+// alertsWithoutCases returns the alerts that have no case at all, in any shape.
+func alertsWithoutCases() []missingCase {
 	const ofPrometheus = "its fault is in the setup of Prometheus or in the version of the exporter, and needs no state"
 	return []missingCase{
 		{"CorosyncLinkDown", tokenWay, "a token does not have this alert: the API does not show the links"},
@@ -49,36 +50,44 @@ func missingRestartCases() []missingCase {
 }
 
 func TestEachAlertOfTheCoreHasACaseWithARestart(t *testing.T) {
+	for _, w := range []way{tokenWay, packageWay} {
+		var played []string
+		for _, c := range restartCases() {
+			played = append(played, c.alertsOf(w)...)
+		}
+		wantCaseOrReason(t, w, played, alertsWithoutCases())
+	}
+}
+
+// wantCaseOrReason checks that each alert of the core is either played in a way, or has a reason why it is not.
+func wantCaseOrReason(t *testing.T, w way, played []string, missing []missingCase) {
+	t.Helper()
 	rules, err := parseCore(alerts.Core())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	for _, w := range []way{tokenWay, packageWay} {
-		unknown := map[string]bool{}
-		hasCase, hasReason := map[string]bool{}, map[string]bool{}
-		for _, c := range restartCases() {
-			for _, alert := range c.alertsOf(w) {
-				hasCase[alertNameOf(alert)] = true
-				unknown[alertNameOf(alert)] = true
-			}
-		}
-		for _, m := range where(missingRestartCases(), func(m missingCase) bool { return slices.Contains([]way{w, ""}, m.way) }) {
-			hasReason[m.alert] = m.reason != ""
-			unknown[m.alert] = true
-		}
+	unknown := map[string]bool{}
+	hasCase, hasReason := map[string]bool{}, map[string]bool{}
+	for _, alert := range played {
+		hasCase[alertNameOf(alert)] = true
+		unknown[alertNameOf(alert)] = true
+	}
+	for _, m := range where(missing, func(m missingCase) bool { return slices.Contains([]way{w, ""}, m.way) }) {
+		hasReason[m.alert] = m.reason != ""
+		unknown[m.alert] = true
+	}
 
-		for _, r := range rules {
-			delete(unknown, r.Alert)
-			switch {
-			case hasCase[r.Alert] && hasReason[r.Alert]:
-				t.Errorf("%s has a case %s: remove it from missingRestartCases", r.Alert, w)
-			case !hasCase[r.Alert] && !hasReason[r.Alert]:
-				t.Errorf("%s has no case %s: add one to restartCases, or its reason to missingRestartCases", r.Alert, w)
-			}
+	for _, r := range rules {
+		delete(unknown, r.Alert)
+		switch {
+		case hasCase[r.Alert] && hasReason[r.Alert]:
+			t.Errorf("%s has a case %s: remove its missingCase", r.Alert, w)
+		case !hasCase[r.Alert] && !hasReason[r.Alert]:
+			t.Errorf("%s has no case %s: add one, or a missingCase with the reason", r.Alert, w)
 		}
-		for name := range unknown {
-			t.Errorf("the core has no alert %s", name)
-		}
+	}
+	for name := range unknown {
+		t.Errorf("the core has no alert %s", name)
 	}
 }

@@ -47,6 +47,7 @@ func (r *restartRun) startWithToken(b *bundle) {
 	token := startTokenRun(r.t, b, r.world, r.week)
 	token.api.step(func() {
 		token.api.systemctlTime = 30 * time.Millisecond
+		token.api.fault = r.lost.ofRequest
 		token.api.addLoad = func(all []pve.Resource) {
 			r.headroom.useUp(all)
 			for i := range all {
@@ -142,6 +143,8 @@ func (e *nodeExporters) equip(one *exporter, all *collector.Sources) error {
 	}
 
 	r.headroom.equip(one, all)
+	r.lost.equip(one, all)
+	all.PVE.Facts = collector.NewPVEFacts(all.PVE.API, nil)
 	all.PVE.Facts.Refresh(r.t.Context(), time.Now)
 	e.facts[one.self] = all.PVE.Facts
 	return nil

@@ -100,6 +100,9 @@ func (a *tokenAPI) dial(_ context.Context, _, address string) (net.Conn, error) 
 // errHangs stands for a request that gets no answer.
 var errHangs = errors.New("the request hangs")
 
+// errAnswerLost stands for a request whose connection breaks before the answer.
+var errAnswerLost = errors.New("connection reset by peer")
+
 func (a *tokenAPI) serve(conn net.Conn, n *node) {
 	defer conn.Close()
 
@@ -128,6 +131,8 @@ func (a *tokenAPI) serve(conn net.Conn, n *node) {
 	case isRefused:
 		response.StatusCode = refused.Status
 		response.Status = refused.Text
+	case errors.Is(err, errAnswerLost):
+		return
 	case err != nil:
 		_, _ = io.Copy(io.Discard, conn) // until the client gives up
 		return
