@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // An exporterShell is a shell whose curl reaches the pages of an exporter.
@@ -69,6 +70,7 @@ func (d playedDemo) exporterAfter(wait time.Duration, want ...string) {
 }
 
 func TestStatusPrintsTheVerdictOfTheExporter(t *testing.T) {
+	testkit.Slow(t)
 	playDemoNow(t, func(d playedDemo) {
 		d.exporterAfter(0, "lab: healthy", "survives the loss of any one node", "Source     the exporter of pve1")
 
@@ -83,6 +85,7 @@ func TestStatusPrintsTheVerdictOfTheExporter(t *testing.T) {
 }
 
 func TestStatusNamesARebootAndItsGuests(t *testing.T) {
+	testkit.Slow(t)
 	playDemoNow(t, func(d playedDemo) {
 		n, err := d.findNode("3")
 		d.must(err)

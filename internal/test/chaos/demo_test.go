@@ -53,6 +53,7 @@ func (d playedDemo) after(wait time.Duration, want ...string) {
 }
 
 func TestDemoMigratesAndRecoversFromALostNode(t *testing.T) {
+	testkit.Slow(t)
 	d := playDemo(t)
 	d.after(0, "lab: healthy", "survives the loss of any one node")
 	_, err := d.Migrate("mail", "2")

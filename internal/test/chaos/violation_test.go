@@ -223,6 +223,7 @@ func TestTheModelDecidesTheEffectOfAMessage(t *testing.T) {
 }
 
 func TestTheEndOfAnOutageMustNameTheGuestsThatAreStillOff(t *testing.T) {
+	testkit.Slow(t)
 	start := draft{alert: "ClusterQuorumLost", severity: "critical", summary: "The cluster has no quorum"}
 	end := start.ending("Solved: the cluster has quorum again")
 	const first = " guests may be off: ct:100 (srv-aa)"

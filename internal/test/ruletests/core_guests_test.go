@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A query that fails replaces its whole annotation by the error. So a summary has none, and still names the fault.
@@ -193,6 +194,7 @@ func strangers(job, cluster string) []inputSeries {
 }
 
 func TestCoreNamesTheGuestsOfItsCluster(t *testing.T) {
+	testkit.Slow(t)
 	groups, err := alerts.Load(alerts.Core())
 	if err != nil {
 		t.Fatal(err)
@@ -210,6 +212,7 @@ func TestCoreNamesTheGuestsOfItsCluster(t *testing.T) {
 }
 
 func TestTheCoreOfABundleNamesTheGuestsOfItsJobs(t *testing.T) {
+	testkit.Slow(t)
 	content, err := bundle.Render(bundle.Settings{Rules: bundle.CoreRules, JobLabels: []string{"mine"}, MetricPrefix: "my_"})
 	if err != nil {
 		t.Fatal(err)

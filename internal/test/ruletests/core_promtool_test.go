@@ -177,6 +177,7 @@ func TestCoreIsSilentIfTheLabelsOfItsTargetsChange(t *testing.T) {
 }
 
 func TestCoreReportsAClusterThatVanishesBesideAnotherOne(t *testing.T) {
+	testkit.Slow(t)
 	c := coreCase{Fires: map[string]model.Duration{"ClusterUnreachable": model.Duration(135 * time.Second)}}
 	test := c.test(t, coreCases{}, coreJob{cluster: "dark"})
 	test.Input = append(coreCase{}.input(t, readCoreCases(t), coreJob{Name: "quorate", cluster: "good"}),
@@ -186,6 +187,7 @@ func TestCoreReportsAClusterThatVanishesBesideAnotherOne(t *testing.T) {
 }
 
 func TestCoreNamesTheHostOfAnOSDDespiteATargetLabel(t *testing.T) {
+	testkit.Slow(t)
 	c := coreCase{
 		Series: []string{`123 ceph_osd_up{ceph_daemon="osd.2"} = 0`, `123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1`},
 		Fires:  map[string]model.Duration{`CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}`: model.Duration(270 * time.Second)},

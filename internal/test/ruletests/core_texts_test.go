@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A textTest is a test for promtool that compares the whole alerts of a name.
@@ -29,6 +30,7 @@ type textAlert struct {
 }
 
 func TestCoreTextsDependOnTheValue(t *testing.T) {
+	testkit.Slow(t)
 	const checkNode = " First step: Find out if the node still runs: " +
 		"try ping, SSH and its console. If it runs, do not reset it: check corosync."
 	for _, tt := range []struct {

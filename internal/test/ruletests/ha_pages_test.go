@@ -26,6 +26,7 @@ import (
 
 // A critical alert fires for each guest that HA does not bring back, while it does not, and for nothing else.
 func TestRecordedHAScenariosPageForWhatHADoesNotRecover(t *testing.T) {
+	testkit.Slow(t)
 	own := testkit.Recordings(t, "proxmox/ha-scenarios")
 	testkit.Recorded(t, "ha-scenarios", []string{own}, func(t *testing.T, dir string) {
 		all := readScenarios(t, dir)
@@ -49,6 +50,7 @@ func TestRecordedHAScenariosPageForWhatHADoesNotRecover(t *testing.T) {
 
 // That the comparison above finds missing and false pages.
 func TestWrongHARulesAreNoticed(t *testing.T) {
+	testkit.Slow(t)
 	all := slices.DeleteFunc(readScenarios(t, testkit.Recordings(t, "proxmox/ha-scenarios")), func(s *scenario) bool {
 		return !slices.Contains([]string{"test-basic1", "test-shutdown-policy2", "test-recovery4", "test-service-command7"}, s.name)
 	})
@@ -69,6 +71,7 @@ func TestWrongHARulesAreNoticed(t *testing.T) {
 
 // The same for recordings of a real cluster.
 func TestRecordedClusterPagesForWhatHADoesNotRecover(t *testing.T) {
+	testkit.Slow(t)
 	want := map[string][]string{ // alertname, guest and node
 		"a node loses power and its guest runs elsewhere": nil,
 		"a guest does not start anywhere":                 {"HAServiceError qemu/102"},

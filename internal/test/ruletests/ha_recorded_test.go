@@ -24,6 +24,7 @@ import (
 // Scenarios of Proxmox's HA simulator: NAME.jsonl.gz has the answers of the API after each step of 20 s, index.json what
 // happened. testdata/ha-scenarios has more faults in the middle of a failover, and several at once.
 func TestRecordedHAScenariosAreExportedAsTheyHappened(t *testing.T) {
+	testkit.Slow(t)
 	testkit.Recorded(t, "ha-scenarios", []string{testkit.Recordings(t, "proxmox/ha-scenarios"), "../../../alerts/testdata/ha-scenarios"}, func(t *testing.T, dir string) {
 		for _, s := range readScenarios(t, dir) {
 			t.Run(s.name, func(t *testing.T) {
@@ -37,6 +38,7 @@ func TestRecordedHAScenariosAreExportedAsTheyHappened(t *testing.T) {
 
 // That the comparison above finds a difference.
 func TestAScenarioThatWentOtherwiseDiffers(t *testing.T) {
+	testkit.Slow(t)
 	all := readScenarios(t, testkit.Recordings(t, "proxmox/ha-scenarios"))
 	for want, change := range map[string]func(*scenario){
 		"fences of node3: 1, want 0":                                     func(s *scenario) { s.Fenced = nil },
@@ -62,6 +64,7 @@ func TestAScenarioThatWentOtherwiseDiffers(t *testing.T) {
 
 // An exporter that is restarted, or misses scrapes, counts nothing that has not happened.
 func TestRecordedHAScenariosAreNeverCountedTwice(t *testing.T) {
+	testkit.Slow(t)
 	counts := func(steps []haStep) [3]uint64 {
 		tracker := hawatch.NewTracker()
 		for _, s := range steps {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // These files are not in tests, because they have series that no exporter has.
@@ -16,11 +17,13 @@ func TestOtherJobsAndLabelsDoNotStopRules(t *testing.T) {
 }
 
 func TestTheJobForCephCanHaveAnyName(t *testing.T) {
+	testkit.Slow(t)
 	runPromtool(t, need(t, "promtool", "prometheus"), "../../../alerts/testdata/ceph-job_test.yaml")
 }
 
 // promtool evaluates each group in each step. A real Prometheus begins with a slow group only minutes after its start.
 func TestRulesWorkBeforeTheSlowGroupsHaveRun(t *testing.T) {
+	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
 	graph := slices.DeleteFunc(ruleGraph(t), func(r *ruleNode) bool { return r.interval > time.Minute })
 	checked := slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool {

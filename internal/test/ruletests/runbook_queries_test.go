@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func runbookQuery(t *testing.T, alert string) string {
@@ -48,6 +50,7 @@ func TestRunbookQueriesReadOnlyDocumentedRawMetrics(t *testing.T) {
 }
 
 func TestRunbookQueriesHaveAResultWhenTheirAlertFires(t *testing.T) {
+	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
 	all := readCoreCases(t)
 	for _, c := range all.Cases {
