@@ -71,10 +71,14 @@ const (
 	// inactivePGs has the placement groups of each pool that guests cannot use. A stale PG still counts as active in Ceph.
 	inactivePGs = `(ceph_pg_total{CLUSTER} - ceph_pg_active - ceph_pg_creating > ceph_pg_stale or ceph_pg_stale{CLUSTER})`
 
+	// blockedPGs is above 0 while guests hang on inactive placement groups. The exporters know if these only peer in a split or a merge.
+	blockedPGs = `(` + inactivePGs + ` > 0
+    unless on (cluster) max by (cluster) (quorate_ceph_pgs_unavailable{CLUSTER}` + unlessDown + `) == 0)`
+
 	// cephState is a number that cephWords translates. Ceph's own health has three exceptions. Inactive PGs block I/O, although Ceph only
 	// warns. Errors about insecure keys are only a warning. And an OSD that is down stays a warning after Ceph has marked it out.
 	cephState = `max by (cluster) ((
-  4 * clamp_max(` + inactivePGs + ` > 0 or quorate_ceph_paused{CLUSTER} > 0, 1)
+  4 * clamp_max(` + blockedPGs + ` or quorate_ceph_paused{CLUSTER} > 0, 1)
   or ceph_health_status{CLUSTER} and on (cluster) ceph_health_detail{severity="HEALTH_ERR", name!~"AUTH_INSECURE_.+"} == 1
   or ceph_health_status{CLUSTER} > bool 0
   or 1 - ceph_osd_up{CLUSTER} > 0
@@ -124,7 +128,8 @@ func cephFaultTiles() []Panel {
 		cephTile("Health").size(3, 3),
 		canWriteTile().size(3, 3),
 		daemonsDown("OSDs down", "OSDs that are down, including those that are out.", "ceph_osd_up").steps(fromOne(orange, "CephOSDDown")).size(3, 3),
-		tile("PGs inactive", "Placement groups whose data guests cannot read or write.", sumOfPools(inactivePGs+withCeph)).
+		tile("PGs inactive", "Placement groups whose data guests cannot read or write. In a split or a merge, each is inactive for a moment.",
+			sumOfPools(inactivePGs+withCeph)).
 			of(allPGs).steps(fromOne(red, "CephPGsInactive")).size(4, 3),
 		tile("PGs degraded", "Placement groups with missing or old copies of their data. As in the alert, undersized ones count too.",
 			sumOfPools(`(ceph_pg_degraded{CLUSTER} > ceph_pg_undersized or ceph_pg_undersized{CLUSTER})`+withCeph)).
@@ -147,7 +152,7 @@ func canWriteTile() Panel {
 	return tile("Can write", about, `max by (cluster) ((
   4 * (quorate_ceph_paused{CLUSTER} == 1)
   or 3 * `+raised("OSD_FULL|POOL_FULL")+`
-  or 2 * (`+inactivePGs+` > bool 0) > 0
+  or 2 * clamp_max(`+blockedPGs+`, 1)
   or `+raised("SLOW_OPS|OBJECT_UNFOUND")+`
   or 0 * ceph_pg_total{CLUSTER} unless on (cluster) quorate_guest_affected_info{effect="monitors"}
 )`+withCeph+`)`).words(

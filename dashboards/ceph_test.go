@@ -57,6 +57,33 @@ func TestCanWriteNamesWhatBlocksTheGuests(t *testing.T) {
 	withoutRules(t, inputs, tests...)
 }
 
+func TestAMergeOfPGsBlocksNoGuest(t *testing.T) {
+	var inputs []input
+	var tests []exprTest
+	for cluster, tt := range map[string]struct {
+		unavailable      string // the judgement of the exporter that answers
+		health, canWrite float64
+	}{
+		"merge":        {"0", 0, 0},
+		"hang":         {"2", 4, 2},
+		"no judgement": {"", 4, 2},
+	} {
+		of := func(instance string) string { return fmt.Sprintf("cluster=%q,instance=%q}", cluster, instance) }
+		series := map[string]string{`up{` + of("pve2"): "0", `quorate_ceph_pgs_unavailable{` + of("pve2"): "0"}
+		for name, value := range map[string]string{
+			`up{`: "1", `quorate_source_up{source="ceph",`: "1", `ceph_health_status{`: "0", `quorate_ceph_pgs_unavailable{`: tt.unavailable,
+			`ceph_pg_total{`: "32", `ceph_pg_active{`: "30", `ceph_pg_stale{`: "0", `ceph_pg_creating{`: "0",
+		} {
+			if value != "" {
+				series[name+of("pve1")] = value
+			}
+		}
+		inputs = append(inputs, constant(series)...)
+		tests = append(tests, wantTile(t, uidCeph, "Health", cluster, tt.health), wantTile(t, uidCeph, "Can write", cluster, tt.canWrite))
+	}
+	withoutRules(t, inputs, tests...)
+}
+
 func TestTheFirstScreenHasTheAnswers(t *testing.T) {
 	const lines = 24 // on a screen of 1920 x 1080 pixels
 	want := map[string]bool{

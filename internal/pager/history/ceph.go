@@ -49,10 +49,10 @@ func (b *builder) addCephFaults() error {
 	if err := b.addOSDFaults(silent); err != nil {
 		return err
 	}
-	if err := b.addPGFaults("cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data", silent); err != nil {
+	if err := b.addInactivePGs(silent); err != nil {
 		return err
 	}
-	return b.addPGFaults("cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies", silent)
+	return b.addDegradedPGs(silent)
 }
 
 // readDaemonsDown returns the times in which a rule with one series for each Ceph daemon was 0. silent are the times in which no exporter
@@ -112,13 +112,35 @@ func (b *builder) addOSDFaults(silent []span) error {
 	return nil
 }
 
-// addPGFaults adds an event with text for each time in which a rule that counts placement groups was above 0. silent are the times in which
-// no exporter could read Ceph.
-func (b *builder) addPGFaults(rule, text string, silent []span) error {
-	faults, err := b.read(rule + " > 0")
+// addInactivePGs adds an event for each time with inactive placement groups, unless the exporters took all of it for a split or a merge.
+func (b *builder) addInactivePGs(silent []span) error {
+	const rule = "cluster:ceph_pg_inactive:sum"
+	inactive, err := b.read(rule + " > 0")
+	if err != nil || len(inactive) == 0 {
+		return err
+	}
+
+	// The exporters need a minute to tell a hang from a merge, so their judgement does not show the start.
+	blocked, err := b.read(rule + " > 0 unless on (cluster) max by (cluster) (" + metricname.CephPGsUnavailable + ") == 0")
 	if err != nil {
 		return err
 	}
+	inactive = slices.DeleteFunc(inactive, func(s span) bool { return overlapping(blocked, s) == nil })
+	return b.addPGFaults(rule, inactive, "Ceph: guests could not use a part of the data", silent)
+}
+
+func (b *builder) addDegradedPGs(silent []span) error {
+	const rule = "cluster:ceph_pg_degraded:sum"
+	degraded, err := b.read(rule + " > 0")
+	if err != nil {
+		return err
+	}
+	return b.addPGFaults(rule, degraded, "Ceph: a part of the data had too few copies", silent)
+}
+
+// addPGFaults adds an event with text for the faults, in which a rule that counts placement groups was above 0. silent are the times in
+// which no exporter could read Ceph.
+func (b *builder) addPGFaults(rule string, faults []span, text string, silent []span) error {
 	// Ignore faults of up to two steps: placement groups are inactive for a moment after each change of the OSDs.
 	faults = slices.DeleteFunc(faults, func(s span) bool { return s.length() <= 2*b.step })
 

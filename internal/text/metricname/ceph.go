@@ -7,7 +7,8 @@ const (
 	CephHealthMuted         = "quorate_ceph_health_muted"
 	CephNumObjectsDegraded  = "ceph_num_objects_degraded"
 	CephNumObjectsMisplaced = "ceph_num_objects_misplaced"
-	CephHostNeeded          = "quorate_ceph_host_needed" // 1 if a PG would fall below min_size without the host
+	CephHostNeeded          = "quorate_ceph_host_needed"     // 1 if a PG would fall below min_size without the host
+	CephPGsUnavailable      = "quorate_ceph_pgs_unavailable" // without those that only peer in a split or a merge
 )
 
 // Monitors and OSDs, by the label ceph_daemon.
