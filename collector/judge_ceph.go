@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -24,10 +25,11 @@ var (
 	cephCheckRaised = NewGauge("quorate_ceph_check_raised",
 		"1 for each health check of Ceph that is raised and not muted. Label level is error or warning. "+
 			"A failed module of the manager is only a warning.", "name", "level")
-	pgsUnavailable = NewGauge("quorate_ceph_pgs_unavailable",
+	pgsUnavailable = NewGauge(metricname.CephPGsUnavailable,
 		"Number of PGs that are inactive or stale, without those that only peer for a moment, as in a split or a merge.")
 	pgsAdvance = NewGauge("quorate_ceph_pgs_advancing",
-		"1 if all PGs were active within the last minute, or their number has changed. 0 if some were inactive for 2 minutes. Else absent.")
+		"1 if all PGs were active within the last minute, or a split or merge explained the others. "+
+			"0 if some were inactive for 2 minutes. Else absent.")
 )
 
 // cephMemory is what a Judge remembers about Ceph.

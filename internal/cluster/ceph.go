@@ -67,7 +67,7 @@ type PGProgress int
 // The values of a PGProgress.
 const (
 	PGProgressUnknown PGProgress = iota
-	PGsAdvance                   // within the last minute, all were active, or a split or merge has changed their number
+	PGsAdvance                   // within the last minute, all were active, or a split or merge explained the others
 	PGsStall                     // some were inactive in each reading of the last minutes
 )
 

@@ -11,6 +11,8 @@ const (
 	pgStuckTime = time.Minute
 	// longestPeering is the time without progress after which placement groups count as stuck, also if Ceph does not say so.
 	longestPeering = 2 * time.Minute
+	// inactivePerChange is how many inactive placement groups each one more or less explains: two that split or merge, and the next two.
+	inactivePerChange = 4
 )
 
 // A PGWatch tells placement groups that hang from a sequence of different ones that each peer for some seconds, as in a split or a merge.
@@ -20,7 +22,7 @@ const (
 type PGWatch struct {
 	readAt       time.Time
 	total        int
-	progressAt   time.Time // of the last reading in which none was inactive, or their total had changed
+	progressAt   time.Time // of the last reading in which none was inactive, or a change of their total explained them
 	stalledSince time.Time // of the first reading after that
 	stuckAt      time.Time // of the last reading that came pgStuckTime after the progress, with the same total
 }
@@ -31,8 +33,10 @@ func (w *PGWatch) Observe(now time.Time, c *cluster.Ceph) cluster.PGProgress {
 		*w = PGWatch{total: c.PGs}
 	}
 
+	// Ceph goes on with a merge while other placement groups hang.
+	change := max(c.PGs-w.total, w.total-c.PGs)
 	switch {
-	case c.Inactive+c.UnknownPGs == 0, c.PGs != w.total:
+	case c.Inactive+c.UnknownPGs <= inactivePerChange*change:
 		w.progressAt = now
 		w.stalledSince = time.Time{}
 	case w.stalledSince.IsZero():

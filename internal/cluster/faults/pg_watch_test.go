@@ -52,6 +52,34 @@ func TestPGsThatPeerAreBlockedOnlyWithoutProgress(t *testing.T) {
 	}
 }
 
+func TestAMergeHidesNoHangOfManyPGs(t *testing.T) {
+	var w PGWatch
+	for i := range 6 {
+		c := &cluster.Ceph{PGs: 512 - 2*i, Checks: []cluster.Check{{Code: "PG_AVAILABILITY"}}}
+		if i > 0 {
+			c.CountPGs("peering", 40)
+		}
+
+		c.Progress = w.Observe(time.Unix(15*int64(i), 0), c)
+		if got, want := c.BlockedPGs() > 0, i >= 4; got != want {
+			t.Errorf("reading %d: blocked is %t", i, got)
+		}
+	}
+}
+
+func TestASplitExplainsManyPGsThatPeer(t *testing.T) {
+	var w PGWatch
+	for i := range 12 {
+		c := &cluster.Ceph{PGs: 512 + 128*i}
+		c.CountPGs("peering", 128)
+		c.CountPGs("unknown", 128)
+
+		if got := w.Observe(time.Unix(15*int64(i), 0), c); i > 0 && got != cluster.PGsAdvance {
+			t.Errorf("reading %d: got %d", i, got)
+		}
+	}
+}
+
 func TestTwoDistantReadingsShowNoStall(t *testing.T) {
 	c := &cluster.Ceph{PGs: 128}
 	c.CountPGs("peering", 2)
