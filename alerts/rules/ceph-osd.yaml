@@ -259,11 +259,12 @@ groups:
         expr: |-
           group without () (quorate:ceph_pool_grows:seen and present_over_time(quorate:ceph_pool_grows:seen[2m15s])) and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
           or 0 * (
-            ((last_over_time(quorate:ceph_pool_grows:lasting[2h]) or last_over_time(quorate:ceph_pool_grows:lasting:last_30d[2h])) > 0) and on (cluster) pool:ceph_pool_percent_used:max
+            ((last_over_time(quorate:ceph_pool_grows:lasting[2h]) or last_over_time(quorate:ceph_pool_grows:lasting:last_30d[2h])) > 0) and on (cluster) pool:ceph_pool_percent_used:max and on (cluster) pool:ceph_pool_free_raw_bytes:min offset 1d
             unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > 0.85)
           ) unless (quorate:ceph_pool_grows:seen and present_over_time(quorate:ceph_pool_grows:seen[2m15s]))
 
       # One import also makes such a trend. So the free space must still shrink that fast, or have done so on each of the last two days.
+      # A new record of the free space needs a day to show the growth of each night.
       - alert: CephPoolGrowth
         expr: |-
           quorate:ceph_pool_grows:seen and present_over_time(quorate:ceph_pool_grows:seen[2m15s])

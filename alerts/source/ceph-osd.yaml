@@ -235,8 +235,9 @@ groups:
           or quorate:ceph_pool_grows:trend > pool:ceph_pool_free_raw_bytes:min + 5 * delta(pool:ceph_pool_free_raw_bytes:min[1d])
           and quorate:ceph_pool_grows:trend > pool:ceph_pool_free_raw_bytes:min + 5 * delta(pool:ceph_pool_free_raw_bytes:min[1d] offset 1d)
         recorded_as: quorate:ceph_pool_grows:seen
+        # A new record of the free space needs a day to show the growth of each night.
         healthy: |
-          $held() and on (cluster) pool:ceph_pool_percent_used:max
+          $held() and on (cluster) pool:ceph_pool_percent_used:max and on (cluster) pool:ceph_pool_free_raw_bytes:min offset 1d
           unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull))
         hold: 30d
         while: on (cluster) up
