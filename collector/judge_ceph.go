@@ -47,7 +47,7 @@ func (j *Judge) addCephFaults(m *Metrics, now time.Time, f Facts) {
 func (j *Judge) addUnavailablePGs(m *Metrics, now time.Time, f Facts) {
 	c := &cluster.Ceph{Checks: f.cephChecks()}
 	f.countPGs(c)
-	if c.PGs == 0 { // they were not read, or there is no pool
+	if c.PGs == 0 || len(f.By(metricname.CephPGActive, "pool_id")) == 0 { // they were not read, or there is no pool
 		return
 	}
 
