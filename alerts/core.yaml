@@ -585,9 +585,10 @@ groups:
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
 
-      # The root disk of a running container has almost no free space. A full disk often has a little for a moment, so the end is delayed.
+      # The root disk of a running container has almost no space that it can use. On ext4, that is so from 93 %.
+      # A full disk often has a little for a moment, so the end is delayed.
       - alert: ContainerDiskFull
-        expr: last_over_time(max by (cluster, node, id, name) (quorate_container_disk_used_ratio > 0.98)[80s:15s])
+        expr: last_over_time(max by (cluster, node, id, name) (quorate_container_disk_full_ratio)[80s:15s])
         for: 5m
         keep_firing_for: 5m
         labels: {severity: critical, subject: guests}

@@ -19,6 +19,10 @@ var (
 		"Used share of the memory of a running container, without its file cache. Absent below 0.5.", "node", "id", "name")
 	containerDiskUsed = NewGauge("quorate_container_disk_used_ratio",
 		"Used share of the root disk of a running container. Absent below 0.5.", "node", "id", "name")
+	containerDiskFull = NewGauge("quorate_container_disk_full_ratio",
+		"quorate_container_disk_used_ratio of a container that has almost no space left: above 0.93 on ext4, which reserves 5 %, "+
+			"and above 0.98 on ZFS. Else absent.",
+		"node", "id", "name")
 	cephPoolUsed = NewGauge("quorate_ceph_pool_used_ratio",
 		"ceph_pool_percent_used with the name of the pool. Absent for a pool whose storage is in quorate_storage_used_ratio.", "pool")
 	guestsNotBackedUp = NewGauge("quorate_guests_not_backed_up",
@@ -45,8 +49,11 @@ func (m *Metrics) addHeadroom(state cluster.State) {
 		if use.Memory >= minContainerUse {
 			m.Add(containerMemoryUsed, use.Memory, g.Node, g.ID().Label(), g.Name)
 		}
-		if use.Disk >= minContainerUse {
-			m.Add(containerDiskUsed, use.Disk, g.Node, g.ID().Label(), g.Name)
+		if use.Disk.Used >= minContainerUse {
+			m.Add(containerDiskUsed, use.Disk.Used, g.Node, g.ID().Label(), g.Name)
+		}
+		if use.Disk.IsFull() {
+			m.Add(containerDiskFull, use.Disk.Used, g.Node, g.ID().Label(), g.Name)
 		}
 	}
 

@@ -66,7 +66,7 @@ groups:
 
       # The fault that ContainerDiskFull reports.
       - record: quorate:container_disk_full:seen
-        expr: max by (cluster, node, id, name) (quorate_container_disk_used_ratio{job=~"proxmox|ceph|quorate-ceph"}) > 0.98
+        expr: max by (cluster, node, id, name) (quorate_container_disk_full_ratio{job=~"proxmox|ceph|quorate-ceph"})
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, ContainerDiskFull reads the last value.
       - record: quorate:container_disk_full:lasting

@@ -44,12 +44,11 @@ groups:
 
       # A full disk often has a little space for a moment, so the alert ends only after 5 minutes with space.
       - alert: ContainerDiskFull
-        fault: max by (cluster, node, id, name) (quorate_container_disk_used_ratio) > $threshold(ContainerDiskFull)
+        fault: max by (cluster, node, id, name) (quorate_container_disk_full_ratio)
         recorded_as: quorate:container_disk_full:seen
         healthy: $held() and on (cluster, node) quorate:containers_read unless present_over_time(quorate:container_disk_full:seen[5m])
         hold: 1d
         for: 5m # like StorageFull
-        threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: critical
         about: [node, id]
         short: A container's disk is full

@@ -442,6 +442,7 @@ cases:
       - 1 quorate_container_memory_used_ratio{node="pve2", id="lxc/201", name="dns"} = 0.92
       - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/200", name="build"} = 0.7
       - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/201", name="dns"} = 1
+      - 1 quorate_container_disk_full_ratio{node="pve2", id="lxc/201", name="dns"} = 1
       - 1 quorate_ceph_pool_used_ratio{pool="k8s"} = 0.91
       - 1 quorate_ceph_pool_used_ratio{pool="s3"} = 0.8
     fires:
@@ -988,6 +989,7 @@ cases:
       - 1 quorate_zfs_pool_fault{node="pve3", pool="tank"} = 1x39 2x240
       - 1 quorate_thin_pool_metadata_ratio{node="pve3", pool="pve/data"} = 0.85x127 1x240
       - 1 quorate_container_disk_used_ratio{node="pve2", id="lxc/201", name="dns"} = 0.92x79 1x240
+      - 1 quorate_container_disk_full_ratio{node="pve2", id="lxc/201", name="dns"} = _x80 1x240
     fires:
       ZFSPoolDegraded{node="pve3", pool="tank"}: 5m
       ZFSPoolUnavailable{node="pve3", pool="tank"}: 12m

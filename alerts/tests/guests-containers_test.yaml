@@ -15,6 +15,7 @@ tests:
       - {series: 'quorate_container_memory_used_ratio{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/201",name="dns"}', values: '0.92x60'}
       - {series: 'quorate_container_disk_used_ratio{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/200",name="build"}', values: '0.7x19 stale'}
       - {series: 'quorate_container_disk_used_ratio{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/201",name="dns"}', values: '1x19 0.6x40'}
+      - {series: 'quorate_container_disk_full_ratio{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/201",name="dns"}', values: '1x19 stale'}
     alert_rule_test:
       - {eval_time: 14m, alertname: ContainerMemoryLow}
       - eval_time: 16m

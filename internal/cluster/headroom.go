@@ -11,8 +11,8 @@ import (
 
 // Headroom has the facts that only the early warnings need. An object whose value is unknown has no entry.
 type Headroom struct {
-	ZFSCache       map[string]int64 // bytes in the cache of ZFS (ARC), by node; 0 for a node without ZFS
-	ContainerDisks map[int]float64  // the used share of the root disk, by VMID
+	ZFSCache       map[string]int64      // bytes in the cache of ZFS (ARC), by node; 0 for a node without ZFS
+	ContainerDisks map[int]ContainerDisk // by VMID
 
 	// Only an exporter fills the next fields.
 	WithoutBackupJob map[int]bool         // the guests that no enabled job saves and that are not new, by VMID; nil if the jobs were not read
@@ -31,9 +31,27 @@ func (h *Headroom) SetContainerDisk(vmid int, size, used pve.Int) {
 	}
 
 	if h.ContainerDisks == nil {
-		h.ContainerDisks = map[int]float64{}
+		h.ContainerDisks = map[int]ContainerDisk{}
 	}
-	h.ContainerDisks[vmid] = float64(usedBytes) / float64(sizeBytes)
+	h.ContainerDisks[vmid] = ContainerDisk{Size: sizeBytes, Used: float64(usedBytes) / float64(sizeBytes)}
+}
+
+// A ContainerDisk is the file system of a container's root disk. Proxmox VE has no values for other mount points.
+type ContainerDisk struct {
+	Size int64   // in bytes
+	Used float64 // from 0 to 1
+}
+
+// IsFull reports whether the programs of the container have almost no space left.
+//
+// Proxmox VE counts the blocks that ext4 reserves for the node's root as free, so the writes of a container fail at 93.1 % of 1 GiB, and
+// at 94.9 % of 100 GiB. ZFS has no such reserve. Only its file systems have the round size of their disk: ext4 subtracts its metadata.
+func (d ContainerDisk) IsFull() bool {
+	const roundSize = 64 << 20
+	if d.Size%roundSize == 0 {
+		return d.Used > 0.98
+	}
+	return d.Used > 0.93
 }
 
 // hasCurrentValues reports whether the usage of a node and its guests is current. Proxmox VE repeats old values for five minutes.
@@ -56,7 +74,7 @@ func (s State) MemoryUse(n Node) (share float64, known bool) {
 type ContainerUse struct {
 	Guest  pve.Guest
 	Memory float64 // Proxmox VE leaves out the file cache
-	Disk   float64 // of the root disk; Proxmox VE has no values for other mount points
+	Disk   ContainerDisk
 }
 
 // ContainerUses returns the use of each running container whose values are current.

@@ -6,13 +6,10 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// IsFull reports whether a used share, from 0 to 1, is above the default limit of the alerts StorageFull and ContainerDiskFull.
-func IsFull(used float64) bool { return used > storageFull }
-
 // containerProblems returns a problem for each running container whose root disk is full.
 func containerProblems(s cluster.State) (all []cluster.Problem) {
 	for _, use := range s.ContainerUses() {
-		if !IsFull(use.Disk) {
+		if !use.Disk.IsFull() {
 			continue
 		}
 
@@ -21,7 +18,7 @@ func containerProblems(s cluster.State) (all []cluster.Problem) {
 			Code:        cluster.ContainerDiskFull,
 			Severity:    cluster.Critical,
 			Subject:     g.SID(),
-			Text:        fmt.Sprintf("the root disk of %s on %s is %.0f %% full", g, g.Node, 100*use.Disk),
+			Text:        fmt.Sprintf("the root disk of %s on %s is %.0f %% full", g, g.Node, 100*use.Disk.Used),
 			OtherAlerts: []cluster.Code{cluster.ContainerDiskNearFull},
 		})
 	}

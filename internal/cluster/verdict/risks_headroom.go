@@ -65,12 +65,12 @@ func containerRisks(s cluster.State) (all []cluster.Problem) {
 				Text:     fmt.Sprintf("%s on %s is short of memory: %.0f %% of %s are used", g, g.Node, 100*use.Memory, human.Size(g.Memory)),
 			})
 		}
-		if IsNearlyFull(use.Disk) && !IsFull(use.Disk) {
+		if IsNearlyFull(use.Disk.Used) && !use.Disk.IsFull() {
 			all = append(all, cluster.Problem{
 				Code:     cluster.ContainerDiskNearFull,
 				Severity: cluster.Warning,
 				Subject:  g.SID(),
-				Text:     fmt.Sprintf("the root disk of %s on %s is %.0f %% full", g, g.Node, 100*use.Disk),
+				Text:     fmt.Sprintf("the root disk of %s on %s is %.0f %% full", g, g.Node, 100*use.Disk.Used),
 			})
 		}
 	}

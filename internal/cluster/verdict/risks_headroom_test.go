@@ -20,7 +20,7 @@ func roomyState() cluster.State {
 		Ceph:     &cluster.Ceph{Pools: []pve.Pool{{Name: "fast"}, {Name: "k8s"}}},
 		Headroom: cluster.Headroom{
 			ZFSCache:         map[string]int64{"pve1": 0},
-			ContainerDisks:   map[int]float64{200: 0.7},
+			ContainerDisks:   map[int]cluster.ContainerDisk{200: {Size: 8 << 30, Used: 0.7}},
 			WithoutBackupJob: map[int]bool{},
 			CertificateEnds:  map[string]time.Time{"pve1": at.Add(15 * 24 * time.Hour)},
 		},
@@ -36,7 +36,7 @@ func TestEarlyWarningsAreRisks(t *testing.T) {
 	fillNode := func(s *cluster.State) { s.Nodes[0].MemoryUsed = 98 << 30 }
 	fillContainer := func(s *cluster.State) {
 		s.Guests[1].MemoryUsed = 1 << 30
-		s.Headroom.ContainerDisks[200] = 0.96
+		s.Headroom.ContainerDisks[200] = cluster.ContainerDisk{Size: 8 << 30, Used: 0.96} // on ZFS
 	}
 	fillPools := func(s *cluster.State) {
 		for i := range s.Ceph.Pools {
@@ -101,11 +101,11 @@ func TestEarlyWarningsAreRisks(t *testing.T) {
 
 func TestAFullContainerDiskIsACriticalProblemAndNoRisk(t *testing.T) {
 	s := roomyState()
-	s.Headroom.ContainerDisks[200] = 1
+	s.Headroom.ContainerDisks[200] = cluster.ContainerDisk{Size: 498138 * 4096, Used: 0.939} // an ext4 of 2 GiB that refuses further writes
 
 	all := Problems(s)
 	i := slices.IndexFunc(all, func(p cluster.Problem) bool { return p.Code == cluster.ContainerDiskFull })
-	if i < 0 || all[i].Severity != cluster.Critical || all[i].Text != "the root disk of ct:200 (dns) on pve1 is 100 % full" {
+	if i < 0 || all[i].Severity != cluster.Critical || all[i].Text != "the root disk of ct:200 (dns) on pve1 is 94 % full" {
 		t.Errorf("problems: %+v", all)
 	}
 	if risks := headroomRisks(s); risks != nil {

@@ -11,16 +11,23 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
+// A containerSpace is the root disk of a container.
+type containerSpace struct {
+	name string
+	cluster.ContainerDisk
+}
+
 // nearlyFullContainers returns the running containers whose root disk is nearly full, the fullest first. Proxmox VE
 // reports no usage for their other mount points, or for the disks of VMs.
-func nearlyFullContainers(guests []verdict.GuestCondition, load loads) (all []space) {
+func nearlyFullContainers(guests []verdict.GuestCondition, load loads) (all []containerSpace) {
 	for _, g := range guests {
 		if used := load.containerRootUse(g); verdict.IsNearlyFull(used) {
-			all = append(all, space{name: g.Guest.String(), used: used})
+			disk := cluster.ContainerDisk{Size: int64(load.diskSize[g.ID().Label()]), Used: used}
+			all = append(all, containerSpace{g.Guest.String(), disk})
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b space) int { return cmp.Compare(b.used, a.used) })
+	slices.SortStableFunc(all, func(a, b containerSpace) int { return cmp.Compare(b.Used, a.Used) })
 	return all
 }
 
@@ -35,7 +42,7 @@ func (l loads) containerRootUse(g verdict.GuestCondition) float64 {
 
 // addContainers adds the result of nearlyFullContainers to the card of storages. The containers share one line that
 // is always shown, so that they cannot push the storages off the card.
-func (c *card) addContainers(containers []space) {
+func (c *card) addContainers(containers []containerSpace) {
 	if len(containers) == 0 {
 		return
 	}
@@ -44,9 +51,9 @@ func (c *card) addContainers(containers []space) {
 	for _, v := range containers {
 		names = append(names, v.name)
 	}
-	text := fmt.Sprintf("%s %.0f %% used", human.Plural(len(names), "root disk", "root disks up to"), 100*containers[0].used)
+	text := fmt.Sprintf("%s %.0f %% used", human.Plural(len(names), "root disk", "root disks up to"), 100*containers[0].Used)
 	line := verdict.Line{Severity: cluster.Warning, Name: human.ShortList(names), Text: text}
-	if verdict.IsFull(containers[0].used) {
+	if slices.ContainsFunc(containers, containerSpace.IsFull) {
 		line.Severity = cluster.Critical
 	}
 

@@ -34,7 +34,7 @@ type space struct {
 }
 
 // spaceCard lists the storages in the order in which they become full. Those without a forecast follow, the fullest first.
-func spaceCard(s cluster.State, latest history.Latest, containers []space) card {
+func spaceCard(s cluster.State, latest history.Latest, containers []containerSpace) card {
 	c := card{Title: "Storage that is full first", Tab: "storages", Severity: cluster.Info}
 	all, unknown := spaces(s, latest)
 	if all == nil || !s.HasQuorum() {
