@@ -28,12 +28,15 @@ var (
 	guestDown = NewGauge("quorate_guest_down",
 		"1 for a guest that has been in quorate_guest_off_timestamp_seconds for 30 s, with the cause ha, onboot, oom_kill or interrupted, "+
 			"or with node_lost after a failed start on another node. 0 before and for 10 minutes after that, with the tag no-alert, and while it "+
-			"is in quorate_guest_excused.", "node", "id", "name")
+			"is in quorate_guest_excused. 2 in the first 90 s after its third outage, if it has not run for longer between them.", "node", "id", "name")
 	guestExcused = NewGauge("quorate_guest_excused",
 		"1 for a guest that other exporters can wrongly report as down. Either its process runs, and Proxmox VE has an old status. Or it may "+
 			"wait for its start: its node has booted less than 15 minutes ago, and still runs a task, such as Start all. "+
 			"With the reason failover, it is off and has not run since the loss of its node: see quorate_ha_failover_failed.", "id", "reason")
 )
+
+// guestFailsRepeatedly is the value of guestDown for a guest that runs between two outages.
+const guestFailsRepeatedly = 2
 
 // addGuestsDown adds the guests that should run and do not. tracked has their tags, also while the API does not answer.
 //
@@ -97,7 +100,12 @@ func (j *Judge) addGuestsDown(m *Metrics, now time.Time, f Facts, tracked []faul
 		} else if since > 0 {
 			j.excuses[id] = cmp.Or(excuse, reasonUnconfirmed)
 		}
-		m.Add(guestDown, boolean(isDown), node, id, outage.Label("name"))
+
+		value := boolean(isDown)
+		if j.outages.FailsRepeatedly(id) && !hasExcuse { // so that the wait of its alert does not begin again
+			value = guestFailsRepeatedly
+		}
+		m.Add(guestDown, value, node, id, outage.Label("name"))
 	}
 	j.downSince = downSince
 	return overdue

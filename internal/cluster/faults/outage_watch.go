@@ -12,6 +12,9 @@ const (
 	firstAlertTime = 3 * time.Minute
 	// outageMemory is longer than the time for which the core keeps an alert without data, as during a loss of quorum.
 	outageMemory = 40 * time.Minute
+	// A guest fails repeatedly if it has had repeatedOutages, and has run for at most maxRunBetweenOutages after each.
+	repeatedOutages      = 3
+	maxRunBetweenOutages = 90 * time.Second
 )
 
 // IsFault reports whether an outage with this cause needs an alert for the guest. A guest without "Start at boot" may have been shut down
@@ -31,6 +34,7 @@ type seenOutage struct {
 	isOngoing bool
 	seenFor   time.Duration
 	seenAt    time.Time
+	ends      int // how often the guest was seen to run again, since it has last run for longer than maxRunBetweenOutages
 }
 
 // NewOutageWatch returns the OutageWatch of an exporter that starts at a time.
@@ -47,6 +51,12 @@ func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool, boots map[
 		case now.Sub(o.seenAt) > outageMemory:
 			delete(w.guests, id)
 		default:
+			if _, runsAgain := ongoing[id]; runsAgain && o.isOngoing {
+				o.ends++
+			}
+			if now.Sub(o.seenAt) > maxRunBetweenOutages {
+				o.ends = 0
+			}
 			o.isOngoing = false
 			w.guests[id] = o
 		}
@@ -65,7 +75,7 @@ func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool, boots map[
 		case o.isOngoing:
 			o.seenFor += max(now.Sub(o.seenAt), 0)
 		}
-		w.guests[id] = seenOutage{isOngoing: true, seenFor: o.seenFor, seenAt: now}
+		w.guests[id] = seenOutage{isOngoing: true, seenFor: o.seenFor, seenAt: now, ends: o.ends}
 	}
 }
 
@@ -73,4 +83,10 @@ func (w *OutageWatch) Observe(now time.Time, ongoing map[string]bool, boots map[
 func (w *OutageWatch) IsConfirmed(id string) bool {
 	o := w.guests[id]
 	return o.isOngoing && o.seenFor >= GuestDownDelay-scrapeJitter
+}
+
+// FailsRepeatedly reports whether a guest runs now, but has been off again and again until a moment ago.
+func (w *OutageWatch) FailsRepeatedly(id string) bool {
+	o := w.guests[id]
+	return !o.isOngoing && o.ends >= repeatedOutages
 }

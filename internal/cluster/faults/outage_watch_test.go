@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Each character is a scrape: x if the guest is off, and 1 if that is confirmed.
+// Each character is a scrape: x if the guest is off, 1 if that is confirmed, and 2 if it fails repeatedly.
 func TestAnOutageIsConfirmedByItsThirdScrape(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
@@ -17,6 +17,8 @@ func TestAnOutageIsConfirmedByItsThirdScrape(t *testing.T) {
 		{"a second crash, or quorum is back", time.Hour, time.Hour, "xxx...x", "..1...1"},
 		{"after a restart", 0, time.Hour, ".....xx", ".....11"},
 		{"after a boot", 0, time.Minute, "xxx", "..1"},
+		{"three crashes", time.Hour, time.Hour, "xxx...xxx...xxx...x.......", "..1...111...1112221222222."},
+		{"it runs for long in between", time.Hour, time.Hour, "xxx...xxx.......xxx.", "..1...111.......111."},
 	} {
 		now := time.Unix(1e9, 0)
 		w := NewOutageWatch(now.Add(-tt.age))
@@ -24,9 +26,12 @@ func TestAnOutageIsConfirmedByItsThirdScrape(t *testing.T) {
 		got := ""
 		for _, c := range tt.off {
 			w.Observe(now, map[string]bool{"qemu/100": c == 'x'}, boots)
-			if w.IsConfirmed("qemu/100") {
+			switch {
+			case w.IsConfirmed("qemu/100"):
 				got += "1"
-			} else {
+			case w.FailsRepeatedly("qemu/100"):
+				got += "2"
+			default:
 				got += "."
 			}
 			now = now.Add(15 * time.Second)

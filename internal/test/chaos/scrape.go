@@ -101,7 +101,7 @@ func (t *target) endsWithTime(metric string, v float64) bool {
 	case "quorate_osd_down":
 		return v == 2
 	case "quorate_guest_down":
-		return v == 0 && t.now-t.differedAt < faults.GuestDownDelay
+		return v == 2 || v == 0 && t.now-t.differedAt < faults.GuestDownDelay
 	case "quorate_vm_pause_seconds":
 		return v > 1 // no rule reads a normal pause
 	}
