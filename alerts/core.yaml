@@ -989,11 +989,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
-      # A node that shuts down does not count. The end is delayed, because one report hides the next hang for these 5 minutes and the wait.
+      # A node that shuts down does not count.
       - alert: NodeStatusUnknown
         expr: max by (cluster, node) (last_over_time(quorate_node_status_unknown[90s])) == 1
         for: 2m
-        keep_firing_for: 8m
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing

@@ -28,7 +28,7 @@ or 4 * ` + downGuests + `))`
     unless on (cluster, id) (pve_ha_service_node_info and on (cluster, node) quorate_guests_running > 0)`
 
 	// downGuests has the guests of the alert GuestDown. A node reports its own guests also without quorum.
-	downGuests = `quorate_guest_down{CLUSTER} == 1 unless timestamp(quorate_guest_down)` + beforeLastScrape + unlessDown + `
+	downGuests = `(quorate_guest_down{CLUSTER} == 1) unless timestamp(quorate_guest_down)` + beforeLastScrape + unlessDown + `
   unless on (cluster, id) quorate_guest_excused`
 
 	// beforeLastScrape finds a series that later scrapes have lacked. If a series ends while Prometheus restarts, its last value stays

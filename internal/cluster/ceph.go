@@ -145,6 +145,7 @@ func (c *Ceph) UpOSDs(node string) (ids []int) {
 // BlockedPGs returns the number of placement groups that guests cannot use. For a moment, placement groups peer after each change, are
 // stale after the stop of an OSD, and are unknown after a manager failover. So these states count only while Ceph raises PG_AVAILABILITY.
 // Ceph also does that for a moment in a split or a merge, so a known Progress decides about those that peer or are unknown.
+// While an OSD is down, peering is no such routine.
 func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
@@ -152,7 +153,7 @@ func (c *Ceph) BlockedPGs() int {
 
 	isRaised := c.HasCheck(cephhealth.PGAvailability)
 	switch {
-	case c.Progress == PGsAdvance && isRaised:
+	case c.Progress == PGsAdvance && isRaised && !c.HasCheck(cephhealth.OSDDown):
 		return max(c.Inactive-c.Peering, 0)
 	case c.Progress == PGsStall, isRaised:
 		return min(c.Inactive+c.UnknownPGs, c.PGs)

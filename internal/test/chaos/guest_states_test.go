@@ -88,6 +88,7 @@ func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
 	)
 	cluster := shape{nodes: 4, guestsPerNode: 2, links: 2, ha: true, master: 1, bootTime: time.Minute, setup: onNodes}
 	stalls := lasting("migration-stalls", pick)
+	stallsAndEnds := event{at: warmUp, lasts: 8 * time.Minute, action: stalls.action, pick: pick}
 	sourceIsSilent := func(lasts time.Duration) event {
 		return event{at: warmUp + 5*time.Minute, lasts: lasts, action: "exporter-down", pick: 3}
 	}
@@ -96,9 +97,10 @@ func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
 		events []event
 		want   []string
 	}{
-		"it ends":              {[]event{{at: warmUp, lasts: 8 * time.Minute, action: stalls.action, pick: pick}}, []string{start, solved}},
-		"the exporter stops":   {[]event{stalls, sourceIsSilent(never)}, []string{start, ended}},
-		"the exporter returns": {[]event{stalls, sourceIsSilent(2 * time.Minute)}, []string{start, ended, start}},
+		"it ends":              {[]event{stallsAndEnds}, []string{start, solved}},
+		"it ends unseen":       {[]event{stallsAndEnds, sourceIsSilent(never)}, []string{start, ended}},
+		"the exporter stops":   {[]event{stalls, sourceIsSilent(never)}, []string{start}},
+		"the exporter returns": {[]event{stalls, sourceIsSilent(2 * time.Minute)}, []string{start}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := play(t, testBundle(t), plan{seed: 1, shape: cluster, events: c.events, aftermath: 15 * time.Minute}, options{skipViews: true})

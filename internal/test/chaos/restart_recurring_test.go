@@ -218,12 +218,15 @@ func (r *restartRun) stallMigrationAgain() {
 }
 
 func recurringStorageCases() []shapeCase {
+	hang := restartCaseNamed("the NAS hangs")
+	hang.alerts = []string{"GuestStorageLost"}
+
 	return []shapeCase{
 		{restartCase: restartCase{
 			name: "the NAS is lost", onlyPackage: []string{"GuestStorageLost", "StorageUnavailable"},
 			begin: func(r *restartRun) { r.beginCondition(subject{kind: storageAway}) },
 		}},
-		{restartCase: restartCaseNamed("the NAS hangs"), present: 2 * statusLasts}, // Proxmox VE repeats the last status of a node
+		{restartCase: hang, present: 2 * statusLasts}, // Proxmox VE repeats the last status of a node
 		{restartCase: restartCase{
 			name: "a local storage is full", alerts: []string{"StorageNearFull", "StorageFull"},
 			begin: func(r *restartRun) { r.beginCondition(subject{kind: storageFull, node: r.faultyNode()}) },
@@ -264,6 +267,7 @@ func alertsThatDoNotRecur() []missingCase {
 		{"ThinPoolMetadataNearFull", "", "only the snapshot of a backup takes metadata and returns it, which is routine work"},
 		{"ThinPoolMetadataFull", "", "the pool stays read-only until a person repairs it"},
 		{"StorageUnavailable", tokenWay, "the API shows a storage as available for 5 minutes after each moment in which it has worked"},
+		{"NodeStatusUnknown", "", "the API repeats each report of pvestatd for 5 minutes, so the next silence is a new fault"},
 		{"DiskWearOut", "", "wear only grows"},
 		{"DiskFailing", tokenWay, "a token reads a good disk twice a day, so it cannot see a verdict that changes within minutes"},
 		{"NodeCertificateExpires", "", isDate},

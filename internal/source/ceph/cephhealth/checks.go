@@ -13,6 +13,7 @@ const (
 	ClusterFlags      = "OSDMAP_FLAGS"
 	GroupFlags        = "OSD_FLAGS"
 	SlowOps           = "SLOW_OPS"
+	OSDDown           = "OSD_DOWN"
 	PGAvailability    = "PG_AVAILABILITY"
 	PGDegraded        = "PG_DEGRADED"
 	PGDamaged         = "PG_DAMAGED"
@@ -134,7 +135,7 @@ func Checks() []Check {
 		{Code: "MGR_ZABBIX_SEND_FAILED", Harmless: true, Text: "the manager cannot send metrics to Zabbix"},
 
 		// OSDs and the OSD map.
-		{Code: "OSD_DOWN", Alert: "CephOSDDown", Text: "an OSD is down"},
+		{Code: OSDDown, Alert: "CephOSDDown", Text: "an OSD is down"},
 		{Code: "OSD_HOST_DOWN", Alert: "CephOSDDown", Text: "all OSDs of a node are down"},
 		{Code: osdRootDown, Alert: "CephOSDDown", Text: "all OSDs in a part of the CRUSH map are down"},
 		{Code: "OSD_UNREACHABLE", Loss: LossUnknown, Text: "an OSD has an address outside the public network"},
