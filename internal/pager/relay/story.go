@@ -61,11 +61,8 @@ func (a Alert) isAboutCluster() bool {
 // only source for the names of the guests on other nodes.
 const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
 
-// readsCephQuery selects the exporters that reach Ceph. One that is cut off from it cannot see that guests of other nodes hang too.
-const readsCephQuery = `quorate_source_up{source="ceph"} == 1`
-
-// askBestExporter reads the list of problems from one exporter. It prefers an exporter with quorum and a working API, then one that reaches
-// Ceph, and among equals the one on the pager's own node.
+// askBestExporter reads the list of problems from one exporter. It prefers an exporter with quorum and a working API, and among equals the
+// one on the pager's own node.
 func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (verdict.Story, error) {
 	answering := slices.DeleteFunc(r.exporters(ctx), func(e exporter) bool { return !e.up })
 	if len(answering) == 0 {
@@ -75,17 +72,9 @@ func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (
 	if err != nil {
 		return verdict.Story{}, err
 	}
-	readCeph, err := r.pager().Query(ctx, readsCephQuery, r.Now())
-	if err != nil {
-		return verdict.Story{}, err
-	}
 
 	rank := func(e exporter) (rank int) {
-		isOfExporter := func(s *model.Sample) bool { return string(s.Metric["instance"]) == e.instance }
-		if slices.ContainsFunc(informed, isOfExporter) {
-			rank += 4
-		}
-		if slices.ContainsFunc(readCeph, isOfExporter) {
+		if slices.ContainsFunc(informed, func(s *model.Sample) bool { return string(s.Metric["instance"]) == e.instance }) {
 			rank += 2
 		}
 		if e.node == r.Node {

@@ -21,7 +21,6 @@ import (
 // A storyLab is the network of the relay on pve1: its Prometheus, its receiver, and the exporters of pve1 and pve2.
 type storyLab struct {
 	quorate  string           // the node with quorum
-	inCeph   string           // the node that reaches Ceph
 	exporter http.HandlerFunc // both
 	body     string           // of the last message
 }
@@ -34,11 +33,8 @@ func (l *storyLab) RoundTrip(req *http.Request) (*http.Response, error) {
 		fmt.Fprintf(w, `{"status":"success","data":{"activeTargets":[`+target+`,%s]}}`, "pve1", fmt.Sprintf(target, "pve2"))
 	case "/api/v1/query":
 		result := "[]"
-		switch req.FormValue("query") {
-		case completeViewQuery:
+		if req.FormValue("query") == completeViewQuery {
 			result = samples(`"instance":"`+l.quorate+`:9921"`, 1)
-		case readsCephQuery:
-			result = samples(`"instance":"`+l.inCeph+`:9921"`, 1)
 		}
 		fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, result)
 	case "/story":
@@ -93,10 +89,6 @@ func TestAMessageHasTheStoryOfTheBestExporter(t *testing.T) {
 			"\nWhat is wrong:\npve1.invalid about NodeDownpve3\n- an effect\n\nFirst step: Look."},
 		{"only another node has quorum", storyLab{quorate: "pve2", exporter: tells(true)}, "firing", "NodeDown", "critical",
 			"\nWhat is wrong:\npve2.invalid about NodeDownpve3\n- an effect\n\nFirst step: Look."},
-		{"only another node reaches Ceph", storyLab{inCeph: "pve2", exporter: tells(true)}, "firing", "NodeDown", "critical",
-			"\nWhat is wrong:\npve2.invalid about NodeDownpve3\n- an effect\n\nFirst step: Look."},
-		{"quorum counts before Ceph", storyLab{quorate: "pve1", inCeph: "pve2", exporter: tells(true)}, "firing", "NodeDown", "critical",
-			"\nWhat is wrong:\npve1.invalid about NodeDownpve3\n- an effect\n\nFirst step: Look."},
 		{"it has only the effects of a warning", storyLab{exporter: tells(false)}, "firing", "CephOSDDown", "warning",
 			"Description.\n\nEffects:\npve1.invalid about CephOSDDownpve3\n- an effect\n\nFirst step: Look."},
 		{"the end of a critical alert", storyLab{exporter: tells(false)}, "resolved", "CephIOPaused", "critical",
