@@ -305,8 +305,9 @@ groups:
       # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The pattern leaves out what the rules above report.
       - alert: CephHealthWarning
         expr: |
-          last_over_time(group by (cluster, name) (quorate_ceph_check_raised{level="warning",
-            name!~"(MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND"})[80s:15s])
+          last_over_time(group by (cluster, name) (
+            quorate_ceph_check_raised{level="warning", name!~"(MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND"}
+          )[80s:15s])
         for: 15m
         labels: {severity: warning, subject: ceph}
         annotations:

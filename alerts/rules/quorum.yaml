@@ -84,7 +84,7 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. {{- with printf "group by (id, name) (quorate:guest_went_off:held{cluster=%q} > 0)" (or $labels.cluster "") | query | sortByLabel "id" }} {{ len . }} {{ if eq (len .) 1 }}guest{{ else }}guests{{ end }} may be off: {{ $listed := . }}{{ range $i, $g := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ else if eq $i 5 }}{{ slice $listed 5 | len | printf " and %d more" }}{{ end }}{{ end }}. {{- end }} No other alert of this cluster can fire.'
+          description: All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
           summary: No node of the cluster answers{{ with $labels.cluster }} ({{ . }}){{ end }}
 

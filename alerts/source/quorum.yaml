@@ -101,11 +101,7 @@ groups:
         short: No node answers Prometheus
         title: 'No node of the cluster answers'
         end: the nodes answer again
-        description: >-
-          All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown.
-          {{- with printf "group by (id, name) (quorate:guest_went_off:held{cluster=%q} > 0)" (or $labels.cluster "") | query | sortByLabel "id" }}
-          $counted(guest, guests) may be off: $guests().
-          {{- end }} No other alert of this cluster can fire.
+        description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
 
       # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
       - record: quorate:quorum_lost
