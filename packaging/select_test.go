@@ -71,6 +71,15 @@ func TestAChangeAffectsTheTestsThatReadIt(t *testing.T) {
 	}
 }
 
+func TestALongPackageRunsWholeOnlyForItsOwnChange(t *testing.T) {
+	files := threePackages()
+	files[".ci/slow-tests"] = "proof the-part third\n"
+	const parts = "for part in touched related others; do .ci/select $part './part ./proof ./other' echo; done"
+
+	inProbe(t, files, pushed+"echo b >>part/a.go && "+parts, 0, "^./part\n./proof\n./other\n$")
+	inProbe(t, files, pushed+"echo b | tee -a part/a.go >>proof/a_test.go && "+parts, 0, "^./part ./proof\nNo package .*\n./other\n$")
+}
+
 func TestEachPackageThatIsNotTouchedHasItsTurnInTheSample(t *testing.T) {
 	const packages = " './part ./proof ./other' echo"
 	before := pushed + "echo b >>part/a_test.go && "

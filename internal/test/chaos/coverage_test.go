@@ -10,7 +10,7 @@ import (
 
 // Random plans have each of these faults in some of 300 seeds. Here each is alone, so that it must send its message.
 func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	cluster := shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 2, links: 2, ha: true, master: 1, bootTime: time.Minute}
 	withoutCeph := cluster

@@ -51,7 +51,7 @@ func (d playedDemo) playIncident(i incidents.Incident) {
 }
 
 func TestEachIncidentOfTheDemoFiresItsAlert(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	for _, i := range incidents.All() {
 		t.Run(i.Name+" in a healthy cluster", func(t *testing.T) { playDemo(t).playIncident(i) })

@@ -38,7 +38,7 @@ func coreReasons(alert string) []kind {
 
 // TestRandomFaultsWithAToken plays the sequences of the first seeds as the README sets Quorate up.
 func TestRandomFaultsWithAToken(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	b := coreAloneBundle(t)
 	for seed := *firstSeed; seed < *firstSeed+tokenSequences; seed++ {

@@ -144,8 +144,9 @@ func TestTheListsOfCINameSubjectsAndPathsThatExist(t *testing.T) {
 	}
 
 	packages := linesOfCI(t, "slow-tests")
-	for _, fields := range packages {
+	for i, fields := range packages {
 		wantPath(fields[0])
+		packages[i] = fields[:2] // a third word is no subject
 	}
 	for _, fields := range slices.Concat(packages, linesOfCI(t, "release-tests/*")) {
 		for subject := range strings.SplitSeq(fields[len(fields)-1], ",") {
