@@ -59,15 +59,14 @@ tests:
         expr: 'group by (pool) (ALERTS{alertname="CephPoolGrowth",alertstate="firing"})'
         exp_samples: [{labels: '{pool="vms"}', value: 1}, {labels: '{pool="db"}', value: 1}, {labels: '{pool="files"}', value: 1}]
 
-  # The free space has been recorded only since hour 10, as after an upgrade.
+  # The alert fires before a gap of two days. After it, the record of the free space is as new as after an upgrade.
   - name: a record that is too new for a trend ends no alert
     interval: 1h
     input_series:
-      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x40'}
-      - {series: 'ceph_pool_metadata{job="proxmox",instance="pve1:9221",pool_id="1",name="rbd"}', values: '1x40'}
-      - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '_x10 0.7x30'}
-      - {series: 'ceph_pool_bytes_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '_x10 70000x30'}
-      - {series: 'quorate:ceph_pool_grows:lasting{pool="rbd",pool_id="1"}', values: '_x9 1'}
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x170'}
+      - {series: 'ceph_pool_metadata{job="proxmox",instance="pve1:9221",pool_id="1",name="rbd"}', values: '1x170'}
+      - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0.3+0.005x79 stale _x49 0.7x40'}
+      - {series: 'ceph_pool_bytes_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '30000+500x79 stale _x49 70000x40'}
     promql_expr_test:
-      - {eval_time: 20h, expr: 'count(ALERTS{alertname="CephPoolGrowth",alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
-      - {eval_time: 38h, expr: 'count(ALERTS{alertname="CephPoolGrowth",alertstate="firing"})', exp_samples: []}
+      - {eval_time: 140h, expr: 'count(ALERTS{alertname="CephPoolGrowth",alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 165h, expr: 'count(ALERTS{alertname="CephPoolGrowth",alertstate="firing"})', exp_samples: []}

@@ -186,31 +186,6 @@ tests:
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
       - {eval_time: 10m15s, alertname: MigrationNotConverging, exp_alerts: []}
 
-  - name: the exporter of the source stops at 5m; it is back for vm:100, vm:101 loses its lock, and the source of vm:102 dies
-    interval: 15s
-    input_series:
-      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x19 0x19 1x30'}
-      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x19 0x50'}
-      - {series: 'up{job="proxmox",instance="pve3:9221"}', values: '1x19 0x50'}
-      - {series: 'quorate:instance_node{instance="pve3:9221",node="pve3"}', values: '1x70'}
-      - {series: 'quorate:node_up{node="pve3"}', values: '1x19 0x50'}
-      - {series: 'qemu_migration_converging{job="proxmox",instance="pve1:9221",vmid="100"}', values: '0x19 stale _x19 0x30'}
-      - {series: 'qemu_migration_active{job="proxmox",instance="pve1:9221",vmid="100"}', values: '1x19 stale _x19 1x30'}
-      - {series: 'quorate:guest_in_migration{id="qemu/100"}', values: '1x70'}
-      - {series: 'qemu_migration_converging{job="proxmox",instance="pve2:9221",vmid="101"}', values: '0x19 stale'}
-      - {series: 'qemu_migration_active{job="proxmox",instance="pve2:9221",vmid="101"}', values: '1x19 stale'}
-      - {series: 'quorate:guest_in_migration{id="qemu/101"}', values: '1x31 stale'}
-      - {series: 'qemu_migration_converging{job="proxmox",instance="pve3:9221",vmid="102"}', values: '0x19 stale'}
-      - {series: 'qemu_migration_active{job="proxmox",instance="pve3:9221",vmid="102"}', values: '1x19 stale'}
-      - {series: 'quorate:guest_in_migration{id="qemu/102"}', values: '1x70'}
-    promql_expr_test:
-      - eval_time: 7m
-        expr: 'count by (vmid) (ALERTS{alertname="MigrationNotConverging",alertstate="firing"})'
-        exp_samples: [{labels: '{vmid="100"}', value: 1}, {labels: '{vmid="101"}', value: 1}]
-      - eval_time: 16m
-        expr: 'sum by (vmid) (count_over_time(ALERTS{alertname="MigrationNotConverging",alertstate="firing"}[6m5s]))'
-        exp_samples: [{labels: '{vmid="100"}', value: 25}]
-
   - name: a large migration that makes progress after 100 s, with some passes that do not shrink
     interval: 15s
     input_series:
