@@ -93,6 +93,9 @@ func TestTargetsSelectTestsThatExist(t *testing.T) {
 
 	for _, selection := range selections {
 		command, patterns := selection[0], alternatives(selection[1])
+		if strings.Contains(command, ".ci/select ") { // its part can be empty; a target of the release check has the same pattern
+			continue
+		}
 		if !strings.Contains(command, ".ci/tests-ran ") {
 			t.Errorf("this command passes without running a test; begin it with $(SELECT):\n%s", command)
 		}
@@ -193,7 +196,7 @@ func TestTheRaceDetectorRunsWhereGoroutinesAre(t *testing.T) {
 
 func TestTheReleaseCheckRunsWholeWhatCISelectsFrom(t *testing.T) {
 	listed := findInFiles(t, `(?m)^\w+ +\w+ +make +(\S+)`, ".ci/release-tests/*")
-	for _, target := range []string{"slow-model", "slow-provisioning", "slow-others", "race-services", "race-commands"} {
+	for _, target := range []string{"short-labs", "slow-model", "slow-provisioning", "slow-others", "race-services", "race-commands"} {
 		if !slices.Contains(listed, target) {
 			t.Errorf("no list of the release check has `make %s`", target)
 		}
