@@ -2,7 +2,10 @@ package relay
 
 import (
 	"context"
+	"fmt"
 	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager"
 )
@@ -68,4 +71,18 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 		unless on (instance, fingerprint) present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}[65s])`
 	disputed, err := e.hasSeries(ctx, a, onlySomePagers, e.now)
 	return err == nil && disputed
+}
+
+// isAboutNodeUnseenSincePause returns whether an alert about the hardware of a node can be based only on samples from before this pager was
+// off. Only the exporter of that node sees its hardware, and it has not answered since. The silence of the node has an alert of its own.
+func (e *evidence) isAboutNodeUnseenSincePause(ctx context.Context, a Alert) bool {
+	beforeStart := e.relay.startedAt.Add(-prometheusStartupTime) // Prometheus can have begun to scrape before the relay started
+	if a.Labels["subject"] != "hardware" || !e.hasJustStarted() || !e.wasOffAt(ctx, beforeStart) {
+		return false
+	}
+
+	const unseen = `quorate:instance_node{cluster=%q, node=%q} and on (cluster, instance) max by (cluster, instance) (max_over_time(up[%s])) == 0`
+	sinceStart := model.Duration(e.now.Sub(beforeStart).Round(time.Second))
+	silent, _ := e.query(ctx, fmt.Sprintf(unseen, a.Labels["cluster"], a.Labels["node"], sinceStart), e.now) // after an error, it is sent
+	return len(silent) > 0
 }

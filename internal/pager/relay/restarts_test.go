@@ -135,6 +135,35 @@ func TestAnAlertThatWasEndedWhileThePagerWasOffNeedsNewData(t *testing.T) {
 	}
 }
 
+func TestAPagerThatWasOffSendsNoFaultOfHardwareThatItHasNotSeenSince(t *testing.T) {
+	start := toBoth("CRITICAL home: ZFSPoolUnavailable")
+	for name, c := range map[string]struct {
+		subject        string
+		after          time.Duration
+		answers, ranOn bool
+		want           []string
+	}{
+		"the node is silent":              {subject: "hardware", after: 3 * time.Minute},
+		"it stays silent":                 {subject: "hardware", after: refireWindow, want: start},
+		"it has answered":                 {subject: "hardware", after: 3 * time.Minute, answers: true, want: start},
+		"only the relay was restarted":    {subject: "hardware", after: 3 * time.Minute, ranOn: true, want: start},
+		"other nodes can see such faults": {subject: "quorum", after: 3 * time.Minute, want: start},
+	} {
+		l := newResetLab(t)
+		a := l.fire("ZFSPoolUnavailable", "active")
+		a.Labels["subject"] = c.subject
+		if !c.answers {
+			l.results["quorate:instance_node"] = samples("", 1)
+		}
+		if c.ranOn {
+			l.results["(up[1m])"] = samples("", 1)
+		}
+		l.pass(c.after)
+		l.webhook(a, "firing")
+		l.want(name, c.want...)
+	}
+}
+
 func TestAWarningIsNotRepeatedAsOftenAsACriticalAlert(t *testing.T) {
 	for after, want := range map[time.Duration]relevance{5 * time.Hour: alertKnown, 24 * time.Hour: alertNew} {
 		a := Alert{Labels: map[string]string{"severity": "warning"}}
