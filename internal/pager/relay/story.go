@@ -58,8 +58,13 @@ func (a Alert) isAboutCluster() bool {
 }
 
 // completeViewQuery selects the exporters that have quorum on their node and can read the Proxmox VE API. The API matters because it is the
-// only source for the names of the guests on other nodes.
-const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0`
+// only source for the names of the guests on other nodes. An exporter that is cut off from Ceph knows only that its own guests hang. So it
+// is left out while another one sees that Ceph blocks the guests of all nodes.
+const completeViewQuery = `pve_cluster_quorum == 1 unless on (instance) quorate_source_up{source="pve"} == 0
+	unless on (instance) (
+		quorate_source_up{source="ceph"} == 0
+		and on () (last_over_time(quorate_ceph_pgs_unavailable[30s]) > 0 and on (instance) pve_cluster_quorum == 1)
+	)`
 
 // askBestExporter reads the list of problems from one exporter. It prefers an exporter with quorum and a working API, and among equals the
 // one on the pager's own node.
