@@ -128,6 +128,14 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 	if noMaster != "" {
 		return unknown
 	}
+	if f.Remote && forecast.Outcome != Starts {
+		// The API shows no mappings and paths, and no configuration of a guest whose node is offline.
+		return Outlook{
+			Outcome: OutcomeUnknown,
+			Code:    cluster.NodeDown,
+			Next:    "HA tries to restart %s when the node is fenced, which may fail: not all requirements of the start were read",
+		}
+	}
 	if worst.unseen != "" && !f.HasPager() {
 		// A path or device on the target was not read. Only the target's own exporter can check it, and without a pager its answer is not
 		// available here. So the sentence states the condition.

@@ -41,3 +41,30 @@ func TestWhatTheAPIDoesNotShowMakesALossUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestATokenPromisesNoRestartThatDependsOnAnUnreadFact(t *testing.T) {
+	for name, tt := range map[string]struct {
+		config string
+		change func(*cluster.State)
+		want   Outcome
+	}{
+		"all is read":                     {want: Starts},
+		"a missing bridge":                {config: "net0: virtio,bridge=vmbr1", want: StaysOff},
+		"a mapping":                       {config: "hostpci0: mapping=gpu", want: OutcomeUnknown},
+		"a path":                          {config: "mp0: /srv,mp=/srv", want: OutcomeUnknown},
+		"the guest is not read":           {change: func(s *cluster.State) { clear(s.Failover.Guests) }, want: OutcomeUnknown},
+		"HA's configuration is not known": {change: func(s *cluster.State) { s.Failover = nil }, want: OutcomeUnknown},
+	} {
+		s := clustertest.WithGuest(tt.config, nil)
+		s.Remote = true
+		s.Failover.Complete = false
+		s.Nodes[0].Online = false
+		if tt.change != nil {
+			tt.change(&s)
+		}
+
+		if got := Outlooks(s)["vm:100"]; got.Outcome != tt.want {
+			t.Errorf("%s: got %+v, want %s", name, got, tt.want)
+		}
+	}
+}

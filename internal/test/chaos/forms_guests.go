@@ -33,6 +33,8 @@ func guestForms() []form {
 			nodesHave(agentDead, nodeLost)),
 		says(`HA tries to restart (it|them) when the node is fenced, which may fail: storage (nas|rbd) \(scsi0\) is not active on {N}`,
 			guestStorageIsAway),
+		says(`HA tries to restart (it|them) when the node is fenced, which may fail: not all requirements of the start were read`,
+			guestsAreOfLostNodes, underHA(true)),
 		says(`HA may not be able to restart (it|them): the status page shows why`, guestsAreOfLostNodes, underHA(true)),
 		says(`nothing restarts (it|them) before a node has become HA master`, lacks(managerWorks)),
 		says(`HA tries to restart (it|them) when the node is fenced, which fails unless Ceph works by then`, cephMayStop),

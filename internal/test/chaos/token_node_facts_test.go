@@ -109,7 +109,7 @@ func TestOrdinaryPoolsAndDisksFireNoAlertWithAToken(t *testing.T) {
 					t.Errorf("%s is pending or fires", a.subject())
 				}
 
-				state, facts := r.exporter.Scrape(t.Context(), collector.Filter{}).State(time.Now())
+				state, facts := r.exporter.Scrape(r.t.Context(), collector.Filter{}).State(time.Now())
 				pools := where(state.LocalPools, func(p cluster.LocalPool) bool { return p.ZFSState == "online" })
 				withZFS := where(k.nodes, func(n *node) bool { return !k.lacksZFS(n) })
 				unknown := where(state.Disks, func(d cluster.Disk) bool { return d.NoHealth })
@@ -136,7 +136,7 @@ func TestATokenPromisesNoRestartWithoutAStandbyManager(t *testing.T) {
 		if r.now != time.Minute+usualInterval && r.now != failsAt && r.now != end {
 			return
 		}
-		families, _ := r.exporter.Scrape(t.Context(), collector.Filter{}).Gather() // never fails
+		families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
 		facts := collector.NewFacts(families)
 		tolerated := facts.By("quorate_node_loss_tolerated", "node")
 		outcomes := facts.By("quorate_guest_lost_info", "outcome")
@@ -151,4 +151,27 @@ func TestATokenPromisesNoRestartWithoutAStandbyManager(t *testing.T) {
 			r.t.Errorf("the page says: %s", head)
 		}
 	})
+}
+
+func TestATokenPromisesARestartOnlyOfGuestsThatItHasRead(t *testing.T) {
+	testkit.Slow(t)
+	for want, failsAt := range map[string]time.Duration{"starts": 2 * forecastIsRead, "unknown": tick} {
+		t.Run(want, func(t *testing.T) {
+			end := failsAt + 5*usualInterval
+			prepare := func(r *forecastRun) { r.after(failsAt, func() { r.cutPower(r.nodes[0], never) }) }
+
+			got := ""
+			playForecast(t, sites.Demo(3), end, prepare, func(r *forecastRun) {
+				families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
+				for s := range collector.NewFacts(families).Each("quorate_guest_lost_info") {
+					if s.Label("id") == theGuest {
+						got = s.Label("outcome")
+					}
+				}
+			})
+			if got != want {
+				t.Errorf("the outcome of %s is %q", theGuest, got)
+			}
+		})
+	}
 }
