@@ -104,7 +104,8 @@ func (p *PausedArrivals) read(ctx context.Context, processes map[int]time.Time, 
 // withOwnTasks adds all tasks of a VM on this node. The list of the cluster has only the last 25 of each node, so it can lack the one with
 // which a person has paused the VM.
 func (p *PausedArrivals) withOwnTasks(ctx context.Context, vm pve.Guest, tasks []NodeTask) ([]NodeTask, error) {
-	own, err := readNodeTasks(ctx, p.api, pve.NodePath(p.node, fmt.Sprintf("tasks?source=all&vmid=%d", vm.VMID)))
+	query := fmt.Sprintf("tasks?source=all&vmid=%d&limit=%d", vm.VMID, maxNodeTasks) // the default is the last 50
+	own, err := readNodeTasks(ctx, p.api, pve.NodePath(p.node, query))
 	if err != nil {
 		return nil, fmt.Errorf("read the tasks of VM %d: %w", vm.VMID, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,13 +68,19 @@ func TestTheTasksOfAPausedArrivalAreReadUntilTheyAnswer(t *testing.T) {
 	}
 }
 
-// A busyCluster lists only its first task under /cluster/tasks, which has the last 25 of each node.
+// A busyCluster lists only its first task under /cluster/tasks, which has the last 25 of each node. Unless a request has a limit,
+// it lists the last 50 under /nodes.
 type busyCluster struct{ *apiSite }
 
 func (c busyCluster) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
-	if all := c.tasks; path == "/cluster/tasks" {
+	all := c.tasks
+	defer func() { c.tasks = all }()
+
+	switch {
+	case path == "/cluster/tasks":
 		c.tasks = all[:1]
-		defer func() { c.tasks = all }()
+	case !strings.Contains(path, "limit="):
+		c.tasks = all[max(len(all)-50, 0):]
 	}
 	return c.apiSite.Do(ctx, method, path, params, out)
 }
@@ -82,6 +89,9 @@ func TestAPauseByAPersonCountsAfterItHasLeftTheTasksOfTheCluster(t *testing.T) {
 	s := newAPISite(t)
 	s.addTask("pve1", "qmigrate", "100", "migration problems", 48*time.Hour, "")
 	s.addTask("pve2", "qmpause", "100", "OK", 24*time.Hour, "")
+	for i := range 60 {
+		s.addTask("pve2", "qmsnapshot", "100", "OK", time.Duration(60-i)*15*time.Minute, "")
+	}
 
 	p := NewPausedArrivals(busyCluster{s}, "pve2", func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
 	if got := p.Judge(t.Context(), map[int]time.Time{100: s.now.Add(-48*time.Hour - 30*time.Second)}); len(got) != 0 {
