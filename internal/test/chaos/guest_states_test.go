@@ -92,6 +92,7 @@ func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
 	sourceIsSilent := func(lasts time.Duration) event {
 		return event{at: warmUp + 5*time.Minute, lasts: lasts, action: "exporter-down", pick: 3}
 	}
+	sourceDies := event{at: warmUp + 5*time.Minute, lasts: never, action: "power-loss", pick: 3}
 
 	for name, c := range map[string]struct {
 		events []event
@@ -101,6 +102,7 @@ func TestAStalledMigrationIsSolvedOnlyIfItsSourceShowsTheEnd(t *testing.T) {
 		"it ends unseen":       {[]event{stallsAndEnds, sourceIsSilent(never)}, []string{start, ended}},
 		"the exporter stops":   {[]event{stalls, sourceIsSilent(never)}, []string{start}},
 		"the exporter returns": {[]event{stalls, sourceIsSilent(2 * time.Minute)}, []string{start}},
+		"the source dies":      {[]event{stalls, sourceDies}, []string{start, ended}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := play(t, testBundle(t), plan{seed: 1, shape: cluster, events: c.events, aftermath: 15 * time.Minute}, options{skipViews: true})
