@@ -52,10 +52,11 @@ type Ceph struct {
 	Needed map[string]bool `json:"-"`
 	Unsure string          `json:"-"`
 
+	Progress PGProgress `json:"-"` // it needs several readings
+
 	// Only the exporter sets the next fields.
-	Fill     OSDFill    `json:"-"`
-	Progress PGProgress `json:"-"`
-	Flapping []int      `json:"-"` // the IDs of the OSDs that go down again and again
+	Fill     OSDFill `json:"-"`
+	Flapping []int   `json:"-"` // the IDs of the OSDs that go down again and again
 
 	Layout   *crush.Layout `json:"-"`                  // nil if it was not read; the exporter sets only Rebuilds
 	Rebuilds []Rebuild     `json:"rebuilds,omitempty"` // see forecast.WorstRebuilds
@@ -163,6 +164,17 @@ func (c *Ceph) BlockedPGs() int {
 
 // UnavailablePGs is BlockedPGs with the stale ones from their first moment on. It is for the alert, which has its own wait.
 func (c *Ceph) UnavailablePGs() int { return max(c.BlockedPGs(), c.Inactive-c.Peering) }
+
+// MayOnlyPeer reports whether placement groups count as blocked, and would not if they were known to make progress. c may be nil.
+func (c *Ceph) MayOnlyPeer() bool {
+	if c.BlockedPGs() == 0 {
+		return false
+	}
+
+	advancing := *c
+	advancing.Progress = PGsAdvance
+	return advancing.BlockedPGs() == 0
+}
 
 // OnlyPeers reports whether the health check k comes only from placement groups that peer for a moment, so that it shows no fault.
 func (c *Ceph) OnlyPeers(k Check) bool {

@@ -173,6 +173,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 		return err
 	})
 
+	awaitPGProgress(ctx, c, &r.state)
 	c.ReadAllNeeded(ctx, r.state)
 }
 
