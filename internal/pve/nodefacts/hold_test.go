@@ -317,6 +317,30 @@ func TestDisksAreNotReadIfAHangCouldBeForgottenOrIsLikely(t *testing.T) {
 	}
 }
 
+func TestOnlyARequestThatMayStillRunIsHeld(t *testing.T) {
+	for name, tt := range map[string]struct {
+		rule  pvesim.Rule
+		holds int
+	}{
+		"the connection is lost":       {pvesim.Rule{LoseReply: true}, 1},
+		"a load balancer loses it":     {pvesim.Rule{Status: http.StatusBadGateway, Reason: "Bad Gateway"}, 1},
+		"a load balancer gives up":     {pvesim.Rule{Status: http.StatusGatewayTimeout, Reason: "Gateway Timeout"}, 1},
+		"the forwarding node loses it": {pvesim.Rule{Status: 596, Reason: "Connection reset by peer"}, 1},
+		"pveproxy cannot connect":      {pvesim.Rule{Status: 595, Reason: "Connection refused"}, 0},
+		"pvedaemon reports an error":   {pvesim.Rule{Status: http.StatusInternalServerError, Reason: "received interrupt"}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, pvesim.Options{})
+			tt.rule.Path = "/nodes/pve2/disks/zfs"
+			s.sim.Inject(tt.rule)
+			s.play(3 * time.Minute)
+
+			want(t, "holds", len(s.Hangs()), tt.holds)
+			want(t, "requests", s.requests("disks/zfs"), 2-tt.holds)
+		})
+	}
+}
+
 func TestARequestIsRepeatedUnlessItHasTimedOut(t *testing.T) {
 	timeout := pvesim.Rule{Status: 596, Reason: "Connection timed out"}
 	for name, tt := range map[string]struct {
@@ -398,7 +422,7 @@ func TestARequestThatIsCutOffTwiceIsNotSentAgain(t *testing.T) {
 	want(t, "the reason", s.Hangs()[0].Reason(), nodefacts.ReasonHang)
 }
 
-func TestADoubtIsSettledAlsoIfItsFactIsNoLongerWanted(t *testing.T) {
+func TestACutOffRequestIsRepeatedAlsoIfItsFactIsNoLongerWanted(t *testing.T) {
 	s := newSite(t, pvesim.Options{})
 	s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/services/pvestatd/state", Times: 1, LoseReply: true})
 	s.node.Silent = true
@@ -408,7 +432,7 @@ func TestADoubtIsSettledAlsoIfItsFactIsNoLongerWanted(t *testing.T) {
 	want(t, "the source", s.source(nodefacts.OfDisks), "up")
 }
 
-func TestADoubtAboutSMARTStopsNothingOnceThatIsTurnedOff(t *testing.T) {
+func TestACutOffRequestForSMARTStopsNothingOnceThatIsTurnedOff(t *testing.T) {
 	s := newSite(t, pvesim.Options{})
 	want(t, "killed", s.killInRequest("disks/list"), true)
 	s.Cluster = nodefacts.NewCluster(s.api, false, func() time.Time { return s.now }, slog.New(slog.DiscardHandler))
