@@ -79,9 +79,9 @@ func (r *Reader) fail(t task, n Node, err error) {
 func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (isHeld bool) {
 	h := &hold{Node: n.Name, Lane: t.lane(), Key: t.key(), Sent: moment{At: r.now(), Uptime: n.Uptime}, isAwaited: true}
 	r.mu.Lock()
-	doubt := r.dueDoubt(t, n)
-	if doubt != nil {
-		doubt.repeatedAt = n.listedAt
+	repeated := r.dueRepeat(t, n)
+	if repeated != nil {
+		repeated.repeatedAt = n.listedAt
 	}
 	r.holds = append(r.holds, h)
 	r.mu.Unlock()
@@ -107,7 +107,7 @@ func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (isHeld bool) 
 	defer r.mu.Unlock()
 	r.dropHold(h)
 	if api.hasRun {
-		r.endHolds(n.Name, "the same request was answered", func(other *hold) bool { return other == doubt })
+		r.endHolds(n.Name, "the same request was answered", func(other *hold) bool { return other == repeated })
 	}
 	return false
 }

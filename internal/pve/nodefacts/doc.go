@@ -13,7 +13,7 @@
 //   - A request is recorded in the Store before it is sent. Until it is answered, it counts as a blocked worker, also after a restart.
 //     A node with two such requests gets no further one.
 //   - A request that got no answer closes its Lane for that node.
-//   - If it was cut off, or the exporter was killed meanwhile, it is a doubt. It is sent once more after some minutes, and an answer opens
+//   - If it was cut off, or the exporter was killed before the answer, it is sent once more after some minutes, and an answer opens
 //     the Lane.
 //   - If it has timed out, it is a hang, and the worker can stay blocked for any time. The Lane opens when the node has booted, its
 //     pvedaemon was restarted, or pvestatd has completed the same program.

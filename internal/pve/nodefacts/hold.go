@@ -11,11 +11,11 @@ import (
 const (
 	// maxHolds leaves one of the three workers of pvedaemon free.
 	maxHolds = 2
-	// doubtPause is the time after which a request that was cut off is sent once more. It is shorter than QuorateSourceDown waits.
-	doubtPause = 3 * time.Minute
+	// repeatPause is the time after which a request that was cut off is sent once more. It is shorter than QuorateSourceDown waits.
+	repeatPause = 3 * time.Minute
 )
 
-// A hold is a request that may still block a worker of pvedaemon. It is a hang if it has timed out, and otherwise a doubt.
+// A hold is a request that may still block a worker of pvedaemon. It is a hang if it has timed out. Otherwise it was cut off.
 type hold struct {
 	Node string `json:"node"`
 	Lane Lane   `json:"lane"`
@@ -31,7 +31,7 @@ type hold struct {
 
 	isAwaited  bool // this exporter still waits for the answer
 	lookedAt   time.Time
-	repeatedAt time.Time // of the last attempt to send a doubt once more
+	repeatedAt time.Time // of the last attempt to send a cut-off request once more
 }
 
 // The values of Hang.Reason.
@@ -80,7 +80,7 @@ func (h Hang) Reason() string {
 func (h Hang) Repair() string {
 	repair := HangRepair(h.Node)
 	if h.IsRepeated {
-		repair = "the exporter sends it once more after " + human.Duration(doubtPause)
+		repair = "the exporter sends it once more after " + human.Duration(repeatPause)
 	}
 	if h.key == keyOfSMART { // Proxmox VE wakes one disk after the other, and pveproxy waits for only 30 s
 		repair += "; if the disks sleep or are slow, first start the exporter with --pve.skip-smart"
@@ -88,7 +88,7 @@ func (h Hang) Repair() string {
 	return repair
 }
 
-// HangRepair says how the workers of a node are freed. Unlike a restart with systemctl, this one also counts if no exporter runs meanwhile.
+// HangRepair says how the workers of a node are freed. Unlike a restart with systemctl, this one also counts while no exporter runs.
 func HangRepair(node string) string {
 	return fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", node)
 }
@@ -133,12 +133,12 @@ func (r *Reader) taskOf(h *hold) task {
 	return nil
 }
 
-// isRepeatable reports whether a hold is a doubt, and a worker would stay free if its request hung twice.
+// isRepeatable reports whether the request of a hold was cut off, and a worker would stay free if it hung twice.
 func (r *Reader) isRepeatable(h *hold) bool {
 	return !h.HasTimedOut && len(r.unanswered(h.Node)) < maxHolds && r.taskOf(h) != nil
 }
 
-// closedBy returns the hold that closes a lane, or nil. A doubt that no task can settle closes nothing by itself, but counts as a worker.
+// closedBy returns the hold that closes a lane, or nil. A cut-off request that no task repeats closes nothing, but counts as a worker.
 //
 // If systemd or rrdcached hangs, as with a dead system disk, any program can hang. So such a hold also closes the lane of the disks.
 func (r *Reader) closedBy(of nodeLane) *hold {
@@ -159,12 +159,12 @@ func (r *Reader) closedBy(of nodeLane) *hold {
 	return nil
 }
 
-// dueDoubt returns the doubt for which a node gets the request of a task once more now, or nil.
-func (r *Reader) dueDoubt(t task, n Node) *hold {
+// dueRepeat returns the hold of a task whose cut-off request is sent to a node once more now, or nil.
+func (r *Reader) dueRepeat(t task, n Node) *hold {
 	for _, h := range r.unanswered(n.Name) {
 		// An age is negative if our clock was set back.
 		pause := min(n.listedAt.Sub(h.Sent.At).Abs(), n.listedAt.Sub(h.repeatedAt).Abs())
-		if h.Key == t.key() && r.isRepeatable(h) && pause >= doubtPause-dueSlack {
+		if h.Key == t.key() && r.isRepeatable(h) && pause >= repeatPause-dueSlack {
 			return h
 		}
 	}

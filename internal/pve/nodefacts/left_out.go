@@ -15,7 +15,7 @@ const (
 	omittedNoStore   omission = "the exporter has no state directory"
 	omittedSilent    omission = "pvestatd reports nothing, so a disk may hang"
 	omittedHang      omission = "an earlier request got no answer, and may still block a worker of pvedaemon"
-	omittedDoubt     omission = "an earlier request was cut off, and is sent once more first"
+	omittedCutOff    omission = "an earlier request was cut off, and is sent once more first"
 	omittedNoDaemon  omission = "pvedaemon does not answer"
 	omittedNotSaved  omission = "the state directory cannot be written"
 	omittedNoRequest omission = "this version of Proxmox VE lacks the request"
@@ -28,7 +28,7 @@ type nodeTask struct {
 
 // omissionOf returns why a node does not get the request of a task. r.mu must be locked.
 func (r *Reader) omissionOf(t task, n Node) omission {
-	isRepeated := r.dueDoubt(t, n) != nil
+	isRepeated := r.dueRepeat(t, n) != nil
 	closing := r.closedBy(nodeLane{n.Name, t.lane()})
 
 	switch {
@@ -43,7 +43,7 @@ func (r *Reader) omissionOf(t task, n Node) omission {
 	case closing == nil, isRepeated:
 		return notOmitted
 	case r.isRepeatable(closing):
-		return omittedDoubt
+		return omittedCutOff
 	}
 	return omittedHang
 }
@@ -55,7 +55,7 @@ func (r *Reader) mayRead(t task, n Node, joins bool) bool {
 	if r.omissionOf(t, n) != notOmitted || t.lane() == OfDisks && !n.hasNewReport {
 		return false
 	}
-	return r.dueDoubt(t, n) != nil || t.isDue(n, joins)
+	return r.dueRepeat(t, n) != nil || t.isDue(n, joins)
 }
 
 // lastOmission returns why the last attempt of a task has run no program on a node. r.mu must be locked.
