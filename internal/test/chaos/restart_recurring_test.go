@@ -260,7 +260,7 @@ func alertsThatDoNotRecur() []missingCase {
 		endsBySaved = "a run that succeeds has saved the data, so the next failure is a new fault"
 	)
 	return []missingCase{
-		{"NodeNotBack", "", "somebody asks for each shutdown, so a node that was back in between is routine work"},
+		{"NodeNotBack", "", "a user requests each shutdown, so a node that was back in between is routine work"},
 		{"HAFailoverFailed", "", "a guest that has run once has failed over; GuestDown has its later crashes"},
 		{"VMPausedAfterMigration", "", "the VM stays paused until a person resumes it"},
 		{"NodeServiceDown", "", "a unit stays failed until a person starts it"},
