@@ -34,3 +34,29 @@ tests:
     promql_expr_test:
       - {eval_time: 4m, expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
       - {eval_time: 6m, expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: []}
+
+  # The lock stays in the configuration of the VM, so the other nodes go on reporting it.
+  - name: at 5m, the source of one stalled migration dies, and only the exporter of another source stops
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x40'}
+      - {series: 'corosync_quorate{job="proxmox",instance="pve1:9221"}', values: '1x40'}
+      - {series: 'corosync_member_up{job="proxmox",instance="pve1:9221",node="pve2",node_id="2"}', values: '1x40'}
+      - {series: 'corosync_member_up{job="proxmox",instance="pve1:9221",node="pve3",node_id="3"}', values: '1x19 0x20'}
+      - {series: 'pve_lock_state{job="proxmox",instance="pve1:9221",id="qemu/102",state="migrate"}', values: '1x40'}
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x19 0x20'}
+      - {series: 'corosync_member_up{job="proxmox",instance="pve2:9221",node="pve2",node_id="2"}', values: '1x19 stale'}
+      - {series: 'qemu_migration_active{job="proxmox",instance="pve2:9221",vmid="102"}', values: '1x19 stale'}
+      - {series: 'qemu_migration_converging{job="proxmox",instance="pve2:9221",vmid="102"}', values: '0x19 stale'}
+      - {series: 'pve_lock_state{job="proxmox",instance="pve1:9221",id="qemu/103",state="migrate"}', values: '1x40'}
+      - {series: 'up{job="proxmox",instance="pve3:9221"}', values: '1x19 0x20'}
+      - {series: 'corosync_member_up{job="proxmox",instance="pve3:9221",node="pve3",node_id="3"}', values: '1x19 stale'}
+      - {series: 'qemu_migration_active{job="proxmox",instance="pve3:9221",vmid="103"}', values: '1x19 stale'}
+      - {series: 'qemu_migration_converging{job="proxmox",instance="pve3:9221",vmid="103"}', values: '0x19 stale'}
+    promql_expr_test:
+      - eval_time: 4m30s
+        expr: 'count by (vmid) (ALERTS{alertname="MigrationNotConverging",alertstate="firing"})'
+        exp_samples: [{labels: '{vmid="102"}', value: 1}, {labels: '{vmid="103"}', value: 1}]
+      - eval_time: 8m
+        expr: 'count by (vmid) (ALERTS{alertname="MigrationNotConverging",alertstate="firing"})'
+        exp_samples: [{labels: '{vmid="102"}', value: 1}]
