@@ -179,10 +179,11 @@ type ProbeResult struct {
 	Closed    Known[[]int] // ports that could not be reached
 }
 
-// A measurement of the latency sends pingCount pings, one every pingInterval seconds. So it takes four seconds.
+// A measurement of the latency sends pingCount pings, one every pingInterval seconds. So it takes a second. Only root may
+// use an interval below 0.2 s with older versions of ping.
 const (
 	pingCount    = 20
-	pingInterval = "0.2"
+	pingInterval = "0.05"
 )
 
 func runProbe(ctx context.Context, s Shell, p Probe) ProbeResult {
@@ -296,14 +297,18 @@ func (p Pings) P99() time.Duration {
 // Lost returns the number of pings without a reply.
 func (p Pings) Lost() int { return max(p.Sent-len(p.RTT), 0) }
 
-// Measure runs each probe on its From node, and adds the result to that node in the inventory. The nodes measure in parallel.
+// Measure runs each probe on its From node, and adds the result to that node in the inventory. All probes run at the same time.
 func (i *Inventory) Measure(ctx context.Context, set Set, probes []Probe) {
 	i.Nodes, _ = parallel.Map(i.Nodes, func(m Machine) (Machine, error) {
+		var own []Probe
 		for _, p := range probes {
 			if p.From == m.Name {
-				m.Host.Probes = append(m.Host.Probes, runProbe(ctx, set.Shell(m.Name), p))
+				own = append(own, p)
 			}
 		}
+
+		results, _ := parallel.Map(own, func(p Probe) (ProbeResult, error) { return runProbe(ctx, set.Shell(m.Name), p), nil })
+		m.Host.Probes = append(m.Host.Probes, results...)
 		return m, nil
 	})
 }

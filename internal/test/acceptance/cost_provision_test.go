@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -40,7 +41,7 @@ func (b *bench) provisioning(t *testing.T) {
 	small := measure(500, true)
 	costRow{"provision plan, 500 guests", seconds, small.last.plan, small.now.plan}.printAtMost(5)
 	costRow{"provision verify, 500 guests", seconds, small.last.verify, small.now.verify}.printAtMost(6)
-	costRow{"provision apply of one new VM, 500 guests", seconds, small.last.apply, small.now.apply}.printAtMost(15)
+	costRow{"provision apply of one new VM, 500 guests", seconds, small.last.apply, small.now.apply}.printAtMost(13)
 	costRow{"provision plan --transport ssh, 500 guests", seconds, small.last.planBySSH, small.now.planBySSH}.printAtMost(40)
 	costRow{"CPU time of provision import, 500 guests", seconds, small.last.importCPU, small.now.importCPU}.print()
 
@@ -94,13 +95,32 @@ func measureProvisioning(t *testing.T, r release, guests int, bySSH bool) (costs
 	return costs
 }
 
+// pingTime returns how long a real ping(8) runs if each packet is answered: it pauses between them. It is 0 for another command.
+func pingTime(words []string) time.Duration {
+	start := slices.Index(words, "ping")
+	if start < 0 {
+		return 0
+	}
+	words = words[start:]
+
+	option := func(name string) float64 {
+		i := slices.Index(words, name)
+		if i < 0 {
+			return 1 // the default of the interval
+		}
+		value, _ := strconv.ParseFloat(words[i+1], 64)
+		return value
+	}
+	return time.Duration((option("-c") - 1) * option("-i") * float64(time.Second))
+}
+
 // startSlowCluster starts a simulated cluster that runs in real time, and delays each answer.
 func startSlowCluster(t *testing.T, guests int) (login string, stop func()) {
 	delay := func(c pvesim.ShellCommand, simulate func() pvesim.Reply) pvesim.Reply {
 		if slices.Contains(c.Words, "pvesh") {
 			time.Sleep(pveshLatency)
 		} else {
-			time.Sleep(requestLatency)
+			time.Sleep(requestLatency + pingTime(c.Words))
 		}
 		return simulate()
 	}
