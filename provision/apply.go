@@ -50,7 +50,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		return s.Runner.Run(ctx, PlannedJob{Plan: p, session: s, dir: dir})
 	}
 	if s.Confirm == nil && want == nil {
-		p = nil // the user has not confirmed this plan, so the run need not match it
+		p = nil // the user has not confirmed this plan, so the run may have less to do
 	}
 
 	res, err := s.runAndShow(ctx, p, dir)
@@ -230,6 +230,7 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 		request.For = s.job.command
 		request.WithoutQuorum = false
 	}
+	request.Stop = s.Options.Stop
 	lock, err := nodes.TakeLock(ctx, s.nodes(), s.Spec.NodeNames(), request)
 	if err != nil {
 		return &engine.Result{}, fmt.Errorf("%w (nothing was changed)", err)

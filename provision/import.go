@@ -2,9 +2,13 @@ package provision
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
@@ -14,6 +18,17 @@ import (
 // endpoints and keys are copied to the result.
 func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	defer s.readOnce()()
+	ctx, cancel := s.reading(ctx)
+	defer cancel()
+
+	c, err := s.describe(ctx)
+	if errors.Is(ctx.Err(), context.Canceled) { // the file would lack what was not read
+		return nil, operation.ErrInterrupted
+	}
+	return c, err
+}
+
+func (s *Session) describe(ctx context.Context) (*spec.Cluster, error) {
 	want := nodes.Want{VMs: nodes.AllVMs, VMFiles: s.BySSH}
 	targets := nodes.Targets(s.Spec.NodeNames(), s.nodes())
 	found := nodes.TakeInventory(ctx, targets, want)
@@ -41,7 +56,10 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 		n.Fingerprint = known.Fingerprint
 	}
 
-	if s.changesRepositories(ctx, c) {
+	switch {
+	case c.Spec.PVE.Repository == "enterprise" && lacksSubscription(found):
+		c.Spec.PVE.Repository = "" // the members keep theirs, and new packages come from no-subscription
+	case s.changesRepositories(ctx, c):
 		omitRepository(&c.Spec.PVE)
 	}
 	if c.Metadata.Name == spec.NoCluster {
@@ -51,6 +69,11 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 	report, err := preflight.Run(preflight.Input{Spec: c, Now: s.Clock.Now()}, nil)
 	c.Spec.KnownErrors = failedChecks(report)
 	return c, err
+}
+
+// lacksSubscription returns whether a node has no subscription, so that the enterprise repository refuses its downloads.
+func lacksSubscription(found nodes.Inventory) bool {
+	return slices.ContainsFunc(found.Members.Or(pve.Members{}).Nodes, func(n pve.Member) bool { return n.Level == "" })
 }
 
 // changesRepositories returns whether applying c would change a package repository. This can happen although c was just imported: a cluster

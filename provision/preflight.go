@@ -2,11 +2,13 @@ package provision
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
@@ -14,6 +16,9 @@ import (
 
 // Check reads the machines and runs all preflight checks.
 func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
+	ctx, cancel := s.reading(ctx)
+	defer cancel()
+
 	inFile := s.Spec.VMIDs()
 	set := nodes.ReadOnly(s.nodes())
 	want := nodes.Want{VMs: func(vmid int) bool { return inFile[vmid] }, VMFiles: s.BySSH, Storages: s.Spec.OtherStorages(), Now: s.Clock.Now}
@@ -23,6 +28,9 @@ func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
 		found.ReadLayout(ctx, targets)
 	}
 	found.Measure(ctx, set, possibleProbes(s.Spec, found))
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return preflight.Report{}, operation.ErrInterrupted
+	}
 
 	return preflight.Run(preflight.Input{Spec: s.Spec, Facts: &found, Program: s.Program, Files: s.Files, Now: s.Clock.Now()}, s.Ignore)
 }
@@ -37,16 +45,17 @@ func needsLayout(c *spec.Cluster) bool {
 	return slices.ContainsFunc(c.Spec.Ceph.Pools, func(p spec.Pool) bool { return p.DeviceClass != "" })
 }
 
-// possibleProbes returns the network measurements of the preflight, without those from a node that does not answer, and those in a network
+// possibleProbes returns the network measurements of the preflight, without those of a node that does not answer, and those in a network
 // in which one of the two nodes does not have its address yet. The checks ignore these, and each would wait for its timeouts.
 func possibleProbes(c *spec.Cluster, found nodes.Inventory) (possible []nodes.Probe) {
 	for _, p := range preflight.Probes(c) {
 		from, _ := found.Node(p.From)
-		if from.Version.Err() != nil {
+		to, _ := found.Node(p.To)
+		_, isOffline := errors.AsType[*nodes.OfflineError](to.Version.Err())
+		if from.Version.Err() != nil || isOffline {
 			continue
 		}
 
-		to, _ := found.Node(p.To)
 		sender, _ := c.Node(p.From)
 		isManagement := p.Network == ""
 		isConfigured := from.Has(sender.NICs[p.Network].Address) && to.Has(p.Addr)

@@ -56,6 +56,9 @@ func hiddenFromToken(ctx context.Context, e *steps.Env) (hidden []string, err er
 	// The rights come first, because the search for a node with quorum needs them.
 	var view pve.TokenView
 	for _, node := range e.Names() {
+		if slices.Contains(e.Offline, node) {
+			continue
+		}
 		if view, err = pve.ReadTokenView(ctx, e.Nodes.API(node), id); !nodes.Passing(err) {
 			break
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/internal/cephop"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -42,12 +43,8 @@ func isPeering(c *cluster.Ceph) bool {
 	if !c.Runs() || c.Up < c.Num {
 		return false
 	}
-	for _, state := range c.States {
-		for _, word := range []string{"peering", "activating", "creating", "unknown"} {
-			if strings.Contains(state, word) {
-				return true
-			}
-		}
+	if slices.ContainsFunc(c.States, cephop.IsPeering) {
+		return true
 	}
 
 	reportsInactive := slices.Contains(c.Codes(), cephhealth.PGAvailability)

@@ -14,10 +14,12 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -137,7 +139,13 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 
 	c := f.machines
 	if c == nil {
-		if c, code, err = f.cluster(ctx, terminal, redact, &how); err != nil {
+		reading, endReading := engine.UntilStop(ctx, stop.Done())
+		c, code, err = f.cluster(reading, terminal, redact, &how)
+		endReading()
+		if err != nil && stop.Err() != nil {
+			return operation.ExitInterrupted, operation.ErrInterrupted
+		}
+		if err != nil {
 			return code, err
 		}
 	}

@@ -3,10 +3,12 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -46,7 +48,7 @@ func specFlag(c *kingpin.CmdClause) *string {
 func newProvisionVerify(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("verify", "Check the cluster against the cluster file. The plan must be empty, and the cluster healthy. Also lists what only the cluster has. Read-only.")
 	f := newProvisionFlags(c, "text", "json", "junit")
-	accept := c.Flag("accept", "Ignore these health checks of Ceph (separated by commas).").PlaceHolder("CODE,…").String()
+	accept := c.Flag("accept", "Ignore these health checks of Ceph (separated by commas). The name nodes allows nodes to be offline.").PlaceHolder("CODE,…").String()
 	strict := c.Flag("strict", "Also fail if the cluster has guests, disks or other objects that the file lacks.").Bool()
 	f.addTokenFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -63,6 +65,9 @@ func newProvisionPreflight(parent *kingpin.CmdClause) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			report, err := s.Check(ctx)
+			if errors.Is(err, operation.ErrInterrupted) {
+				return operation.ExitInterrupted, err
+			}
 			if err != nil {
 				return exitSyntax, err
 			}
@@ -98,6 +103,9 @@ func newProvisionImport(parent *kingpin.CmdClause) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			cluster, err := s.Import(ctx)
+			if errors.Is(err, operation.ErrInterrupted) {
+				return operation.ExitInterrupted, err
+			}
 			if err != nil {
 				return exitUnreachable, err
 			}

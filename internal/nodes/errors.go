@@ -77,7 +77,7 @@ func Awaitable(err error) bool {
 func Unreachable(err error) bool {
 	hostIsUntrusted := isError[*HostKeyError](err) || isError[*UnknownHostsError](err)
 	loginFailed := isError[*LoginError](err) || isError[*ShellError](err)
-	if isError[*LostError](err) || hostIsUntrusted || loginFailed {
+	if isError[*LostError](err) || isError[*OfflineError](err) || hostIsUntrusted || loginFailed {
 		return true
 	}
 	e, ok := errors.AsType[*pve.Error](err)

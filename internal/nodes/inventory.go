@@ -99,6 +99,7 @@ type CephFound struct {
 	Reader           string                   // the node from which the values were read; "" without Ceph
 	Global           Known[map[string]string] // the section [global] of ceph.conf
 	Mons, Mgrs, MDSs Known[[]pve.CephDaemon]
+	OSDs             Known[[]pve.OSD]
 	OSDAddresses     Known[[]pve.CephAddresses] // of the OSDs that are up
 	Pools            Known[[]pve.Pool]
 	Config           Known[[]pve.CephSetting]
@@ -268,6 +269,7 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 			Mons:         Is([]pve.CephDaemon{}),
 			Mgrs:         Is([]pve.CephDaemon{}),
 			MDSs:         Is([]pve.CephDaemon{}),
+			OSDs:         Is([]pve.OSD{}),
 			OSDAddresses: Is([]pve.CephAddresses{}),
 			Pools:        Is([]pve.Pool{}),
 			Config:       Is([]pve.CephSetting{}),
@@ -282,6 +284,7 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	readTogether(
 		func() { c.Global = known(pve.ReadCephConf(ctx, api, node)) },
 		func() { c.Mons = known(pve.ReadCephDaemons(ctx, api, node, "mon")) },
+		func() { c.OSDs = known(pve.ReadOSDs(ctx, api, node)) },
 		func() { c.OSDAddresses = known(pve.ReadOSDAddresses(ctx, api, node)) },
 		func() { c.Mgrs = known(pve.ReadCephDaemons(ctx, api, node, "mgr")) },
 		func() { c.MDSs = known(pve.ReadCephDaemons(ctx, api, node, "mds")) },

@@ -97,6 +97,7 @@ type LockRequest struct {
 	// WithoutQuorum lets the run continue without the lock while there is no quorum. The lock cannot be taken then, because pmxcfs is
 	// read-only. The option is for commands that can restore the quorum.
 	WithoutQuorum bool
+	Stop          <-chan struct{}          // closing it ends the wait for another run with context.Canceled; may be nil
 	Report        func(what, state string) // gets progress messages while TakeLock waits; may be nil
 }
 
@@ -181,8 +182,12 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 		}
 
 		r.Report("waiting for another run: "+held.Holder.String(), state)
-		if err := wait.Sleep(ctx, lockRetryInterval); err != nil {
-			return nil, fmt.Errorf("%w while waiting for another run: %s", err, held.Holder)
+		select {
+		case <-time.After(lockRetryInterval):
+		case <-r.Stop:
+			return nil, fmt.Errorf("%w while waiting for another run: %s", context.Canceled, held.Holder)
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w while waiting for another run: %s", ctx.Err(), held.Holder)
 		}
 	}
 }

@@ -18,7 +18,7 @@ const (
 	Update    Action = "update"
 	Noop      Action = "noop"      // changes nothing; the line is only information
 	Forbidden Action = "forbidden" // apply refuses this change; the note has the reason
-	Unread    Action = "unread"    // an API token cannot read this, so it may differ
+	Unread    Action = "unread"    // this may differ: its node is offline, or an API token cannot read it
 )
 
 // A Risk says how much a change can disturb a cluster that is in use.
@@ -76,12 +76,23 @@ type Change struct {
 	// ErasesDisk is true if Do erases a disk that has data. The risk High has other causes too.
 	ErasesDisk bool `json:"-"`
 
+	// FollowsGuest is true if Node is only where the guest is now. After a migration, it is still the same change.
+	FollowsGuest bool `json:"-"`
+
+	// Busy describes the running tasks that the change has to wait for, or returns "". It can be nil.
+	Busy func(ctx context.Context) (string, error) `json:"-"`
+
 	// Do makes the change. It returns when the change is complete.
 	Do func(ctx context.Context, report operation.Reporter) error `json:"-"`
 }
 
 // Writes returns whether apply makes the change.
 func (c Change) Writes() bool { return c.Action == Create || c.Action == Update }
+
+// hasSameObject returns whether c changes the object of a change that was planned earlier.
+func (c Change) hasSameObject(planned Change) bool {
+	return c.Step == planned.Step && c.Path == planned.Path && (c.Node == planned.Node || c.FollowsGuest)
+}
 
 func (c Change) isRisky() bool { return c.Risk == Medium || c.Risk == High }
 

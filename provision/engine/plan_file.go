@@ -104,10 +104,9 @@ func (p *Plan) Matches(saved *Plan) bool {
 }
 
 func sameChange(now, saved Change) bool {
-	sameObject := now.Step == saved.Step && now.Node == saved.Node && now.Path == saved.Path
 	sameAction := now.Action == saved.Action && now.Risk == saved.Risk
 	sameResult := now.To == saved.To || now.ToOfProgram
 	sameSettings := now.Settings == saved.Settings || saved.Settings == ""
 	sameStart := now.From == saved.From
-	return sameObject && sameAction && sameStart && sameResult && sameSettings
+	return now.hasSameObject(saved) && sameAction && sameStart && sameResult && sameSettings
 }

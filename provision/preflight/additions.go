@@ -32,6 +32,9 @@ func (r *run) gainsDaemons(all ...node) bool {
 				osds[id] = true
 			}
 		}
+		for _, id := range n.LostOSDs(n.facts.Disks.Or(nil), found.OSDs.Or(nil)) {
+			osds[int64(id)] = true
+		}
 
 		switch {
 		case !r.isMember(n.Name), spec.CountOSDs(n.Node) > len(osds):

@@ -79,6 +79,7 @@ func disksExist(r *run) {
 	for _, o := range r.osds() {
 		if o.missing != "" {
 			r.add(Error, o.path, "available disks: "+describeDisks(o.all), "%s: %s", o.node.Name, o.missing)
+			r.markAlready(len(o.node.LostOSDs(o.all, r.Facts.Ceph.OSDs.Or(nil))) > 0)
 		}
 	}
 }

@@ -54,7 +54,8 @@ func (r *run) forEachHAGuest(f func(g spec.Guest, at string)) {
 	}
 }
 
-func (r *run) hasHA() (found bool) {
+func (r *run) hasHA() bool {
+	found := slices.ContainsFunc(r.spec.Containers, func(c spec.Container) bool { return pve.ParseHARequest(c.HA.State) != pve.HARequestIgnored })
 	r.forEachHAGuest(func(spec.Guest, string) { found = true })
 	return found
 }

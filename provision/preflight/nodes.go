@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -21,8 +22,11 @@ func reachable(r *run) {
 	for _, n := range r.spec.Nodes {
 		f, ok := r.Facts.Node(n.Name)
 		err := f.Version.Err()
+		_, isOffline := errors.AsType[*nodes.OfflineError](err)
 		switch {
 		case ok && err == nil:
+		case isOffline:
+			r.addNode(n.Name, Warning, "start the node, unless it is off on purpose", "is offline, so it is not checked")
 		case r.isMember(n.Name):
 			// The API restarts during a join, and apply waits for this.
 			r.addNode(n.Name, Warning, "wait a minute; if it still does not answer, check the node", "is in the cluster, but does not answer: %v", cmp.Or(err, nodes.ErrNotRead))

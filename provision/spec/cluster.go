@@ -57,6 +57,8 @@ type Spec struct {
 	HA HA `yaml:"ha"`
 	// Virtual machines. Quorate creates and changes them, but never removes one.
 	Guests []Guest `yaml:"guests"`
+	// HA settings of existing containers. Quorate does not create containers, and changes nothing else of them.
+	Containers []Container `yaml:"containers"`
 	// Scheduled backups.
 	Backup Backup `yaml:"backup"`
 	// The exporter and the pager.

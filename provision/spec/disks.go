@@ -97,3 +97,25 @@ func PartitionForDB(disk string) string {
 	return "write an empty partition in db:, which several OSDs can share; `sgdisk --new 0:0:0 " + disk + " && partx --update " + disk +
 		"` creates one in the free space"
 }
+
+// LostOSDs returns the OSDs of the node that are down and on none of its disks, as after a disk has died. It returns none if they are too
+// few to explain the entries that find no disk. osds are those of the whole cluster.
+func (n Node) LostOSDs(disks []pve.Disk, osds []pve.OSD) (lost []int) {
+	for _, osd := range osds {
+		hasDisk := slices.ContainsFunc(disks, func(d pve.Disk) bool { return slices.Contains(d.OSDs(), int64(osd.ID)) })
+		if osd.Node == n.Name && !osd.Up && !hasDisk {
+			lost = append(lost, osd.ID)
+		}
+	}
+
+	missing := 0
+	for _, c := range n.ChooseDisks(disks) {
+		if c.Missing != "" {
+			missing++
+		}
+	}
+	if missing > len(lost) {
+		return nil
+	}
+	return lost
+}

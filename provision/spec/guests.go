@@ -139,15 +139,23 @@ type Interface struct {
 	MAC string `yaml:"mac" form:"mac"`
 }
 
-// GuestHA is the HA configuration of a VM.
+// Container is an existing container under HA.
+type Container struct {
+	// ID of the container in the cluster.
+	VMID int `yaml:"vmid" need:"yes" min:"100" max:"999999999"`
+	// HA settings of the container.
+	HA *GuestHA `yaml:"ha" need:"yes"`
+}
+
+// GuestHA is the HA configuration of a VM or a container.
 type GuestHA struct {
 	// Requested HA state. Default: started.
 	State string `yaml:"state" default:"started" enum:"started,stopped,disabled,ignored"`
-	// A group of spec.ha.groups. Without it, the VM can run on any node.
+	// A group of spec.ha.groups. Without it, the guest can run on any node.
 	Group string `yaml:"group" form:"id"`
-	// Number of attempts to start the VM again on the same node. Default: 1.
+	// Number of attempts to start the guest again on the same node. Default: 1.
 	MaxRestart int `yaml:"maxRestart" default:"1" keep:"yes" min:"0" max:"10"`
-	// Number of attempts to start the VM on another node. Default: 1.
+	// Number of attempts to start the guest on another node. Default: 1.
 	MaxRelocate int `yaml:"maxRelocate" default:"1" keep:"yes" min:"0" max:"10"`
 }
 

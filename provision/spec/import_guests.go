@@ -11,14 +11,19 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// guests describes the VMs, ordered by VMID.
+// guests describes the VMs, and the HA settings of containers, ordered by VMID.
 func (i *importer) guests() {
 	var all []Guest
+	var containers []Container
 	ha := i.guestsHA()
 	byVMID := func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) }
 	for _, guest := range slices.SortedFunc(slices.Values(i.inventory.Guests.Or(nil)), byVMID) {
 		config, ok := i.inventory.VMs[guest.VMID].Get()
 		switch {
+		case guest.Kind != "qemu" && ha[guest.SID()] != nil:
+			containers = append(containers, Container{VMID: guest.VMID, HA: ha[guest.SID()]})
+			i.omit("container %s, except for its HA settings", guest)
+			continue
 		case guest.Kind != "qemu":
 			i.omit("container %s", guest)
 			continue
@@ -36,6 +41,9 @@ func (i *importer) guests() {
 	i.c.Spec.Guests = keepValid(i, "spec.guests", all,
 		func(g Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) },
 		func(s *Spec, list []Guest) { s.Guests = list })
+	i.c.Spec.Containers = keepValid(i, "spec.containers", containers,
+		func(c Container) string { return "HA settings of " + c.ID().String() },
+		func(s *Spec, list []Container) { s.Containers = list })
 	i.omitReplication()
 }
 

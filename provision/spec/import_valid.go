@@ -42,6 +42,7 @@ func (i *importer) trial(change func(*Spec)) Errors {
 	c := *i.c
 	// No other part of the file refers to guests, backup jobs or notes, so the copy does not need them.
 	c.Spec.Guests = nil
+	c.Spec.Containers = nil
 	c.Spec.Backup.Jobs = nil
 	c.notes = nil
 	change(&c.Spec)

@@ -25,6 +25,7 @@ func sectionComments() map[string]string {
 		"spec.storage":    "Storages of Proxmox VE (storage.cfg). An rbd storage cannot contain backups.",
 		"spec.ha":         "Groups become HA groups on Proxmox VE 8 and node-affinity rules on 9.",
 		"spec.guests":     "Virtual machines. Other guests are not changed.",
+		"spec.containers": "Existing containers under HA. Quorate does not create containers.",
 		"spec.backup":     "Schedules are calendar events such as 02:00, not cron lines.",
 		"spec.monitoring": "The exporter and its account.",
 	}

@@ -59,6 +59,9 @@ func (c *Cluster) VMIDs() map[int]bool {
 	return all
 }
 
+// ID returns the ID of the container, such as ct:200.
+func (c Container) ID() pve.GuestID { return pve.GuestID{Kind: pve.KindContainer, VMID: c.VMID} }
+
 // CephNodes returns the nodes that run Ceph daemons.
 func (c *Cluster) CephNodes() []string {
 	ceph := c.Spec.Ceph

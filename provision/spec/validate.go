@@ -34,6 +34,7 @@ func (c *Cluster) Validate() Errors {
 	v.storages()
 	v.ha()
 	v.guests()
+	v.containers()
 	v.backup()
 	v.monitoring()
 	return v.errs.sorted()
@@ -358,17 +359,31 @@ func (v *validator) guests() {
 			v.require(!d.IOThread || supportsIOThread, at+".iothread", "use a scsi or virtio disk", "%s does not support I/O threads", d.Bus)
 		}
 
-		if g.HA != nil && g.HA.Group != "" {
-			_, ok := v.c.Group(g.HA.Group)
-			v.require(ok, at+".ha.group", "add it to spec.ha.groups", "there is no group %q", g.HA.Group)
-		}
-
+		v.guestHA(g.HA, at+".ha")
 		v.cloudInit(g, at+".cloudInit")
 		v.require(g.Template.Import == "" || len(g.Disks) > 0, at+".template.import", "add disks:", "the import needs a disk")
 		if _, image, ok := strings.Cut(g.Template.Import, ":import/"); ok {
 			v.require(slices.Contains([]string{".qcow2", ".raw", ".vmdk"}, path.Ext(image)), at+".template.import", "rename the file; a cloud image with the name .img usually has the format qcow2",
 				"Proxmox VE imports only files with the names .qcow2, .raw and .vmdk, not %s", image)
 		}
+	}
+}
+
+func (v *validator) containers() {
+	containers := v.c.Spec.Containers
+	requireUnique(v, "spec.containers", containers, "vmid", func(c Container) string { return strconv.Itoa(c.VMID) })
+	vms := v.c.VMIDs()
+	for i, c := range containers {
+		at := fmt.Sprintf("spec.containers[%d]", i)
+		v.require(!vms[c.VMID], at+".vmid", "remove one of the two entries", "a VM in spec.guests has the VMID %d too", c.VMID)
+		v.guestHA(c.HA, at+".ha")
+	}
+}
+
+func (v *validator) guestHA(ha *GuestHA, at string) {
+	if ha != nil && ha.Group != "" {
+		_, ok := v.c.Group(ha.Group)
+		v.require(ok, at+".group", "add it to spec.ha.groups", "there is no group %q", ha.Group)
 	}
 }
 

@@ -37,6 +37,7 @@ func notReadBack() map[string]string {
 		"spec.nodes[].osds[].wipe":       "it is a permission, which an import must not give",
 		"spec.nodes[].nics[].unmanaged":  "apply does not build such an address; TestARoutedMeshIsToldToConfigureItsAddresses reads it back",
 		"spec.guests[].template.import":  "a disk does not record the image from which it was made",
+		"spec.containers":                "apply creates no container; TestTheFileHasTheHASettingsOfAContainer reads them back",
 		"spec.knownErrors":               "it is no setting of a cluster, but the result of checks",
 		"spec.monitoring":                "its secrets cannot be read, and an imported file must not replace the exporters; a note names the token",
 		"spec.storage[].password.file":   "a cluster does not record where a secret came from; import writes env",

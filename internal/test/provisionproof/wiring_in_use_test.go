@@ -243,13 +243,16 @@ func TestAnMTUThatTheSwitchDropsIsUndone(t *testing.T) {
 	for broken, undone := range map[int]int{1: 2, 2: 2, 3: 3} {
 		t.Run(fmt.Sprint("at the port of pve", broken), func(t *testing.T) {
 			w := wiredCluster(t, storageMTU(1500), storageCard, "bridge=vmbr0")
-			before := sections(t, w, undone)
+			before, ofFirst := sections(t, w, undone), sections(t, w, 1)
 			w.Fake.SetSwitchPort(broken, "eno2", pvesim.SwitchPort{MaxMTU: 1500})
 
 			w.Spec = wiredFile(t, storageMTU(9000), storageCard)
 			expect(t, w, applyFile, operation.ExitPartial,
 				"packets of 9000 bytes do not reach pve1", fmt.Sprintf("pve%d has its old network", undone), "or write mtu: 1500")
 			wantSections(t, w, undone, before...)
+			if undone == 2 { // only this test could have confirmed the MTU of the first node
+				wantSections(t, w, 1, ofFirst...)
+			}
 			if w.Fake.LosesLargePackets() {
 				t.Error("two nodes have the MTU")
 			}

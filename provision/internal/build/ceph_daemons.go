@@ -25,7 +25,22 @@ func daemonStep(e *op.Env, want DaemonSet, s engine.Step) engine.Step {
 	s.Resume = e.Resume("cephcreate" + want.Kind)
 	s.Plan = e.Plan(func(o *op.Op) ([]engine.Change, error) { return planDaemons(o, want) })
 	s.Wait = e.Do(func(o *op.Op) error { return WaitForDaemons(o, want) })
+	s.WaitInUse = e.DoAfter(func(o *op.Op, made []engine.Change) error {
+		created := want
+		created.Nodes = changedNodes(made)
+		return WaitForDaemons(o, created)
+	})
 	return s
+}
+
+// changedNodes returns the node of each change, once.
+func changedNodes(changes []engine.Change) (names []string) {
+	for _, c := range changes {
+		if !slices.Contains(names, c.Node) {
+			names = append(names, c.Node)
+		}
+	}
+	return names
 }
 
 func planDaemons(o *op.Op, want DaemonSet) ([]engine.Change, error) {

@@ -20,7 +20,18 @@ func Filesystems(e *op.Env) engine.Step {
 		Unused: len(e.Want().Ceph.Filesystems) == 0,
 		Resume: e.Resume("cephfscreate"),
 		Plan:   e.Plan(planFilesystems),
-		Wait:   e.Do(waitForFilesystems),
+		Wait: e.Do(func(o *op.Op) error {
+			if err := waitForMetadataServers(o); err != nil {
+				return err
+			}
+			return cephop.WaitForPGs(o)
+		}),
+		WaitInUse: e.DoAfter(func(o *op.Op, made []engine.Change) error {
+			if err := waitForMetadataServers(o); err != nil {
+				return err
+			}
+			return cephop.WaitForPeering(o, made)
+		}),
 	}
 }
 
@@ -58,9 +69,9 @@ func planFilesystems(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-func waitForFilesystems(o *op.Op) error {
+func waitForMetadataServers(o *op.Op) error {
 	want := len(o.Want().Ceph.Filesystems)
-	err := o.Wait("an active Ceph metadata server", op.CephLimit, func(o *op.Op) (bool, string, error) {
+	return o.Wait("an active Ceph metadata server", op.CephLimit, func(o *op.Op) (bool, string, error) {
 		all, err := cephop.Read[[]pve.CephDaemon](o, "mds")
 		if err != nil {
 			return false, "", err
@@ -74,9 +85,4 @@ func waitForFilesystems(o *op.Op) error {
 		}
 		return active >= want, fmt.Sprintf("%d of %d are active", active, want), nil
 	})
-	if err != nil {
-		return err
-	}
-
-	return cephop.WaitForPGs(o)
 }

@@ -25,6 +25,12 @@ func OSDs(e *op.Env) engine.Step {
 		Resume:  e.Resume("cephcreateosd", "wipedisk"),
 		Plan:    e.PlanEach(nodesWithOSDs(e), onlyFirstErasures(planOSDs)),
 		Wait:    e.WaitUntilNone("all OSDs to be up and in", op.CephLimit, "", osdsDown),
+
+		WaitInUse: e.DoAfter(func(o *op.Op, made []engine.Change) error {
+			return o.WaitForNone("the new OSDs to be up and in", op.CephLimit, "", func(o *op.Op) ([]string, error) {
+				return changedOSDsDown(o, changedNodes(made), made)
+			})
+		}),
 	}
 }
 
@@ -112,7 +118,17 @@ func planOSDs(o *op.Op, node string) ([]engine.Change, error) {
 		}
 	}
 
-	for _, choice := range n.ChooseDisks(have.Disks) {
+	choices := n.ChooseDisks(have.Disks)
+	lost, err := lostOSDs(o, have, choices)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, choice := range choices {
+		if choice.Missing != "" && len(lost) > 0 {
+			changes = append(changes, noteLostDisk(node, choice, lost))
+			choice.Missing = ""
+		}
 		ofEntry, err := planEntry(o, have, choice)
 		if err := o.SkipUnreadable(err, unreadDisks); err != nil {
 			return nil, err
@@ -189,7 +205,10 @@ func lacksOSDs(c spec.DiskChoice) bool {
 }
 
 // osdsDown lists the OSDs that are not up and in, and nodes that should have OSDs and have none.
-func osdsDown(o *op.Op) ([]string, error) {
+func osdsDown(o *op.Op) ([]string, error) { return changedOSDsDown(o, nodesWithOSDs(o.Env), nil) }
+
+// changedOSDsDown is osdsDown for the named nodes. If a node has only got new OSDs from the changes in made, its other OSDs do not count.
+func changedOSDsDown(o *op.Op, names []string, made []engine.Change) ([]string, error) {
 	member, _, err := cephop.Node(o)
 	if err != nil {
 		return nil, err
@@ -202,7 +221,7 @@ func osdsDown(o *op.Op) ([]string, error) {
 		return nil, err
 	}
 
-	return op.OnNodes(o, nodesWithOSDs(o.Env), func(o *op.Op, node string) ([]string, error) {
+	return op.OnNodes(o, names, func(o *op.Op, node string) ([]string, error) {
 		n, _ := o.Spec.Node(node)
 		have, err := findOSDs(o, n)
 		if err != nil {
@@ -217,6 +236,9 @@ func osdsDown(o *op.Op) ([]string, error) {
 				}
 			}
 		}
+		if created, isAll := createdOSDs(have, made); isAll {
+			ids = created
+		}
 		if len(ids) == 0 {
 			return []string{node + " has no OSDs"}, nil
 		}
@@ -230,4 +252,45 @@ func osdsDown(o *op.Op) ([]string, error) {
 		}
 		return problems, nil
 	})
+}
+
+// createdOSDs returns the OSDs on the disks that the changes in made name. isAll is true if the node has no other changes, and at least one.
+func createdOSDs(have nodedisk.FoundOSDs, made []engine.Change) (ids []int, isAll bool) {
+	for _, c := range made {
+		if c.Node != have.Node {
+			continue
+		}
+		i := slices.IndexFunc(have.Disks, func(d pve.Disk) bool { return c.Path == "osd"+d.Dev })
+		if i < 0 {
+			return nil, false
+		}
+		for _, id := range have.Disks[i].OSDs() {
+			ids = append(ids, int(id))
+		}
+		isAll = true
+	}
+	return ids, isAll
+}
+
+// lostOSDs returns the OSDs of a node whose disks have died, if they explain each entry of the cluster file that finds no disk.
+func lostOSDs(o *op.Op, have nodedisk.FoundOSDs, choices []spec.DiskChoice) ([]int, error) {
+	if !slices.ContainsFunc(choices, func(c spec.DiskChoice) bool { return c.Missing != "" }) {
+		return nil, nil
+	}
+	reader, monitors, err := cephop.Node(o)
+	if err != nil || len(monitors) == 0 {
+		return nil, err
+	}
+	osds, err := op.OfNode(o, reader, pve.ReadOSDs)
+	n, _ := o.Spec.Node(have.Node)
+	return n.LostOSDs(have.Disks, osds), err
+}
+
+// noteLostDisk returns the line of the plan for an entry whose disk has died. It does not prevent other changes.
+func noteLostDisk(node string, choice spec.DiskChoice, lost []int) engine.Change {
+	return engine.Change{
+		Node: node, Path: "osd/" + choice.OSD.String(), Action: engine.Noop, Differs: true,
+		Text: choice.Missing + ", and Ceph has no disk for " + cephop.OSDNames(lost),
+		Note: "use `quorate osd replace`, and correct the file",
+	}
 }

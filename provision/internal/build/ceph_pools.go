@@ -26,6 +26,8 @@ func Pools(e *op.Env) engine.Step {
 		Resume: e.Resume("cephcreatepool", "cephsetpool"),
 		Plan:   e.Plan(planPools),
 		Wait:   e.Do(cephop.WaitForPGs),
+
+		WaitInUse: e.DoAfter(cephop.WaitForPeering),
 	}
 }
 

@@ -35,7 +35,9 @@ func planGuests(o *op.Op) ([]engine.Change, error) {
 	}
 	var changes []engine.Change
 	for i, g := range o.Want().Guests {
-		changes = append(changes, planGuest(o.Env, g, have[g.VMID], fmt.Sprintf("spec.guests[%d]", i))...)
+		if is := have[g.VMID]; !is.isUnread {
+			changes = append(changes, whenUnlocked(o.Env, g, is, planGuest(o.Env, g, is, fmt.Sprintf("spec.guests[%d]", i)))...)
+		}
 	}
 	return changes, nil
 }

@@ -14,6 +14,7 @@ import (
 type guest struct {
 	node, kind string // kind is qemu or lxc
 	vm         pve.VM
+	isUnread   bool // its node is offline, and its file could not be read
 }
 
 // readGuests returns the existing guests that have a VMID of the cluster file.
@@ -25,10 +26,12 @@ func readGuests(o *op.Op) (map[int]guest, error) {
 
 	out := map[int]guest{}
 	inFile := o.Spec.VMIDs()
-	var vms []pve.Guest
+	var vms, ofOffline []pve.Guest
 	for _, g := range all {
 		switch {
 		case !inFile[g.VMID]:
+		case g.Kind == pve.KindVM && slices.Contains(o.Offline, g.Node):
+			ofOffline = append(ofOffline, g)
 		case g.Kind == pve.KindVM:
 			vms = append(vms, g)
 		default:
@@ -36,6 +39,7 @@ func readGuests(o *op.Op) (map[int]guest, error) {
 		}
 	}
 
+	readOfflineVMs(o, ofOffline, out)
 	failed, err := readVMs(o, vms, out)
 	if err == nil {
 		return out, nil
@@ -72,6 +76,17 @@ func readVMs(o *op.Op, vms []pve.Guest, out map[int]guest) (failed map[int]strin
 		out[g.VMID] = guest{node: g.Node, kind: g.Kind, vm: vm}
 	}
 	return failed, first
+}
+
+// readOfflineVMs adds the VMs of offline nodes to out. The API cannot read them, but each member has their files.
+func readOfflineVMs(o *op.Op, vms []pve.Guest, out map[int]guest) {
+	reader := nodes.VMReader{Targets: nodes.Targets(o.Offline, o.Nodes), Member: nodes.Targets([]string{o.Member}, o.Nodes)[0], FromFiles: true}
+	configs := reader.Read(o.Ctx, vms)
+	for _, g := range vms {
+		vm, isRead := configs[g.VMID].Get()
+		out[g.VMID] = guest{node: g.Node, kind: g.Kind, vm: vm, isUnread: !isRead}
+		_ = o.SkipUnreadable(configs[g.VMID].Err(), "the settings of the VMs on "+g.Node) // it is always an *OfflineError
+	}
 }
 
 // movedVMs returns those VMs that are on another node now. was has their former nodes, by VMID.

@@ -20,7 +20,10 @@ func HA(e *op.Env) engine.Step {
 		Needs:  []string{"guests", "options"},
 		Unused: len(haGuests(e)) == 0 && len(e.Want().HA.Groups) == 0,
 		Plan:   e.Plan(planHA),
-		Wait:   e.WaitUntilNone("the HA manager to start the guests", op.HALimit, "", haStartProblems),
+		Wait: e.WaitUntilNone("the HA manager to start the guests", op.HALimit, "", func(o *op.Op) ([]string, error) {
+			return haStartProblems(o, func(unstartedGuest) bool { return true })
+		}),
+		WaitInUse: e.DoAfter(waitForChangedGuests),
 	}
 }
 
@@ -34,13 +37,18 @@ func planHA(o *op.Op) ([]engine.Change, error) {
 		return nil, err
 	}
 
+	guests, notes, err := possibleHAGuests(o)
+	if err != nil {
+		return nil, err
+	}
+
 	if major < 9 {
 		groups, err := op.From(o, "", pve.HAGroups().ByName)
 		if err != nil {
 			return nil, err
 		}
 		// The groups come first, because a resource refers to its group.
-		return append(planHAGroups(o.Env, groups), planHAResources(o.Env, resources, false)...), nil
+		return slices.Concat(planHAGroups(o.Env, groups), planHAResources(o.Env, guests, resources, false), notes), nil
 	}
 
 	rules, err := op.From(o, "", pve.HARules().ByName)
@@ -48,43 +56,81 @@ func planHA(o *op.Op) ([]engine.Change, error) {
 		return nil, err
 	}
 	// The resources come first, because a rule refers to them.
-	return append(planHAResources(o.Env, resources, true), planHARules(o.Env, rules)...), nil
+	return slices.Concat(planHAResources(o.Env, guests, resources, true), planHARules(o.Env, guests, rules), notes), nil
 }
 
-// haGuests returns the guests of the cluster file that have HA settings, by their index in spec.guests.
-func haGuests(e *op.Env) map[int]spec.Guest {
-	out := map[int]spec.Guest{}
+// An haGuest is a VM or a container that has HA settings in the cluster file.
+type haGuest struct {
+	pve.GuestID
+	HA   *spec.GuestHA
+	name string
+	at   string // the path of HA in the cluster file
+}
+
+func (g haGuest) sid() string  { return g.GuestID.String() }
+func (g haGuest) text() string { return g.Named(g.name) }
+
+// haGuests returns the VMs and containers of the cluster file that have HA settings.
+func haGuests(e *op.Env) (all []haGuest) {
 	for i, g := range e.Want().Guests {
 		if g.HA != nil {
-			out[i] = g
+			all = append(all, haGuest{GuestID: pve.IDOfVM(g.VMID), HA: g.HA, name: g.Name, at: fmt.Sprintf("spec.guests[%d].ha", i)})
 		}
 	}
-	return out
+	for i, c := range e.Want().Containers {
+		all = append(all, haGuest{GuestID: c.ID(), HA: c.HA, at: fmt.Sprintf("spec.containers[%d].ha", i)})
+	}
+	return all
+}
+
+// possibleHAGuests returns haGuests without the containers that do not exist, and a note on each of these.
+func possibleHAGuests(o *op.Op) (guests []haGuest, notes []engine.Change, err error) {
+	if len(o.Want().Containers) == 0 {
+		return haGuests(o.Env), nil, nil
+	}
+	all, err := op.From(o, "", pve.ReadGuests)
+	if err != nil {
+		return nil, nil, err
+	}
+	existing := map[int]pve.Guest{}
+	for _, g := range all {
+		existing[g.VMID] = g
+	}
+
+	for _, g := range haGuests(o.Env) {
+		switch is := existing[g.VMID]; {
+		case g.Kind == pve.KindVM:
+			guests = append(guests, g)
+		case is.Kind == pve.KindContainer:
+			g.name = is.Name
+			guests = append(guests, g)
+		default:
+			notes = append(notes, difference("ha-resource/"+g.sid(), "create or restore the container", "%s does not exist, so it is not put under HA", g.sid()))
+		}
+	}
+	return guests, notes, nil
 }
 
 // sid returns the ID of the HA resource of a guest.
 func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 
 // planHAResources plans the HA resources. hasRules is true on Proxmox VE 9, which has rules instead of groups.
-func planHAResources(e *op.Env, have map[string]pve.HAResource, hasRules bool) []engine.Change {
+func planHAResources(e *op.Env, guests []haGuest, have map[string]pve.HAResource, hasRules bool) []engine.Change {
 	var out []engine.Change
-	for i, g := range e.Want().Guests {
-		if g.HA == nil {
-			continue
-		}
-		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
-		edit := func(r *pve.HAResource) { editHAResource(e, r, g, fmt.Sprintf("spec.guests[%d].ha", i), hasRules) }
-		c.Effect = &engine.Effect{HAResource: edited(have[sid(g)], edit)}
-		out = append(out, op.Object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
+	for _, g := range guests {
+		c := engine.Change{Path: "ha-resource/" + g.sid(), Text: "HA resource " + g.text(), Risk: engine.Low}
+		edit := func(r *pve.HAResource) { editHAResource(e, r, g, hasRules) }
+		c.Effect = &engine.Effect{HAResource: edited(have[g.sid()], edit)}
+		out = append(out, op.Object(e, pve.HAResources(), c, g.sid(), have, edit, nil)...)
 	}
 	return out
 }
 
-// editHAResource sets those fields of the HA resource r that the cluster file has in g. at is the path of g.HA in that file.
-func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRules bool) {
+// editHAResource sets those fields of the HA resource r that the cluster file has in g.
+func editHAResource(e *op.Env, r *pve.HAResource, g haGuest, hasRules bool) {
 	isNew := r.SID == ""
-	given := givenIn(e, at, isNew)
-	r.SID = sid(g)
+	given := givenIn(e, g.at, isNew)
+	r.SID = g.sid()
 	setIf(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, knownInt(g.HA.MaxRestart))
 	setIf(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, knownInt(g.HA.MaxRelocate))
 	hasState := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // r.State can be "enabled", the old word for "started"
@@ -108,7 +154,7 @@ func editHAResource(e *op.Env, r *pve.HAResource, g spec.Guest, at string, hasRu
 
 // An unstartedGuest is a guest that the HA manager should have started, but has not.
 type unstartedGuest struct {
-	spec.Guest
+	haGuest
 	state pve.HAState // of its HA service; "" if it has none
 }
 
@@ -117,9 +163,9 @@ func unstartedTexts(guests []unstartedGuest) []string {
 	var texts []string
 	for _, g := range guests {
 		if g.state == "" {
-			texts = append(texts, guestText(g.Guest)+" has no HA state")
+			texts = append(texts, g.text()+" has no HA state")
 		} else {
-			texts = append(texts, fmt.Sprintf("%s is %q", guestText(g.Guest), g.state))
+			texts = append(texts, fmt.Sprintf("%s is %q", g.text(), g.state))
 		}
 	}
 	return texts
@@ -131,19 +177,38 @@ func HANotStarted(o *op.Op) ([]string, error) {
 	return unstartedTexts(guests), err
 }
 
-// haStartProblems lists what the step ha still waits for: guests that are not started, or an active HA manager. It returns an error for a
-// guest in the HA state "error", because the HA manager does not try to start that guest again.
-func haStartProblems(o *op.Op) ([]string, error) {
+// waitForChangedGuests waits for the guests whose HA resource or group has changed. A new group does not end the HA state "error".
+func waitForChangedGuests(o *op.Op, made []engine.Change) error {
+	changed := map[string]bool{}
+	for _, c := range made {
+		changed[c.Path] = true
+	}
+	isChanged := func(g unstartedGuest) bool {
+		hasNewGroup := changed["ha-group/"+g.HA.Group] || changed["ha-rule/"+g.HA.Group]
+		return changed["ha-resource/"+g.sid()] || hasNewGroup && g.state != pve.HAServiceError
+	}
+	return o.WaitForNone("the HA manager to start the guests", op.HALimit, "", func(o *op.Op) ([]string, error) {
+		return haStartProblems(o, isChanged)
+	})
+}
+
+// haStartProblems lists what the step ha still waits for: guests that count and are not started, or an active HA manager. It returns an
+// error for such a guest in the HA state "error", because the HA manager does not try to start it again.
+func haStartProblems(o *op.Op, counts func(unstartedGuest) bool) ([]string, error) {
 	guests, err := unstartedGuests(o)
+	guests = slices.DeleteFunc(guests, func(g unstartedGuest) bool { return !counts(g) })
 	for _, g := range guests {
 		if g.state == pve.HAServiceError {
-			return nil, op.Advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), lastFailedStart(o, g.VMID)), "",
+			return nil, op.Advise(fmt.Errorf("HA state of %s is \"error\"; %s", g.text(), lastFailedStart(o, g.VMID)), "",
 				"correct the cause, then run `ha-manager set %[1]s --state disabled` and `ha-manager set %[1]s --state started` on a node",
-				sid(g.Guest))
+				g.sid())
 		}
 	}
-	if err != nil || len(guests) > 0 || len(haGuests(o.Env)) == 0 {
+	if err != nil || len(guests) > 0 {
 		return unstartedTexts(guests), err
+	}
+	if possible, _, err := possibleHAGuests(o); err != nil || len(possible) == 0 {
+		return nil, err
 	}
 
 	// An HA manager becomes active some seconds after the first resource was created, even if no guest is to run. Wait for it too.
@@ -187,9 +252,14 @@ func unstartedGuests(o *op.Op) ([]unstartedGuest, error) {
 		}
 	}
 
+	guests, _, err := possibleHAGuests(o)
+	if err != nil {
+		return nil, err
+	}
+
 	var unstarted []unstartedGuest
-	for _, g := range haGuests(o.Env) {
-		if state[sid(g)] == pve.HAServiceMigrate { // a guest that runs during its migration counts as started
+	for _, g := range guests {
+		if state[g.sid()] == pve.HAServiceMigrate { // a guest that runs during its migration counts as started
 			runs, err := guestRuns(o, g.VMID)
 			if err != nil {
 				return nil, err
@@ -201,14 +271,14 @@ func unstartedGuests(o *op.Op) ([]unstartedGuest, error) {
 
 		// The state that the HA resource requests decides whether the guest should run. The cluster file counts only if there is no
 		// resource yet. An empty state means "started".
-		r, exists := resources[sid(g)]
+		r, exists := resources[g.sid()]
 		wanted := r.State
 		if !exists {
 			wanted = g.HA.State
 		}
 		shouldRun := wanted == "" || pve.ParseHARequest(wanted) == pve.HARequestStarted
-		if is := state[sid(g)]; shouldRun && is != pve.HAServiceStarted {
-			unstarted = append(unstarted, unstartedGuest{Guest: g, state: is})
+		if is := state[g.sid()]; shouldRun && is != pve.HAServiceStarted {
+			unstarted = append(unstarted, unstartedGuest{haGuest: g, state: is})
 		}
 	}
 

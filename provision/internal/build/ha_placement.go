@@ -43,13 +43,13 @@ func planHAGroups(e *op.Env, have map[string]pve.HAGroup) []engine.Change {
 const nodeAffinity = "node-affinity"
 
 // planHARules plans the node-affinity rules of Proxmox VE 9, one for each group of the cluster file.
-func planHARules(e *op.Env, have map[string]pve.HARule) []engine.Change {
+func planHARules(e *op.Env, guests []haGuest, have map[string]pve.HARule) []engine.Change {
 	members := map[string][]string{} // the resources of each rule, according to the cluster file
 	ruleOf := map[string]string{}    // the rule of each resource
-	for _, g := range haGuests(e) {
+	for _, g := range guests {
 		if g.HA.Group != "" {
-			ruleOf[sid(g)] = g.HA.Group
-			members[g.HA.Group] = append(members[g.HA.Group], sid(g))
+			ruleOf[g.sid()] = g.HA.Group
+			members[g.HA.Group] = append(members[g.HA.Group], g.sid())
 		}
 	}
 

@@ -54,7 +54,7 @@ func PlanMembers(o *op.Op) ([]engine.Change, error) {
 		if ring, err = op.From(o, m.Node, pve.ReadRing); err != nil {
 			return nil, err
 		}
-		if uncertified, err = memberWithoutCertificate(o, m.Node); err != nil {
+		if uncertified, err = o.MemberWithoutCertificate(m.Node); err != nil {
 			return nil, err
 		}
 	}
@@ -250,7 +250,7 @@ func startJoin(o *op.Op, m pve.Members, n spec.Node) (upid string, err error) {
 	// For some seconds after the previous join, a member cannot return its join information.
 	var fingerprint string
 	err = o.Wait("the join information of "+m.Node, op.AnswerLimit, func(o *op.Op) (done bool, state string, err error) {
-		fingerprint, err = readFingerprint(o, m.Node)
+		fingerprint, err = o.Fingerprint(m.Node)
 		return fingerprint != "", "the fingerprint of its certificate is missing", err
 	})
 	if err != nil {

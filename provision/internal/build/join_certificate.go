@@ -13,26 +13,6 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// readFingerprint returns the fingerprint of the certificate of a member, or "" if the join information has none.
-func readFingerprint(o *op.Op, member string) (string, error) {
-	type joinInfo struct {
-		Nodes []struct {
-			Name        string `json:"name"`
-			Fingerprint string `json:"pve_fp"`
-		} `json:"nodelist"`
-	}
-	info, err := op.Read[joinInfo](o, member, "/cluster/config/join")
-	if err != nil {
-		return "", err
-	}
-	for _, n := range info.Nodes {
-		if n.Name == member {
-			return n.Fingerprint, nil
-		}
-	}
-	return "", nil
-}
-
 // retryWhileAPIReloads returns the policy that repeats a join if the member has shown another certificate than the one in its join
 // information. That happens for some seconds after a renewal, because pveproxy reloads in the background. The join ends at that check,
 // before it has changed the cluster.
@@ -62,7 +42,7 @@ func ensureCertificate(o *op.Op, name string) error {
 		if err := o.Tasks().Resume(o.Ctx, []string{name}, o.Report, "clustercreate", "clusterjoin"); err != nil {
 			return false, "", err
 		}
-		uncertified, err := memberWithoutCertificate(o, name) // ask the node itself, which sees a new file before the other members
+		uncertified, err := o.MemberWithoutCertificate(name) // ask the node itself, which sees a new file before the other members
 		if err != nil {
 			return false, "", err
 		}
@@ -76,19 +56,6 @@ func ensureCertificate(o *op.Op, name string) error {
 		made = err == nil
 		return false, "the certificate was created", op.Advise(err, name, certificateAdvice)
 	})
-}
-
-// memberWithoutCertificate returns the first member that has no API certificate, or "". It asks member for the join information. If a
-// certificate is missing, this request fails, and the error names the path /etc/pve/nodes/NODE/pve-ssl.pem.
-func memberWithoutCertificate(o *op.Op, member string) (string, error) {
-	_, err := readFingerprint(o, member)
-	if failed, ok := errors.AsType[*pve.Error](err); ok {
-		_, path, _ := strings.Cut(failed.Text, "'/etc/pve/nodes/")
-		if name, _, ok := strings.Cut(path, "/pve-ssl.pem' does not exist"); ok {
-			return name, nil
-		}
-	}
-	return "", err
 }
 
 // planRenewal plans a new certificate for a member whose certificate is from an old CA. This can happen in a join: for some seconds, the

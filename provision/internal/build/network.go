@@ -1,11 +1,14 @@
 package build
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
@@ -15,12 +18,13 @@ import (
 // Network returns the step that sets bonds, bridges, addresses and MTUs, one node after the other. All changes of a node are activated
 // together. A timer on the node restores the old network unless the new one passes its tests.
 func Network(e *op.Env) engine.Step {
+	step := &networkStep{}
 	return engine.Step{
 		Name:   "network",
 		Title:  "addresses, bridges and MTUs",
 		Unused: len(nodesWithNICs(e)) == 0,
 		Resume: e.Do(resumeNetwork),
-		Plan:   e.PlanEach(nodesWithNICs(e), planNetwork),
+		Plan:   e.PlanEach(nodesWithNICs(e), step.plan),
 
 		PartialPlan: true,
 	}
@@ -40,8 +44,8 @@ func nodesWithNICs(e *op.Env) []string {
 
 func hasWiring(n spec.Node) bool { return len(n.Bonds)+len(n.Bridges) > 0 }
 
-// planNetwork plans the changes of the interfaces of a node, and their activation as the last change.
-func planNetwork(o *op.Op, node string) ([]engine.Change, error) {
+// plan plans the changes of the interfaces of a node, and their activation as the last change.
+func (s *networkStep) plan(o *op.Op, node string) ([]engine.Change, error) {
 	const pending = "whether the configuration that was compared is active"
 	unfinished, err := planUnfinished(o, node)
 	if err := o.SkipUnreadable(err, pending); err != nil || unfinished != nil {
@@ -58,7 +62,7 @@ func planNetwork(o *op.Op, node string) ([]engine.Change, error) {
 
 	n, _ := o.Spec.Node(node)
 	p := &networkPlan{
-		Env: o.Env, node: node, want: n, file: o.Spec.Wiring(n),
+		Env: o.Env, step: s, node: node, want: n, file: o.Spec.Wiring(n),
 		before: maps.Clone(all), all: all, refused: pve.Network(all).Refused(),
 	}
 	p.planInterfaces()
@@ -94,7 +98,40 @@ func (p *networkPlan) planActivation(o *op.Op) (c engine.Change, err error) {
 	if c, err = p.checkGuests(o, c); err != nil || !c.Writes() {
 		return c, err
 	}
-	return p.checkWatchdog(o, c)
+	if c = p.checkOfflineNodes(c); !c.Writes() {
+		return c, nil
+	}
+	if c, err = p.checkWatchdog(o, c); err != nil || !c.Writes() {
+		return c, err
+	}
+	return p.afterTasks(o, c)
+}
+
+// afterTasks makes the activation c wait for the tasks that it could break, and names those that run now.
+func (p *networkPlan) afterTasks(o *op.Op, c engine.Change) (engine.Change, error) {
+	if !c.Effect.CutsOff || slices.Contains(p.Accept, operation.AcceptTasks) {
+		return c, nil
+	}
+	c.Busy = func(ctx context.Context) (string, error) { return p.runningTasks(&op.Op{Env: p.Env, Ctx: ctx}) }
+
+	tasks, err := p.runningTasks(o)
+	if tasks != "" {
+		c.Note = strings.TrimPrefix(c.Note+"; apply first waits for "+tasks, "; ")
+	}
+	return c, err
+}
+
+// runningTasks names the tasks of the node, such as a backup, and all migrations, because a task does not show its target.
+func (p *networkPlan) runningTasks(o *op.Op) (string, error) {
+	tasks, err := o.Operation().ClusterTasks(o.Ctx, p.node)
+	var names []string
+	for _, t := range tasks {
+		canBreak := t.Node == p.node || operation.IsMigration(t)
+		if canBreak && t.Runs() && !operation.IsHarmless(t) && !slices.Contains(p.Offline, t.Node) {
+			names = append(names, "the task "+t.String())
+		}
+	}
+	return strings.Join(names, ", "), err
 }
 
 // bridges returns the bridges that the node has after the changes.

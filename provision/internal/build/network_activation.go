@@ -2,8 +2,10 @@ package build
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 )
@@ -57,8 +59,10 @@ func (p *networkPlan) arm(o *op.Op) (err error) {
 		return err
 	}
 
-	if err := o.Keep(p.node+"-interfaces", p.old); err != nil {
-		return err
+	if !p.isRestore { // the record keeps the file from before the run
+		if err := o.Keep(p.node+"-interfaces", p.old); err != nil {
+			return err
+		}
 	}
 	p.timer, err = nodes.ArmDeadMan(o.Ctx, o.Nodes.Shell(p.node))
 	return err
@@ -80,7 +84,7 @@ func (p *networkPlan) activate(o *op.Op) error {
 		return p.leaveToTimer(err, "")
 	} else if err != nil {
 		// The error loses its type, because another attempt would only cut the node off again.
-		return p.undo(o, errors.New(err.Error()), advice)
+		return p.undoAfterTest(o, errors.New(err.Error()), advice)
 	}
 
 	err := p.timer.Release(o.Ctx)
@@ -90,7 +94,19 @@ func (p *networkPlan) activate(o *op.Op) error {
 	if errors.Is(err, nodes.ErrRestored) {
 		return p.checkRestore(o, err, p.switchAdvice())
 	}
+	if err == nil {
+		p.step.activated = append(p.step.activated, p)
+	}
 	return op.Advise(err, p.node, "unless its timer was stopped, the node restores its old network within %s", nodes.DeadManTime)
+}
+
+// undoAfterTest is undo after a failed test. If large packets were lost, it then restores the earlier nodes that this test was for too.
+func (p *networkPlan) undoAfterTest(o *op.Op, err error, advice string) error {
+	err = p.undo(o, err, advice)
+	if result, ok := errors.AsType[*operation.Advice](err); ok && p.dropsLargePackets {
+		result.Do = strings.Join(append(p.step.restoreUntested(o), result.Do), "; ")
+	}
+	return err
 }
 
 // checkNotRestored fails if the node has its old configuration. systemd still stops a timer whose restore has begun.

@@ -80,7 +80,7 @@ func reaches(o *op.Op, node string, to netip.Addr) (bool, error) {
 func reachabilityProblem(o *op.Op, node, network string) (problem string, err error) {
 	for _, other := range o.Want().Nodes {
 		nic, exists := other.NICs[network]
-		if other.Name == node || !exists {
+		if other.Name == node || !exists || slices.Contains(o.Offline, other.Name) {
 			continue
 		}
 
@@ -110,7 +110,7 @@ func (p *networkPlan) findReachedAddresses(o *op.Op) (reached []netip.Addr, err 
 	unnamed := slices.DeleteFunc(slices.Clone(own), func(a netip.Prefix) bool { return p.isInFile(a.Addr()) || !p.isAtRisk(a.Addr()) })
 
 	for _, other := range o.Names() {
-		if other == p.node || len(unnamed) == 0 {
+		if other == p.node || len(unnamed) == 0 || slices.Contains(o.Offline, other) {
 			continue
 		}
 		links, err := nodes.ReadLinks(o.Ctx, o.Nodes.Shell(other))
@@ -212,9 +212,14 @@ func (p *networkPlan) testMTU(o *op.Op, network string) (advice string, err erro
 	})
 	switch {
 	case err != nil:
+		p.dropsLargePackets = len(result.dropped) > 0
 		return fmt.Sprintf("set the MTU %d on the switch for the ports of all nodes, or write mtu: %d for network %s; then apply again",
 			mtu, pve.DefaultMTU, network), err
-	case result.passed > 0 || result.untested == nil:
+	case result.passed > 0:
+		p.step.markTested(network)
+		return "", nil
+	case result.untested == nil:
+		p.untested = append(p.untested, network)
 		return "", nil
 	}
 

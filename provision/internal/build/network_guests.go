@@ -124,6 +124,8 @@ func (p *networkPlan) checkGuests(o *op.Op, c engine.Change) (engine.Change, err
 		case p.before[name].VLANAware.V && !p.all[name].VLANAware.V:
 			blame(vmids, name+" no longer applies VLAN tags")
 			refuse("%s has running guests, which would lose their VLAN tags; %s, and %s", name, moveAway, applyHere)
+		case p.all.MTU(name) < p.before.MTU(name):
+			blame(vmids, fmt.Sprintf("%s gets the smaller MTU %d, and drops larger packets", name, p.all.MTU(name)))
 		}
 	}
 

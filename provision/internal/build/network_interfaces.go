@@ -19,6 +19,7 @@ import (
 // A networkPlan collects the changes of the interfaces of one node. planInterfaces reads nothing from the node.
 type networkPlan struct {
 	*op.Env
+	step    *networkStep
 	node    string
 	want    spec.Node
 	file    pve.Network       // the interfaces that the cluster file gives the node
@@ -28,12 +29,18 @@ type networkPlan struct {
 	rewired []string          // the interfaces that change for a bond, a bridge or the move of an address
 	changes []engine.Change
 
+	isRestore bool // the plan undoes a part of an earlier one
+
 	links nodes.Links // the links of the kernel before the changes; only read if there are changes
 
 	// The first change sets these.
 	timer   *nodes.DeadMan
 	old     string       // /etc/network/interfaces before the changes
 	reached []netip.Addr // addresses of other nodes that the node must still reach afterwards
+
+	// The tests set these.
+	untested          []string // the networks whose larger MTU no other node had yet
+	dropsLargePackets bool
 }
 
 // byHand is the advice for a network that apply cannot configure.

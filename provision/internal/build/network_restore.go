@@ -3,6 +3,7 @@ package build
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -31,7 +32,7 @@ func resumeNetwork(o *op.Op) error {
 
 // restoringNodes returns the nodes whose timer runs. Beside an error, it returns those that it could read.
 func restoringNodes(o *op.Op) (restoring []string, err error) {
-	names := nodesWithNICs(o.Env)
+	names := slices.DeleteFunc(nodesWithNICs(o.Env), func(node string) bool { return slices.Contains(o.Offline, node) })
 	runs, err := parallel.Map(names, func(node string) (bool, error) { return isRestoring(o, node) })
 	for i, node := range names {
 		if runs[i] {

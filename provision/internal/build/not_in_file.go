@@ -47,7 +47,7 @@ type extraFinder struct {
 	exact *op.Env // makes the edit functions of the steps also set each default, and remove other entries of lists
 	found []Extra
 
-	otherGuests []int // the VMIDs of containers and templates
+	templates []int // their VMIDs
 }
 
 func (f *extraFinder) add(isSupported bool, format string, args ...any) {
@@ -282,19 +282,23 @@ func (f *extraFinder) guests() error {
 		return err
 	}
 
+	containers := map[string]bool{}
+	for _, c := range f.Want().Containers {
+		containers[c.ID().String()] = true
+	}
+
 	slices.SortFunc(all, func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) })
 	for _, g := range all {
-		isSupported := g.Kind == pve.KindVM && !g.Template
-		if !isSupported {
-			f.otherGuests = append(f.otherGuests, g.VMID)
+		if g.Template {
+			f.templates = append(f.templates, g.VMID)
 		}
-		if _, inFile := have[g.VMID]; !inFile {
-			f.add(isSupported, "guest %s on %s", g, g.Node)
+		if _, inFile := have[g.VMID]; !inFile && !containers[g.SID()] {
+			f.add(g.Kind == pve.KindVM && !g.Template, "guest %s on %s", g, g.Node)
 		}
 	}
 
 	for i, g := range f.Want().Guests {
-		if is := have[g.VMID]; is.kind == pve.KindVM {
+		if is := have[g.VMID]; is.kind == pve.KindVM && !is.isUnread {
 			at := fmt.Sprintf("spec.guests[%d]", i)
 			addSettings(f, guestText(g), is.vm, func(e *op.Env, v *pve.VM) { editVM(e, v, g, at, false) }, nil)
 			f.devices(g, is.vm)
@@ -344,21 +348,20 @@ func (f *extraFinder) haResources() error {
 		return err
 	}
 
-	for i, g := range f.Want().Guests {
-		is, exists := have[sid(g)]
-		if g.HA == nil || !exists {
+	for _, g := range haGuests(f.Env) {
+		is, exists := have[g.sid()]
+		if !exists {
 			continue
 		}
-		delete(have, sid(g))
-		at := fmt.Sprintf("spec.guests[%d].ha", i)
-		edit := func(e *op.Env, r *pve.HAResource) { editHAResource(e, r, g, at, major >= 9) }
-		addSettings(f, "HA resource "+guestText(g), is, edit, func(r *pve.HAResource) { setIf(major < 9, &r.Group, "") })
+		delete(have, g.sid())
+		edit := func(e *op.Env, r *pve.HAResource) { editHAResource(e, r, g, major >= 9) }
+		addSettings(f, "HA resource "+g.text(), is, edit, func(r *pve.HAResource) { setIf(major < 9, &r.Group, "") })
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(have)) {
 		_, number, _ := strings.Cut(id, ":")
 		vmid, _ := strconv.Atoi(number)
-		f.add(!slices.Contains(f.otherGuests, vmid), "HA resource %s", id)
+		f.add(!slices.Contains(f.templates, vmid), "HA resource %s", id)
 	}
 	return nil
 }
@@ -393,9 +396,9 @@ func (f *extraFinder) haPlacement() error {
 		}
 
 		f.haNodes("HA rule "+name, r.Nodes, want)
-		for _, g := range f.Want().Guests { // haResources lists the other guests
-			if g.HA != nil && g.HA.Group == "" && slices.Contains(r.Resources, sid(g)) {
-				f.add(true, "HA rule %s: resource %s", name, guestText(g))
+		for _, g := range haGuests(f.Env) { // haResources lists the other guests
+			if g.HA.Group == "" && slices.Contains(r.Resources, g.sid()) {
+				f.add(true, "HA rule %s: resource %s", name, g.text())
 			}
 		}
 	}

@@ -246,11 +246,11 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 	c.Spec.HA.Groups = []spec.HAGroup{{Name: "crit", Nodes: map[string]int{"pve1": 2, "pve2": 1, "pve3": 0}, Restricted: true}}
 	c.Spec.Guests = []spec.Guest{{VMID: 100, HA: &spec.GuestHA{State: "started", Group: "crit", MaxRestart: 3, MaxRelocate: 3}}}
 	e := &op.Env{Spec: c}
-	if got, want := lines(append(planHAGroups(e, nil), planHAResources(e, nil, false)...)),
+	if got, want := lines(append(planHAGroups(e, nil), planHAResources(e, haGuests(e), nil, false)...)),
 		"create ha-group/crit:  → group crit, nodes pve1:2,pve2:1,pve3, restricted 1\ncreate ha-resource/vm:100:  → group crit, max_relocate 3, max_restart 3, sid vm:100"; got != want {
 		t.Errorf("PVE 8: got:\n%s\nwant:\n%s", got, want)
 	}
-	if got, want := lines(append(planHAResources(e, nil, true), planHARules(e, nil)...)),
+	if got, want := lines(append(planHAResources(e, haGuests(e), nil, true), planHARules(e, haGuests(e), nil)...)),
 		"create ha-resource/vm:100:  → max_relocate 3, max_restart 3, sid vm:100\ncreate ha-rule/crit:  → nodes pve1:2,pve2:1,pve3, resources vm:100, rule crit, strict 1, type node-affinity"; got != want {
 		t.Errorf("PVE 9: got:\n%s\nwant:\n%s", got, want)
 	}
@@ -281,7 +281,7 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 		for _, r := range tt.rules {
 			have[r.Name] = r
 		}
-		if got := lines(append(planHAResources(e, resources, true), planHARules(e, have)...)); got != tt.want {
+		if got := lines(append(planHAResources(e, haGuests(e), resources, true), planHARules(e, haGuests(e), have)...)); got != tt.want {
 			t.Errorf("%s: got:\n%s\nwant:\n%s", tt.name, got, tt.want)
 		}
 	}

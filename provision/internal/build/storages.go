@@ -2,14 +2,12 @@ package build
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
@@ -19,26 +17,45 @@ import (
 
 // Storages returns the step that creates and changes the storages of Proxmox VE.
 func Storages(e *op.Env) engine.Step {
-	waitUntilActive := e.WaitUntilNone("all storages to be active on all nodes", op.CephLimit, "not active: ", InactiveStorages)
-	waitUntilReported := e.WaitUntilNone("pvestatd to report the storages", pvestatdTimeout, "not yet: ", unreportedStorages)
 	return engine.Step{
 		Name:   "storages",
 		Title:  "storages of Proxmox VE",
 		Needs:  []string{"ceph-pools", "ceph-fs", "options"},
 		Unused: len(e.Want().Storage) == 0,
 		Plan:   e.Plan(planStorages),
-		Wait: func(ctx context.Context, r operation.Reporter) error {
-			if err := waitUntilActive(ctx, r); err != nil {
-				return err
+		Wait:   e.Do(func(o *op.Op) error { return waitForStorages(o, o.Want().Storage) }),
+
+		WaitInUse: e.DoAfter(func(o *op.Op, made []engine.Change) error {
+			var created []spec.Storage
+			for _, c := range engine.Of(made, engine.Create) {
+				st, _ := o.Spec.Storage(strings.TrimPrefix(c.Path, "storage/"))
+				created = append(created, st)
 			}
-			// A timeout of this second wait is ignored, because the storages work already. If pvestatd sends nothing, `quorate status`
-			// reports that.
-			if err := waitUntilReported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
-				return err
-			}
-			return nil
-		},
+			return waitForStorages(o, created)
+		}),
 	}
+}
+
+// waitForStorages waits until these storages are active on their nodes, and pvestatd reports that.
+func waitForStorages(o *op.Op, storages []spec.Storage) error {
+	if len(storages) == 0 {
+		return nil
+	}
+	err := o.WaitForNone("all storages to be active on all nodes", op.CephLimit, "not active: ", func(o *op.Op) ([]string, error) {
+		return inactiveAmong(o, storages)
+	})
+	if err != nil {
+		return err
+	}
+
+	// A timeout of this second wait is ignored, because the storages work already. If pvestatd sends nothing, `quorate status` reports that.
+	err = o.WaitForNone("pvestatd to report the storages", pvestatdTimeout, "not yet: ", func(o *op.Op) ([]string, error) {
+		return unreportedStorages(o, storages)
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return nil
+	}
+	return err
 }
 
 // pvestatdTimeout is how long to wait until pvestatd reports new storages. It covers three of its updates.
@@ -46,15 +63,15 @@ const pvestatdTimeout = 30 * time.Second
 
 // unreportedStorages lists the storages that /cluster/resources does not show as available yet. pvestatd updates this state every ten
 // seconds.
-func unreportedStorages(o *op.Op) ([]string, error) {
+func unreportedStorages(o *op.Op, storages []spec.Storage) ([]string, error) {
 	rows, err := op.From(o, "", pve.ReadResources)
 	if err != nil {
 		return nil, err
 	}
 	var problems []string
 	for _, row := range rows {
-		inFile := slices.ContainsFunc(o.Want().Storage, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
-		isRelevant := row.Type == "storage" && inFile && slices.Contains(o.Names(), row.Node)
+		isWanted := slices.ContainsFunc(storages, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
+		isRelevant := row.Type == "storage" && isWanted && slices.Contains(o.Names(), row.Node) && !slices.Contains(o.Offline, row.Node)
 		if isRelevant && row.Status != "available" {
 			problems = append(problems, string(row.Storage)+" on "+row.Node)
 		}
@@ -128,7 +145,9 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 }
 
 // InactiveStorages lists the storages of the cluster file that are not active, as STORAGE on NODE. Disabled storages are ignored.
-func InactiveStorages(o *op.Op) ([]string, error) {
+func InactiveStorages(o *op.Op) ([]string, error) { return inactiveAmong(o, o.Want().Storage) }
+
+func inactiveAmong(o *op.Op, storages []spec.Storage) ([]string, error) {
 	have, err := op.From(o, "", pve.Storages().ByName)
 	if err != nil {
 		return nil, err
@@ -140,7 +159,7 @@ func InactiveStorages(o *op.Op) ([]string, error) {
 		}
 
 		var problems []string
-		for _, st := range o.Want().Storage {
+		for _, st := range storages {
 			active := slices.ContainsFunc(onNode, func(s pve.Settings) bool { return s["storage"] == st.ID && pve.On(s["active"]) })
 			s, exists := have[st.ID]
 			enabledOnNode := s.IsFor(n) && !s.Disabled.V

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
@@ -103,6 +105,26 @@ func Run(o *op.Op, c nodes.Command) (string, error) {
 		return "", err
 	}
 	return o.Output(node, c)
+}
+
+// WaitForPeering waits until no placement group is being created or peers. It is WaitForPGs for a cluster in use, whose placement groups
+// can be unclean for other reasons, such as an OSD that is down.
+func WaitForPeering(o *op.Op, _ []engine.Change) error {
+	err := o.WaitForNone("the placement groups to peer", op.TaskLimit, "", func(o *op.Op) ([]string, error) {
+		node, _, err := Node(o)
+		if err != nil || node == "" {
+			return []string{"no node with Ceph is online"}, err
+		}
+		status, err := op.OfNode(o, node, pve.ReadCephStatus)
+		_, states := status.Dirty()
+		return slices.DeleteFunc(states, func(state string) bool { return !IsPeering(state) }), err
+	})
+	return op.Advise(err, "", "check `ceph health detail`")
+}
+
+// IsPeering returns whether a state of placement groups is one of those that follow a change of pools or OSDs for some seconds.
+func IsPeering(state string) bool {
+	return slices.ContainsFunc([]string{"peering", "activating", "creating", "unknown"}, func(word string) bool { return strings.Contains(state, word) })
 }
 
 // WaitForPGs waits until all placement groups are active and clean, or are active and only move data. It does not wait for the end of a

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -64,7 +63,9 @@ func (o *Op) IsOff(node string, err error) bool {
 	return err == nil && listed && !online
 }
 
-// Connect checks that all nodes answer. After an interrupted run, a node can still be joining: its API restarts and refuses the old login.
+// Connect checks that all nodes answer, except for the members that are offline, which it puts into Env.Offline.
+//
+// After an interrupted run, a node can still be joining: its API restarts and refuses the old login.
 // If patient is true, Connect waits for a node in this state.
 func (e *Env) Connect(ctx context.Context, patient bool) error {
 	names := e.Names()
@@ -74,15 +75,19 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 	}
 
 	o := &Op{Env: e, Ctx: ctx}
-	// The error of each node is needed, but parallel.Map joins the errors of its function into one. So the function returns its error as
-	// its value.
-	failed, _ := parallel.Map(names, func(node string) (error, error) {
-		return wait.Retry(ctx, policy, func(context.Context) error { return o.Answers(node) }), nil
-	})
+	failed, offline := o.askAll(policy)
+	if err := ctx.Err(); errors.Is(err, context.Canceled) {
+		return err
+	}
+	e.Offline = offline
+	e.Nodes = nodes.WithoutOffline(e.Nodes, offline)
 
 	member := slices.Index(failed, nil) // the first node that has answered, or -1
 	var errs []error
 	for i, err := range failed {
+		if slices.Contains(offline, names[i]) {
+			continue
+		}
 		if patient && member >= 0 && err != nil && nodes.Awaitable(err) {
 			err = o.waitForMember(names[member], names[i], err)
 		}

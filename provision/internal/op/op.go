@@ -50,9 +50,27 @@ func (e *Env) Do(f func(*Op) error) func(context.Context, operation.Reporter) er
 	}
 }
 
-// OnNodes calls f for several nodes at the same time, each with its own Op. It joins the results in the order of the nodes.
+// DoAfter turns f into the WaitInUse function of a step. The first interrupt ends that wait.
+func (e *Env) DoAfter(f func(o *Op, made []engine.Change) error) func(context.Context, operation.Reporter, []engine.Change) error {
+	return func(ctx context.Context, report operation.Reporter, made []engine.Change) error {
+		ctx, cancel := engine.UntilStop(ctx, e.Stop)
+		defer cancel()
+		err := f(&Op{Env: e, Ctx: ctx, Report: report}, made)
+		if err != nil && e.Interrupted() != nil {
+			return operation.ErrInterrupted
+		}
+		return err
+	}
+}
+
+// OnNodes calls f for several nodes at the same time, each with its own Op. It joins the results in the order of the nodes. It skips
+// the nodes in Env.Offline, and a plan names them as not read.
 func OnNodes[T any](o *Op, names []string, f func(o *Op, node string) ([]T, error)) ([]T, error) {
 	parts, err := parallel.Map(names, func(node string) ([]T, error) {
+		if slices.Contains(o.Offline, node) {
+			o.unread.add("the settings of " + node + " (it is offline)")
+			return nil, nil
+		}
 		return f(&Op{Env: o.Env, Ctx: o.Ctx, Report: o.Report, unread: o.unread}, node)
 	})
 	if err != nil {
@@ -125,10 +143,13 @@ type ProblemFinder func(*Op) ([]string, error)
 // WaitUntilNone returns the Wait function of a step, which waits until find reports no problem. Meanwhile it shows the problems after
 // prefix.
 func (e *Env) WaitUntilNone(what string, limit time.Duration, prefix string, find ProblemFinder) func(context.Context, operation.Reporter) error {
-	return e.Do(func(o *Op) error {
-		return o.Wait(what, limit, func(o *Op) (bool, string, error) {
-			problems, err := find(o)
-			return len(problems) == 0, prefix + strings.Join(problems, ", "), err
-		})
+	return e.Do(func(o *Op) error { return o.WaitForNone(what, limit, prefix, find) })
+}
+
+// WaitForNone waits until find reports no problem. Meanwhile it shows the problems after prefix.
+func (o *Op) WaitForNone(what string, limit time.Duration, prefix string, find ProblemFinder) error {
+	return o.Wait(what, limit, func(o *Op) (bool, string, error) {
+		problems, err := find(o)
+		return len(problems) == 0, prefix + strings.Join(problems, ", "), err
 	})
 }

@@ -89,6 +89,8 @@ spec:
       onBoot: true
       agent: true
       ha: {state: stopped, group: critical, maxRestart: 0, maxRelocate: 2}
+  containers:
+    - {vmid: 900, ha: {state: started, maxRestart: 2}}
   backup:
     jobs:
       - {id: nightly, schedule: "02:00", storage: pbs, mode: stop, compress: none, all: true, exclude: [101], enabled: false, notify: always, prune: {daily: 7}}
