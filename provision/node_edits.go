@@ -39,6 +39,11 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 			edits = append(edits, pve.IDOfVM(g.VMID).Named(g.Name)+": write another node")
 		}
 	}
+	for _, job := range file.Spec.Backup.Jobs {
+		if job.Node == node {
+			edits = append(edits, "backup job "+job.ID+": write another node")
+		}
+	}
 
 	return formatEdits(file, append(edits, s.editsOfLists(ctx, file, node)...))
 }

@@ -34,7 +34,16 @@ func planCephConfig(o *op.Op) ([]engine.Change, error) {
 	config := o.Want().Ceph.Config
 	for _, section := range slices.Sorted(maps.Keys(config)) {
 		for _, option := range slices.Sorted(maps.Keys(config[section])) {
-			changes = append(changes, planCephOption(o.Env, have, section, option, string(config[section][option]))...)
+			for _, c := range planCephOption(o.Env, have, section, option, string(config[section][option])) {
+				why, err := dangerOfOption(o, section, option, c.To)
+				if err != nil {
+					return nil, err
+				}
+				if why != "" {
+					c = o.UnlessAccepted(c, acceptCephOption, "%s; correct ceph.config in the file", why)
+				}
+				changes = append(changes, c)
+			}
 		}
 	}
 	return changes, nil

@@ -81,6 +81,16 @@ func planNewCeph(o *op.Op, node string, choice cephChoice) ([]engine.Change, err
 		return []engine.Change{op.Forbidden(c, "the file has repository: leave, and no repository of this release is enabled; "+
 			"enable one, or install the packages of Ceph by hand")}, nil
 	}
+	if repo == "enterprise" {
+		subscription, err := op.Read[pve.Subscription](o, node, "/nodes/"+node+"/subscription")
+		if err != nil {
+			return nil, err
+		}
+		if !strings.EqualFold(subscription.Status, "active") {
+			return []engine.Change{op.Forbidden(c, "the node has no active subscription, so the enterprise repository refuses the download; "+
+				"add its key, or write repository: no-subscription under pve: in the file")}, nil
+		}
+	}
 	c.Do = o.Do(func(o *op.Op) error { return installCephOn(o, node, repo, choice.release) })
 	return []engine.Change{c}, nil
 }

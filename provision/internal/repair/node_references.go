@@ -210,6 +210,9 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 	for _, id := range slices.Sorted(maps.Keys(storages)) {
 		if slices.Equal(storages[id].Nodes, pve.List{r.Node}) { // an empty list would enable the storage on all nodes
 			r.addAdvice("remove the storage " + id + ", which only " + r.Node + " had")
+			changes = append(changes, engine.Change{
+				Path: "storage/" + id, Action: engine.Noop, Text: "storage " + id + " is only on " + r.Node + ", so no node has it afterwards",
+			})
 			continue
 		}
 		edit := func(s *pve.Storage) { s.Nodes = slices.DeleteFunc(s.Nodes, func(n string) bool { return n == r.Node }) }
@@ -221,6 +224,10 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 	for _, job := range jobs {
 		if job.Node == r.Node {
 			r.addAdvice("give the backup job " + job.ID + " another node: it runs only on " + r.Node + ", so its guests get no backup")
+			changes = append(changes, engine.Change{
+				Path: "backup-job/" + job.ID, Action: engine.Noop, Note: "give it another node",
+				Text: "backup job " + job.ID + " runs only on " + r.Node + ", so its guests get no backup from it afterwards",
+			})
 		}
 	}
 	return changes, err
