@@ -80,6 +80,11 @@ func (k Objects[T]) Create(ctx context.Context, api API, o T, secrets Params) (u
 // Update reads the current object, calls edit on a copy, and sends the changes, if there are any. It returns the UPID if the API has
 // started a task, and else "".
 func (k Objects[T]) Update(ctx context.Context, api API, name string, edit func(*T)) (upid string, err error) {
+	return k.UpdateWith(ctx, api, name, edit, nil)
+}
+
+// UpdateWith is like Update, and sends secrets along with the changes, as Create does.
+func (k Objects[T]) UpdateWith(ctx context.Context, api API, name string, edit func(*T), secrets Params) (upid string, err error) {
 	all, err := k.ByName(ctx, api)
 	if err != nil {
 		return "", err
@@ -101,6 +106,7 @@ func (k Objects[T]) Update(ctx context.Context, api API, name string, edit func(
 	if p == nil {
 		return "", nil
 	}
+	maps.Copy(p, secrets)
 	return k.send(ctx, api, "PUT", path, p)
 }
 

@@ -60,11 +60,19 @@ func (c FailoverConfig) Questions(nodes []string) Questions { return c.questions
 // StartQuestions returns what has to be read from the given nodes to check whether guests can start there after a migration. A migration
 // takes the local disks along, so replicas do not matter.
 func (c FailoverConfig) StartQuestions(nodes []string, guests []Guest) Questions {
-	q := c.questions(nodes, func(vmid int) bool {
-		return slices.ContainsFunc(guests, func(g Guest) bool { return g.VMID == vmid })
-	})
+	counts := map[int]bool{}
+	for _, g := range guests {
+		counts[g.VMID] = true
+	}
+	q := c.questions(nodes, func(vmid int) bool { return counts[vmid] })
 	q.Replicated = nil
 	return q
+}
+
+// QuestionsAbout returns what has to be read from the given nodes to check these needs, which guests may not have yet.
+func (c FailoverConfig) QuestionsAbout(nodes []string, needs []GuestNeeds) Questions {
+	c.Guests = maps.Collect(slices.All(needs)) // the keys are no VMIDs, but ReadOffers uses only the nodes in Replicated
+	return c.questions(nodes, func(int) bool { return true })
 }
 
 // questions returns what has to be read from the nodes to check the needs of some guests. counts selects these guests by VMID.

@@ -30,15 +30,42 @@ func retentionOptions() []string {
 	return []string{"keep-last", "keep-hourly", "keep-daily", "keep-weekly", "keep-monthly", "keep-yearly"}
 }
 
-// RetentionOn returns the retention with which the job prunes its storage s. Its own replaces that of the storage as a whole.
-func (j BackupJob) RetentionOn(s Storage) Retention {
-	switch {
-	case j.Rest["remove"] != "" && !On(j.Rest["remove"]):
-		return nil
-	case len(j.Prune) > 0:
-		return Retention(j.Prune)
+// BackupDefaultsFile has the settings of a node for backups whose job and storage have none.
+const BackupDefaultsFile = "/etc/vzdump.conf"
+
+// ParseBackupDefaults reads the BackupDefaultsFile.
+func ParseBackupDefaults(text string) Settings {
+	defaults := Settings{}
+	for line := range strings.Lines(text) {
+		if key, value, isSetting := strings.Cut(line, ":"); isSetting && !strings.HasPrefix(line, "#") {
+			defaults[strings.TrimSpace(key)] = strings.TrimSpace(value)
+		}
 	}
-	return Retention(s.Prune)
+	return defaults
+}
+
+// RetentionOn returns the retention with which the job prunes its storage s on a node with these defaults. That of the job replaces that
+// of the storage as a whole, and so does that of the storage with the default (PVE::VZDump::new).
+func (j BackupJob) RetentionOn(s Storage, defaults Settings) Retention {
+	if remove := cmp.Or(j.Rest["remove"], defaults["remove"]); remove != "" && !On(remove) {
+		return nil
+	}
+	for _, r := range []Retention{
+		retentionOf(j.Prune, j.Rest), retentionOf(s.Prune, s.Rest), retentionOf(ParseProperties(defaults["prune-backups"]), defaults),
+	} {
+		if len(r) > 0 {
+			return r
+		}
+	}
+	return nil
+}
+
+// retentionOf returns prune-backups, or else the setting maxfiles of Proxmox VE 8.
+func retentionOf(prune Properties, rest Settings) Retention {
+	if len(prune) == 0 && rest["maxfiles"] != "" {
+		return Retention{"keep-last": rest["maxfiles"]}
+	}
+	return Retention(prune)
 }
 
 // KeepsAll reports whether the retention deletes nothing.

@@ -63,15 +63,30 @@ type BackupJob struct {
 // Includes reports whether the job selects a guest. It does not check whether the job is enabled.
 func (j BackupJob) Includes(guest Resource) bool {
 	id := strconv.FormatInt(guest.VMID.V, 10)
+	return j.includes(guest, slices.Contains(j.VMIDs, id), slices.Contains(j.Exclude, id))
+}
+
+// Selector returns Includes as a function whose time does not grow with the lists of the job.
+func (j BackupJob) Selector() func(Resource) bool {
+	listed, excluded := slices.Sorted(slices.Values(j.VMIDs)), slices.Sorted(slices.Values(j.Exclude))
+	return func(guest Resource) bool {
+		id := strconv.FormatInt(guest.VMID.V, 10)
+		_, isListed := slices.BinarySearch(listed, id)
+		_, isExcluded := slices.BinarySearch(excluded, id)
+		return j.includes(guest, isListed, isExcluded)
+	}
+}
+
+func (j BackupJob) includes(guest Resource, isListed, isExcluded bool) bool {
 	switch {
 	case j.Node != "" && j.Node != guest.Node:
 		return false
 	case j.All.V:
-		return !slices.Contains(j.Exclude, id)
+		return !isExcluded
 	case j.Pool != "":
-		return j.Pool == string(guest.Pool) && !slices.Contains(j.Exclude, id)
+		return j.Pool == string(guest.Pool) // Proxmox VE ignores exclude here (get_included_guests in PVE::VZDump)
 	}
-	return slices.Contains(j.VMIDs, id)
+	return isListed
 }
 
 // BackupJobs describes the backup jobs in the API.

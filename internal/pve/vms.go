@@ -49,6 +49,12 @@ func (v VM) Drives() map[string]Drive {
 	return out
 }
 
+// Needs returns what the VM needs to start on a node.
+func (v VM) Needs(node string) GuestNeeds { return NeedsOf(KindVM, node, settings(v)) }
+
+// MemoryBytes returns the memory that the VM gets at its start.
+func (v VM) MemoryBytes() int64 { return int64(numberOr(v.Memory.First("current"), 512)) << 20 }
+
 // Cards returns the network cards by their names: net0.
 func (v VM) Cards() map[string]Card {
 	out := map[string]Card{}

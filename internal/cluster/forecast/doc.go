@@ -5,6 +5,7 @@
 //   - May an operation start, and may it take this node down? See Obstacles and PlannedLoss.
 //   - Which guests have to stay on a node in maintenance mode? See MustStay.
 //   - Can this guest move to that node? See StartOn, RuleAgainst and MemoryObstacles.
+//   - What would the guests be able to do with another configuration? See ProspectsOf.
 //   - Has Ceph room to rebuild lost copies? See RebuildsAfter and WorstRebuilds.
 //   - What will HA do with the guests of a node that is already lost? See Outlooks.
 //

@@ -33,7 +33,7 @@ func (f *forecaster) guests(lost []string) (all []Guest) {
 	// With several lost nodes, the choice of the HA manager is open: their HA locks expire at different times, so it is unknown whose
 	// guests are recovered first.
 	run := &failover{forecaster: f, lost: lost, moved: map[string]*target{}, remote: map[string]bool{}}
-	run.isChoiceOpen = f.isChoiceGuessed || len(lost) > 1
+	run.isChoiceOpen = f.isChoiceGuessed || f.triesAllNodes || len(lost) > 1
 
 	// The failover changes the load, memory and devices of the targets, so it works on a copy.
 	targets := slices.Clone(f.targets)

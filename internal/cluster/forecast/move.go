@@ -19,6 +19,8 @@ type Start struct {
 	Obstacles []Issue
 	// Unknown is true if the answer depends on something that was not read.
 	Unknown bool
+	// Unread says what was not read about the needs of the guest.
+	Unread []string
 	// LosesCPUFeatures is for a VM with the CPU type host or max. It names the features of the current CPU that the target lacks. Proxmox
 	// VE migrates such a VM anyway, and its programs can then crash.
 	LosesCPUFeatures string
@@ -32,6 +34,9 @@ func StartOn(s cluster.State, g pve.Guest, node string) Start {
 	return newForecaster(s).startOn(g, node)
 }
 
+// Starter returns StartOn for a state, for callers that ask about many guests.
+func Starter(s cluster.State) func(g pve.Guest, node string) Start { return newForecaster(s).startOn }
+
 func (f *forecaster) startOn(g pve.Guest, node string) Start {
 	s := f.State
 	r := &failover{forecaster: f, remote: map[string]bool{}, copiesDisks: true}
@@ -40,7 +45,7 @@ func (f *forecaster) startOn(g pve.Guest, node string) Start {
 	if !isUsable { // a guest without HA can move to a node in maintenance mode
 		t = target{Node: n, offer: s.Failover.Nodes[node]}
 	}
-	if !s.UnderHA(g) {
+	if f.services[g.SID()] == nil {
 		t.agent = nil
 		t.offer.NoWatchdog = false
 	}
@@ -55,7 +60,10 @@ func (f *forecaster) startOn(g pve.Guest, node string) Start {
 	}
 	a := r.try(&service{HAService: pve.HAService{SID: g.SID(), Node: g.Node}, guest: g}, needs, &t)
 	for _, i := range a.issues {
-		forecast.Unknown = forecast.Unknown || i.outcome == OutcomeUnknown
+		if i.outcome == OutcomeUnknown {
+			forecast.Unknown = true
+			forecast.Unread = append(forecast.Unread, i.Text)
+		}
 		if i.outcome == StaysOff || i.IsOfArchitecture() {
 			i.Accepted = s.IsAccepted(i.Code, g.SID())
 			forecast.Obstacles = append(forecast.Obstacles, i)

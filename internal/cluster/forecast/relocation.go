@@ -1,26 +1,16 @@
 package forecast
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// A Relocation is a running guest that the HA manager moves, because its rule prefers other nodes.
-type Relocation struct {
-	Guest   pve.Guest
-	Targets []string // the HA manager chooses one of these nodes
-	// LacksMemory is true if there is only one target, and it has too little free memory for this guest after the earlier ones.
-	LacksMemory bool
-}
-
-// Relocations returns the guests that the HA manager moves with these resources and rules, although no node fails (select_service_node in
-// PVE::HA::Manager).
-func Relocations(s cluster.State, resources map[string]pve.HAResource, configured []pve.HARule) (all []Relocation) {
-	rules := compileRules(configured, s.NodeNames())
-	free := freeMemoryByNode(s)
+// relocations returns the running guests that the HA manager moves because their rules prefer other nodes, although no node fails
+// (select_service_node in PVE::HA::Manager). The result has the nodes among which it chooses, by VMID.
+func relocations(s cluster.State) map[int][]string {
+	rules := compileRules(s.Failover.Rules, s.NodeNames())
 	var usable []*target
 	for _, n := range s.Nodes {
 		if n.Usable() {
@@ -28,11 +18,11 @@ func Relocations(s cluster.State, resources map[string]pve.HAResource, configure
 		}
 	}
 
-	for _, sid := range slices.Sorted(maps.Keys(resources)) {
-		r := resources[sid]
-		g, _ := s.GuestByID(sid)
-		rule := rules.nodes[sid]
-		if rule == nil || !g.IsOn() || r.Request() != pve.HARequestStarted {
+	all := map[int][]string{}
+	for _, g := range s.Guests {
+		r, isManaged := s.Failover.Resources[g.SID()]
+		rule := rules.nodes[g.SID()]
+		if !isManaged || rule == nil || !g.IsOn() || r.Request() != pve.HARequestStarted {
 			continue
 		}
 
@@ -42,18 +32,13 @@ func Relocations(s cluster.State, resources map[string]pve.HAResource, configure
 			continue
 		}
 
-		move := Relocation{Guest: g}
-		for _, t := range rules.preferred(sid, usable) {
-			move.Targets = append(move.Targets, t.Name)
+		var targets []string
+		for _, t := range rules.preferred(g.SID(), usable) {
+			targets = append(targets, t.Name)
 		}
-		if move.Targets == nil || slices.Contains(move.Targets, g.Node) {
-			continue
+		if targets != nil && !slices.Contains(targets, g.Node) {
+			all[g.VMID] = targets
 		}
-		if n, _ := s.Node(move.Targets[0]); len(move.Targets) == 1 && n.Memory > 0 {
-			free[n.Name] -= g.MemoryNeeded()
-			move.LacksMemory = free[n.Name] < 0
-		}
-		all = append(all, move)
 	}
 	return all
 }

@@ -63,6 +63,7 @@ type forecaster struct {
 	targets         []target // ordered by name
 	available       map[storageKey]bool
 	isChoiceGuessed bool // the choice of the scheduler cannot be predicted exactly
+	triesAllNodes   bool // judge the start on each node that the scheduler may choose with another load
 	byMemory        bool // the scheduler is "static" or "dynamic", which consider memory
 }
 
@@ -71,7 +72,7 @@ func newForecaster(s cluster.State) *forecaster {
 	if s.HA == nil || s.Guests == nil {
 		return f
 	}
-	f.addBalloons()
+	f.Guests = withBalloons(s)
 	f.indexGuests()
 	if s.Failover != nil {
 		f.rules = compileRules(s.Failover.Rules, s.NodeNames())
@@ -85,15 +86,17 @@ func newForecaster(s cluster.State) *forecaster {
 	return f
 }
 
-// addBalloons sets the minimum memory of ballooning VMs. The list of guests lacks that value; only their configuration has it.
-func (f *forecaster) addBalloons() {
-	if f.Failover == nil {
-		return
+// withBalloons returns the guests with the minimum memory of ballooning VMs. The list of guests lacks that value; only their configuration
+// has it. With a Failover, the result is a copy.
+func withBalloons(s cluster.State) []pve.Guest {
+	if s.Failover == nil {
+		return s.Guests
 	}
-	f.Guests = slices.Clone(f.Guests)
-	for i, g := range f.Guests {
-		f.Guests[i].Balloon = f.Failover.Guests[g.VMID].Balloon
+	guests := slices.Clone(s.Guests)
+	for i, g := range guests {
+		guests[i].Balloon = s.Failover.Guests[g.VMID].Balloon
 	}
+	return guests
 }
 
 // indexGuests fills services, onNode and withoutHA.

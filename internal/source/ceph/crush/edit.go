@@ -44,3 +44,28 @@ func (l Layout) withPool(name string, edit func(*Pool)) Layout {
 	}
 	return l
 }
+
+// WithOSD returns the layout after a host has got an empty OSD. A host without OSDs appears below the root "default".
+func (l Layout) WithOSD(host, class string, size float64) Layout {
+	const bytesOfWeight = 1 << 40
+	added := OSD{Class: class, Up: true, Size: size, Weight: size / bytesOfWeight, Buckets: []Bucket{{HostDomain, host}, {"root", "default"}}}
+	for _, o := range l.OSDs {
+		added.ID = max(added.ID, o.ID+1)
+		if o.In(HostDomain) == host {
+			added.Buckets = o.Buckets
+		}
+	}
+	l.OSDs = append(slices.Clone(l.OSDs), added)
+	return l
+}
+
+// ClassesOf returns the sorted device classes of the OSDs that can hold data of a pool.
+func (l Layout) ClassesOf(pool Pool) (classes []string) {
+	for _, o := range l.OSDs {
+		if slices.ContainsFunc(pool.Parts, func(p Part) bool { return p.Takes(o) }) {
+			classes = append(classes, o.Class)
+		}
+	}
+	slices.Sort(classes)
+	return slices.Compact(classes)
+}
