@@ -16,10 +16,12 @@ type Effect struct {
 	// The change of Ceph.
 	Rack string // the node of the change moves into this rack
 	Pool *PoolChange
+	OSD  *NewOSD // on the node of the change
 
 	// The change of what guests need.
 	Storage *StorageChange
-	Cards   []CardChange
+	Guest   *GuestChange
+	Disk    *DiskGrowth
 
 	// The object as it is after the change.
 	HAResource *pve.HAResource
@@ -33,6 +35,9 @@ type Effect struct {
 	// ReliesOn names other steps. A run with Options.Target or Options.Nodes must not leave out what they refuse, nor the changes of those
 	// that come earlier.
 	ReliesOn []string
+
+	// Differences has the settings that the change gives an object of Proxmox VE. A change is confirmed if the plan had each of them.
+	Differences []pve.Difference
 }
 
 // A PoolChange is a pool as it is now, and the one setting that grows or changes.
@@ -42,15 +47,37 @@ type PoolChange struct {
 	Placement     crush.Placement
 }
 
-// A StorageChange is a storage before and after a change.
+// A NewOSD is a disk that becomes one or more OSDs.
+type NewOSD struct {
+	Class string // the device class in the cluster file; "" if Ceph detects it
+	Disk  pve.Disk
+}
+
+// A StorageChange is a storage before and after a change. Now is the zero value for a new storage.
 type StorageChange struct{ Now, To pve.Storage }
 
-// A CardChange is a network card of a VM that is added or changed.
-type CardChange struct {
-	VMID   int
-	Name   string // net0
-	Bridge string // "" if it stays
-	IsNew  bool
+// A GuestChange is a VM on the node of the change, before and after it. Now is the zero value for a new VM.
+type GuestChange struct {
+	VMID    int
+	Now, To pve.VM
+}
+
+// ChangedCards returns the sorted names of the network cards that the change adds or edits, such as net0.
+func (c GuestChange) ChangedCards() (names []string) {
+	for name := range c.To.Cards() {
+		if c.To.Rest[name] != c.Now.Rest[name] {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// A DiskGrowth is a disk of a VM that gets a new size.
+type DiskGrowth struct {
+	VMID    int
+	Storage string
+	Size    int64 // bytes
 }
 
 // An ImpactKind says what happens to a guest or to its backups.
@@ -66,6 +93,9 @@ const (
 	CannotStart  ImpactKind = "cannot-start"
 	LosesBackups ImpactKind = "backups-deleted"
 	NoBackup     ImpactKind = "no-backup"
+	NoFailover   ImpactKind = "no-failover"
+	RarerBackups ImpactKind = "rarer-backups"
+	OtherDevices ImpactKind = "other-devices"
 )
 
 // An Impact is what a change does to one guest, or to its backups.
@@ -76,15 +106,29 @@ type Impact struct {
 	Backups []string   `json:"backups,omitempty"` // for LosesBackups: the volumes
 }
 
-// isAmong returns whether a list has an impact of the same kind on the same guest, and names each backup that is lost.
-func (i Impact) isAmong(all []Impact) bool {
-	found := false
-	var named []string
-	for _, other := range all {
-		if other.Kind == i.Kind && other.Guest == i.Guest {
-			found = true
-			named = append(named, other.Backups...)
+// namedImpacts has the impacts that a plan has named. A key without a volume stands for the impact itself.
+type namedImpacts map[namedImpact]bool
+
+type namedImpact struct {
+	kind          ImpactKind
+	guest, volume string
+}
+
+func impactsOf(changes ...Change) namedImpacts {
+	named := namedImpacts{}
+	for _, c := range changes {
+		for _, i := range c.Impacts {
+			named[namedImpact{kind: i.Kind, guest: i.Guest}] = true
+			for _, volume := range i.Backups {
+				named[namedImpact{i.Kind, i.Guest, volume}] = true
+			}
 		}
 	}
-	return found && !slices.ContainsFunc(i.Backups, func(volume string) bool { return !slices.Contains(named, volume) })
+	return named
+}
+
+// lacks returns whether no impact of the same kind on the same guest was named, or not each backup that is lost.
+func (n namedImpacts) lacks(i Impact) bool {
+	isUnnamed := func(volume string) bool { return !n[namedImpact{i.Kind, i.Guest, volume}] }
+	return isUnnamed("") || slices.ContainsFunc(i.Backups, isUnnamed)
 }

@@ -10,10 +10,12 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A Gate judges changes with an Effect by the live state of the cluster. It judges each one as if those before it were made.
+// A Gate judges changes with an Effect by the live state of the cluster. It judges the way of each one as if those before it were made,
+// and the result of all of them together.
 type Gate func(context.Context, Question) (Judgement, error)
 
 // A Question is what a Gate is asked: once for a plan, and again before the changes of each node.
@@ -22,7 +24,7 @@ type Question struct {
 	Planned []Change // for a plan, all its changes
 
 	Begun     bool     // the run has made changes already, whose data may still move
-	NewGuests []string // the guests that the run creates, such as vm:100
+	Confirmed []Change // during a run, all changes of the confirmed plan
 }
 
 // A Judgement is the answer of a Gate.
@@ -167,13 +169,7 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 		return nil
 	}
 
-	var newGuests []string
-	for _, c := range r.confirmed {
-		if c.NewGuest != "" {
-			newGuests = append(newGuests, c.NewGuest)
-		}
-	}
-
+	confirmed := confirmationOf(r.confirmed)
 	var refusal error
 	p := wait.Poll{
 		Clock: r.opt.Clock, What: "the cluster to be ready for the next change", Every: operation.PollEvery, Limit: gateTimeout,
@@ -183,7 +179,7 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 		if r.isStopped() {
 			return false, "", operation.ErrInterrupted
 		}
-		j, err := r.opt.Gate(ctx, Question{Changes: changes, Begun: r.touched.Load(), NewGuests: newGuests})
+		j, err := r.opt.Gate(ctx, Question{Changes: changes, Begun: r.touched.Load(), Confirmed: r.confirmed})
 		if err != nil {
 			return false, "", err
 		}
@@ -197,7 +193,7 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 				}
 				return false, v.Refusal.String(), nil
 			}
-			if news := r.unconfirmed(c, v.Impacts); j.InUse && news != "" {
+			if news := confirmed.lacks(c, v.Impacts); j.InUse && news != "" {
 				err := fmt.Errorf("the cluster has changed since the plan, which did not have %s", news)
 				return false, "", stepError(s, &c, &operation.Advice{Err: err, Do: "run `quorate provision plan`, and check it before you apply again"})
 			}
@@ -213,29 +209,44 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 	return nil
 }
 
-// unconfirmed describes what a change does beyond the confirmed plan, or returns "".
-func (r *run) unconfirmed(c Change, impacts []Impact) string {
-	var named []Impact
-	isPlanned := false
-	for _, p := range r.confirmed {
-		named = append(named, p.Impacts...)
-		isSameObject := p.Step == c.Step && p.Path == c.Path && p.Node == c.Node
-		isPlanned = isPlanned || isSameObject && isPartOf(c.To, p.To)
+// A confirmation is what the user has agreed to.
+type confirmation struct {
+	changes map[changedObject][]Change
+	impacts namedImpacts
+}
+
+type changedObject struct{ step, node, path string }
+
+func confirmationOf(changes []Change) confirmation {
+	all := confirmation{changes: map[changedObject][]Change{}, impacts: impactsOf(changes...)}
+	for _, c := range changes {
+		object := changedObject{c.Step, c.Node, c.Path}
+		all.changes[object] = append(all.changes[object], c)
 	}
-	if !isPlanned {
+	return all
+}
+
+// lacks describes what a change does beyond the confirmed plan, or returns "".
+func (all confirmation) lacks(c Change, impacts []Impact) string {
+	if !slices.ContainsFunc(all.changes[changedObject{c.Step, c.Node, c.Path}], c.isPartOf) {
 		return "this change: " + c.Text
 	}
-
-	for _, i := range impacts {
-		if !i.isAmong(named) {
-			return "this: " + i.Text
-		}
+	if i := slices.IndexFunc(impacts, all.impacts.lacks); i >= 0 {
+		return "this: " + impacts[i].Text
 	}
 	return ""
 }
 
-// isPartOf returns whether each setting in the Change.To of a change is in the planned one. A step that is repeated can have less to do.
-func isPartOf(to, planned string) bool {
-	settings := strings.Split(planned, ", ")
-	return !slices.ContainsFunc(strings.Split(to, ", "), func(s string) bool { return !slices.Contains(settings, s) })
+// isPartOf returns whether a planned change of the same object has each new value of c. A step that is repeated can have less to do.
+func (c Change) isPartOf(planned Change) bool {
+	if c.Effect.Differences == nil || planned.Effect == nil {
+		return c.To == planned.To
+	}
+	for _, d := range c.Effect.Differences {
+		isSame := func(p pve.Difference) bool { return p.Field == d.Field && p.To == d.To }
+		if !slices.ContainsFunc(planned.Effect.Differences, isSame) {
+			return false
+		}
+	}
+	return true
 }

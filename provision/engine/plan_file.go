@@ -98,7 +98,7 @@ func (p *Plan) Matches(saved *Plan) bool {
 		return false
 	}
 	return slices.EqualFunc(p.Changes(Create, Update, Forbidden), saved.Changes(Create, Update, Forbidden), func(now, old Change) bool {
-		hasNewImpact := slices.ContainsFunc(now.Impacts, func(i Impact) bool { return !i.isAmong(old.Impacts) })
+		hasNewImpact := slices.ContainsFunc(now.Impacts, impactsOf(old).lacks)
 		return sameChange(now, old) && (saved.Version == 0 || !hasNewImpact)
 	})
 }

@@ -166,7 +166,8 @@ func TestAStorageIsNotTakenFromItsGuests(t *testing.T) {
 	refused(t, w, applyYes("--prune"), "vm:200 (mail) is no longer backed up to nas")
 
 	w.Spec = busyFile(t, "content: [images, rootdir]", "content: [images, rootdir], nodes: [pve1, pve3]")
-	expect(t, w, applyYes("--prune --target storages"), operation.ExitOK, "1 change made")
+	refused(t, w, applyYes("--prune"), "vm:100 (db) loses its failover: if pve1 fails, it may not start: storage vms (scsi0) is not enabled on pve2")
+	expect(t, w, applyYes("--prune --target storages --accept failover"), operation.ExitOK, "1 change made")
 }
 
 func TestThePlanNamesTheGuestsThatHAMovesStopsOrStarts(t *testing.T) {
@@ -225,12 +226,12 @@ func TestYesAloneLosesNoBackup(t *testing.T) {
 	refused(t, w, applyYes("--target backup-jobs --accept no-backup"), "--accept backups-deleted")
 
 	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {last: 3}")
-	refused(t, w, applyYes(""), "vm:100 (db) loses 8 backups on nas", "vm:200 (mail) keeps fewer backups on nas: keep-last=3 instead of keep-all")
+	refused(t, w, applyYes(""), "vm:100 (db) loses 8 backups on nas", "vm:200 (mail) keeps fewer backups on nas: 3 over 2 days instead of all")
 
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 2}}`)
 	refused(t, w, applyYes(""), "cannot create backup job noon", "loses 9 backups")
 
-	w.Spec = busyFile(t, "all: true}", `vmids: [100]}, {id: rest, schedule: "03:00", storage: nas, all: true, exclude: [100], prune: {last: 2}}`)
+	w.Spec = busyFile(t, "all: true}", `vmids: [100]}, {id: rest, schedule: "03:00", storage: nas, all: true, exclude: [100]}`)
 	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
 
 	w.Spec = busyFile(t, "all: true", "vmids: [100], prune: {daily: 7}")
@@ -262,7 +263,7 @@ func TestAChangeThatNobodyConfirmedIsNotMade(t *testing.T) {
 func TestHarmlessChangesNeedNoFlagAndNameNoGuest(t *testing.T) {
 	w := busyWorld(t, pvesim.V92)
 	w.Spec = busyFile(t, "minSize: 2}", "minSize: 2}, {name: more, pgNum: 32}", "S00101}", "S00101}, {byId: ata-FAKE_SSD_S00102}",
-		"all: true}", `all: true, exclude: [101]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 2}}`,
+		"all: true}", `all: true, exclude: [101]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`,
 		"  guests:\n", "  guests:\n    - {vmid: 101, name: web, node: pve2, memory: 1024, net: [{bridge: vmbr0}], ha: {state: started, group: web}}\n")
 	if said := expect(t, w, applyYes(""), operation.ExitOK).said; strings.Contains(said, "\n      ") || strings.Contains(said, "ready for the next change") {
 		t.Errorf("the plan names a guest, or the run waits:\n%s", said)
@@ -302,10 +303,10 @@ func TestAFailedReadLetsNoHarmfulChangePass(t *testing.T) {
 func TestACardGetsOnlyABridgeThatItsNodeHas(t *testing.T) {
 	w := busyWorld(t, pvesim.V92)
 	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]")
-	refused(t, w, applyYes(""), "pve1 has no active bridge vmbr1")
+	refused(t, w, applyYes(""), "pve1 has no such active bridge", "vm:100 (db) cannot start again: the bridge vmbr1 (net0) does not exist on pve1")
 
 	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]", "osds: [", "bridges: {vmbr1: {}}, osds: [")
-	refused(t, w, applyYes("--target guests"), "pve1 has no active bridge vmbr1")
+	refused(t, w, applyYes("--target guests"), "pve1 has no such active bridge")
 	expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) can lose its connections, because net0 changes at once")
 }
 

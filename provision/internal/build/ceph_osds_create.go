@@ -22,6 +22,7 @@ func planOSD(o *op.Op, node string, d pve.Disk, want spec.OSD) (engine.Change, e
 		what = human.Count(want.PerDevice(), "OSD")
 	}
 	c := engine.Change{Node: node, Path: "osd" + d.Dev, From: "empty", To: what, Action: engine.Create, Risk: engine.Medium}
+	c.Effect = &engine.Effect{OSD: &engine.NewOSD{Class: want.DeviceClass, Disk: d}}
 	name := d.Dev
 	if d.Parent != "" {
 		c.To += fmt.Sprintf(" on a partition of %d GB", d.Size.V/1e9)

@@ -41,11 +41,21 @@ func planPools(o *op.Op) ([]engine.Change, error) {
 		return nil, err
 	}
 
+	var early map[string][]engine.Change
+	if o.RunsStep(earlyRulesStep) {
+		if early, err = rules.planEarlyChanges(existing); err != nil {
+			return nil, err
+		}
+	}
+
 	var changes []engine.Change
 	for i, p := range want {
 		if is, exists := findPool(existing, p); exists {
 			at := fmt.Sprintf("spec.ceph.pools[%d]", i)
-			changes = slices.Concat(changes, planPoolChanges(o.Env, p, is, at), rules.planChange(p, is, at))
+			changes = append(changes, planPoolChanges(o.Env, p, is, at)...)
+			if early[p.Name] == nil {
+				changes = append(changes, rules.planChange(p, is, at)...)
+			}
 			continue
 		}
 

@@ -84,21 +84,27 @@ func (r *rulePlanner) planRule(want crush.Placement, size int) []engine.Change {
 	return []engine.Change{c}
 }
 
-// planChange plans another rule for the existing pool `is`, if its rule does not do what the cluster file says. What the file omits stays.
-// at is the path of p in the file.
-func (r *rulePlanner) planChange(p spec.Pool, is pve.Pool, at string) []engine.Change {
+// newPlacement returns what the rule of the existing pool `is` must do, and whether it does something else now. What the cluster file
+// omits stays. at is the path of p in the file.
+func (r *rulePlanner) newPlacement(p spec.Pool, is pve.Pool, at string) (want crush.Placement, differs bool) {
 	hasDomain := isGiven(r.Env, p.FailureDomain, "%s.failureDomain", at)
 	if r.existing == nil || !hasDomain && p.DeviceClass == "" {
-		return nil
+		return want, false
 	}
 
 	have, isSimple := r.existing.Placement(is.Rule, is.Size)
-	want := placementOf(p)
+	want = placementOf(p)
 	if isSimple {
 		setIf(!hasDomain, &want.Domain, have.Domain)
 		want.Class = cmp.Or(want.Class, have.Class)
 	}
-	if want == have {
+	return want, want != have
+}
+
+// planChange plans another rule for the existing pool `is`, if its rule does not do what the cluster file says.
+func (r *rulePlanner) planChange(p spec.Pool, is pve.Pool, at string) []engine.Change {
+	want, differs := r.newPlacement(p, is, at)
+	if !differs {
 		return nil
 	}
 

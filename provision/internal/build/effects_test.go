@@ -16,7 +16,6 @@ func harmlessUpdates() map[string]string {
 	return map[string]string{
 		"ceph_config.go":       "the effect of an option of Ceph cannot be forecast; the old value is recorded",
 		"guests_cloud_init.go": "cloud-init runs at the next start",
-		"guests_disks.go":      "a disk only grows",
 		"hosts.go":             "running guests and daemons do not read /etc/hosts",
 		"join*.go":             "the node has no guests, and the step has its own checks of quorum and storages",
 		"network_*.go":         "the change is only staged; its activation has the effect",

@@ -60,6 +60,9 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.NewGuest = sid(g)
 		c.Risk = engine.Safe
 		c.Do = e.Do(func(o *op.Op) error { return createGuest(o, g, at) })
+		if g.HA != nil { // any other new VM stays off
+			c.Effect = &engine.Effect{Guest: &engine.GuestChange{VMID: g.VMID, To: newVM(e, g, at)}}
+		}
 		if images := slices.DeleteFunc([]string{g.Template.Import, g.Template.ISO}, func(s string) bool { return s == "" }); len(images) > 0 {
 			c.Note = "apply does not download " + strings.Join(images, " or ") + "; if that is missing, upload it and apply again"
 		}
@@ -99,7 +102,8 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.Note = "some settings take effect at the next start of the guest"
 		have := map[string]pve.VM{"": is.vm}
 		edit := func(v *pve.VM) { editVM(e, v, g, at, false) }
-		if c.Effect = effectOnCards(g.VMID, is.vm, edit); c.Effect != nil {
+		c.Effect = &engine.Effect{Guest: &engine.GuestChange{VMID: g.VMID, Now: is.vm, To: *edited(is.vm, edit)}}
+		if len(c.Effect.Guest.ChangedCards()) > 0 {
 			c.Note = "network cards change at once, and some other settings at the next start of the guest"
 		}
 		settings := op.Object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)

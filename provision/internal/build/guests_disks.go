@@ -101,6 +101,7 @@ func planDisks(e *op.Env, g spec.Guest, is guest) []engine.Change {
 			c = op.Forbidden(c, "a disk cannot shrink; correct the size in the file")
 		default:
 			c.Action = engine.Update
+			c.Effect = &engine.Effect{Disk: &engine.DiskGrowth{VMID: g.VMID, Storage: want.Storage, Size: int64(want.Size)}}
 			c.Do = e.Do(func(o *op.Op) error {
 				path := fmt.Sprintf("/nodes/%s/qemu/%d/resize", is.node, g.VMID)
 				return o.Start(is.node, "PUT", path, pve.Params{"disk": want.Bus, "size": want.Size.String()})

@@ -71,17 +71,26 @@ func planStorages(o *op.Op) ([]engine.Change, error) {
 	for i, st := range o.Want().Storage {
 		c := engine.Change{Text: "storage " + st.ID, Path: "storage/" + st.ID, Risk: engine.Low}
 		edit := func(s *pve.Storage) { editStorage(o.Env, s, st, fmt.Sprintf("spec.storage[%d]", i)) }
-		if now, exists := have[st.ID]; exists {
-			to, _ := pve.Edit(now, edit)
-			c.Effect = &engine.Effect{Storage: &engine.StorageChange{Now: now, To: to}}
+		now, exists := have[st.ID]
+		to := *edited(now, edit)
+		c.Effect = &engine.Effect{Storage: &engine.StorageChange{Now: now, To: to}}
+
+		// The password belongs to the user. Proxmox VE keeps the old one for a new user, and does not test the login.
+		hasNewUser := exists && to.Username != now.Username
+		var password func(*op.Op) (pve.Params, error)
+		if !exists || hasNewUser {
+			password = func(o *op.Op) (pve.Params, error) { return storagePassword(o, st) }
 		}
-		password := func(o *op.Op) (pve.Params, error) { return storagePassword(o, st) }
-		changes = append(changes, op.Object(o.Env, pve.Storages(), c, st.ID, have, edit, password)...)
+		ofStorage := op.Object(o.Env, pve.Storages(), c, st.ID, have, edit, password)
+		if hasNewUser && st.Password.IsZero() {
+			ofStorage[0] = op.Forbidden(ofStorage[0], "the new user would get the password of the old one; add password: to the storage in the file")
+		}
+		changes = append(changes, ofStorage...)
 	}
 	return changes, nil
 }
 
-// storagePassword returns the parameter with the password of a new storage, if it has one.
+// storagePassword returns the parameter with the password of a storage, if it has one.
 func storagePassword(o *op.Op, st spec.Storage) (pve.Params, error) {
 	if st.Password.IsZero() {
 		return nil, nil

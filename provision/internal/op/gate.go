@@ -13,27 +13,36 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// Gate returns the gate of apply. It judges the effects of changes by the live cluster, with the checks of the operations.
+// Gate returns the gate of apply. It judges the way of each change by the live cluster, with the checks of the operations. It judges their
+// result by comparing the cluster after them with the live one.
 func Gate(e *Env) engine.Gate {
 	return func(ctx context.Context, q engine.Question) (engine.Judgement, error) {
-		g := &gate{Op: &Op{Env: e, Ctx: ctx}, Question: q, storages: map[string]pve.Storage{}, bridges: map[string][]string{}}
+		g := &gate{Op: &Op{Env: e, Ctx: ctx}, Question: q, isNew: map[string]bool{}}
 		g.checks = g.Operation()
-
-		var j engine.Judgement
 		if err := g.unlessUnreadAccepted(g.read()); err != nil {
-			return j, err
+			return engine.Judgement{}, err
 		}
-		j.InUse = g.inUse
-		for _, c := range q.Changes {
-			var v engine.Verdict
-			if err := g.judge(c, &v); err != nil {
-				return j, err
+
+		verdicts := make([]engine.Verdict, len(q.Changes))
+		for i, c := range q.Changes {
+			if err := g.judgeWay(c, &verdicts[i]); err != nil {
+				return engine.Judgement{}, err
 			}
-			v.Refusal = g.unaccepted(v.Refusal)
-			v.Temporary = !slices.ContainsFunc(v.Refusal, isLasting)
-			j.Verdicts = append(j.Verdicts, v)
 		}
-		return j, nil
+		results := make([]engine.Verdict, len(q.Changes))
+		if err := g.judgeResult(results); err != nil {
+			return engine.Judgement{}, err
+		}
+
+		for i, c := range q.Changes {
+			v := &verdicts[i]
+			way, result := g.unaccepted(v.Refusal), g.unaccepted(results[i].Refusal)
+			v.Impacts = append(v.Impacts, results[i].Impacts...)
+			v.Refusal = append(way, result...)
+			v.Temporary = len(result) == 0 && !slices.ContainsFunc(way, isLasting)
+			g.debug("judged a change", "step", c.Step, "node", c.Node, "path", c.Path, "impacts", len(v.Impacts), "refusal", v.Refusal.String())
+		}
+		return engine.Judgement{InUse: g.inUse, Verdicts: verdicts}, nil
 	}
 }
 
@@ -43,17 +52,20 @@ type gate struct {
 	engine.Question
 	checks *operation.Cluster
 
-	state cluster.State
-	inUse bool
+	state     cluster.State // without the guests that the run creates
+	allGuests []pve.Guest   // with those of them that exist already
+	isNew     map[string]bool
+	inUse     bool
 
 	namedCephUsers bool
+	layout         crush.Layout // after the changes that were judged so far; it is read when a change needs it
+}
 
-	// The cluster after the changes that were judged so far. Each part is read when a change needs it.
-	layout   crush.Layout
-	storages map[string]pve.Storage // only the changed ones
-	bridges  map[string][]string    // by node, if its network changes
-	ha       *haConfig
-	backups  *backupConfig
+// debug logs why the gate allows or refuses something.
+func (g *gate) debug(text string, args ...any) {
+	if g.Log != nil {
+		g.Log.DebugContext(g.Ctx, "gate: "+text, args...)
+	}
 }
 
 // read reads the state of the cluster, and finds out whether it is in use. What cannot be read counts as in use.
@@ -65,13 +77,18 @@ func (g *gate) read() (err error) {
 	if err := g.state.Unread[cluster.PartNodes]; err != nil {
 		return err
 	}
-	g.state.Guests = slices.DeleteFunc(g.state.Guests, func(guest pve.Guest) bool { return slices.Contains(g.NewGuests, guest.SID()) })
 	for i, guest := range g.state.Guests {
 		// If pvestatd hangs, as on a lost NFS server, the guests of its node have no status. They usually still run.
 		if n, _ := g.state.Node(guest.Node); n.Silent && !guest.IsOff() {
 			g.state.Guests[i].Status = pve.StatusRunning
 		}
 	}
+
+	for _, c := range slices.Concat(g.Planned, g.Confirmed) {
+		g.isNew[c.NewGuest] = true
+	}
+	g.allGuests = g.state.Guests
+	g.state.Guests = slices.DeleteFunc(slices.Clone(g.allGuests), func(guest pve.Guest) bool { return g.isNew[guest.SID()] })
 	if len(g.running()) > 0 || g.state.Unread[cluster.PartCeph] != nil {
 		return nil
 	}
@@ -86,18 +103,21 @@ func (g *gate) read() (err error) {
 	return nil
 }
 
-// hasData returns whether a pool has data of users. Ceph's manager keeps its own data in the pool .mgr.
-func hasData(p pve.Pool) bool { return p.Name != ".mgr" && p.Used.V > 0 }
+// managerPool has the data of Ceph's manager.
+const managerPool = ".mgr"
+
+// hasData returns whether a pool has data of users.
+func hasData(p pve.Pool) bool { return p.Name != managerPool && p.Used.V > 0 }
 
 // running returns the guests that run.
 func (g *gate) running() []pve.Guest {
 	return slices.DeleteFunc(slices.Clone(g.state.Guests), func(guest pve.Guest) bool { return !guest.IsOn() })
 }
 
-// judge adds the impacts of a change to v, and the reasons against it. Each function looks at its own part of the effect.
-func (g *gate) judge(c engine.Change, v *engine.Verdict) error {
+// judgeWay adds to v what a change does while it is made, and the reasons against that. Each function looks at its own part of the effect.
+func (g *gate) judgeWay(c engine.Change, v *engine.Verdict) error {
 	for _, judge := range []func(engine.Change, *engine.Verdict) error{
-		g.judgeCutOff, g.judgeCeph, g.judgeStorage, g.judgeCards, g.judgeHA, g.judgeBackups,
+		g.judgeCutOff, g.judgeCeph, g.judgeClasses, g.judgeCards, g.judgeLock, g.judgeDiskSize,
 	} {
 		if err := g.unlessUnreadAccepted(judge(c, v)); err != nil {
 			return err
@@ -167,16 +187,18 @@ func (g *gate) unaccepted(all operation.Reasons) (left operation.Reasons) {
 // unlessUnreadAccepted returns the error of a read with the way on, or nil if the user has accepted such errors.
 func (g *gate) unlessUnreadAccepted(err error) error {
 	if err == nil || slices.Contains(g.Accept, string(cluster.NotRead)) {
+		if err != nil {
+			g.debug("a check is skipped, because the user has accepted failed reads", "error", err.Error())
+		}
 		return g.Ctx.Err()
 	}
 	return fmt.Errorf("check what the change does to the running cluster: %w (use --accept %s to continue anyway)", err, cluster.NotRead)
 }
 
-// isLasting returns whether a reason needs a person. The others can end while the cluster recovers from an earlier change.
+// isLasting returns whether a reason against the way of a change needs a person. The others can end while the cluster recovers from an earlier change.
 func isLasting(r operation.Reason) bool {
 	return slices.Contains([]cluster.Code{
-		cluster.HarmfulOSDFlag, NoPlaceForCopies, OSDsWouldBeFull, TooFewCopies, cluster.StorageMissing, cluster.BridgeMissing,
-		cluster.NotEnoughMemory, operation.OtherCPU, backupsWouldBeDeleted, backupsWouldEnd,
+		cluster.HarmfulOSDFlag, NoPlaceForCopies, OSDsWouldBeFull, TooFewCopies, otherDeviceClass, cluster.StorageFull,
 	}, r.Code)
 }
 

@@ -2,195 +2,281 @@ package op
 
 import (
 	"cmp"
+	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/calendar"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// The codes of the reasons against a change of a backup job or of its storage.
+// The codes of the reasons against a plan that deletes or ends backups.
 const (
 	backupsWouldBeDeleted cluster.Code = "BackupsWouldBeDeleted"
 	backupsWouldEnd       cluster.Code = "BackupsWouldEnd"
 )
 
-// backupConfig is what decides which backups are made and kept.
-type backupConfig struct {
-	jobs     map[string]pve.BackupJob
-	storages map[string]pve.Storage
-	guests   []pve.Resource
-	ha       map[string]pve.HAResource
-	now      time.Time // in the time zone of the cluster; zero until it is needed
+// A backupTarget is where backups are stored. Each namespace of a backup server has its own.
+type backupTarget struct{ storage, namespace string }
 
-	existing map[string]pve.Storage  // the storages before the changes
-	stored   map[string][]pve.Backup // those that were listed, by storage, and by node unless it is shared
+func (t backupTarget) String() string {
+	if t.namespace == "" {
+		return t.storage
+	}
+	return t.storage + " (namespace " + t.namespace + ")"
 }
 
 // A backupRun is the scheduled backup of one guest by one job.
 type backupRun struct {
-	job       pve.BackupJob
-	vmid      int
+	*scheduledJob
+	mode      string
 	retention pve.Retention
+	failure   string // why it makes no backup; "" if it does
 }
 
-func (r backupRun) isOfSameJob(other backupRun) bool {
-	return r.vmid == other.vmid && r.job.ID == other.job.ID
-}
+// backupRuns are all runs of one guest on one node.
+type backupRuns []backupRun
 
-func (r backupRun) hasSameTarget(other backupRun) bool {
-	return r.vmid == other.vmid && r.job.Storage == other.job.Storage
-}
-
-func (g *gate) readBackupConfig() (*backupConfig, error) {
-	b := &backupConfig{stored: map[string][]pve.Backup{}}
-	var err error
-	if b.jobs, err = From(g.Op, "", pve.BackupJobs().ByName); err != nil {
-		return nil, err
+// to returns the runs that make backups on a target.
+func (all backupRuns) to(target backupTarget) (runs backupRuns) {
+	for _, r := range all {
+		if r.target == target && r.failure == "" {
+			runs = append(runs, r)
+		}
 	}
-	if b.storages, err = From(g.Op, "", pve.Storages().ByName); err != nil {
-		return nil, err
-	}
-	b.existing = maps.Clone(b.storages)
-	if b.ha, err = From(g.Op, "", pve.HAResources().ByName); err != nil {
-		return nil, err
-	}
-
-	rows, err := From(g.Op, "", pve.ReadResources)
-	b.guests = slices.DeleteFunc(rows, func(r pve.Resource) bool {
-		_, counts := g.state.Guest(int(r.VMID.V))
-		return !counts
-	})
-	slices.SortFunc(b.guests, func(a, b pve.Resource) int { return cmp.Compare(a.VMID.V, b.VMID.V) })
-	return b, err
+	return runs
 }
 
-// runs returns the backups that these jobs make.
-func (g *gate) runs(jobs map[string]pve.BackupJob) (all []backupRun) {
-	b := g.backups
-	for _, id := range slices.Sorted(maps.Keys(jobs)) {
-		job := jobs[id]
-		s, isKnown := b.storages[job.Storage] // a storage that the plan creates is not
-		isDisabled := job.Enabled.Known && !job.Enabled.V
-		if isDisabled || g.neverRuns(job) || isKnown && !slices.Contains(s.Content, "backup") {
+// targets returns where the runs make backups.
+func (all backupRuns) targets() (targets []backupTarget) {
+	for _, r := range all {
+		if r.failure == "" && !slices.Contains(targets, r.target) {
+			targets = append(targets, r.target)
+		}
+	}
+	return targets
+}
+
+// ofJob returns the run of a job. Its scheduledJob is nil if there is none.
+func (all backupRuns) ofJob(id string) backupRun {
+	if i := slices.IndexFunc(all, func(r backupRun) bool { return r.ID == id }); i >= 0 {
+		return all[i]
+	}
+	return backupRun{}
+}
+
+// A scheduledJob is an enabled job whose storage takes backups.
+type scheduledJob struct {
+	pve.BackupJob
+	storage   pve.Storage
+	target    backupTarget
+	selects   func(pve.Resource) bool
+	event     calendar.Event
+	neverRuns bool
+}
+
+func (c configuration) scheduledJobs() (all []*scheduledJob) {
+	for _, id := range slices.Sorted(maps.Keys(c.jobs)) {
+		job := c.jobs[id]
+		s, isKnown := c.Failover.Storages[job.Storage] // --target can leave out the step that creates it
+		if job.Enabled.Known && !job.Enabled.V || isKnown && !slices.Contains(s.Content, "backup") {
 			continue
 		}
-		for _, guest := range b.guests {
-			vmid := int(guest.VMID.V)
-			if job.Includes(guest) && s.EnabledOn(guest.Node) && !g.failsUnderHA(job, vmid) {
-				all = append(all, backupRun{job: job, vmid: vmid, retention: job.RetentionOn(s)})
-			}
+		event, err := calendar.Parse(job.Schedule)
+		if err != nil { // the jobs of old releases have days and a time of day instead
+			event, _ = calendar.Parse("00:00")
 		}
+		_, hasNext := event.Next(c.At)
+		all = append(all, &scheduledJob{
+			BackupJob: job, storage: s, target: backupTarget{job.Storage, s.Namespace}, selects: job.Selector(), event: event, neverRuns: !hasNext,
+		})
 	}
 	return all
 }
 
-// neverRuns returns whether the schedule of a job has no time in the future.
-func (g *gate) neverRuns(job pve.BackupJob) bool {
-	event, err := calendar.Parse(job.Schedule)
-	if err != nil {
-		return false
-	}
-	_, found := event.Next(g.state.At)
-	return !found
+// A backupComparison compares the backups of the guests before and after the plan.
+type backupComparison struct {
+	*comparison
+	pools    map[int]pve.Text        // the resource pool of each guest, by VMID
+	defaults map[string]pve.Settings // by node
+	hasMoved map[string]bool         // the guests that an earlier step of the run moves, by SID
+	ended    map[*engine.Verdict]map[int]bool
+
+	now       time.Time // in the time zone of the cluster; zero until it is needed
+	histories map[string]pve.BackupHistory
+	stored    map[storageOnNode]listedBackups
+	unread    error
 }
 
-// failsUnderHA returns whether a job would stop a guest that HA keeps started. Proxmox VE refuses that (exec_backup_task in PVE::VZDump).
-func (g *gate) failsUnderHA(job pve.BackupJob, vmid int) bool {
-	if job.Mode != "stop" {
-		return false
-	}
-	guest, _ := g.state.Guest(vmid)
-	r, isManaged := g.backups.ha[guest.SID()]
-	return isManaged && r.Request() == pve.HARequestStarted
-}
-
-// judgeBackups names the backups that a change of a job, a storage or an HA resource deletes or ends, and refuses that unless the user has
-// accepted it. Backups are data, so that is also done if the cluster is not in use.
-func (g *gate) judgeBackups(c engine.Change, v *engine.Verdict) (err error) {
-	e := c.Effect
-	concernsBackups := e.Job != nil || e.Storage != nil || e.HAResource != nil
-	if !concernsBackups || len(g.state.Guests) == 0 {
+// compareBackups asks which jobs save each guest, and how far back. If something cannot be read, it still judges all else.
+func (c *comparison) compareBackups() error {
+	jobsBefore, jobsAfter := c.live.scheduledJobs(), c.planned.scheduledJobs()
+	if len(jobsBefore)+len(jobsAfter) == 0 {
 		return nil
 	}
-	if g.backups == nil {
-		if g.backups, err = g.readBackupConfig(); err != nil {
-			return err
-		}
+	b := &backupComparison{
+		comparison: c, pools: map[int]pve.Text{}, hasMoved: map[string]bool{}, ended: map[*engine.Verdict]map[int]bool{},
+		histories: map[string]pve.BackupHistory{}, stored: map[storageOnNode]listedBackups{},
 	}
-
-	b := g.backups
-	before := g.runs(b.jobs)
-	switch {
-	case e.Job != nil:
-		b.jobs[e.Job.ID] = *e.Job
-	case e.Storage != nil:
-		b.storages[e.Storage.To.ID] = e.Storage.To
-	default:
-		b.ha[e.HAResource.SID] = *e.HAResource
-	}
-	after := g.runs(b.jobs)
-
-	if e.HAResource != nil && len(after) == len(before) { // most changes of HA do not concern a job
-		return nil
-	}
-	g.addInterruptions(before, after, v)
-	g.judgeEndedRuns(c, before, after, v)
-	return g.judgeRetentions(before, after, v)
-}
-
-// addInterruptions names the running guests that a job begins to shut down or to suspend.
-func (g *gate) addInterruptions(before, after []backupRun, v *engine.Verdict) {
-	for _, r := range after {
-		guest, _ := g.state.Guest(r.vmid)
-		isOld := slices.ContainsFunc(before, func(old backupRun) bool { return r.isOfSameJob(old) && r.job.Mode == old.job.Mode })
-		switch {
-		case isOld, !guest.IsOn():
-		case r.job.Mode == "stop":
-			v.Impacts = append(v.Impacts, impact(engine.Restarts, guest, "is shut down for each backup of job %s, and restarts", r.job.ID))
-		case r.job.Mode == "suspend":
-			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "is suspended for each backup of job %s, and hangs meanwhile", r.job.ID))
-		}
-	}
-}
-
-// judgeEndedRuns finds the guests that a job no longer backs up. It is no loss if another job of the step takes them over, or if
-// the job only gets another storage.
-func (g *gate) judgeEndedRuns(c engine.Change, before, after []backupRun, v *engine.Verdict) {
-	jobs := maps.Clone(g.backups.jobs)
-	for _, other := range g.Changes {
-		if job := other.Effect.Job; job != nil && other.Step == c.Step {
-			jobs[job.ID] = *job
-		}
-	}
-	final := g.runs(jobs)
-
-	ended := 0
-	for _, r := range before {
-		guest, _ := g.state.Guest(r.vmid)
-		i := slices.IndexFunc(after, r.isOfSameJob)
-		switch {
-		case i >= 0 && after[i].hasSameTarget(r), slices.ContainsFunc(final, r.hasSameTarget):
-		case i >= 0:
-			v.Impacts = append(v.Impacts, impact(engine.NoBackup, guest, "is no longer backed up to %s, but to %s", r.job.Storage, after[i].job.Storage))
-		default:
-			loss := impact(engine.NoBackup, guest, "is no longer backed up to %s by job %s", r.job.Storage, r.job.ID)
-			if job := g.backups.jobs[r.job.ID]; g.failsUnderHA(job, r.vmid) {
-				loss.Text += ", because the mode stop fails for a guest that HA keeps started"
-			} else if g.neverRuns(job) {
-				loss.Text += ", because its schedule has no next run"
+	b.unread = cmp.Or(b.readPools(), b.readDefaults())
+	for _, change := range c.Confirmed {
+		for _, i := range change.Impacts {
+			if c.Begun && change.Effect != nil && changesHA(change) && (i.Kind == engine.Moves || i.Kind == engine.Restarts) {
+				b.hasMoved[i.Guest] = true
 			}
-			v.Impacts = append(v.Impacts, loss)
-			ended++
 		}
 	}
-	if ended > 0 {
-		v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, string(engine.NoBackup), backupsWouldEnd,
-			"it ends the backups of %s; correct the file, or let another job back them up to the same storage", human.Count(ended, "guest"))...)
+
+	for _, p := range c.guestPairs() {
+		if c.isNew[p.after.SID()] {
+			continue
+		}
+		before := b.runsOf(p.before, jobsBefore, c.live.ha)
+		for _, node := range c.after.NodesOf(p.after) {
+			p.after.Node = node
+			after := b.runsOf(p.after, jobsAfter, c.planned.ha)
+			if b.compareRuns(p, before, after) {
+				break // one of the nodes that HA can choose is enough
+			}
+		}
 	}
+
+	for v, guests := range b.ended {
+		v.Refusal = append(v.Refusal, operation.UnlessAccepted(c.Accept, string(engine.NoBackup), backupsWouldEnd,
+			"it ends the backups of %s; correct the file, or let another job back them up to the same storage", human.Count(len(guests), "guest"))...)
+	}
+	return b.unread
+}
+
+func (b *backupComparison) readPools() error {
+	rows, err := From(b.Op, "", pve.ReadResources)
+	for _, r := range rows {
+		b.pools[int(r.VMID.V)] = r.Pool
+	}
+	return err
+}
+
+// readDefaults reads the defaults for backups of the nodes that answer. The others make no backups now.
+func (b *backupComparison) readDefaults() error {
+	names := slices.DeleteFunc(b.state.Answering(), func(node string) bool { return !slices.Contains(b.Names(), node) })
+	texts, err := parallel.Map(names, func(node string) (string, error) {
+		text, err := nodes.Read(b.Ctx, b.Nodes.Shell(node), pve.BackupDefaultsFile)
+		if errors.Is(err, fs.ErrNotExist) {
+			return "", nil
+		}
+		return text, err
+	})
+
+	b.defaults = map[string]pve.Settings{}
+	for i, text := range texts {
+		b.defaults[names[i]] = pve.ParseBackupDefaults(text)
+	}
+	return err
+}
+
+// runsOf returns the runs of the jobs that select a guest on its node.
+func (b *backupComparison) runsOf(guest pve.Guest, jobs []*scheduledJob, ha haConfig) (runs backupRuns) {
+	row := pve.Resource{VMID: pve.Int{V: int64(guest.VMID), Known: true}, Node: guest.Node, Pool: b.pools[guest.VMID]}
+	defaults := b.defaults[guest.Node]
+	for _, job := range jobs {
+		if !job.selects(row) || !job.storage.EnabledOn(guest.Node) {
+			continue
+		}
+		r := backupRun{scheduledJob: job, mode: cmp.Or(job.Mode, defaults["mode"]), retention: job.RetentionOn(job.storage, defaults)}
+		switch {
+		case r.mode == "stop" && ha.keepsStarted(guest): // exec_backup_task in PVE::VZDump
+			r.failure = "the mode stop fails for a guest that HA keeps started"
+		case job.neverRuns:
+			r.failure = "its schedule has no next run"
+		}
+		runs = append(runs, r)
+	}
+	return runs
+}
+
+// verdictOfRuns returns the verdict of the change that alters some runs of a guest.
+func (b *backupComparison) verdictOfRuns(p guestPair, runs ...backupRun) *engine.Verdict {
+	var causes []cause
+	for _, r := range runs {
+		causes = append(causes, cause{jobSettings, r.ID})
+	}
+	for _, r := range runs {
+		causes = append(causes, cause{storageSettings, r.Storage})
+	}
+	if p.moves {
+		causes = append(causes, causesOfMove(p.after)...)
+	}
+	return b.verdictFor(append(causes, cause{guestResource, p.after.SID()})...)
+}
+
+// compareRuns compares the runs of one guest, and returns whether it loses something.
+func (b *backupComparison) compareRuns(p guestPair, before, after backupRuns) (loses bool) {
+	for _, r := range after {
+		b.compareModes(p, before, after, r)
+	}
+
+	newTargets := slices.DeleteFunc(after.targets(), func(t backupTarget) bool { return before.to(t) != nil })
+	for _, target := range before.targets() {
+		if after.to(target) == nil {
+			b.judgeEnd(p, before.to(target)[0], after, newTargets)
+			loses = true
+		}
+	}
+	for _, target := range after.targets() {
+		loses = b.compareHistories(p, before.to(target), after.to(target)) || loses
+	}
+	return loses
+}
+
+// compareModes names a running guest that the run r begins to shut down or to suspend. It refuses a new run that can never succeed.
+func (b *backupComparison) compareModes(p guestPair, before, after backupRuns, r backupRun) {
+	old := before.ofJob(r.ID)
+	switch v := b.verdictOfRuns(p, r); {
+	case r.failure != "" && old.scheduledJob == nil && after.to(r.target) == nil && before.to(r.target) == nil:
+		b.name(v, engine.NoBackup, p.after, "is not backed up by job %s, because %s", r.ID, r.failure)
+		if !hasReason(v, backupsWouldEnd) {
+			v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.NoBackup), backupsWouldEnd,
+				"the job would make no backup of these guests; correct its mode or its schedule in the file")...)
+		}
+	case r.failure != "" && r.failure != old.failure && after.to(r.target) != nil:
+		b.name(v, engine.NoBackup, p.after, "is not backed up by job %s, because %s", r.ID, r.failure)
+	case r.failure != "", !p.after.IsOn(), r.mode == old.mode && old.failure == "":
+	case r.mode == "stop":
+		b.name(v, engine.Restarts, p.after, "is shut down for each backup of job %s, and restarts", r.ID)
+	case r.mode == "suspend":
+		b.name(v, engine.Hangs, p.after, "is suspended for each backup of job %s, and hangs meanwhile", r.ID)
+	}
+}
+
+// judgeEnd names a guest that gets no more backups on the target of the run old. That is refused, unless it gets a new target instead.
+func (b *backupComparison) judgeEnd(p guestPair, old backupRun, after backupRuns, newTargets []backupTarget) {
+	v := b.verdictOfRuns(p, old)
+	now := after.ofJob(old.ID)
+	if now.scheduledJob != nil && now.failure == "" {
+		newTargets = []backupTarget{now.target}
+	}
+	if len(newTargets) > 0 {
+		b.name(v, engine.NoBackup, p.after, "is no longer backed up to %s, but to %s", old.target, newTargets[0])
+		return
+	}
+
+	why := ""
+	if now.failure != "" {
+		why = ", because " + now.failure
+	} else if p.moves {
+		why = ", after its move to " + p.after.Node
+	}
+	b.name(v, engine.NoBackup, p.after, "is no longer backed up to %s by job %s%s", old.target, old.ID, why)
+	if b.ended[v] == nil {
+		b.ended[v] = map[int]bool{}
+	}
+	b.ended[v][p.after.VMID] = true
 }

@@ -74,18 +74,14 @@ func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Verdict) error {
 // judgeLayout refuses a change after which the rule of a pool finds no place for a copy, or the OSDs have no room. Ceph accepts such a
 // change, and can even report HEALTH_OK while no write ends.
 func (g *gate) judgeLayout(c engine.Change, v *engine.Verdict, edit func(crush.Layout) crush.Layout) error {
-	// The places and the room of new OSDs are unknown until they exist. The gate is asked again then, before this change.
-	if slices.ContainsFunc(g.Planned, func(other engine.Change) bool { return other.Step == "ceph-osds" }) {
+	if g.followsNewOSDs(c) {
+		g.debug("the places and the room in Ceph are checked when the new OSDs exist", "path", c.Path)
 		return nil
 	}
-	ceph := g.state.Ceph
-	if ceph.Layout == nil {
-		if err := g.checks.ReadLayout(g.Ctx, ceph); err != nil {
-			v.Refusal.Add(cluster.NotRead, "%v; try again in a minute", err) // a new OSD reports its size after some seconds
-			return g.Ctx.Err()
-		}
-		g.layout = *ceph.Layout
+	if isRead, err := g.readLayout(v); !isRead {
+		return err
 	}
+	ceph := g.state.Ceph
 	before := g.layout
 	g.layout = edit(before)
 
@@ -107,6 +103,28 @@ func (g *gate) judgeLayout(c engine.Change, v *engine.Verdict, edit func(crush.L
 			100*fill, 100*g.layout.BackfillFull)
 	}
 	return nil
+}
+
+// followsNewOSDs returns whether the plan changes OSDs before c. The gate is asked again after that.
+func (g *gate) followsNewOSDs(c engine.Change) bool {
+	for _, other := range g.Planned {
+		if other.Step == c.Step || other.Step == "ceph-osds" {
+			return other.Step != c.Step
+		}
+	}
+	return false
+}
+
+// readLayout reads the OSDs and the rules of Ceph, unless that was done before. A failure is a temporary refusal.
+func (g *gate) readLayout(v *engine.Verdict) (isRead bool, err error) {
+	if ceph := g.state.Ceph; ceph.Layout == nil {
+		if err := g.checks.ReadLayout(g.Ctx, ceph); err != nil {
+			v.Refusal.Add(cluster.NotRead, "%v; try again in a minute", err) // a new OSD reports its size after some seconds
+			return false, g.Ctx.Err()
+		}
+		g.layout = *ceph.Layout
+	}
+	return true, nil
 }
 
 func domainsText(p crush.Part) string {
@@ -138,8 +156,11 @@ func (g *gate) addHanging(pool string, v *engine.Verdict) error {
 
 // cephUsers returns the running guests that have a disk on one of the selected storages of the cluster's own Ceph.
 func (g *gate) cephUsers(selects func(pve.Storage) bool) (users []pve.Guest, err error) {
-	if err := g.readNeeds(); err != nil {
-		return nil, err
+	if g.state.Failover == nil {
+		g.state.IgnoresRunningMachines = true
+		if err := g.checks.ReadStarts(g.Ctx, &g.state, g.running(), nil); err != nil {
+			return nil, err
+		}
 	}
 	config := g.state.Failover
 	isInCeph := func(n pve.Need) bool {

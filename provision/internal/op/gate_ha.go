@@ -4,12 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/cluster/forecast"
-	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/text/human"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // haConfig is the configuration of HA, by name. Proxmox VE 8 has groups, and 9 has rules.
@@ -35,133 +30,52 @@ func (g *gate) readHA() (h haConfig, err error) {
 	return h, err
 }
 
-// relocations returns the guests that the HA manager moves with this configuration.
-func (h haConfig) relocations(s cluster.State) []forecast.Relocation {
-	resources := maps.Clone(h.resources)
-	for sid, r := range resources {
+// writeTo gives the configuration to the forecast, which knows only rules.
+func (h haConfig) writeTo(f *pve.Failover) {
+	f.Resources = maps.Clone(h.resources)
+	for sid, r := range f.Resources {
 		if h.groups[r.Group].NoFailback.V {
 			r.Failback = pve.Bool{Known: true}
-			resources[sid] = r
+			f.Resources[sid] = r
 		}
 	}
-	rules := pve.RulesOfGroups(slices.Collect(maps.Values(h.groups)), resources)
-	return forecast.Relocations(s, resources, slices.AppendSeq(rules, maps.Values(h.rules)))
-}
 
-// refuseDuringMaintenance refuses to let HA start a guest on a node in maintenance mode, such as one that `quorate maintenance` has left
-// there. HA would move it to another node, whether it fits there or not.
-func (g *gate) refuseDuringMaintenance(r pve.HAResource, v *engine.Verdict) {
-	guest, _ := g.state.GuestByID(r.SID)
-	node, _ := g.state.Node(guest.Node)
-	old, isManaged := g.ha.resources[r.SID]
-	wasStarted := isManaged && old.Request() == pve.HARequestStarted
-	if node.HA == pve.HANodeMaintenance && r.Request() == pve.HARequestStarted && !wasStarted {
-		v.Refusal.Add(cluster.NodeInMaintenance,
-			"%s is in maintenance mode, so HA would move %s away; first run `quorate maintenance disable %[1]s`", node.Name, guest)
+	f.Rules = pve.RulesOfGroups(slices.Collect(maps.Values(h.groups)), f.Resources)
+	for _, name := range slices.Sorted(maps.Keys(h.rules)) {
+		f.Rules = append(f.Rules, h.rules[name])
 	}
 }
 
-// judgeHA names the guests that start, stop or move after a change of HA. It refuses to move a guest to where it cannot run.
-func (g *gate) judgeHA(c engine.Change, v *engine.Verdict) error {
-	e := c.Effect
-	if !g.inUse || e.HAResource == nil && e.HAGroup == nil && e.HARule == nil {
-		return nil
-	}
-	if g.ha == nil {
-		h, err := g.readHA()
-		if err != nil {
-			return err
-		}
-		g.ha = &h
-	}
+// keepsStarted returns whether the requested state of a guest is started.
+func (h haConfig) keepsStarted(guest pve.Guest) bool {
+	r, isManaged := h.resources[guest.SID()]
+	return isManaged && r.Request() == pve.HARequestStarted
+}
 
-	before := g.ha.relocations(g.stateAfterJoins())
-	switch {
+// changeHA makes a change of HA in the planned configuration.
+func (c *comparison) changeHA(i int) {
+	h := c.planned.ha
+	c.noteCause(i, anyHAChange, "")
+	switch e := c.changes[i].Effect; {
 	case e.HAResource != nil:
-		g.refuseDuringMaintenance(*e.HAResource, v)
-		g.addStartOrStop(*e.HAResource, v)
-		g.ha.resources[e.HAResource.SID] = *e.HAResource
+		h.resources[e.HAResource.SID] = *e.HAResource
+		c.noteCause(i, guestResource, e.HAResource.SID)
 	case e.HAGroup != nil:
-		g.ha.groups[e.HAGroup.Name] = *e.HAGroup
+		h.groups[e.HAGroup.Name] = *e.HAGroup
+		for sid, r := range h.resources {
+			if r.Group == e.HAGroup.Name {
+				c.noteCause(i, guestPlacement, sid)
+			}
+		}
 	default:
-		g.ha.rules[e.HARule.Name] = *e.HARule
-	}
-
-	for _, move := range g.ha.relocations(g.stateAfterJoins()) {
-		isOld := func(old forecast.Relocation) bool {
-			return old.Guest.VMID == move.Guest.VMID && slices.Equal(old.Targets, move.Targets)
+		for _, sid := range slices.Concat(h.rules[e.HARule.Name].Resources, e.HARule.Resources) {
+			c.noteCause(i, guestPlacement, sid)
 		}
-		if slices.ContainsFunc(before, isOld) {
-			continue
-		}
-		if err := g.judgeMove(move, v); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// stateAfterJoins returns the state with the nodes that the plan joins, because a rule can prefer them.
-func (g *gate) stateAfterJoins() cluster.State {
-	s := g.state
-	s.Nodes = slices.Clone(s.Nodes)
-	for _, c := range g.Planned {
-		if _, isMember := s.Node(c.Node); c.Step == "join" && c.Node != "" && !isMember {
-			s.Nodes = append(s.Nodes, cluster.Node{Name: c.Node, Online: true})
-		}
-	}
-	return s
-}
-
-// addStartOrStop names the guest of an HA resource if its new requested state starts or stops it.
-func (g *gate) addStartOrStop(r pve.HAResource, v *engine.Verdict) {
-	guest, exists := g.state.GuestByID(r.SID)
-	old, isManaged := g.ha.resources[r.SID]
-	isOff := !guest.IsOn() || isManaged && old.Request().KeepsOff()
-	switch {
-	case !exists, isManaged && old.Request() == r.Request():
-	case !isOff && r.Request().KeepsOff():
-		v.Impacts = append(v.Impacts, impact(engine.Stops, guest, "stops"))
-	case isOff && r.Request() == pve.HARequestStarted:
-		v.Impacts = append(v.Impacts, impact(engine.Starts, guest, "is off, and starts"))
-		// From here on it counts as running, because a rule can move it after its start.
-		g.state.Guests[slices.Index(g.state.Guests, guest)].Status = pve.StatusRunning
+		h.rules[e.HARule.Name] = *e.HARule
 	}
 }
 
-func (g *gate) judgeMove(move forecast.Relocation, v *engine.Verdict) error {
-	guest := move.Guest
-	targets := human.Either(move.Targets)
-	if guest.MovesLive() {
-		v.Impacts = append(v.Impacts, impact(engine.Moves, guest, "moves from %s to %s, and keeps running", guest.Node, targets))
-	} else {
-		v.Impacts = append(v.Impacts, impact(engine.Restarts, guest, "moves from %s to %s, and restarts for that", guest.Node, targets))
-	}
-
-	if move.LacksMemory {
-		v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
-			"%s has too little free memory for %s; move other guests away first, or prefer another node", targets, guest)...)
-	}
-	if err := g.readNeeds(); err != nil {
-		return err
-	}
-	for _, node := range move.Targets {
-		if _, isMember := g.state.Node(node); !isMember { // it is checked after its join, when the gate is asked again
-			continue
-		}
-		start, err := operation.StartOn(g.stateForStart(node), guest, node)
-		if err != nil {
-			return err
-		}
-
-		for _, issue := range start.Obstacles {
-			v.Refusal.Add(issue.Code, "%s could not run on %s: %s; %s", guest, node, issue.Text, issue.Fix)
-		}
-		if guest.MovesLive() && start.LosesCPUFeatures != "" {
-			v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, operation.AcceptCPU, operation.OtherCPU,
-				"%s has the CPU type host, and can crash on %s, whose CPU has no %s; stop the VM first, or prefer another node",
-				guest, node, start.LosesCPUFeatures)...)
-		}
-	}
-	return nil
+// causesOfMove returns what can move a guest. The rule of another guest can, if the two are kept together.
+func causesOfMove(guest pve.Guest) []cause {
+	return []cause{{guestPlacement, guest.SID()}, {guestResource, guest.SID()}, {kind: anyHAChange}}
 }

@@ -2,7 +2,9 @@ package op
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
@@ -12,107 +14,215 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// judgeRetentions finds the guests that lose backups: stored ones at the next run of a job, or later ones because its retention shrinks.
-// If the stored ones cannot be listed, it returns the error, and still refuses a retention that shrinks.
-func (g *gate) judgeRetentions(before, after []backupRun, v *engine.Verdict) (unread error) {
-	losers := 0
+// compareHistories compares the runs of a guest on one target, and returns whether it loses backups there: stored ones at the next run of a
+// job, or later ones because its history gets shorter. before can be empty.
+func (b *backupComparison) compareHistories(p guestPair, before, after backupRuns) (loses bool) {
+	if before.key() == after.key() {
+		return false
+	}
+	if b.judgeNextRuns(p, before, after) {
+		return true
+	}
+	if before == nil {
+		return false
+	}
+
+	old, now := b.historyOf(before), b.historyOf(after)
+	b.debug("compared the histories of a guest", "guest", p.after.SID(), "storage", after[0].target.String(), "before", old, "after", now)
+	changed := slices.DeleteFunc(slices.Clone(after), func(r backupRun) bool { return slices.ContainsFunc(before, r.isLike) })
+	v := b.verdictOfRuns(p, slices.Concat(changed, before)...)
+	switch target := after[0].target; {
+	case now.IsShorterThan(old) && (b.inUse || b.mayHaveBackups(p.after, after[0])):
+		b.name(v, engine.LosesBackups, p.after, "keeps fewer backups on %s: %s instead of %s", target, historyText(now), historyText(old))
+		b.refuseDeletion(v)
+		return true
+	case now.IsRarerThan(old):
+		b.name(v, engine.RarerBackups, p.after, "has up to %s between two backups on %s, instead of %s", spanText(now.Gap), target, spanText(old.Gap))
+	}
+	return false
+}
+
+func (b *backupComparison) refuseDeletion(v *engine.Verdict) {
+	if !hasReason(v, backupsWouldBeDeleted) {
+		v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
+			"it keeps fewer backups than today; correct prune: in the file, where daily: keeps its days with any schedule")...)
+	}
+}
+
+func historyText(h pve.BackupHistory) string {
+	if h.KeepsAll {
+		return "all"
+	}
+	return fmt.Sprintf("%d over %s", h.Backups, spanText(h.Reach))
+}
+
+func spanText(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d >= 2*day:
+		return human.Count(int(d.Round(day)/day), "day")
+	case d >= time.Hour:
+		return human.Count(int(d.Round(time.Hour)/time.Hour), "hour")
+	}
+	return human.Count(int(d/time.Minute), "minute")
+}
+
+// key returns a text that is equal for runs with the same history.
+func (all backupRuns) key() string {
+	var parts []string
+	for _, r := range all {
+		parts = append(parts, r.Schedule+" "+r.retention.String())
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, "\n")
+}
+
+func (r backupRun) isLike(other backupRun) bool {
+	return backupRuns{r}.key() == backupRuns{other}.key()
+}
+
+// historyOf plays the schedules of some runs forward. Guests with the same jobs share the result.
+func (b *backupComparison) historyOf(runs backupRuns) pve.BackupHistory {
+	h, isKnown := b.histories[runs.key()]
+	if isKnown {
+		return h
+	}
+	var schedules []calendar.Event
+	var retentions []pve.Retention
+	for _, r := range runs {
+		schedules = append(schedules, r.event)
+		retentions = append(retentions, r.retention)
+	}
+	h = pve.HistoryOf(schedules, retentions, b.localTime())
+	b.histories[runs.key()] = h
+	return h
+}
+
+// localTime returns the time in the zone of the cluster.
+func (b *backupComparison) localTime() time.Time {
+	if b.now.IsZero() {
+		clock, err := OfNode(b.Op, b.Member, pve.ReadNodeClock)
+		b.now = clock.Time.In(cmp.Or(clock.Zone, time.UTC))
+		if err != nil {
+			b.unread = cmp.Or(b.unread, err)
+			b.now = b.state.At
+		}
+	}
+	return b.now
+}
+
+// judgeNextRuns refuses a plan after which the next run of a job deletes stored backups of a guest that the runs in before would keep.
+func (b *backupComparison) judgeNextRuns(p guestPair, before, after backupRuns) (loses bool) {
 	for _, r := range after {
-		i := slices.IndexFunc(before, func(old backupRun) bool { return r.isOfSameJob(old) && r.hasSameTarget(old) })
-		if r.retention.KeepsAll() || i >= 0 && !r.retention.KeepsLessThan(before[i].retention) {
+		keepsNoLess := func(old backupRun) bool { return !r.retention.KeepsLessThan(old.retention) }
+		if r.retention.KeepsAll() || slices.ContainsFunc(before, keepsNoLess) || b.followsMove(p.after, r) {
 			continue
 		}
-		var volumes []string
-		if unread == nil {
-			volumes, unread = g.newlyDeleted(r, before)
+
+		v := b.verdictOfRuns(p, r)
+		if live, exists := b.live.Failover.Storages[r.Storage]; exists && live.Namespace != r.target.namespace {
+			b.name(v, engine.LosesBackups, p.after, "can lose backups that are on %s already, with %s", r.target, r.retention)
+			if !hasReason(v, backupsWouldBeDeleted) {
+				v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
+					"jobs prune the other namespace, whose backups cannot be listed yet; add it as a storage with another id, and give that to the jobs")...)
+			}
+			return true
 		}
 
-		guest, _ := g.state.Guest(r.vmid)
-		var loss engine.Impact
-		switch {
-		case len(volumes) > 0:
-			loss = impact(engine.LosesBackups, guest, "loses %s on %s at the next run of job %s, with %s:",
-				human.Count(len(volumes), "backup"), r.job.Storage, r.job.ID, r.retention)
-		case i >= 0 && (g.inUse || unread != nil):
-			loss = impact(engine.LosesBackups, guest, "keeps fewer backups on %s: %s instead of %s", r.job.Storage, r.retention, before[i].retention)
-		default:
-			continue
+		if volumes := b.newlyDeleted(p.after, r, before); len(volumes) > 0 {
+			b.name(v, engine.LosesBackups, p.after, "loses %s on %s at the next run of job %s, with %s:",
+				human.Count(len(volumes), "backup"), r.target, r.ID, r.retention)
+			v.Impacts[len(v.Impacts)-1].Backups = volumes
+			b.refuseDeletion(v)
+			loses = true
 		}
-		loss.Backups = volumes
-		if !slices.ContainsFunc(v.Impacts, func(other engine.Impact) bool { return other.Text == loss.Text }) { // two jobs can have the guest
-			v.Impacts = append(v.Impacts, loss)
-		}
-		losers++
 	}
+	return loses
+}
 
-	if losers > 0 {
-		v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
-			"it keeps fewer backups than today; correct prune: in the file")...)
-	}
-	return unread
+// followsMove returns whether a job only takes up a guest again that an earlier step of the run has moved away from the job's node.
+func (b *backupComparison) followsMove(guest pve.Guest, r backupRun) bool {
+	old := b.live.jobs[r.ID]
+	retention := old.RetentionOn(b.live.Failover.Storages[old.Storage], b.defaults[guest.Node])
+	return b.hasMoved[guest.SID()] && old.Storage == r.Storage && old.Node != r.Node && !r.retention.KeepsLessThan(retention)
 }
 
 // newlyDeleted returns the stored backups that the next run r deletes, and that the runs in before would keep.
-func (g *gate) newlyDeleted(r backupRun, before []backupRun) ([]string, error) {
-	guest, _ := g.state.Guest(r.vmid)
-	stored, err := g.storedBackups(guest, r.job.Storage)
-	if err != nil || len(stored) == 0 {
-		return nil, err
+func (b *backupComparison) newlyDeleted(guest pve.Guest, r backupRun, before backupRuns) []string {
+	stored, _ := b.storedBackups(guest, r.Storage)
+	if len(stored) == 0 {
+		return nil
 	}
-	next, err := g.nextRun(r.job)
-	if err != nil {
-		return nil, err
-	}
+	next, _ := r.event.Next(b.localTime())
+	next = next.In(b.now.Location())
 
 	volumes := r.retention.Deletes(stored, next)
 	for _, old := range before {
-		if r.hasSameTarget(old) {
-			anyway := old.retention.Deletes(stored, next)
-			volumes = slices.DeleteFunc(volumes, func(volume string) bool { return slices.Contains(anyway, volume) })
-		}
+		anyway := old.retention.Deletes(stored, next)
+		volumes = slices.DeleteFunc(volumes, func(volume string) bool { return slices.Contains(anyway, volume) })
 	}
-	return volumes, nil
+	return volumes
 }
 
-// storedBackups returns the backups of a guest on a storage. It returns none if no node can list them yet.
-func (g *gate) storedBackups(guest pve.Guest, storage string) ([]pve.Backup, error) {
-	b := g.backups
-	s, exists := b.existing[storage]
-	node := guest.Node
-	key := storage
+func (b *backupComparison) mayHaveBackups(guest pve.Guest, r backupRun) bool {
+	stored, isListed := b.storedBackups(guest, r.Storage)
+	return len(stored) > 0 || !isListed
+}
+
+// A storageOnNode is a storage, with a node unless it is shared.
+type storageOnNode struct{ storage, node string }
+
+type listedBackups struct {
+	byGuest map[int][]pve.Backup
+	err     error
+}
+
+// storedBackups returns the backups of a guest on a storage. It returns none if no node has the storage yet.
+func (b *backupComparison) storedBackups(guest pve.Guest, storage string) (_ []pve.Backup, isListed bool) {
+	s, exists := b.live.Failover.Storages[storage]
+	key := storageOnNode{storage: storage}
 	if !s.IsShared() {
-		key += " " + node
-	} else if !s.EnabledOn(node) && len(s.Nodes) > 0 { // the plan adds the node of the guest
-		node = s.Nodes[0]
+		key.node = guest.Node
 	}
-	if !exists || !s.EnabledOn(node) {
-		return nil, nil
+	if !exists || key.node != "" && !s.EnabledOn(key.node) {
+		return nil, true
 	}
 
-	all, isListed := b.stored[key]
-	if !isListed {
-		var err error
-		if all, err = pve.ReadBackups(g.Ctx, g.Nodes.API(g.Member), node, storage); err != nil {
-			return nil, err
-		}
-		b.stored[key] = all
+	listed, isKnown := b.stored[key]
+	if !isKnown {
+		listed = b.listBackups(s, key.node)
+		b.stored[key] = listed
+		b.unread = cmp.Or(b.unread, listed.err)
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(b pve.Backup) bool { return int(b.VMID.V) != guest.VMID }), nil
+	return listed.byGuest[guest.VMID], listed.err == nil
 }
 
-// nextRun returns when a job runs next, in the time zone of the cluster. If its schedule does not say that, it is in a day.
-func (g *gate) nextRun(job pve.BackupJob) (time.Time, error) {
-	b := g.backups
-	if b.now.IsZero() {
-		clock, err := OfNode(g.Op, g.Member, pve.ReadNodeClock)
-		if err != nil {
-			return time.Time{}, err
-		}
-		b.now = clock.Time.In(cmp.Or(clock.Zone, time.UTC))
-	}
-	if event, err := calendar.Parse(job.Schedule); err == nil {
-		if next, found := event.Next(b.now); found {
-			return next, nil
+// listBackups lists a storage on a node, or on any node if that is "". It asks no node that reports the storage as not active, because
+// the request could hang.
+func (b *backupComparison) listBackups(s pve.Storage, only string) listedBackups {
+	isInactive := map[string]bool{}
+	for _, row := range b.state.Storages {
+		if row.Name == s.ID && !row.Available {
+			isInactive[row.Node] = true
 		}
 	}
-	return b.now.AddDate(0, 0, 1), nil
+
+	var err error
+	for _, n := range b.state.Nodes {
+		switch {
+		case only != "" && n.Name != only, !s.EnabledOn(n.Name):
+			continue
+		case !n.Online, n.Silent, isInactive[n.Name]:
+			err = fmt.Errorf("cannot list the backups that a job would delete: storage %s is not active on %s", s.ID, n.Name)
+			continue
+		}
+
+		all, err := pve.ReadBackups(b.Ctx, b.Nodes.API(b.Member), n.Name, s.ID)
+		listed := listedBackups{byGuest: map[int][]pve.Backup{}, err: err}
+		for _, backup := range all {
+			listed.byGuest[int(backup.VMID.V)] = append(listed.byGuest[int(backup.VMID.V)], backup)
+		}
+		return listed
+	}
+	return listedBackups{err: err}
 }

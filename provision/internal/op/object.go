@@ -13,7 +13,7 @@ import (
 // object, and have are the existing objects of this kind. c is the template of the change: the caller fills in Node, Path and Risk, and
 // names the object in Text ("storage local").
 //
-// secrets can be nil. It returns parameters that the API never shows, such as a password. They are sent only when the object is created.
+// secrets can be nil. It returns parameters that the API never shows, such as a password. They are sent with the change.
 func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have map[string]T, edit func(*T),
 	secrets func(*Op) (pve.Params, error),
 ) []engine.Change {
@@ -29,19 +29,25 @@ func Object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 		c = describeCreation(c, differences, name)
 	}
 
+	if c.Effect != nil {
+		c.Effect.Differences = differences
+	}
+
 	c.Do = e.Do(func(o *Op) (err error) {
-		if exists {
-			nodeAndPath := strings.TrimPrefix(c.Node+"-"+c.Path, "-")
-			if err := o.Keep(strings.ReplaceAll(nodeAndPath, "/", "-"), c.From); err != nil {
-				return err
-			}
-			return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Update(ctx, api, name, edit) })
-		}
 		var more pve.Params
 		if secrets != nil {
 			if more, err = secrets(o); err != nil {
 				return err
 			}
+		}
+		if exists {
+			nodeAndPath := strings.TrimPrefix(c.Node+"-"+c.Path, "-")
+			if err := o.Keep(strings.ReplaceAll(nodeAndPath, "/", "-"), c.From); err != nil {
+				return err
+			}
+			return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) {
+				return k.UpdateWith(ctx, api, name, edit, more)
+			})
 		}
 		return o.Write(c.Node, func(ctx context.Context, api pve.API) (string, error) { return k.Create(ctx, api, want, more) })
 	})

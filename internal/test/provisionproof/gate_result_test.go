@@ -1,0 +1,176 @@
+package provisionproof
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/provision"
+)
+
+func TestAMoreFrequentJobDoesNotDeleteItsHistory(t *testing.T) {
+	last14 := func(edits ...string) []string {
+		return append([]string{"content: [backup]", "content: [backup], prune: {last: 14}"}, edits...)
+	}
+	w := busyWorld(t, pvesim.V92, last14()...)
+	w.Fake.AddBackups("nas", 100, 14)
+
+	const shorter = "vm:100 (db) keeps fewer backups on nas: 14 over 13 hours instead of 14 over 13 days"
+	w.Spec = busyFile(t, last14(`"02:00"`, "hourly")...)
+	refused(t, w, applyYes(""), "cannot change backup job nightly", shorter, "--accept backups-deleted")
+	w.Spec = busyFile(t, last14("all: true}", "all: true}, {id: often, schedule: hourly, storage: nas, vmids: [100]}")...)
+	refused(t, w, applyYes(""), "cannot create backup job often", shorter)
+
+	w.Spec = busyFile(t, last14(`"02:00"`, `"1-1 02:00"`)...)
+	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) has up to 365 days between two backups on nas, instead of 24 hours")
+	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {daily: 14, weekly: 8, monthly: 12}", `"02:00"`, `"03:30"`)
+	expect(t, w, applyYes("--prune"), operation.ExitOK, "2 changes made")
+}
+
+func TestTheDefaultRetentionOfANodeCounts(t *testing.T) {
+	w := busyWorld(t, pvesim.V92, "all: true", "all: true, prune: {last: 30}")
+	w.Fake.AddBackups("nas", 100, 10)
+	w.Fake.SetFile(1, "/etc/vzdump.conf", "#prune-backups: keep-all=1\nprune-backups: keep-last=2\n")
+	w.Spec = busyFile(t, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
+	refused(t, w, applyYes(""), "vm:100 (db) loses 9 backups on nas at the next run of job noon, with keep-last=2")
+}
+
+func TestANewJobThatCanNeverSaveItsGuestIsRefused(t *testing.T) {
+	w := busyWorld(t, pvesim.V92, "all: true", "all: true, exclude: [100]")
+	w.Spec = busyFile(t, "all: true}", `all: true}, {id: cold, schedule: "12:00", storage: nas, vmids: [100], mode: stop}`)
+	w.Spec.Spec.Backup.Jobs[0].Exclude = []int{100}
+	refused(t, w, applyYes(""), "vm:100 (db) is not backed up by job cold, because the mode stop fails", "--accept no-backup")
+}
+
+func TestAMoveDoesNotEndTheBackupsOfAGuest(t *testing.T) {
+	w := busyWorld(t, pvesim.V92, "all: true", "vmids: [100], node: pve1, prune: {last: 14}")
+	w.Fake.AddBackups("nas", 100, 14)
+	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve1, prune: {last: 14}", "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
+	refused(t, w, applyYes(""), "cannot change HA rule web", "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve2")
+
+	// Each of the two changes alone ends the backups, but their result does not.
+	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve2, prune: {last: 14}", "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
+	refused(t, w, applyYes("--target ha"), "--accept no-backup")
+	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
+}
+
+func TestAnEditDoesNotStrandAGuest(t *testing.T) {
+	testkit.Slow(t)
+	w, err := NewWorld(busyFile(t), pvesim.V92, func(o *pvesim.Options) {
+		o.Real = 0
+		for i := range o.Machines {
+			o.Machines[i].OwnMemoryBytes = 6 << 30
+			o.Machines[i].CPUFlags = "popcnt sse4_1 sse4_2 ssse3 aes avx avx2 bmi1 bmi2 f16c fma abm movbe xsave"
+		}
+	})
+	must(t, err)
+	t.Cleanup(w.Fake.Close)
+	apply(t, w)
+	for node := 2; node <= 3; node++ {
+		must(t, w.Fake.AddVM(pvesim.Guest{VMID: 200 + node, Node: node, Storage: "vms", DiskBytes: 1 << 30, MemoryBytes: 48 << 30, UsedBytes: 48 << 30}))
+	}
+	w.Fake.Advance(time.Minute)
+
+	const newVM = "  guests:\n    - {vmid: 101, name: web, node: pve2, memory: 24576, ha: {state: started}}\n"
+	for _, tt := range []struct{ old, edit, says, accept string }{
+		{"memory: 2048", "memory: 2048, cpu: {cores: 12, sockets: 2}", "vm:100 (db) cannot start again: it has 24 virtual CPUs", "CPUMissing,failover"},
+		{"memory: 2048", "memory: 2048, cpu: {type: x86-64-v4}", "vm:100 (db) cannot start again: the CPU of pve1 lacks avx512", "CPUMissing"},
+		{"memory: 2048", "memory: 24576", "vm:100 (db) loses its failover: if pve1 fails, it may not start", "memory"},
+		{"size: 8G", "size: 80T", "a disk cannot shrink again", "StorageFull"},
+		{"  guests:\n", newVM, "cannot create HA resource vm:101 (web): pve2 has too little free memory for vm:101 (web)", "memory"},
+	} {
+		w.Spec = busyFile(t, tt.old, tt.edit)
+		refused(t, w, applyYes(""), tt.says)
+		expect(t, w, planWith("--accept "+tt.accept), operation.ExitOK)
+	}
+
+	w.Spec = busyFile(t, "memory: 2048", "memory: 4096, cpu: {cores: 2, type: x86-64-v3}")
+	expect(t, w, showPlan, operation.ExitOK)
+	w.Spec = busyFile(t, "state: started", "state: ignored")
+	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) has no failover any more")
+	w.Spec = busyFile(t, "nodes: {pve1: 2, pve2: 1, pve3: 1}", "nodes: {pve1: 2}, restricted: true")
+	expect(t, w, planWith("--prune"), operation.ExitOK, "vm:100 (db) loses its failover")
+}
+
+func planWith(flags string) command {
+	return func(ctx context.Context, s *provision.Session) (int, error) {
+		setFlags(s, flags)
+		return s.Plan(ctx, "", false)
+	}
+}
+
+func TestAFaultThatThePlanDoesNotCauseIsOnlyLogged(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Fake.SetConfig(100, "cores", "24")
+	w.Fake.LoseStorage("nas", true)
+	w.Fake.Advance(time.Minute)
+
+	w.Spec = busyFile(t, "memory: 2048", "memory: 4096", `"02:00"`, `"03:00"`)
+	var log bytes.Buffer
+	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+		s.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		return s.Plan(ctx, "", false)
+	}, operation.ExitOK, "2 to change")
+	if want := `level=DEBUG msg="gate: a guest cannot start, but not because of the plan" guest=vm:100`; !strings.Contains(log.String(), want) {
+		t.Errorf("the log lacks %s:\n%s", want, &log)
+	}
+}
+
+func TestAChangeOfAVMWaitsForItsBackup(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Fake.SetLock(100, "backup")
+	ends := w.Now().Add(5 * time.Minute)
+	w.Spec = busyFile(t, "memory: 2048", "memory: 4096")
+	start(t.Context(), t, w, applyYes("--target guests"), func(string, bool) error {
+		if w.Now().After(ends) {
+			w.Fake.SetLock(100, "")
+		}
+		return nil
+	}).must(t, operation.ExitOK, "apply waits until the lock backup of the VM ends", "1 change made")
+}
+
+func TestHardDisksGetNoDataOfAPoolOnSSDs(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	for node := 1; node <= 3; node++ {
+		w.Fake.AddDisk(node, pvesim.Disk{Dev: "/dev/sde", Bytes: 12e12, Type: "hdd"})
+	}
+	w.Fake.FillCeph(0.02)
+	disks := []string{"01}]}", "01}, {dev: /dev/sde}]}"}
+	w.Spec = busyFile(t, disks...)
+	refused(t, w, applyYes(""), "Ceph would move data of pool vms from the device class ssd to hdd; first give the pool deviceClass: ssd",
+		"vm:100 (db) gets a part of its disks in pool vms on the device class hdd")
+
+	w.Spec = busyFile(t, append(disks, "pools: [", "pools: [{name: fast, pgNum: 16, deviceClass: ssd}, ", "minSize: 2", "minSize: 2, deviceClass: ssd")...)
+	refused(t, w, applyYes("--target ceph-osds"), "--accept OtherDeviceClass")
+	expect(t, w, planWith("--target ceph-pools"), operation.ExitOK, "change crush_rule of pool vms")
+	start(t.Context(), t, w, applyYes(""), func(what string, _ bool) error {
+		if classes := w.Fake.PoolClasses()["vms"]; !slices.Equal(classes, []string{"ssd"}) {
+			t.Errorf("before %s, the pool is on %v", what, classes)
+		}
+		return nil
+	}).must(t, operation.ExitOK, "5 to create, 1 to change")
+}
+
+func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
+	pbs := func(fields string) []string {
+		return []string{"type: nfs, server: 10.0.10.50, export: /backup", "type: pbs, server: 10.0.10.50, datastore: main, prune: {last: 14}, " + fields}
+	}
+	w := busyWorld(t, pvesim.V92, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: a")...)
+
+	w.Spec = busyFile(t, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: b")...)
+	refused(t, w, applyYes(""), "vm:100 (db) is no longer backed up to nas (namespace a), but to nas (namespace b)",
+		"vm:100 (db) can lose backups that are on nas (namespace b) already", "--accept backups-deleted")
+
+	w.Spec = busyFile(t, pbs("username: new@pbs, password: {env: PBS_PASSWORD}, namespace: a")...)
+	expect(t, w, applyYes(""), operation.ExitOK, "1 change made")
+	if config := output(t, w, 1, "cat /etc/pve/storage.cfg"); !strings.Contains(config, PBSPassword) {
+		t.Errorf("the storage lacks the new password:\n%s", config)
+	}
+}

@@ -1,0 +1,312 @@
+package op
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// needsTimeout limits the reads of the configurations of all guests, and of what the nodes provide for them.
+const needsTimeout = time.Minute
+
+// A comparison has the live cluster and the cluster after the plan. Its methods ask both the same questions, and give each answer that gets
+// worse to the change that causes it.
+type comparison struct {
+	*gate
+	changes  []engine.Change  // those of the question, and then the confirmed ones that follow
+	verdicts []engine.Verdict // for the changes of the question
+	causes   map[cause]int    // indexes of changes
+
+	live, planned configuration
+	before, after *forecast.Prospects
+}
+
+// A configuration is what the changes of a plan edit.
+type configuration struct {
+	cluster.State // with Failover
+	ha            haConfig
+	jobs          map[string]pve.BackupJob
+}
+
+// A cause is something that a change edits: a kind, and the name of a storage or a job, or the ID of a guest.
+type cause struct {
+	kind causeKind
+	name string
+}
+
+type causeKind int
+
+const (
+	anyChange causeKind = iota // has no name
+	anyHAChange
+	guestSettings
+	guestResource
+	guestPlacement
+	storageSettings
+	jobSettings
+)
+
+// changesGuests returns whether a change can alter where guests run, or whether they can start.
+func changesGuests(c engine.Change) bool {
+	e := c.Effect
+	return changesHA(c) || changesStorage(c) || e.Guest != nil && changesNeeds(*e.Guest)
+}
+
+func changesBackups(c engine.Change) bool {
+	return c.Effect.Job != nil || changesStorage(c) || changesHA(c)
+}
+
+func changesStorage(c engine.Change) bool {
+	return c.Effect.Storage != nil && c.Effect.Storage.Now.ID != ""
+}
+
+func changesHA(c engine.Change) bool {
+	return c.Effect.HAResource != nil || c.Effect.HAGroup != nil || c.Effect.HARule != nil
+}
+
+// changesNeeds returns whether an existing VM needs something else from its node. A new one stays off until a change of HA starts it.
+func changesNeeds(c engine.GuestChange) bool {
+	now, to := c.Now.Needs(""), c.To.Needs("")
+	isSame := now.CPUs == to.CPUs && now.CPUType == to.CPUType && slices.Equal(now.Needs, to.Needs) && c.Now.MemoryBytes() == c.To.MemoryBytes()
+	return c.Now.Rest != nil && !isSame
+}
+
+// judgeResult compares the cluster after all changes with the live one. Backups are data, so they are also compared if the cluster is not
+// in use.
+func (g *gate) judgeResult(verdicts []engine.Verdict) error {
+	asksGuests := g.inUse && slices.ContainsFunc(g.Changes, changesGuests)
+	asksBackups := len(g.state.Guests) > 0 && slices.ContainsFunc(g.Changes, changesBackups)
+	if !asksGuests && !asksBackups {
+		g.debug("no change alters what guests need, or their backups", "inUse", g.inUse)
+		return nil
+	}
+
+	c := &comparison{gate: g, changes: slices.Concat(g.Changes, g.laterChanges()), verdicts: verdicts, causes: map[cause]int{}}
+	if err := c.readLive(asksGuests); err != nil {
+		return g.unlessUnreadAccepted(err)
+	}
+	c.makeChanges()
+	c.before = forecast.ProspectsOf(c.live.State, c.live.State)
+	c.after = forecast.ProspectsOf(c.live.State, c.planned.State)
+
+	if asksGuests {
+		if err := g.unlessUnreadAccepted(c.compareGuests()); err != nil {
+			return err
+		}
+	}
+	if asksBackups {
+		return g.unlessUnreadAccepted(c.compareBackups())
+	}
+	return nil
+}
+
+// laterChanges returns the confirmed changes of this step and the later ones that the question lacks. They belong to the result: a job
+// can follow a guest that an earlier step moves. Some may be made already, which does no harm, because an effect is the object afterwards.
+func (g *gate) laterChanges() (later []engine.Change) {
+	first := slices.IndexFunc(g.Confirmed, func(c engine.Change) bool { return c.Step == g.Changes[0].Step })
+	if first < 0 {
+		return nil
+	}
+	for _, c := range g.Confirmed[first:] {
+		isAsked := c.Step == g.Changes[0].Step && c.Node == g.Changes[0].Node
+		if c.Effect != nil && !isAsked {
+			later = append(later, c)
+		}
+	}
+	return later
+}
+
+// readLive reads the configuration of the live cluster. Without withNeeds, it leaves out what guests need and nodes provide.
+func (c *comparison) readLive(withNeeds bool) (err error) {
+	if err := c.state.Unread[cluster.PartHA]; err != nil {
+		return err
+	}
+	live := configuration{State: c.state}
+	live.Guests = c.allGuests
+	live.Failover = &pve.Failover{}
+	if live.HA == nil {
+		live.HA = &pve.HA{}
+	}
+
+	if withNeeds {
+		err = c.readNeedsOfAll(&live.State)
+	} else {
+		live.Failover.Storages, err = From(c.Op, "", pve.Storages().ByName)
+	}
+	if err != nil {
+		return err
+	}
+	if live.ha, err = c.readHA(); err != nil {
+		return err
+	}
+	if live.jobs, err = From(c.Op, "", pve.BackupJobs().ByName); err != nil {
+		return err
+	}
+
+	// A rule can prefer a node that the plan joins.
+	live.Nodes = slices.Clone(live.Nodes)
+	for _, change := range c.Planned {
+		if _, isMember := live.Node(change.Node); change.Step == "join" && change.Node != "" && !isMember {
+			live.Nodes = append(live.Nodes, cluster.Node{Name: change.Node, Online: true})
+		}
+	}
+	live.ha.writeTo(live.Failover)
+	c.live = live
+	return nil
+}
+
+func (c *comparison) readNeedsOfAll(s *cluster.State) error {
+	planned := map[int]pve.GuestNeeds{}
+	for _, change := range c.changes {
+		if vm := change.Effect.Guest; vm != nil {
+			planned[vm.VMID] = vm.To.Needs(change.Node)
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.Ctx, needsTimeout)
+	defer cancel()
+	if err := c.checks.StateReader().ReadNeedsOfAll(ctx, s, planned); err != nil {
+		return err
+	}
+
+	// If no node lists a bridge, the offers leave open whether the API hides it. It hides nothing from the user of apply.
+	for _, needs := range planned {
+		has := s.Failover.Nodes[needs.Node].Has
+		for _, n := range needs.Needs {
+			if _, isKnown := has[n.Name]; n.Kind != pve.NeedBridge || has == nil || isKnown {
+				continue
+			}
+			active, err := OfNode(c.Op, needs.Node, pve.ReadBridges)
+			if err != nil {
+				return err
+			}
+			has[n.Name] = active[n.Name]
+		}
+	}
+	return nil
+}
+
+// makeChanges builds the configuration after the plan, and notes which change edits what.
+func (c *comparison) makeChanges() {
+	c.planned = c.live.clone()
+	p := &c.planned
+	vms := map[int]engine.Change{}
+	for i, change := range c.changes {
+		switch e := change.Effect; {
+		case e.Bridges != nil:
+			p.addBridges(change.Node, e.Bridges)
+		case e.Storage != nil:
+			p.setStorage(e.Storage.To)
+			c.noteCause(i, storageSettings, e.Storage.To.ID)
+		case e.Guest != nil:
+			vms[e.Guest.VMID] = change
+			c.noteCause(i, guestSettings, pve.IDOfVM(e.Guest.VMID).String())
+		case e.Job != nil:
+			p.jobs[e.Job.ID] = *e.Job
+			c.noteCause(i, jobSettings, e.Job.ID)
+		case changesHA(change):
+			c.changeHA(i)
+		}
+	}
+	c.noteCause(slices.IndexFunc(c.changes, func(c engine.Change) bool { return changesGuests(c) || changesBackups(c) }), anyChange, "")
+
+	p.setVMs(vms)
+	p.ha.writeTo(p.Failover)
+}
+
+// noteCause records that a change edits something. The last change of the question counts, or else a later one.
+func (c *comparison) noteCause(change int, kind causeKind, name string) {
+	if _, isNoted := c.causes[cause{kind, name}]; change < len(c.verdicts) || !isNoted {
+		c.causes[cause{kind, name}] = change
+	}
+}
+
+// verdictFor returns the verdict of the first of the causes that a change of the question edits. If only later changes edit them, it
+// returns a verdict that nobody reads, because the gate is asked again before these.
+func (c *comparison) verdictFor(causes ...cause) *engine.Verdict {
+	isLater := false
+	for _, candidate := range causes {
+		i, isEdited := c.causes[candidate]
+		if isEdited && i < len(c.verdicts) {
+			return &c.verdicts[i]
+		}
+		isLater = isLater || isEdited
+	}
+	if isLater {
+		return &engine.Verdict{}
+	}
+	return &c.verdicts[c.causes[cause{kind: anyChange}]]
+}
+
+// name adds an impact to a verdict. Nothing can harm a guest that the run creates, so such a guest is not named.
+func (c *comparison) name(v *engine.Verdict, kind engine.ImpactKind, guest pve.Guest, format string, args ...any) {
+	if !c.isNew[guest.SID()] {
+		v.Impacts = append(v.Impacts, impact(kind, guest, format, args...))
+	}
+}
+
+// clone returns a copy that can be edited.
+func (c configuration) clone() configuration {
+	failover := *c.Failover
+	failover.Storages = maps.Clone(failover.Storages)
+	failover.Guests = maps.Collect(maps.All(failover.Guests))
+	failover.Nodes = maps.Clone(failover.Nodes)
+	c.Failover = &failover
+
+	c.Guests = slices.Clone(c.Guests)
+	c.Storages = slices.Clone(c.Storages)
+	c.ha = haConfig{resources: maps.Clone(c.ha.resources), groups: maps.Clone(c.ha.groups), rules: maps.Clone(c.ha.rules)}
+	c.jobs = maps.Clone(c.jobs)
+	return c
+}
+
+func (c *configuration) addBridges(node string, bridges []string) {
+	offer := c.Failover.Nodes[node]
+	if offer.Has == nil {
+		return
+	}
+	offer.Has = maps.Clone(offer.Has)
+	for _, bridge := range bridges {
+		offer.Has[bridge] = true
+	}
+	c.Failover.Nodes[node] = offer
+}
+
+// setStorage adds or replaces a storage. It counts as active on the nodes that get it, because its step waits for that.
+func (c *configuration) setStorage(s pve.Storage) {
+	old, exists := c.Failover.Storages[s.ID]
+	c.Failover.Storages[s.ID] = s
+	for _, node := range c.NodeNames() {
+		if s.EnabledOn(node) && (!exists || !old.EnabledOn(node)) {
+			c.Storages = append(c.Storages, cluster.Storage{Name: s.ID, Node: node, Available: true})
+		}
+	}
+}
+
+// setVMs adds or edits the VMs of some changes, which are given by VMID.
+func (c *configuration) setVMs(changes map[int]engine.Change) {
+	for i, guest := range c.Guests {
+		if change, isEdited := changes[guest.VMID]; isEdited {
+			vm := change.Effect.Guest
+			c.Failover.Guests[guest.VMID] = vm.To.Needs(guest.Node)
+			if vm.To.MemoryBytes() != vm.Now.MemoryBytes() {
+				c.Guests[i].Memory = vm.To.MemoryBytes()
+			}
+			delete(changes, guest.VMID)
+		}
+	}
+
+	for vmid, change := range changes {
+		vm := change.Effect.Guest.To
+		c.Failover.Guests[vmid] = vm.Needs(change.Node)
+		c.Guests = append(c.Guests, pve.Guest{
+			VMID: vmid, Kind: pve.KindVM, Name: vm.Name, Node: change.Node, Status: pve.StatusStopped, Memory: vm.MemoryBytes(),
+		})
+	}
+	slices.SortFunc(c.Guests, func(a, b pve.Guest) int { return a.VMID - b.VMID })
+}
