@@ -220,15 +220,22 @@ type changedObject struct{ step, node, path string }
 func confirmationOf(changes []Change) confirmation {
 	all := confirmation{changes: map[changedObject][]Change{}, impacts: impactsOf(changes...)}
 	for _, c := range changes {
-		object := changedObject{c.Step, c.Node, c.Path}
+		object := objectOf(c)
 		all.changes[object] = append(all.changes[object], c)
 	}
 	return all
 }
 
+func objectOf(c Change) changedObject {
+	if c.FollowsGuest {
+		c.Node = ""
+	}
+	return changedObject{c.Step, c.Node, c.Path}
+}
+
 // lacks describes what a change does beyond the confirmed plan, or returns "".
 func (all confirmation) lacks(c Change, impacts []Impact) string {
-	if !slices.ContainsFunc(all.changes[changedObject{c.Step, c.Node, c.Path}], c.isPartOf) {
+	if !slices.ContainsFunc(all.changes[objectOf(c)], c.isPartOf) {
 		return "this change: " + c.Text
 	}
 	if i := slices.IndexFunc(impacts, all.impacts.lacks); i >= 0 {

@@ -36,7 +36,7 @@ func TestAChangeOfALockedVMWaitsForItsBackup(t *testing.T) {
 
 	w.Spec = busyFile(t, "memory: 2048", "memory: 3072")
 	o := applyUntil(t, w, "", "/config", func() { w.Fake.SetLock(100, "") }) // the task goes on with other guests
-	o.must(t, operation.ExitOK, "apply waits for its task", "vzdump on pve1 has locked vm:100 (db)", "1 change made")
+	o.must(t, operation.ExitOK, "apply waits until the lock backup of the VM ends", "vzdump on pve1 has locked vm:100 (db)", "1 change made")
 }
 
 func TestAChangeOfANetworkWaitsForTasks(t *testing.T) {

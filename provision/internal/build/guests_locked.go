@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -25,7 +24,6 @@ func whenUnlocked(e *op.Env, g spec.Guest, is guest, changes []engine.Change) []
 		c := &changes[i]
 		c.FollowsGuest = true
 		if c.Writes() && lock.EndsWithTask() {
-			c.Note = strings.TrimPrefix(fmt.Sprintf("%s; the VM has the lock %q, and apply waits for its task", c.Note, lock), "; ")
 			c.Busy = func(ctx context.Context) (string, error) { return lockingTask(&op.Op{Env: e, Ctx: ctx}, g, is.node) }
 		}
 	}
