@@ -174,3 +174,10 @@ func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
 		t.Errorf("the storage lacks the new password:\n%s", config)
 	}
 }
+
+func TestAVMKeepsAtLeastTheMemoryOfItsBalloon(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Fake.SetConfig(100, "balloon", "1024")
+	w.Spec = busyFile(t, "memory: 2048", "memory: 512")
+	refused(t, w, applyYes(""), "its minimum memory (balloon) is 1024 MiB")
+}

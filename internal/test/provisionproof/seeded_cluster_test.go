@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-// A seededFile is a cluster file whose line with an @ stands for each node.
+// A seededFile is a cluster file whose line with an @ stands for each node. It writes a real @ as (at).
 type seededFile string
 
 const seededBase seededFile = `apiVersion: quorate/v1
@@ -51,6 +51,10 @@ func (f seededFile) with(pairs ...string) (seededFile, bool) {
 
 func (f seededFile) parse(t *testing.T, nodes int) *spec.Cluster {
 	t.Helper()
+	return parseFile(t, f.text(nodes))
+}
+
+func (f seededFile) text(nodes int) string {
 	var b strings.Builder
 	for line := range strings.Lines(string(f)) {
 		if !strings.Contains(line, "@") {
@@ -61,7 +65,7 @@ func (f seededFile) parse(t *testing.T, nodes int) *spec.Cluster {
 			b.WriteString(strings.ReplaceAll(line, "@", fmt.Sprint(i+1)))
 		}
 	}
-	return parseFile(t, b.String())
+	return strings.ReplaceAll(b.String(), "(at)", "@")
 }
 
 // A seededShape is a cluster in use.
@@ -113,7 +117,11 @@ func (s seededShape) build(t *testing.T, f seededFile) *World {
 		o.Watchdog = true
 		for i := range o.Machines {
 			o.Machines[i].NICs = []pvesim.NIC{{Name: "eno1"}, {Name: "eno2"}, {Name: "eno3"}, {Name: "eno4"}}
-			o.Machines[i].Disks = nil
+			o.Machines[i].OwnMemoryBytes = 6 << 30
+			o.Machines[i].Disks = []pvesim.Disk{
+				{Dev: "/dev/sda", Bytes: 128 << 30, Used: "BIOS boot"}, {Dev: "/dev/sdb"}, {Dev: "/dev/sdc"}, {Dev: "/dev/sdd"},
+				{Dev: "/dev/sde", Bytes: 12e12, Type: "hdd"},
+			}
 		}
 	})
 	must(t, err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 // A seededEdit is a change of the cluster file.
@@ -35,10 +36,23 @@ func seededEdits() []seededEdit {
 		cephPort  = "port: eno2"
 		mgmt      = "{address: 10.0.10.1@}"
 		guestList = "  guests:\n"
+		memory    = "memory: 2048"
+		disk      = "size: 8G}"
+		storages  = "  storage:\n    - "
+		nightly   = `schedule: "02:00"`
+		networks  = "  networks:"
 	)
 	to := func(pairs ...string) []string { return pairs }
 	mgmtOn := func(port string) string { return "{address: 10.0.10.1@, port: " + port + "}" }
 	byRack := pool + ", failureDomain: rack"
+	last14 := to(job, job+", prune: {last: 14}")
+	storage := func(fields string) []string { return to(storages, storages+"{"+fields+"}\n    - ") }
+	newVM := func(fields string) []string {
+		return to(guestList, guestList+"    - {vmid: 101, name: web, node: pve2, "+fields+"}\n")
+	}
+	pbs := storage("id: pbs, type: pbs, server: 10.0.10.60, datastore: main, namespace: one, username: one(at)pbs, password: {env: PBS_PASSWORD}, " +
+		"fingerprint: " + strings.Repeat("AA:", 31) + "AA")
+	preferPVE2 := to(group, "nodes: {pve1: 1, pve2: 2, pve3: 1}")
 
 	return []seededEdit{
 		{name: "MTU 9000", step: "network", to: to("mtu: 1500", "mtu: 9000")},
@@ -55,7 +69,24 @@ func seededEdits() []seededEdit {
 		{name: "no vlanAware", step: "network", to: to("vlanAware: true", "vlanAware: false")},
 		{name: "another port of the bridge", step: "network", to: to(mgmt, mgmtOn("eno3")), prunes: true},
 		{name: "a new bridge", step: "network", to: to("bridges: {}", "bridges: {vmbr1: {port: eno4}}")},
+		{name: "a bond with all its settings", step: "network", to: to(bonds, "bonds: {bond2: {ports: [eno3, eno4], mode: active-backup, primary: eno3}}")},
+		{name: "a bond that hashes ports", step: "network", to: to(bonds, "bonds: {bond2: {ports: [eno3, eno4], mode: 802.3ad, hashPolicy: layer3+4}}")},
+		{name: "a network for migrations", step: "network", to: to("  nodes:\n", "    moves: {cidr: 10.0.40.0/24, bridge: vmbr4, migration: true}\n  nodes:\n",
+			"nics: {", "nics: {moves: {address: 10.0.40.1@, port: eno4}, ")},
+		{name: "Ceph's network is only public", step: "ceph-init", to: to("public+cluster", "public")},
+		{name: "another gateway", step: "network", to: to("gateway: 10.0.10.1,", "gateway: 10.0.10.2,")},
+		{name: "an address that apply leaves alone", step: "network", to: to(cephPort, "unmanaged: true")},
+		{name: "a priority of a link, and a token", step: "join", to: to("corosyncLink: 0", "corosyncLink: 0, priority: 20", networks, "  corosync: {tokenCoefficient: 500}\n"+networks)},
 
+		{name: "hard disks", step: "ceph-osds", to: to(osd, osd+", {dev: /dev/sde}")},
+		{name: "hard disks by a match, and a pool for them", step: "ceph-osds", to: to(
+			osd, osd+", {match: {type: hdd, model: fake, minSize: 2T, maxSize: 20T, count: 1}}", "pools: [", "pools: [{name: bulk, pgNum: 16, deviceClass: hdd}, ")},
+		{name: "hard disks, and a class for the old pool", step: "ceph-osds", to: to(osd, osd+", {dev: /dev/sde}", pool, pool+", deviceClass: ssd")},
+		{name: "OSDs with all their settings", step: "ceph-osds", to: to(osd, osd+", {byId: ata-FAKE_SSD_S00@02, db: /dev/sdd, dbSize: 60G, encrypted: true, wipe: true}")},
+		{name: "two OSDs on a disk", step: "ceph-osds", to: to(osd, osd+", {dev: /dev/sdc, osdsPerDevice: 2}")},
+		{name: "other monitors", step: "ceph-mons", to: to("ceph: {", "ceph: {monitors: [pve1, pve2, pve3], "), harmless: true},
+		{name: "a pool with an erasure code", step: "ceph-pools", to: to("pools: [", "pools: [{name: cold, pgNum: 16, erasure: {k: 2, m: 1}}, ")},
+		{name: "another application of a pool", step: "ceph-pools", to: to("pools: [", "pools: [{name: objects, pgNum: 16, application: rgw}, "), harmless: true},
 		{name: "racks, and a rule for them", step: "ceph-pools", to: to(host, host+" rack: r@,", pool, byRack)},
 		{name: "a rule for the racks", step: "ceph-pools", from: to(host, host+" rack: r@,"), to: to(pool, byRack)},
 		{name: "racks", step: "ceph-racks", to: to(host, host+" rack: r@,")},
@@ -87,6 +118,56 @@ func seededEdits() []seededEdit {
 		{name: "a new job with a retention", step: "backup-jobs", to: to("jobs: [", `jobs: [{id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 2}}, `)},
 		{name: "a new job", step: "backup-jobs", to: to("jobs: [", `jobs: [{id: weekly, schedule: sun 03:00, storage: nas, vmids: [100]}, `), harmless: true},
 
+		{name: "hourly under keep-last", step: "backup-jobs", from: last14, to: to(nightly, "schedule: hourly")},
+		{name: "twice a day under keep-last", step: "backup-jobs", from: last14, to: to(nightly, `schedule: "2,14:00"`)},
+		{name: "a second, hourly job under the storage's keep-last", step: "backup-jobs", from: to(nas, nas+", prune: {last: 14}"),
+			to: to("jobs: [", "jobs: [{id: often, schedule: hourly, storage: nas, vmids: [100]}, ")},
+		{name: "hourly under keep-daily", step: "backup-jobs", from: to(job, job+", prune: {daily: 14}"), to: to(nightly, "schedule: hourly"), harmless: true},
+		{name: "a later job", step: "backup-jobs", from: last14, to: to(nightly, `schedule: "03:30"`), harmless: true},
+		{name: "a weekly job", step: "backup-jobs", from: last14, to: to(nightly, "schedule: sun 02:00"), harmless: true},
+		{name: "a longer retention of the job", step: "backup-jobs", from: last14, to: to("last: 14", "hourly: 1, daily: 14, weekly: 8, monthly: 12, yearly: 1"), prunes: true, harmless: true},
+		{name: "a longer retention of the storage", step: "storages", from: to(nas, nas+", prune: {last: 14}"),
+			to: to("last: 14", "last: 15, hourly: 1, weekly: 8, monthly: 12, yearly: 1"), harmless: true},
+		{name: "a job for all guests", step: "backup-jobs", from: to(job, "vmids: [100]"), to: to("vmids: [100]", job), harmless: true},
+		{name: "a job on one node", step: "backup-jobs", to: to(job, job+", node: pve1")},
+		{name: "the mode stop", step: "backup-jobs", to: to(job, job+", mode: stop")},
+		{name: "the only job of the VM has the mode stop", step: "backup-jobs", from: to(job, job+", exclude: [100]"),
+			to: to("jobs: [", "jobs: [{id: cold, schedule: sun 03:00, storage: nas, vmids: [100], mode: stop}, ")},
+		{name: "compression and mails", step: "backup-jobs", to: to(job, job+", compress: lzo, notify: failure"), harmless: true},
+
+		{name: "the VM's storage on its own node", step: "storages", prunes: true,
+			from: slices.Concat(storage("id: san, type: nfs, server: 10.0.10.52, export: /vm, content: [images]"), to("storage: vms, size", "storage: san, size")),
+			to:   to("export: /vm,", "export: /vm, nodes: [pve1],")},
+		{name: "the VM's directory is not shared", step: "storages",
+			from: slices.Concat(storage("id: san, type: dir, path: /mnt/san, shared: true, content: [images]"), to("storage: vms, size", "storage: san, size")),
+			to:   to("shared: true", "shared: false")},
+		{name: "options of storages", step: "storages", to: to(vms, vms+", krbd: true", nas, nas+", options: vers=4.2"), harmless: true},
+		{name: "a backup server", step: "storages", to: pbs, harmless: true},
+		{name: "another user of the backup server", step: "storages", from: pbs, to: to("username: one", "username: two"), harmless: true},
+		{name: "another namespace of the backup server", step: "storages", from: slices.Concat(pbs, to("storage: nas", "storage: pbs")), to: to("namespace: one", "namespace: two")},
+		{name: "new storages in Ceph and on the nodes", step: "storages", harmless: true, to: slices.Concat(
+			to("ceph: {", "ceph: {mds: [pve1, pve2], filesystems: [{name: files, pgNum: 16}], "), storage("id: files, type: cephfs, filesystem: files, content: [iso]"),
+			storage("id: scratch, type: dir, path: /mnt/scratch, content: [iso]"), storage("id: isos, type: nfs, server: 10.0.10.53, export: /iso, content: [iso]"),
+			storage("id: again, type: rbd, pool: vms, content: [images]"))},
+
+		{name: "more CPUs than threads", step: "guests", to: to(memory, memory+", cpu: {cores: 12, sockets: 2}")},
+		{name: "two cores of another type", step: "guests", to: to(memory, memory+", cpu: {cores: 2, type: host}"), harmless: true},
+		{name: "much more memory", step: "guests", to: to(memory, "memory: 16384"), harmless: true},
+		{name: "a larger disk with other options", step: "guests", to: to(disk, "size: 16G, cache: writeback, discard: true, ssd: true, iothread: true}"), harmless: true},
+		{name: "a second disk on a local storage", step: "guests", to: to(disk, disk+", {bus: scsi1, storage: local-lvm, size: 4G}")},
+		{name: "a second card", step: "guests", to: to("{bridge: vmbr0}]", `{bridge: vmbr0}, {device: net3, bridge: vmbr0, model: e1000, mac: "BC:24:11:00:00:09"}]`), harmless: true},
+		{name: "name, tags and start of the VM", step: "guests", to: to("name: db", "name: sql, tags: [prod], onBoot: true, agent: true"), harmless: true},
+		{name: "a new VM from images", step: "guests", to: newVM(`template: {iso: "local:iso/a.iso", import: "local:import/a.qcow2"}, disks: [{bus: scsi0, storage: vms, size: 8G}], ` +
+			"net: [{bridge: vmbr0}], cloudInit: {user: admin, address: 10.0.10.70/24, gateway: 10.0.10.1, " +
+			"sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB]}")},
+
+		{name: "a large new VM under HA", step: "ha", to: newVM("memory: 16384, disks: [{bus: scsi0, storage: vms, size: 8G}], ha: {state: started}"), harmless: true},
+		{name: "a move off the node of the job", step: "ha", from: to(job, job+", node: pve1"), to: preferPVE2},
+		{name: "a move that the job follows", step: "ha", from: to(job, "vmids: [100], node: pve1, prune: {last: 14}"), to: slices.Concat(preferPVE2, to("node: pve1, prune", "node: pve2, prune"))},
+		{name: "a group of one node", step: "ha", to: to(group, "nodes: {pve1: 2}, restricted: true, nofailback: true"), prunes: true},
+		{name: "another group", step: "ha", to: to("groups: [", "groups: [{name: rest, nodes: {pve3: 1}}, ", "group: web", "group: rest")},
+		{name: "HA ignores the VM", step: "ha", to: to("state: started", "state: ignored")},
+		{name: "fewer tries of HA", step: "ha", to: to("state: started", "state: started, maxRestart: 0, maxRelocate: 0"), harmless: true},
 		{name: "another preferred node", step: "ha", to: to(group, "nodes: {pve1: 1, pve2: 2, pve3: 1}")},
 		{name: "a restricted group", step: "ha", to: to(group, "nodes: {pve2: 1, pve3: 1}, restricted: true", "node: pve1", "node: pve2"), prunes: true},
 		{name: "a stopped guest", step: "ha", to: to("state: started", "state: stopped")},
@@ -101,6 +182,11 @@ func seededEdits() []seededEdit {
 		{name: "a QDevice", step: "qdevice", to: to("  networks:", "  corosync: {qdevice: 10.0.10.5}\n  networks:")},
 		{name: "upgrades and hosts", step: "hosts", to: to("no-subscription", "no-subscription, upgrade: true, hosts: all"), harmless: true},
 		{name: "a watchdog", step: "watchdog", to: to("ha: {groups", "ha: {watchdog: iTCO_wdt, shutdownPolicy: freeze, groups"), harmless: true},
+		{name: "another repository", step: "repositories", to: to("no-subscription", "test")},
+		{name: "the next Proxmox VE", step: "repositories", to: to("major: 8", "major: 9")},
+		{name: "exporters with all their settings", step: "exporter", to: to(networks, "  monitoring: {user: watcher(at)pve, role: PVEAuditor, "+
+			"token: {id: metrics, privsep: false, secretOut: /root/token}, cephx: {name: client.watcher, keyring: /etc/quorate/watcher.keyring}, "+
+			"exporter: {install: true, secure: false, port: 9300}, targets: /root/targets.json}\n"+networks)},
 		{name: "exporters", step: "exporter", to: to("  networks:", "  monitoring: {exporter: {install: true}}\n  networks:"), harmless: true},
 	}
 }
@@ -164,6 +250,16 @@ func seededTroubles() []seededTrouble {
 		{name: "the VM is on another VLAN", steps: "guests", midRun: true, do: func(_ *testing.T, w *World, _ int) {
 			w.Fake.SetConfig(100, "net0", "virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=50")
 		}},
+		{name: "a container fills a node", steps: "ha guests", do: func(t *testing.T, w *World, node int) {
+			const size = 48 << 30
+			must(t, w.Fake.AddVM(pvesim.Guest{VMID: 300, Node: node, Storage: "vms", DiskBytes: 1 << 30, Container: true, MemoryBytes: size, UsedBytes: size}))
+		}},
+		{name: "the nodes have a default retention", steps: "backup-jobs", do: func(_ *testing.T, w *World, _ int) {
+			for i := range w.Spec.Spec.Nodes {
+				w.Fake.SetFile(i+1, "/etc/vzdump.conf", "prune-backups: keep-last=21\n")
+			}
+		}},
+		{name: "the NAS is off", steps: "backup-jobs guests", do: func(_ *testing.T, w *World, _ int) { w.Fake.LoseStorage("nas", true) }},
 		{name: "a node is in maintenance", steps: "ha", do: func(_ *testing.T, w *World, node int) { w.Fake.SetMaintenance(node, true) }},
 	}
 }
@@ -228,7 +324,6 @@ type seededCase struct {
 
 	target, nodes []string
 	prune, saved  bool
-	accepts       bool // the administrator gives each --accept that a refusal names
 
 	interruption seededInterruption // can be ""
 	atWrite      int
@@ -236,8 +331,8 @@ type seededCase struct {
 
 func drawSeededCase(seed uint64) seededCase {
 	r := rand.New(rand.NewPCG(seed, 0))
-	c := seededCase{shape: drawSeededShape(r)}
-	c.drawEdits(r)
+	var c seededCase
+	c.drawEdits(r, seed)
 	edit := c.edits[0]
 
 	if switches := seededSwitches(); edit.step == "network" && r.IntN(3) > 0 {
@@ -270,7 +365,6 @@ func drawSeededCase(seed uint64) seededCase {
 	}
 	c.prune = r.IntN(6) == 0 || edit.prunes && r.IntN(4) > 0
 	c.saved = r.IntN(4) == 0
-	c.accepts = r.IntN(4) == 0
 	if r.IntN(5) == 0 {
 		c.interruption = []seededInterruption{oneCtrlC, twoCtrlCs, killSignal}[r.IntN(3)]
 		c.atWrite = 1 + r.IntN(1+r.IntN(16))
@@ -278,20 +372,39 @@ func drawSeededCase(seed uint64) seededCase {
 	return c
 }
 
-// drawEdits draws one edit that fits the shape, and sometimes a second one of another step.
-func (c *seededCase) drawEdits(r *rand.Rand) {
+// drawEdits takes the edit whose turn it is, and draws a shape that it fits. It sometimes adds a second edit of another step.
+func (c *seededCase) drawEdits(r *rand.Rand, seed uint64) {
 	all := seededEdits()
-	c.built = c.shape.file()
-	c.edited = c.built
-	for count := 1 + r.IntN(4)/3; len(c.edits) < count; {
-		e := all[r.IntN(len(all))]
-		built, fitsBuilt := c.built.with(e.from...)
-		edited, fitsEdited := c.edited.with(slices.Concat(e.from, e.to)...)
-		if fitsBuilt && fitsEdited && (len(c.edits) == 0 || c.edits[0].step != e.step) {
-			c.built, c.edited = built, edited
-			c.edits = append(c.edits, e)
+	for first := all[seed%uint64(len(all))]; c.edits == nil; {
+		c.shape = drawSeededShape(r)
+		c.built = c.shape.file()
+		c.edited = c.built
+		c.add(first)
+	}
+
+	if second := all[r.IntN(len(all))]; r.IntN(3) == 0 && second.step != c.edits[0].step {
+		if both := *c; both.add(second) && both.built.check(c.shape.Nodes) == nil && both.edited.check(c.shape.Nodes) == nil {
+			*c = both
 		}
 	}
+}
+
+// add adds an edit if the files have its texts, and reports whether they do.
+func (c *seededCase) add(e seededEdit) bool {
+	built, fitsBuilt := c.built.with(e.from...)
+	edited, fitsEdited := c.edited.with(slices.Concat(e.from, e.to)...)
+	if fitsBuilt && fitsEdited {
+		c.built = built
+		c.edited = edited
+		c.edits = append(c.edits, e)
+	}
+	return fitsBuilt && fitsEdited
+}
+
+// check returns why a file cannot be read. Two edits can add the same key.
+func (f seededFile) check(nodes int) error {
+	_, err := spec.Parse("cluster.yaml", []byte(f.text(nodes)))
+	return err
 }
 
 // isRoutine reports whether the case is a harmless change of a healthy cluster.
@@ -311,7 +424,7 @@ func (c seededCase) String() string {
 	if c.trouble != nil {
 		text += fmt.Sprintf("%s: %s (pve%d)\n", c.moment, c.trouble.name, c.node)
 	}
-	text += fmt.Sprintf("flags: --target %v --nodes %v --prune=%t, saved plan: %t, accepts: %t\n", c.target, c.nodes, c.prune, c.saved, c.accepts)
+	text += fmt.Sprintf("flags: --target %v --nodes %v --prune=%t, saved plan: %t\n", c.target, c.nodes, c.prune, c.saved)
 	if c.interruption != "" {
 		text += fmt.Sprintf("%s at write %d\n", c.interruption, c.atWrite)
 	}

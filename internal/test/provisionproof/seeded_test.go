@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 var seedRange = flag.String("seeds", "", "the seeds of TestSeededChangesDoNoHarm: FIRST-LAST, or one seed, whose story is printed")
@@ -29,6 +31,7 @@ func TestSeededChangesDoNoHarm(t *testing.T) {
 	testkit.Slow(t)
 	seeds := chosenSeeds(t)
 	ends := map[string]int{}
+	needless := map[string]int{} // the seeds whose refusals were overridden without harm, by the names for --accept
 	played := 0
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -41,13 +44,18 @@ func TestSeededChangesDoNoHarm(t *testing.T) {
 				}
 			}()
 			played++
-			ends[p.play()]++
+			end := p.play()
+			ends[end]++
+			if end == endNeedless {
+				needless[strings.Join(slices.Sorted(maps.Keys(p.accepted)), ",")]++
+			}
 		})
 	}
 
 	for _, end := range slices.Sorted(maps.Keys(ends)) {
 		t.Logf("%3d of %d seeds: %s", ends[end], played, end)
 	}
+	t.Logf("%d of %d overridden refusals had no harm: %v", ends[endNeedless], ends[endNeedless]+ends[endAccepted], needless)
 	if refusesTooMuch := played >= seedCount && 4*ends[endApplied] < played; refusesTooMuch {
 		t.Errorf("only %d of %d seeds were applied without a flag", ends[endApplied], played)
 	}
@@ -93,6 +101,56 @@ func TestTheSeedsDrawEachEditAndEachTrouble(t *testing.T) {
 	}
 }
 
+// notEdited says why no seed edits some fields.
+func notEdited() map[string]string {
+	const connection = "it says how this machine connects"
+	return map[string]string{
+		"apiVersion":                       "it has one value",
+		"kind":                             "it has one value",
+		"metadata":                         "another name is another cluster",
+		"spec.access":                      connection,
+		"spec.nodes[].hostKey":             connection,
+		"spec.nodes[].fingerprint":         connection,
+		"spec.nodes[].endpoint":            connection,
+		"spec.knownErrors":                 "it changes no cluster",
+		"spec.storage[].password.file":     "it only says where a secret is read",
+		"spec.storage[].password.prompt":   "it only says where a secret is read",
+		"spec.monitoring.exporter.package": "it needs a real package",
+		"spec.monitoring.pager":            "it needs a real Prometheus and Alertmanager",
+	}
+}
+
+func TestTheSeedsEditEachFieldOfTheFile(t *testing.T) {
+	isEdited := map[string]bool{}
+	for _, e := range seededEdits() {
+		for _, shape := range []seededShape{{Links: 2, HA: true}, {Version: pvesim.V84, VLANAware: true, Links: 1}} {
+			built, _ := shape.file().with(e.from...)
+			edited, fits := built.with(e.to...)
+			if !fits {
+				continue
+			}
+			nodes := 3
+			if e.addsNode {
+				nodes++
+			}
+			if err := edited.check(nodes); err != nil && shape.HA {
+				t.Errorf("%s: %v", e.name, err)
+			}
+			before := valuesOf(t, built.text(3))
+			for path, value := range valuesOf(t, edited.text(nodes)) {
+				isEdited[fieldOf(path)] = isEdited[fieldOf(path)] || before[path] != value
+			}
+		}
+	}
+
+	for _, field := range fieldsOf(reflect.TypeFor[spec.Cluster](), "") {
+		hasReason := slices.ContainsFunc(slices.Collect(maps.Keys(notEdited())), func(other string) bool { return isBelow(field, other) })
+		if !isEdited[field] && !hasReason {
+			t.Errorf("add an edit of %s to seededEdits, or the field to notEdited", field)
+		}
+	}
+}
+
 func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 	testkit.Slow(t)
 	const retention = "PUT /cluster/backup/nightly prune-backups=keep-last=1 vmid=100"
@@ -104,7 +162,10 @@ func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 		{name: "a container moves", call: "PUT /cluster/ha/rules/web type=node-affinity nodes=pve2", plan: "vm:100 moves\nct:201 moves",
 			want: []string{"ct:201 restarts"}},
 		{name: "only the plan names a deletion", call: retention, plan: "vm:100 loses backups\nct:201 gets no backup",
-			want: []string{"guest 200 is no longer backed up", "the next job deletes backups of guest 100"}},
+			want: []string{"guest 200 is no longer backed up", "the jobs delete backups of guest 100"}},
+		{name: "a more frequent job", call: "PUT /cluster/backup/nightly schedule=hourly prune-backups=keep-last=48", plan: "vm:100, vm:200 and ct:201",
+			want: []string{"the jobs delete backups of guest 100", "the jobs delete backups of guest 200", "the jobs delete backups of guest 201"}},
+		{name: "too many CPUs", call: "PUT /nodes/pve1/qemu/100/config cores=17", want: []string{"vm:100 cannot start again", "vm:100 does not fail over"}},
 		{name: "a flag allows something else", call: "PUT /cluster/ceph/flags/pause value=1", plan: "vm:100, vm:200 and ct:201 hang",
 			accepted: map[string]string{"memory": "pve2 has too little memory"},
 			want:     []string{".mgr has inactive PGs", ".mgr has inactive PGs, and that does not end", "vms has inactive PGs", "vms has inactive PGs, and that does not end"}},
@@ -113,7 +174,7 @@ func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 			p := &seededPlay{t: t, plan: tt.plan, accepted: tt.accepted}
 			p.shape = seededShape{Version: pvesim.V92, Nodes: 3, Links: 2, HA: true, Container: true}
 			p.w = p.shape.build(t, p.shape.file())
-			p.backupsAt = p.w.Now()
+			p.backupsAt = p.w.Now().Truncate(time.Hour).Add(time.Hour)
 			p.watch()
 
 			byHand(t, p.w, tt.call)
@@ -127,7 +188,8 @@ func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 // How a seed ends.
 const (
 	endApplied     = "applied"
-	endAccepted    = "refused, and then run with --accept"
+	endAccepted    = "refused, and --accept has led to harm"
+	endNeedless    = "refused, but --accept has led to no harm"
 	endRefused     = "refused"
 	endStale       = "stopped, because the cluster had changed since the plan"
 	endFailed      = "a change failed or was undone"
@@ -148,7 +210,9 @@ type seededPlay struct {
 
 	// The state before the run, or after a trouble in it.
 	backupsAt time.Time
-	backups   []pvesim.Backup
+	backups   map[int][]pvesim.Backup // after so many days
+	later     map[pvesim.Outage]bool
+	classes   map[string][]string
 	lasting   []pvesim.Outage
 	pending   map[int]string // the network files that wait for a boot, by node
 }
@@ -165,7 +229,7 @@ func (p *seededPlay) play() (end string) {
 			p.w.Fake.SetSwitchPort(node, card, p.unready.port)
 		}
 	}
-	p.backupsAt = p.w.Now().Add(time.Hour)
+	p.backupsAt = p.w.Now().Truncate(time.Hour).Add(time.Hour)
 	p.watch()
 	p.troubleAt(beforeThePlan)
 
@@ -181,15 +245,19 @@ func (p *seededPlay) play() (end string) {
 		p.t.Errorf("a harmless change of a healthy cluster has the exit code %d:\n%s", o.code, o.said)
 	}
 	if end == endRefused {
-		if overridden := p.checkWayOn(o); p.accepts && len(overridden) > 0 {
+		if overridden := p.checkWayOn(o); len(overridden) > 0 {
 			p.accepted = overridden
-			p.change()
-			end = endAccepted
+			if o := p.change(); o.code != operation.ExitPreflight && endOfSeed(o) != endRefused {
+				end = endAccepted
+			}
 		}
 	}
 
 	for _, harm := range p.harms() {
 		p.t.Errorf("harm: %s", harm)
+	}
+	if end == endAccepted && !p.hasAnyHarm() {
+		return endNeedless
 	}
 	return end
 }

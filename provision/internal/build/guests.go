@@ -107,6 +107,10 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 			c.Note = "network cards change at once, and some other settings at the next start of the guest"
 		}
 		settings := op.Object(e, pve.VMConfig(is.node, g.VMID), c, "", have, edit, nil)
+		balloon, _ := strconv.ParseInt(is.vm.Rest["balloon"], 10, 64) // MiB; 0 without the setting
+		if len(settings) > 0 && c.Effect.Guest.To.MemoryBytes() < balloon<<20 {
+			settings[0] = op.Forbidden(settings[0], fmt.Sprintf("its minimum memory (balloon) is %d MiB; lower that by hand, or correct the file", balloon))
+		}
 		return slices.Concat(planDisks(e, g, is), settings, planCloudInit(e, g, is, at))
 	}
 	return []engine.Change{c}

@@ -1,0 +1,181 @@
+package pvesim
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// What the configuration of a cluster leads to later: after weeks of backups, at the next start of a guest, and after the loss of a node.
+// Nothing here changes the cluster.
+
+// The kinds of outages that LaterOutages adds.
+const (
+	GuestUnprotected OutageKind = "does not fail over"
+	NodeOverfilled   OutageKind = "has too little memory"
+)
+
+// BackupsAfter returns the backups that would exist if the jobs ran by their schedules for some days, from a full hour on.
+func (c *Cluster) BackupsAfter(from time.Time, days int) []Backup {
+	return read(c, func() []Backup {
+		groups := map[Backup][]Backup{} // the key has no time
+		for _, b := range c.backups {
+			key := Backup{Storage: b.Storage, VMID: b.VMID}
+			groups[key] = append(groups[key], b)
+		}
+
+		for hour := from.In(c.opt.Zone); hour.Before(from.AddDate(0, 0, days)); hour = hour.Add(time.Hour) {
+			for _, job := range c.live.objects[backupJobs] {
+				if minute, isDue := minuteOf(job.set["schedule"], hour); isDue {
+					c.playJob(job, hour.Add(time.Duration(minute)*time.Minute), groups)
+				}
+			}
+		}
+		return slices.Concat(slices.Collect(maps.Values(groups))...)
+	})
+}
+
+// minuteOf returns whether a schedule has a time in an hour, and its minute. It knows hourly, and [WEEKDAY] HOUR[,HOUR]:MINUTE.
+func minuteOf(schedule string, hour time.Time) (minute int, isDue bool) {
+	if schedule == "hourly" {
+		return 0, true
+	}
+	weekday, clock, hasWeekday := strings.Cut(schedule, " ")
+	if !hasWeekday {
+		clock = schedule
+	} else if !strings.EqualFold(weekday, hour.Format("Mon")) {
+		return 0, false
+	}
+	hours, minutes, isTime := strings.Cut(clock, ":")
+	refuseIf(!isTime, 501, "the schedule %q is not simulated", schedule)
+	return numberOr(minutes, 0), slices.ContainsFunc(listFields(hours), func(h string) bool { return numberOr(h, -1) == hour.Hour() })
+}
+
+// playJob adds the backups of one run of a job, and prunes.
+func (c *Cluster) playJob(job *object, at time.Time, groups map[Backup][]Backup) {
+	s := c.live.find(storages, job.set["storage"])
+	if job.set["enabled"] == "0" || s == nil || !slices.Contains(s.list("content"), "backup") {
+		return
+	}
+	for _, g := range c.live.guests {
+		r := c.live.find(haResources, g.sid())
+		isRefused := job.set["mode"] == "stop" && r != nil && wantsRunning(r) // exec_backup_task in PVE::VZDump
+		if isRefused || !selects(job, g) || !g.node.enables(s) || cmp.Or(job.set["node"], g.node.name) != g.node.name {
+			continue
+		}
+
+		key := Backup{Storage: s.id, VMID: g.vmid}
+		made := Backup{Storage: s.id, VMID: g.vmid, Made: at}
+		retention := cmp.Or(job.set["prune-backups"], s.set["prune-backups"], g.node.defaultRetention())
+		if retention == "" || retention == "keep-all=1" {
+			groups[key] = append(groups[key], made)
+		} else {
+			groups[key] = c.prune(groups[key], made, properties(retention, ""))
+		}
+	}
+}
+
+// defaultRetention returns prune-backups in the node's /etc/vzdump.conf.
+func (n *node) defaultRetention() string {
+	for line := range strings.Lines(n.files["/etc/vzdump.conf"].content) {
+		if value, found := strings.CutPrefix(line, "prune-backups:"); found {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
+}
+
+// LaterOutages says for each outage that can come later whether it would: at the next start of each guest, and after the loss of each node.
+// A guest that HA does not keep started has no entry for a failover.
+func (c *Cluster) LaterOutages() map[Outage]bool {
+	return read(c, func() map[Outage]bool {
+		all := map[Outage]bool{}
+		free := map[*node]int64{}
+		for _, n := range c.nodes {
+			free[n] = n.spec.MemoryBytes - n.spec.OwnMemoryBytes
+		}
+		for _, g := range c.live.guests {
+			all[Outage{GuestStranded, g.sid()}] = !c.hasStoragesOn(g, g.node) || !g.fitsOn(g.node)
+			if c.running[g.vmid] != nil {
+				free[g.node] -= g.configuredMemory()
+			}
+		}
+
+		for _, n := range c.nodes {
+			all[Outage{NodeOverfilled, n.name}] = free[n] < 0
+			left := maps.Clone(free)
+			for _, g := range c.live.sortedGuests() {
+				if r := c.live.find(haResources, g.sid()); g.node == n && r != nil && wantsRunning(r) {
+					all[Outage{GuestUnprotected, g.sid()}] = !c.failsOver(g, r, left)
+				}
+			}
+		}
+		return all
+	})
+}
+
+// failsOver reports whether a guest runs again after the loss of its node, and takes its memory from free. HA relocates it after a failed
+// start, but a migration needs its storages on both nodes.
+func (c *Cluster) failsOver(g *guestConf, r *object, free map[*node]int64) bool {
+	tried := []string{g.node.name}
+	for range 1 + r.num("max_relocate", 1) {
+		name := c.selectNode(&service{}, r, tried)
+		i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.name == name })
+		if i < 0 || !c.hasStoragesOn(g, c.nodes[i]) {
+			return false
+		}
+		if n := c.nodes[i]; g.fitsOn(n) {
+			free[n] -= g.configuredMemory()
+			return free[n] >= 0
+		}
+		tried = append(tried, name)
+	}
+	return false
+}
+
+func (g *guestConf) configuredMemory() int64 {
+	return int64(numberOr(properties(g.conf["memory"], "current")["current"], 512)) << 20
+}
+
+// hasStoragesOn reports whether a node has the disks of a guest.
+func (c *Cluster) hasStoragesOn(g *guestConf, n *node) bool {
+	for key, value := range g.conf {
+		if !diskKeyRE.MatchString(key) || properties(value, "file")["media"] == "cdrom" {
+			continue
+		}
+		s, _ := c.live.volume(value)
+		if s == nil || !n.enables(s) || !slices.Contains(s.list("content"), choose(g.lxc, "rootdir", "images")) || n != g.node && !s.on("shared") {
+			return false
+		}
+	}
+	return true
+}
+
+// fitsOn reports whether a node has the bridges of a guest, and a thread for each CPU of a VM (config_to_command in PVE::QemuServer).
+func (g *guestConf) fitsOn(n *node) bool {
+	for key, value := range g.conf {
+		if bridge := properties(value, "")["bridge"]; netKeyRE.MatchString(key) && bridge != "" && n.active[bridge] == nil {
+			return false
+		}
+	}
+	return g.lxc || numberOr(g.conf["cores"], 1)*numberOr(g.conf["sockets"], 1) <= n.spec.CPUs
+}
+
+// PoolClasses returns the sorted device classes of the OSDs on which the rule of a pool puts data, by the name of the pool.
+func (c *Cluster) PoolClasses() map[string][]string {
+	return read(c, func() map[string][]string {
+		all := map[string][]string{}
+		for _, p := range c.ceph.pools {
+			classes := map[string]bool{}
+			for _, o := range c.ceph.osds {
+				if class := c.ceph.ruleOf(p).class; class == "" || class == o.class {
+					classes[o.class] = true
+				}
+			}
+			all[p.name] = sortedKeys(classes)
+		}
+		return all
+	})
+}
