@@ -39,6 +39,7 @@ func TestAFaultOfAnotherObjectDoesNotDelayAChange(t *testing.T) {
 	osdDown := func(t *testing.T, w *World) { must(t, w.Fake.CrashOSD(2, false)) }
 	deadDisk := func(t *testing.T, w *World) { must(t, w.Fake.CrashOSD(2, true)) }
 	nasOff := func(_ *testing.T, w *World) { w.Fake.LoseStorage("nas", true) }
+	nasHangs := func(_ *testing.T, w *World) { w.Fake.HangStorage("nas") }
 	nodeOff := func(t *testing.T, w *World) { loseNode(t, w, 3) }
 	haError := func(_ *testing.T, w *World) {
 		w.Fake.FailStart("vm:100", true)
@@ -63,6 +64,7 @@ func TestAFaultOfAnotherObjectDoesNotDelayAChange(t *testing.T) {
 		{"an OSD while another is down", osdDown, newOSD, "1 change made"},
 		{"a storage and a VM while the NAS is off", nasOff, slices.Concat(newStorage, newVM), "2 changes made"},
 		{"memory and a schedule while the NAS is off", nasOff, []string{"memory: 2048", "memory: 3072", "02:00", "03:00"}, "2 changes made"},
+		{"a VM while the NAS hangs and an OSD is down", func(t *testing.T, w *World) { nasHangs(t, w); osdDown(t, w) }, newVM, "1 change made"},
 		{"an HA VM while another is in error", haError, withNewVM("pve2", ", ha: {state: started}"), "2 changes made"},
 		{"a job while a node is off", nodeOff, newJob, "1 change made"},
 		{"a pool and a VM while a node is off", nodeOff, slices.Concat(newPool, newVM), "3 changes made"},

@@ -71,8 +71,8 @@ func TestTheRequestsForEachVM(t *testing.T) {
 		{"verify", true, 0, 100},
 		{"import", false, 1, 100},
 		{"import", true, 0, 100},
-		// The preflight, the plan that is shown, the plan under the lock, and the step before and after its change.
-		{"apply", false, 5, 550},
+		// The preflight with the plan that is shown, the plan under the lock, and the step before and after its change.
+		{"apply", false, 4, 550},
 	} {
 		run := func(w *World) (configs, others int) {
 			w.BySSH = test.bySSH

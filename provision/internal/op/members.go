@@ -79,6 +79,9 @@ func (e *Env) Connect(ctx context.Context, patient bool) error {
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
 		return err
 	}
+	if e.Log != nil && len(offline) > 0 {
+		e.Log.DebugContext(ctx, "skipping nodes, because the cluster reports them offline and they do not answer or have no quorum", "nodes", offline)
+	}
 	e.Offline = offline
 	e.Nodes = nodes.WithoutOffline(e.Nodes, offline)
 
