@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
@@ -47,6 +48,8 @@ func TestANewJobThatCanNeverSaveItsGuestIsRefused(t *testing.T) {
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: cold, schedule: "12:00", storage: nas, vmids: [100], mode: stop}`)
 	w.Spec.Spec.Backup.Jobs[0].Exclude = []int{100}
 	refused(t, w, applyYes(""), "vm:100 (db) is not backed up by job cold, because the mode stop fails", "--accept no-backup")
+	var run command = applyYes("")
+	advice.Follow(t, "the job would make no backup of these guests", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Backup.Jobs[1].Mode = "snapshot" })
 }
 
 func TestAMoveDoesNotEndTheBackupsOfAGuest(t *testing.T) {
@@ -91,6 +94,13 @@ func TestAnEditDoesNotStrandAGuest(t *testing.T) {
 		expect(t, w, planWith("--accept "+tt.accept), operation.ExitOK)
 	}
 
+	w.Spec = busyFile(t, "memory: 2048", "memory: 24576")
+	run := planWith("")
+	advice.Follow(t, "the other nodes would lack the memory for a failover", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Guests[0].Memory = 4096 })
+
+	w.Spec = busyFile(t, "size: 8G}", "size: 8G}, {bus: scsi1, storage: local-lvm, size: 4G}")
+	advice.Follow(t, "HA guests would lose their failover", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Guests[0].Disks[1].Storage = "vms" })
+
 	w.Spec = busyFile(t, "memory: 2048", "memory: 4096, cpu: {cores: 2, type: x86-64-v3}")
 	expect(t, w, showPlan, operation.ExitOK)
 	w.Spec = busyFile(t, "state: started", "state: ignored")
@@ -134,6 +144,11 @@ func TestAChangeOfAVMWaitsForItsBackup(t *testing.T) {
 		}
 		return nil
 	}).must(t, operation.ExitOK, "apply waits until the lock backup of the VM ends", "1 change made")
+
+	w.Fake.SetLock(100, "backup")
+	w.Spec = busyFile(t)
+	var run command = applyYes("--target guests")
+	advice.Follow(t, "apply again when its task has ended", attempt(t, w, &run), func(advice.Reason) { w.Fake.SetLock(100, "") })
 }
 
 func TestHardDisksGetNoDataOfAPoolOnSSDs(t *testing.T) {
@@ -167,6 +182,10 @@ func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
 	w.Spec = busyFile(t, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: b")...)
 	refused(t, w, applyYes(""), "vm:100 (db) is no longer backed up to nas (namespace a), but to nas (namespace b)",
 		"vm:100 (db) can lose backups that are on nas (namespace b) already", "--accept backups-deleted")
+	run := planWith("")
+	advice.Follow(t, "jobs prune the other namespace", attempt(t, w, &run), func(advice.Reason) {
+		w.Spec = busyFile(t, append(pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: b"), "id: nas", "id: other", "storage: nas", "storage: other")...)
+	})
 
 	w.Spec = busyFile(t, pbs("username: new@pbs, password: {env: PBS_PASSWORD}, namespace: a")...)
 	expect(t, w, applyYes(""), operation.ExitOK, "1 change made")

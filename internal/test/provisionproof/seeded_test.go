@@ -174,7 +174,7 @@ func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 			p := &seededPlay{t: t, plan: tt.plan, accepted: tt.accepted}
 			p.shape = seededShape{Version: pvesim.V92, Nodes: 3, Links: 2, HA: true, Container: true}
 			p.w = p.shape.build(t, p.shape.file())
-			p.backupsAt = p.w.Now().Truncate(time.Hour).Add(time.Hour)
+			p.backupsAt = p.w.Now()
 			p.watch()
 
 			byHand(t, p.w, tt.call)
@@ -229,7 +229,7 @@ func (p *seededPlay) play() (end string) {
 			p.w.Fake.SetSwitchPort(node, card, p.unready.port)
 		}
 	}
-	p.backupsAt = p.w.Now().Truncate(time.Hour).Add(time.Hour)
+	p.backupsAt = p.w.Now()
 	p.watch()
 	p.troubleAt(beforeThePlan)
 

@@ -17,8 +17,8 @@ const (
 	NodeOverfilled   OutageKind = "has too little memory"
 )
 
-// BackupsAfter returns the backups that would exist if the jobs ran by their schedules for some days, from a full hour on.
-func (c *Cluster) BackupsAfter(from time.Time, days int) []Backup {
+// BackupsAfter returns the backups that would exist if the jobs ran by their schedules for some whole days after a day.
+func (c *Cluster) BackupsAfter(day time.Time, days int) []Backup {
 	return read(c, func() []Backup {
 		groups := map[Backup][]Backup{} // the key has no time
 		for _, b := range c.backups {
@@ -26,7 +26,9 @@ func (c *Cluster) BackupsAfter(from time.Time, days int) []Backup {
 			groups[key] = append(groups[key], b)
 		}
 
-		for hour := from.In(c.opt.Zone); hour.Before(from.AddDate(0, 0, days)); hour = hour.Add(time.Hour) {
+		year, month, date := day.In(c.opt.Zone).Date()
+		from := time.Date(year, month, date+1, 0, 0, 0, 0, c.opt.Zone)
+		for hour := from; hour.Before(from.AddDate(0, 0, days)); hour = hour.Add(time.Hour) {
 			for _, job := range c.live.objects[backupJobs] {
 				if minute, isDue := minuteOf(job.set["schedule"], hour); isDue {
 					c.playJob(job, hour.Add(time.Duration(minute)*time.Minute), groups)
