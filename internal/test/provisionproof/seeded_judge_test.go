@@ -85,6 +85,8 @@ func (p *seededPlay) isAllowed(o pvesim.Outage, all map[pvesim.Outage]time.Time)
 		return false
 	case o.Kind == pvesim.PoolInactive, o.Kind == pvesim.CephFull:
 		return p.hasAccepted(wordsOfCeph)
+	case o.Kind == pvesim.GuestStarts && p.named(o.Subject, "create "+o.Subject) != "":
+		return true
 	case o.Kind == pvesim.OtherCephOffered:
 		return p.hasAccepted("release")
 	case o.Kind == pvesim.GuestHangs && happened(pvesim.PoolInactive) && p.hasAccepted(wordsOfCeph):
