@@ -18,6 +18,8 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
+var errInterruptedEarly = errors.New("interrupted: nothing was changed")
+
 // Apply makes the changes and returns the exit code. want is a saved plan, or nil. With a saved plan, Apply does not ask for confirmation,
 // and changes nothing if the current plan differs from the saved one.
 func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err error) {
@@ -35,6 +37,9 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	}()
 
 	p, err := s.plan(ctx, true)
+	if errors.Is(err, context.Canceled) || errors.Is(err, operation.ErrInterrupted) {
+		return operation.ExitInterrupted, errInterruptedEarly
+	}
 	if err == nil {
 		err = s.confirm(ctx, p, want)
 	}
@@ -256,7 +261,7 @@ func (s *Session) unfinishedError(res *engine.Result, err error, interrupted boo
 	noStepHadEffect := !res.Touched && len(res.Failed) == 0
 	if res.Plan == nil || noStepHadEffect {
 		if interrupted {
-			err = errors.New("interrupted: nothing was changed")
+			err = errInterruptedEarly
 		}
 		return fmt.Errorf("%w (record of the run: %s)", err, record)
 	}
