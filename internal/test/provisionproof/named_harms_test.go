@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -25,7 +26,8 @@ func TestADangerousOptionOfCephNeedsAFlag(t *testing.T) {
 	set("osd: {osd_memory_target: 6G}, mon: {auth_allow_insecure_global_id_reclaim: false}")
 	expect(t, w, applyYes(""), operation.ExitOK)
 	set("global: {ms_bind_ipv6: false}")
-	expect(t, w, applyYes("--accept ceph-option"), operation.ExitOK, "1 change made")
+	var run command = applyYes("")
+	advice.Follow(t, "correct ceph.config in the file", attempt(t, w, &run), func(advice.Reason) { run = applyYes("--accept ceph-option") })
 	expect(t, w, applyYes(""), operation.ExitOK, "Nothing to change")
 }
 

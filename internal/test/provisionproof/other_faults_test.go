@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
 )
@@ -113,7 +114,11 @@ func TestWithANodeOffOnlyItsChangesAreRefused(t *testing.T) {
 	expect(t, w, applyYes("--nodes pve1,pve2"), operation.ExitOK, "1 change made")
 
 	w.Spec = busyFile(t, slices.Concat(onThird, []string{"ceph: public+cluster", "mtu: 9000, ceph: public+cluster"})...)
-	refused(t, w, applyYes("--target network"), "pve3 is offline, and would come back with another MTU")
+	var run command = applyYes("--target network")
+	advice.Follow(t, "would come back with another MTU", attempt(t, w, &run), func(advice.Reason) {
+		must(t, w.Fake.SetNodeDown(3, false))
+		w.Fake.Advance(10 * time.Minute)
+	})
 }
 
 func TestAMachineWithoutPowerDoesNotDelayThePlan(t *testing.T) {
@@ -154,6 +159,9 @@ func TestTheExportersAreNotChangedWhileANodeIsOff(t *testing.T) {
 	w.Spec = busyFile(t, monitoring(", port: 9922")...)
 	refused(t, w, applyYes(""), "it needs all nodes; start pve3")
 	expect(t, w, applyYes("--target exporter"), operation.ExitUnreachable, "pve3 is offline, and this step needs all nodes")
+
+	var run command = applyYes("")
+	advice.Follow(t, "it needs all nodes; start", attempt(t, w, &run), func(advice.Reason) { run = applyYes("--target guests") })
 }
 
 func TestVerifyJudgesTheNodesThatAnswer(t *testing.T) {

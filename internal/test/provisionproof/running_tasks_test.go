@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
@@ -78,23 +79,29 @@ func TestASavedChangeOfAVMFollowsItsMigration(t *testing.T) {
 func TestAPlanThatChangesBeforeTheLockIsNotApplied(t *testing.T) {
 	w := busyWorld(t, pvesim.V92)
 	w.Spec = busyFile(t, withNewVM("pve2", "")...)
-	s, out, _ := newSession(t, w, provision.FormatText)
 
-	// Another run creates a VM with this VMID as soon as this one has shown its plan.
 	isTaken := false
-	s.Nodes = &hooked{Set: s.Nodes, before: func(string, bool) error {
-		if !isTaken && strings.Contains(out.String(), "1 to create") {
-			isTaken = true
-			must(t, w.Fake.AddVM(pvesim.Guest{VMID: 110, Node: 2, Name: "other", Tags: "quorate", Storage: "vms", DiskBytes: 8 << 30}))
-		}
-		return nil
-	}}
-	before := len(w.Writes())
-	code, err := s.Apply(t.Context(), nil)
-
-	if code != operation.ExitError || !strings.Contains(err.Error(), "name other → web") || len(w.Writes()) > before {
-		t.Errorf("exit code %d, %v; writes: %v", code, err, w.Writes()[before:])
+	apply := func() error {
+		s, out, _ := newSession(t, w, provision.FormatText)
+		// Another run creates a VM with this VMID as soon as this one has shown its plan.
+		s.Nodes = &hooked{Set: s.Nodes, before: func(string, bool) error {
+			if !isTaken && strings.Contains(out.String(), "1 to create") {
+				isTaken = true
+				must(t, w.Fake.AddVM(pvesim.Guest{VMID: 110, Node: 2, Name: "other", Tags: "quorate", Storage: "vms", DiskBytes: 8 << 30}))
+			}
+			return nil
+		}}
+		_, err := s.Apply(t.Context(), nil)
+		return err
 	}
+
+	before := len(w.Writes())
+	advice.Follow(t, "nothing was changed: run `quorate provision plan`", apply, func(advice.Reason) {
+		if wrote := w.Writes()[before:]; len(wrote) > 0 {
+			t.Errorf("apply has stopped, but sent %v", wrote)
+		}
+		expect(t, w, planText, operation.ExitChanges, "name other → web")
+	})
 }
 
 func TestAStepWithoutChangesIsPlannedTwice(t *testing.T) {

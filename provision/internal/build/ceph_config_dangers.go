@@ -48,7 +48,8 @@ func memoryDanger(o *op.Op, section, option, value string) (string, error) {
 	if _, host, isMask := strings.Cut(section, "/host:"); isMask {
 		names = slices.DeleteFunc(names, func(name string) bool { return name != host })
 	}
-	isForAllOSDs := option == "osd_memory_target" && !strings.HasPrefix(section, "osd.") && !strings.Contains(section, "/class:")
+	kind, mask, _ := strings.Cut(section, "/")
+	isForAllOSDs := option == "osd_memory_target" && (kind == "osd" || kind == "global") && !strings.HasPrefix(mask, "class:")
 
 	dangers, err := op.OnNodes(o, names, func(o *op.Op, node string) ([]string, error) {
 		daemons := 1
