@@ -18,6 +18,8 @@ import (
 	"github.com/quorate/quorate/provision/steps"
 )
 
+var errInterruptedEarly = errors.New("interrupted: nothing was changed")
+
 // Apply makes the changes and returns the exit code. want is a saved plan, or nil. With a saved plan, Apply does not ask for confirmation,
 // and changes nothing if the current plan differs from the saved one.
 func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err error) {
@@ -35,6 +37,9 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	}()
 
 	p, err := s.plan(ctx, true)
+	if errors.Is(err, context.Canceled) || errors.Is(err, operation.ErrInterrupted) {
+		return operation.ExitInterrupted, errInterruptedEarly
+	}
 	if err == nil {
 		err = s.confirm(ctx, p, want)
 	}
@@ -50,7 +55,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		return s.Runner.Run(ctx, PlannedJob{Plan: p, session: s, dir: dir})
 	}
 	if s.Confirm == nil && want == nil {
-		p = nil // the user has not confirmed this plan, so the run need not match it
+		p = nil // the user has not confirmed this plan, so the run may have less to do
 	}
 
 	res, err := s.runAndShow(ctx, p, dir)
@@ -230,6 +235,7 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir, s
 		request.For = s.job.command
 		request.WithoutQuorum = false
 	}
+	request.Stop = s.Options.Stop
 	lock, err := nodes.TakeLock(ctx, s.nodes(), s.Spec.NodeNames(), request)
 	if err != nil {
 		return &engine.Result{}, fmt.Errorf("%w (nothing was changed)", err)
@@ -255,7 +261,7 @@ func (s *Session) unfinishedError(res *engine.Result, err error, interrupted boo
 	noStepHadEffect := !res.Touched && len(res.Failed) == 0
 	if res.Plan == nil || noStepHadEffect {
 		if interrupted {
-			err = errors.New("interrupted: nothing was changed")
+			err = errInterruptedEarly
 		}
 		return fmt.Errorf("%w (record of the run: %s)", err, record)
 	}

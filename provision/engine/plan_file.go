@@ -98,16 +98,15 @@ func (p *Plan) Matches(saved *Plan) bool {
 		return false
 	}
 	return slices.EqualFunc(p.Changes(Create, Update, Forbidden), saved.Changes(Create, Update, Forbidden), func(now, old Change) bool {
-		hasNewImpact := slices.ContainsFunc(now.Impacts, func(i Impact) bool { return !i.isAmong(old.Impacts) })
+		hasNewImpact := slices.ContainsFunc(now.Impacts, impactsOf(old).lacks)
 		return sameChange(now, old) && (saved.Version == 0 || !hasNewImpact)
 	})
 }
 
 func sameChange(now, saved Change) bool {
-	sameObject := now.Step == saved.Step && now.Node == saved.Node && now.Path == saved.Path
 	sameAction := now.Action == saved.Action && now.Risk == saved.Risk
 	sameResult := now.To == saved.To || now.ToOfProgram
 	sameSettings := now.Settings == saved.Settings || saved.Settings == ""
 	sameStart := now.From == saved.From
-	return sameObject && sameAction && sameStart && sameResult && sameSettings
+	return now.hasSameObject(saved) && sameAction && sameStart && sameResult && sameSettings
 }
