@@ -247,16 +247,19 @@ func (p *seededPlay) play() (end string) {
 	if end == endRefused {
 		if overridden := p.checkWayOn(o); len(overridden) > 0 {
 			p.accepted = overridden
-			if o := p.change(); o.code != operation.ExitPreflight && endOfSeed(o) != endRefused {
-				end = endAccepted
-			}
+			end = endOfSeed(p.change())
 		}
 	}
 
 	for _, harm := range p.harms() {
 		p.t.Errorf("harm: %s", harm)
 	}
-	if end == endAccepted && !p.hasAnyHarm() {
+	switch {
+	case p.accepted == nil:
+	case p.hasAnyHarm():
+		return endAccepted
+	case end == endApplied: // a run that has stopped early does not show what the change would do
+		p.t.Logf("no harm with --accept %v:\n%s", slices.Sorted(maps.Keys(p.accepted)), p.seededCase)
 		return endNeedless
 	}
 	return end
