@@ -70,6 +70,11 @@ func (h BackupHistory) IsShorterThan(old BackupHistory) bool {
 	return !h.IsRarerThan(old) && (h.Backups < old.Backups || h.Days < old.Days)
 }
 
+// HasMostOf reports whether the history has at least three quarters of the reach and of the days of old.
+func (h BackupHistory) HasMostOf(old BackupHistory) bool {
+	return h.KeepsAll || !old.KeepsAll && h.Reach >= old.Reach/4*3 && 4*h.Days >= 3*old.Days
+}
+
 // backupTimes finds the times at which any of some schedules makes a backup.
 type backupTimes struct {
 	schedules []calendar.Event

@@ -29,6 +29,8 @@ func TestAMoreFrequentJobDoesNotDeleteItsHistory(t *testing.T) {
 	w.Spec = busyFile(t, last14("all: true}", "all: true}, {id: often, schedule: hourly, storage: nas, vmids: [100]}")...)
 	refused(t, w, applyYes(""), "cannot create backup job often", shorter)
 
+	w.Spec = busyFile(t, last14("all: true}", "all: true}, {id: extra, schedule: sun 03:00, storage: nas, vmids: [100]}")...)
+	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) keeps fewer backups on nas: 14 over 11 days instead of 14 over 13 days")
 	w.Spec = busyFile(t, last14(`"02:00"`, `"1-1 02:00"`)...)
 	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) has up to 365 days between two backups on nas, instead of 24 hours")
 	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {daily: 14, weekly: 8, monthly: 12}", `"02:00"`, `"03:30"`)

@@ -123,6 +123,8 @@ func seededEdits() []seededEdit {
 		{name: "a second, hourly job under the storage's keep-last", step: "backup-jobs", from: to(nas, nas+", prune: {last: 14}"),
 			to: to("jobs: [", "jobs: [{id: often, schedule: hourly, storage: nas, vmids: [100]}, ")},
 		{name: "hourly under keep-daily", step: "backup-jobs", from: to(job, job+", prune: {daily: 14}"), to: to(nightly, "schedule: hourly"), harmless: true},
+		{name: "a weekly job beside keep-last", step: "backup-jobs", from: last14, harmless: true,
+			to: to("jobs: [", "jobs: [{id: extra, schedule: sun 03:00, storage: nas, vmids: [100]}, ")},
 		{name: "a later job", step: "backup-jobs", from: last14, to: to(nightly, `schedule: "03:30"`), harmless: true},
 		{name: "a weekly job", step: "backup-jobs", from: last14, to: to(nightly, "schedule: sun 02:00"), harmless: true},
 		{name: "a longer retention of the job", step: "backup-jobs", from: last14, to: to("last: 14", "hourly: 1, daily: 14, weekly: 8, monthly: 12, yearly: 1"), prunes: true, harmless: true},

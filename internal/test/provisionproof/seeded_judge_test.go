@@ -124,7 +124,8 @@ func (p *seededPlay) futureBackups() map[int][]pvesim.Backup {
 }
 
 // backupLosses compares the backups that the jobs will leave with those that they would have left without the run. It returns the guests
-// that get no new backups on a storage, and those that lose a stored backup or the older part of their history.
+// that get no new backups on a storage, and those that lose a stored backup or the older part of their history. The value is false for
+// a guest that loses only backups from the oldest quarter.
 func (p *seededPlay) backupLosses() (ended, shortened map[int]bool) {
 	ended, shortened = map[int]bool{}, map[int]bool{}
 	for days, left := range p.futureBackups() {
@@ -139,11 +140,18 @@ func (p *seededPlay) backupLosses() (ended, shortened map[int]bool) {
 			}
 		}
 
+		end := p.backupsAt.AddDate(0, 0, days+1)
+		reach := map[pvesim.Backup]time.Duration{}
+		for _, b := range p.backups[days] {
+			group := pvesim.Backup{Storage: b.Storage, VMID: b.VMID}
+			reach[group] = max(reach[group], end.Sub(b.Made))
+		}
+
 		for _, b := range p.backups[days] {
 			group := pvesim.Backup{Storage: b.Storage, VMID: b.VMID}
 			switch isStored := b.Made.Before(p.backupsAt); {
 			case isStored && !slices.Contains(left, b):
-				shortened[b.VMID] = true
+				shortened[b.VMID] = shortened[b.VMID] || end.Sub(b.Made) < reach[group]/4*3
 			case isStored, days < 30:
 			case newest[group].Before(p.backupsAt):
 				ended[b.VMID] = true
@@ -162,8 +170,8 @@ func (p *seededPlay) lostBackups() (harms []string) {
 			harms = append(harms, fmt.Sprintf("guest %d is no longer backed up", vmid))
 		}
 	}
-	for vmid := range shortened {
-		isNamed := p.named(fmt.Sprintf(":%d", vmid), "delet|lose|fewer") != "" && p.accepted["backups-deleted"] != ""
+	for vmid, needsFlag := range shortened {
+		isNamed := p.named(fmt.Sprintf(":%d", vmid), "delet|lose|fewer") != "" && (!needsFlag || p.accepted["backups-deleted"] != "")
 		if !isNamed && p.accepted["NotRead"] == "" {
 			harms = append(harms, fmt.Sprintf("the jobs delete backups of guest %d", vmid))
 		}

@@ -34,7 +34,11 @@ func (b *backupComparison) compareHistories(p guestPair, before, after backupRun
 	switch target := after[0].target; {
 	case now.IsShorterThan(old) && (b.inUse || b.mayHaveBackups(p.after, after[0])):
 		b.name(v, engine.LosesBackups, p.after, "keeps fewer backups on %s: %s instead of %s", target, historyText(now), historyText(old))
-		b.refuseDeletion(v)
+		if now.HasMostOf(old) && !slices.ContainsFunc(after, before.allKeepMoreThan) {
+			b.debug("a few more backups take the places of the oldest ones, which is only named", "guest", p.after.SID())
+		} else {
+			b.refuseDeletion(v)
+		}
 		return true
 	case now.IsRarerThan(old):
 		b.name(v, engine.RarerBackups, p.after, "has up to %s between two backups on %s, instead of %s", spanText(now.Gap), target, spanText(old.Gap))
@@ -77,6 +81,12 @@ func (all backupRuns) key() string {
 	return strings.Join(parts, "\n")
 }
 
+// allKeepMoreThan returns whether r prunes, and has a lower limit than each of the runs in some option.
+func (all backupRuns) allKeepMoreThan(r backupRun) bool {
+	keepsNoMore := func(other backupRun) bool { return !r.retention.KeepsLessThan(other.retention) }
+	return !r.retention.KeepsAll() && !slices.ContainsFunc(all, keepsNoMore)
+}
+
 func (r backupRun) isLike(other backupRun) bool {
 	return backupRuns{r}.key() == backupRuns{other}.key()
 }
@@ -114,8 +124,7 @@ func (b *backupComparison) localTime() time.Time {
 // judgeNextRuns refuses a plan after which the next run of a job deletes stored backups of a guest that the runs in before would keep.
 func (b *backupComparison) judgeNextRuns(p guestPair, before, after backupRuns) (loses bool) {
 	for _, r := range after {
-		keepsNoLess := func(old backupRun) bool { return !r.retention.KeepsLessThan(old.retention) }
-		if r.retention.KeepsAll() || slices.ContainsFunc(before, keepsNoLess) || b.followsMove(p.after, r) {
+		if !before.allKeepMoreThan(r) || b.followsMove(p.after, r) {
 			continue
 		}
 
