@@ -90,7 +90,7 @@ func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place stri
 	}
 	for _, s := range all {
 		isOwnCeph := s.Type == "rbd" && s.Rest["monhost"] == "" // monhost names the monitors of an external Ceph
-		takesImages := !s.Disabled.V && slices.Contains(s.Content, "images")
+		takesImages := !s.Disabled.V && s.Allows(pve.VMDisks)
 		isFirstByName := id == "" || s.ID < id
 		if isOwnCeph && takesImages && isFirstByName {
 			id = s.ID

@@ -15,7 +15,8 @@ type haRules struct {
 	nodes    map[string]*pve.HARule
 	together map[string][]string
 	apart    map[string][]string
-	negative []*pve.HARule // the negative affinity rules from which apart was built
+	negative []*pve.HARule          // the negative affinity rules from which apart was built
+	unlisted map[string]*pve.HARule // a rule of a later release, whose effect is unknown
 	// ambiguous is true if two affinity groups share a resource and have different node rules. Which rule the HA manager applies then
 	// depends on the order of a Perl hash.
 	ambiguous bool
@@ -29,7 +30,7 @@ type affinityGroup struct {
 
 // sortedRules are the enabled rules by their kind.
 type sortedRules struct {
-	node, positive, negative []*pve.HARule
+	node, positive, negative, unlisted []*pve.HARule
 }
 
 // compileRules drops the conflicting rules as the HA manager does, and indexes the others by resource. nodes are all nodes of the cluster.
@@ -49,6 +50,12 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 	}
 	for _, r := range rules.negative {
 		relate(c.apart, r.Resources, r.Resources)
+	}
+	c.unlisted = map[string]*pve.HARule{}
+	for _, r := range rules.unlisted {
+		for _, sid := range r.Resources {
+			c.unlisted[sid] = r
+		}
 	}
 
 	// The resources of a group stay together, so each inherits the negative affinities and the node rule of the others.
@@ -101,10 +108,12 @@ func sortRules(all []pve.HARule, nodes []string) (rules sortedRules) {
 			rules.node = append(rules.node, inverted(*r, nodes))
 		case r.Type == "node-affinity":
 			rules.node = append(rules.node, r)
-		case r.Affinity == "positive":
+		case r.Type == "resource-affinity" && r.Affinity == "positive":
 			rules.positive = append(rules.positive, r)
-		case r.Affinity == "negative":
+		case r.Type == "resource-affinity" && r.Affinity == "negative":
 			rules.negative = append(rules.negative, r)
+		default:
+			rules.unlisted = append(rules.unlisted, r)
 		}
 	}
 	return rules

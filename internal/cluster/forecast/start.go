@@ -188,6 +188,10 @@ func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 			Fix:  "read `journalctl -u watchdog-mux` on " + t.Name + ", and start it"})
 	}
 
+	if rule := r.rules.unlisted[v.SID]; rule != nil {
+		a.add(unknownIssue(fmt.Sprintf("the HA rule %s is of a kind that Quorate does not know (%s)", rule.Name, rule.Type)))
+	}
+
 	for _, n := range needs.Needs {
 		a.immovable = a.immovable || n.PreventsMigration()
 		switch n.Kind {
@@ -230,7 +234,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	node := a.on.Name
 	storage, configured := r.Failover.Storages[name]
 	available, reported := r.available[storageKey{name, node}]
-	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared() && !r.copiesDisks
+	isLocalDisk := n.Kind == pve.NeedVolume && !r.isShared(storage) && !r.copiesDisks
 	canBeReplicated := storage.Type == "zfspool" && !n.NoReplicate
 	content := contentTypeOf(v.guest, n)
 	cephFails := func() bool { return !r.Ceph.Runs() || r.Ceph.BlockedPGs() > 0 }
@@ -242,7 +246,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 		a.add(Issue{Code: cluster.StorageMissing, outcome: StaysOff, blocksRelocation: true,
 			Text: fmt.Sprintf("storage %s (%s) is not enabled on %s", name, n.Key, node),
 			Fix:  "enable the storage on " + node + ", or limit the guest to the nodes that have it with an HA rule"})
-	case len(storage.Content) > 0 && content != "" && !slices.Contains(storage.Content, content):
+	case len(storage.Content) > 0 && content != "" && !pve.Content(storage.Content).MayAllow(content):
 		a.add(Issue{Code: cluster.StorageMissing, outcome: StaysOff, blocksRelocation: true,
 			Text: fmt.Sprintf("storage %s (%s) does not allow the content type %s", name, n.Key, content),
 			Fix:  "add " + content + " to the content types of the storage"})
@@ -264,17 +268,26 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	}
 }
 
+// isShared also asks the reports of the nodes. Proxmox VE takes some types as shared although storage.cfg does not say so, and a release
+// can add one.
+func (r *failover) isShared(storage pve.Storage) bool {
+	if storage.IsShared() || storage.IsOnLocalDisks() {
+		return storage.IsShared()
+	}
+	return slices.ContainsFunc(r.Storages, func(v cluster.Storage) bool { return v.Name == storage.ID && v.Shared })
+}
+
 // contentTypeOf returns the content type that Proxmox VE checks when it starts a guest with a volume or file, or "".
 func contentTypeOf(g pve.Guest, n pve.Need) string {
 	switch {
 	case n.Kind == pve.NeedFile && strings.Contains(n.Name, ":iso/"):
 		return "iso"
-	case n.Kind != pve.NeedVolume:
+	case n.Kind != pve.NeedVolume, n.Key == "vmstate": // only drives are checked
 		return ""
 	case g.Kind == pve.KindContainer && !strings.Contains(n.Name, "subvol-"): // pve-container mounts a subvolume without that check
-		return "rootdir"
+		return pve.ContainerDisks
 	case g.Kind == pve.KindVM:
-		return "images"
+		return pve.VMDisks
 	}
 	return ""
 }
