@@ -63,6 +63,15 @@ type CephDaemon struct {
 	Quorum  Bool   `json:"quorum"` // of a monitor
 	Version Text   `json:"ceph_version_short" allow:"wrong"`
 	Addr    Text   `json:"addr" allow:"null"` // of a monitor: 10.0.0.1:6789/0; only the IP address if Ceph does not answer
+
+	LongVersion Text `json:"ceph_version" allow:"wrong"` // ceph version 21.2.0 (COMMIT) umbrella (stable)
+}
+
+// Release returns the name of the daemon's release, or "".
+func (d CephDaemon) Release() string {
+	_, afterCommit, _ := strings.Cut(string(d.LongVersion), ") ")
+	name, _, _ := strings.Cut(afterCommit, " ")
+	return name
 }
 
 // UnmarshalJSON refuses wrong values.

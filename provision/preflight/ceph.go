@@ -17,11 +17,15 @@ func cephVersion(r *run) {
 	const at = "spec.ceph.release"
 	c := r.spec.Ceph
 	major := r.spec.PVE.Major
-	newest := spec.NewestCeph(major)
+	usual := spec.DefaultCeph(major)
 	all := spec.CephReleases()
-	use := "write release: " + newest.Name
+	use := "write release: " + usual.Name
 
 	i := slices.IndexFunc(all, func(release spec.CephRelease) bool { return release.Name == c.Release })
+	if _, isLater := spec.LaterCeph(c.Release); isLater {
+		r.add(Warning, at, "check the name with `pveceph help install` on a node", "Ceph %s is newer than this quorate, and not tested with it", c.Release)
+		return
+	}
 	if i < 0 {
 		r.add(Error, at, use, "there is no Ceph release %q", c.Release)
 		return
@@ -36,7 +40,7 @@ func cephVersion(r *run) {
 		r.add(Error, at, use, "the support for Ceph %s ended on %s, and Proxmox VE %d has no packages for it", c.Release, end, major)
 	case !supported:
 		r.add(Error, at, use, "Proxmox VE %d has no packages for Ceph %s", major, c.Release)
-	case ended && c.Release == newest.Name:
+	case ended && c.Release == usual.Name:
 		r.add(Warning, at, "plan the upgrade to the next major release of Proxmox VE", "the support for Ceph %s ended on %s, and Proxmox VE %d has no newer release", c.Release, end, major)
 	case ended:
 		r.add(Error, at, use, "the support for Ceph %s ended on %s", c.Release, end)

@@ -137,7 +137,7 @@ func (p storagePlan) fault(node, id, content string) storageFault {
 		return storageFault{fmt.Sprintf("storage %s is only for %s, not for %s", id, strings.Join(s.Nodes, ", "), node), p.adviceForNode(node, s)}
 	case p.lacksLocation(node, s):
 		return storageFault{fmt.Sprintf("%s does not have %s of storage %s (%s)", node, s.Location(), id, s.Type), "create it by hand on " + node + p.otherChoices(node, content)}
-	case !slices.Contains(s.Content, content):
+	case !s.Allows(content):
 		return storageFault{fmt.Sprintf("storage %s does not have the content type %s", id, content), p.adviceForContent(node, s, content)}
 	}
 	return storageFault{}
@@ -180,7 +180,7 @@ func (p storagePlan) adviceForContent(node string, s pve.Storage, content string
 	// Only a storage with a file system can have each content type.
 	hasFiles := slices.Contains([]string{"dir", "btrfs", "nfs", "cifs", "glusterfs"}, s.Type)
 	isPossible := hasFiles || (s.Type == spec.StorageCephFS && content != "images")
-	if content == "images" && slices.Contains(s.Content, "rootdir") {
+	if content == pve.VMDisks && pve.Content(s.Content).MayHoldGuests() {
 		isPossible = true
 	}
 
@@ -211,7 +211,7 @@ func (p storagePlan) otherChoices(node, content string) string {
 // usable returns the sorted IDs of the storages that a node can use for a content type.
 func (p storagePlan) usable(node, content string) (ids []string) {
 	for _, id := range slices.Sorted(maps.Keys(p.all)) {
-		if p.canUse(node, p.all[id]) && slices.Contains(p.all[id].Content, content) {
+		if p.canUse(node, p.all[id]) && p.all[id].Allows(content) {
 			ids = append(ids, id)
 		}
 	}

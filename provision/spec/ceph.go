@@ -85,8 +85,8 @@ type Storage struct {
 	ID string `yaml:"id" need:"yes" form:"storage"`
 	// Type of the storage. It cannot be changed later.
 	Type string `yaml:"type" need:"yes" enum:"rbd,cephfs,pbs,nfs,dir"`
-	// Content types: images, rootdir, iso, vztmpl, backup, snippets, import. The default depends on the type:
-	// rbd has images and rootdir; cephfs has backup, iso and vztmpl; pbs has backup.
+	// Content types: images, rootdir, iso, vztmpl, backup, snippets, import; since Proxmox VE 9.3 also vm-vol, vm-state
+	// and ct-vol. The default depends on the type: rbd has images and rootdir; cephfs has backup, iso and vztmpl; pbs has backup.
 	Content []string `yaml:"content" form:"word"`
 	// Nodes that use the storage. Default: all nodes.
 	Nodes []string `yaml:"nodes" form:"host"`

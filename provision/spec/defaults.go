@@ -20,7 +20,7 @@ func (c *Cluster) addDerivedDefaults() {
 	}
 
 	if ceph := &s.Ceph; c.inFile("spec.ceph") {
-		setIfZero(&ceph.Release, NewestCeph(cmp.Or(s.PVE.Major, 9)).Name)
+		setIfZero(&ceph.Release, DefaultCeph(cmp.Or(s.PVE.Major, 9)).Name)
 		if len(ceph.Monitors) == 0 {
 			for _, n := range s.Nodes[:min(3, len(s.Nodes))] {
 				ceph.Monitors = append(ceph.Monitors, n.Name)

@@ -48,8 +48,8 @@ func (i *importer) ceph() {
 func (i *importer) cephRelease() string {
 	var names []string
 	for _, d := range i.inventory.Ceph.Mons.Or(nil) {
-		if r, ok := CephReleaseOf(string(d.Version)); ok && !slices.Contains(names, r.Name) {
-			names = append(names, r.Name)
+		if name := ReleaseOfDaemon(d); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
 	switch len(names) {

@@ -24,6 +24,11 @@ func (i *importer) storages() {
 		}
 
 		s := Storage{ID: f.ID, Type: f.Type, Content: slices.Sorted(slices.Values(f.Content)), Prune: toPrune(f.Prune)}
+		// A content type of a later release must not cost the file the whole storage.
+		unlisted := pve.Content(f.Content).Unlisted()
+		if len(unlisted) < len(s.Content) {
+			s.Content = slices.DeleteFunc(s.Content, func(word string) bool { return slices.Contains(unlisted, word) })
+		}
 		// Proxmox VE keeps the names of removed nodes in the node list of a storage.
 		isRemoved := func(node string) bool { return !slices.Contains(i.c.NodeNames(), node) }
 		s.Nodes = slices.DeleteFunc(slices.Sorted(slices.Values(f.Nodes)), isRemoved)
@@ -70,6 +75,9 @@ func (i *importer) storages() {
 		}
 		i.c.Spec.Storage = append(i.c.Spec.Storage, s)
 
+		if unlisted != nil {
+			i.omit("content types of storage %s: %s", f.ID, strings.Join(unlisted, ", "))
+		}
 		if f.Disabled.V {
 			i.omit("storage %s: it is in the file, but it stays disabled", f.ID)
 		}

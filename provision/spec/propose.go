@@ -45,7 +45,7 @@ type Machine struct {
 func Propose(cluster string, password Secret, machines []Machine) ([]byte, error) {
 	p := &proposal{Cluster: cluster, Password: fmt.Sprintf("{%s: %q}", password.kind, password.place)}
 	p.Major, _ = machines[0].Version.Numbers()
-	p.Release = NewestCeph(p.Major).Name
+	p.Release = DefaultCeph(p.Major).Name
 	for _, m := range machines {
 		if r, installed := CephReleaseOf(m.Ceph); installed {
 			p.Release = r.Name

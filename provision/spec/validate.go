@@ -251,7 +251,7 @@ var storageTypes = map[string]storageType{
 	StorageRBD: {
 		need:           []string{"pool"},
 		optional:       []string{"krbd"},
-		content:        []string{"images", "rootdir"},
+		content:        []string{"images", "rootdir", "vm-vol", "vm-state", "ct-vol"},
 		defaultContent: []string{"images", "rootdir"},
 	},
 	StorageCephFS: {
@@ -269,12 +269,12 @@ var storageTypes = map[string]storageType{
 	StorageNFS: {
 		need:     []string{"server", "export"},
 		optional: []string{"options", "prune"},
-		content:  []string{"images", "rootdir", "backup", "iso", "vztmpl", "snippets", "import"},
+		content:  []string{"images", "rootdir", "vm-vol", "vm-state", "ct-vol", "backup", "iso", "vztmpl", "snippets", "import"},
 	},
 	StorageDir: {
 		need:     []string{"path"},
 		optional: []string{"shared", "prune"},
-		content:  []string{"images", "rootdir", "backup", "iso", "vztmpl", "snippets", "import"},
+		content:  []string{"images", "rootdir", "vm-vol", "vm-state", "ct-vol", "backup", "iso", "vztmpl", "snippets", "import"},
 	},
 }
 
@@ -320,7 +320,7 @@ func (v *validator) requireStorage(path, id, content string) {
 	if !inFile || slices.Contains(installerStorages, id) || isBackupOnRBD {
 		return
 	}
-	v.require(slices.Contains(s.Content, content), path, "use a storage with the content type "+content, "storage %s does not support %s, only %s", id, content, strings.Join(s.Content, ", "))
+	v.require(pve.Content(s.Content).Allows(content), path, "use a storage with the content type "+content, "storage %s does not support %s, only %s", id, content, strings.Join(s.Content, ", "))
 }
 
 // installerStorages are the storages that the installer of Proxmox VE creates.

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,11 +36,14 @@ func chooseCeph(o *op.Op) (cephChoice, error) {
 		return chooseFromPackages(o)
 	}
 
-	var versions []string
+	var found []string
 	for _, d := range monitors {
-		versions = append(versions, string(d.Version))
+		if d.Version != "" {
+			found = append(found, cmp.Or(spec.ReleaseOfDaemon(d), releaseOf(string(d.Version))))
+		}
 	}
-	found := releasesOf(versions)
+	slices.Sort(found)
+	found = slices.Compact(found)
 
 	choice := cephChoice{release: strings.Join(found, " and "), running: true}
 	switch {
@@ -100,5 +104,6 @@ func releasesOf(versions []string) []string {
 }
 
 func isRelease(name string) bool {
-	return slices.ContainsFunc(spec.CephReleases(), func(r spec.CephRelease) bool { return r.Name == name })
+	_, isLater := spec.LaterCeph(name)
+	return isLater || slices.ContainsFunc(spec.CephReleases(), func(r spec.CephRelease) bool { return r.Name == name })
 }

@@ -96,7 +96,7 @@ func editStorage(e *op.Env, s *pve.Storage, want spec.Storage, at string) {
 	s.ID = want.ID
 	s.Type = want.Type
 	given := givenIn(e, at, isNew)
-	setIf(given(want.Content, "content"), &s.Content, mergeList(e, s.Content, want.Content...))
+	setIf(given(want.Content, "content"), &s.Content, pve.Content(mergeList(e, s.Content, want.Content...)).Stored())
 
 	// An existing storage without a list of nodes is enabled on all nodes. Giving it a list would remove it from the nodes that are not in
 	// the list, so that is done only with --prune.
