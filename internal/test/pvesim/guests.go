@@ -556,7 +556,7 @@ func (q *call) checkDisks(conf map[string]string) {
 		}
 		s := q.own().find(storages, store)
 		refuseIf(s == nil, 500, "storage '%s' does not exist", store)
-		holds := slices.Contains(s.list("content"), "images") || strings.Contains(value, "media=cdrom")
+		holds := slices.Contains(s.list("content"), "images") || slices.Contains(s.list("content"), "vm-vol") || strings.Contains(value, "media=cdrom")
 		invalidIf(!holds, "storage", "storage '%s' does not support vm images", store)
 	}
 }
