@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -22,6 +23,7 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/promtext"
@@ -150,7 +152,17 @@ func checkAPICertificate(ctx context.Context, address string) []Item {
 	if err != nil {
 		return nil
 	}
-	return []Item{expiry("certificate of the API", c.NotAfter, renewal(c))}
+	return []Item{certificateItem(c)}
+}
+
+// certificateItem returns the item for the certificate of a node. A short-lived one is always near its end, so it fails only when its
+// renewal is overdue.
+func certificateItem(c *x509.Certificate) Item {
+	const name = "certificate of the API"
+	if time.Now().Before(pve.RenewalOverdueAt(c.NotBefore, c.NotAfter)) {
+		return Item{name, OK, "valid until " + c.NotAfter.Format(time.DateOnly), ""}
+	}
+	return expiry(name, c.NotAfter, renewal(c))
 }
 
 // expiry returns the item for a certificate or token. It is failed if less than renewBefore remains.

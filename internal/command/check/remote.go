@@ -67,18 +67,27 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 	if choice < 0 {
 		return append(items, unreadCollectors(m)...)
 	}
-	items = slices.Concat(items, checkCoverage(views), checkStandalone(views))
+	items = slices.Concat(items, checkTrustedCAs(views), checkCoverage(views), checkStandalone(views))
 
 	api := views[choice].Client
 	if err := remote.CheckRights(ctx, api); err != nil {
 		return append(items, remoteFailure(rightsItem, err))
 	}
 	items = append(items, checkHiddenPaths(ctx, api))
-	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {
-		const repair = "pveum user token modify USER NAME --expire 0; pveum user modify USER --expire 0   # on a node"
-		items = append(items, expiry("API token", until, repair))
+	return slices.Concat(items, checkRemoteToken(ctx, api), remoteCollectors(ctx, m))
+}
+
+// checkTrustedCAs warns if a CA of --pve.ca-file ends within a month. Proxmox VE 9.3 renews the cluster's CA, but not a copy of it.
+func checkTrustedCAs(views []remote.View) []Item {
+	const warnBefore = 30 * 24 * time.Hour
+	for _, v := range views {
+		if end := v.Client.TrustedCAEnd(); !end.IsZero() && time.Until(end) < warnBefore {
+			found := "the CA of " + v.Client.Address() + " expires on " + end.Format(time.DateOnly)
+			repair := "copy /etc/pve/pve-root-ca.pem from a node, or your own CA, to the file of --pve.ca-file again, and restart the exporter"
+			return []Item{{"CA file", Warning, found, repair}}
+		}
 	}
-	return append(items, remoteCollectors(ctx, m)...)
+	return nil
 }
 
 // withRemoteAdvice replaces the advice in the items about the running exporter, which is for a node.

@@ -34,13 +34,17 @@ func remoteProgram(t *testing.T, notAfter time.Time, listen string) exporter.Pro
 // simulateRemote is remoteProgram, and also returns the simulated node.
 func simulateRemote(t *testing.T, notAfter time.Time, listen string) (*pvesim.Cluster, exporter.Program) {
 	t.Helper()
-	sim, err := pvesim.New(pvesim.Options{Nodes: 1, Standalone: true})
+	return simulateRemoteWithCA(t, testkit.NewCA(t), notAfter, listen)
+}
+
+func simulateRemoteWithCA(t *testing.T, ca *testkit.CA, notAfter time.Time, listen string) (*pvesim.Cluster, exporter.Program) {
+	t.Helper()
+	sim, err := pvesim.New(pvesim.Options{Nodes: 1, Standalone: true, Start: time.Now()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(sim.Close)
 
-	ca := testkit.NewCA(t)
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: sim.Node(1).Addr()})
 	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	api := httptest.NewUnstartedServer(proxy)
