@@ -112,11 +112,12 @@ func (s snapshot) isUnchangedCore(r rule) bool {
 	return signature(r.Query) == signature(want)
 }
 
-// compareCore reports core alerts that are loaded twice, differ, or are missing. In a copy, only the first is a fault.
+// compareCore reports core alerts that are loaded twice, differ, or are missing. In a copy, only the first is a fault, and
+// a copy of an earlier release than the exporters is a warning.
 func (s snapshot) compareCore() []check.Item {
 	const name = "rules"
 	loaded := byName(s.rules)
-	var different, filesOfDoubles []string
+	var different, missing, filesOfDoubles []string
 	for _, r := range s.rules {
 		if !s.isUnchangedCore(r) {
 			different = append(different, r.Name)
@@ -127,7 +128,7 @@ func (s snapshot) compareCore() []check.Item {
 	}
 	for _, r := range s.core.shipped {
 		if loaded[r.Name] == nil {
-			different = append(different, r.Name)
+			missing = append(missing, r.Name)
 		}
 	}
 
@@ -135,23 +136,62 @@ func (s snapshot) compareCore() []check.Item {
 	switch {
 	case filesOfDoubles != nil:
 		return []check.Item{failed(name, "core alerts are loaded twice, from "+list(filesOfDoubles), "remove one copy from rule_files, and reload Prometheus")}
-	case different == nil:
+	case s.core.isCopy && s.isCoreOlderThanExporters():
+		return []check.Item{warning(name, "core.yaml is older than the exporter"+namesAfter(", and lacks ", missing),
+			"replace it by core.yaml of the exporter's release, and reload Prometheus; if you have edited it, first read docs/upgrade.md")}
+	case different == nil && missing == nil:
 		return []check.Item{good(name, found)}
+	case s.core.isCopy && different == nil:
+		return []check.Item{good(name, found+namesAfter("; removed: ", missing))}
 	case s.core.isCopy:
-		return []check.Item{good(name, found+"; changed, removed or from another version: "+list(different))}
+		return []check.Item{good(name, found+"; changed: "+list(different)+namesAfter("; removed: ", missing))}
 	}
-	return []check.Item{failed(name, "from an older or newer version of Quorate, or edited: "+list(different),
+	return []check.Item{failed(name, "from an older or newer version of Quorate, or edited: "+list(slices.Concat(different, missing)),
 		"run `quorate bundle write` again with the newest version, and reload Prometheus")}
+}
+
+// namesAfter returns a text and all names, or "" without names.
+func namesAfter(text string, names []string) string {
+	if names == nil {
+		return ""
+	}
+	return text + strings.Join(distinct(names), ", ")
+}
+
+// isCoreOlderThanExporters reports whether each exporter has a later CoreMetricsVersion than the loaded core asks for. While one has not,
+// a newer core would not work with it.
+func (s snapshot) isCoreOlderThanExporters() bool {
+	version, isStated := s.statedCoreVersion()
+	if !isStated && s.coreReadsJudgements() {
+		return false // the user has deleted the alert that states the version
+	}
+
+	hasExporter := false
+	for _, t := range s.targets {
+		if t.isMain() && t.isExporter {
+			hasExporter = true
+			if t.coreVersion <= version {
+				return false
+			}
+		}
+	}
+	return hasExporter
+}
+
+// coreReadsJudgements reports whether the loaded core is of a release whose exporters have a CoreMetricsVersion.
+func (s snapshot) coreReadsJudgements() bool {
+	readsNewMetrics := regexp.MustCompile(metricname.CoreMetricsVersion + `|quorate_(node|guest|osd)_down\b`)
+	return slices.ContainsFunc(s.rules, func(r rule) bool { return readsNewMetrics.MatchString(r.Query) })
 }
 
 // checkExporterVersions fails for the exporters that are older than the loaded core. An older core works with each exporter.
 func (s snapshot) checkExporterVersions() []check.Item {
-	readsNewMetrics := regexp.MustCompile(metricname.CoreMetricsVersion + `|quorate_(node|guest|osd)_down\b`)
-	if s.core == nil || !slices.ContainsFunc(s.rules, func(r rule) bool { return readsNewMetrics.MatchString(r.Query) }) {
+	if s.core == nil || !s.coreReadsJudgements() {
 		return nil
 	}
 
-	needed := s.neededCoreVersion()
+	stated, _ := s.statedCoreVersion()
+	needed := max(stated, 1)
 	old := s.targetNames(func(t target) bool { return t.isMain() && t.isExporter && t.coreVersion < needed })
 	if old == nil {
 		return nil
@@ -160,16 +200,19 @@ func (s snapshot) checkExporterVersions() []check.Item {
 		"upgrade these exporters to the release of core.yaml, and restart them")}
 }
 
-// neededCoreVersion returns the limit in the loaded alert QuorateExporterTooOld. If the user has deleted that alert, it returns the first version.
-func (s snapshot) neededCoreVersion() int {
+// statedCoreVersion returns the limit in the loaded alert QuorateExporterTooOld. In its first release, that alert has no number.
+func (s snapshot) statedCoreVersion() (version int, isStated bool) {
 	limit := regexp.MustCompile(metricname.CoreMetricsVersion + `[^)]*\) >= (\d{1,9})`)
 	for _, r := range s.rules {
 		if found := limit.FindStringSubmatch(r.Query); found != nil {
-			version, _ := strconv.Atoi(found[1]) // the pattern allows only digits
-			return version
+			version, _ = strconv.Atoi(found[1]) // the pattern allows only digits
+			return version, true
 		}
 	}
-	return 1
+	if slices.ContainsFunc(s.rules, func(r rule) bool { return strings.Contains(r.Query, metricname.CoreMetricsVersion) }) {
+		return 1, true
+	}
+	return 0, false
 }
 
 // checkLoneTargets fails for a node that has a job to itself. The core's QuorateDown needs another target of the same job and cluster.
