@@ -82,6 +82,7 @@ func specTrips() []trip {
 		on("CephNetDistinct", "preferred", Warning, "network storage has both Ceph traffic", network("storage", func(n *spec.Network) { n.Priority = 20 })),
 		on("CephAddresses", "missing", Error, "pve3 has no address in network storage", func(s *spec.Spec) { delete(s.Nodes[2].NICs, "storage") }),
 		on("CephVersion", "unknown", Error, `no Ceph release "luminary"`, func(s *spec.Spec) { s.Ceph.Release = "luminary" }),
+		on("CephVersion", "later", Warning, "Ceph vampire is newer than this quorate", func(s *spec.Spec) { s.Ceph.Release = "vampire" }),
 		on("CephVersion", "too old for packages", Error, "no packages for Ceph pacific", func(s *spec.Spec) { s.Ceph.Release = "pacific" }),
 		on("CephVersion", "replaced", Error, "the support for Ceph squid ended on 2026-09-19", func(s *spec.Spec) { s.Ceph.Release = "squid" }),
 		on("CephVersion", "newest of 8", Warning, "Proxmox VE 8 has no newer", func(s *spec.Spec) { s.PVE.Major, s.Ceph.Release = 8, "squid" }),

@@ -23,6 +23,8 @@ func TestImportWritesOnlyAReleaseThatTheMonitorsReport(t *testing.T) {
 		release, note string
 	}{
 		{"one is down", monitors("18.2.7", "", "18.2.4"), "reef", ""},
+		{"the newest", monitors("21.2.0"), "umbrella", ""},
+		{"a later one", nodes.Is([]pve.CephDaemon{{Version: "22.2.0", LongVersion: "ceph version 22.2.0 (0a1b) vampire (stable)"}}), "vampire", ""},
 		{"during an upgrade", monitors("18.2.7", "19.2.3"), "", "the monitors run reef and squid"},
 		{"unreadable", nodes.Unknown[[]pve.CephDaemon](errors.New("got timeout")), "", "the daemons of Ceph could not be read: got timeout"},
 	} {
@@ -33,5 +35,11 @@ func TestImportWritesOnlyAReleaseThatTheMonitorsReport(t *testing.T) {
 				t.Errorf("release %q, notes %q; want %q and %q", c.Spec.Ceph.Release, notes, tt.release, tt.note)
 			}
 		})
+	}
+}
+
+func TestTheDefaultReleaseIsThatOfProxmoxVE(t *testing.T) {
+	if eight, nine := DefaultCeph(8).Name, DefaultCeph(9).Name; eight != "squid" || nine != "tentacle" {
+		t.Errorf("got %s for Proxmox VE 8, and %s for 9", eight, nine)
 	}
 }

@@ -245,7 +245,7 @@ type Cephx struct {
 type Exporter struct {
 	// Install and start the exporter on every node, with an API token and a Ceph user, as `quorate setup` does.
 	Install bool `yaml:"install"`
-	// Debian package (.deb) on this machine to install. Without it, apply copies its own program to the nodes.
+	// Debian package (.deb) on this machine to install. Without it, apply copies its own program to the nodes, as a package if a node has that.
 	Package string `yaml:"package"`
 	// Require TLS and a login for the status page and the metrics. Default: true for a new installation; otherwise what the nodes have.
 	// If the exporters are open and no answer is stored, as after an upgrade from 0.13, apply stops until you set it.

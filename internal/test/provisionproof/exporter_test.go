@@ -193,6 +193,10 @@ func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
 		t.Error("pve1 has no copy of the package, so `setup --undo` would keep its exporter")
 	}
 	applied(t, w, "again", 0)
+
+	// The same release, started on a workstation, must not hide the packages behind a copy.
+	program.Path = "/home/me/quorate"
+	applied(t, w, "from a workstation", 0)
 }
 
 func TestAProgramThatDoesNotRunOnTheNodeReplacesNone(t *testing.T) {

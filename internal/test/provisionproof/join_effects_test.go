@@ -90,7 +90,7 @@ func TestJoinOfEqualInstallationsHasNoEffects(t *testing.T) {
 	w := machinesWithStorages(t, installedOnLVM, installedOnLVM, installedOnLVM)
 	for node := 1; node <= 3; node++ {
 		output(t, w, node, "pvesh set /cluster/options --keyboard de")
-		for _, file := range []string{"authkey.pub", "priv/authkey.key", "pve-www.key", "priv/pve-root-ca.srl", "vzdump.cron"} {
+		for _, file := range []string{"cluster-id", "authkey.pub", "priv/authkey.key", "pve-www.key", "priv/pve-root-ca.srl", "vzdump.cron"} {
 			w.Fake.RunCommand(node, "tee /etc/pve/"+file, fmt.Sprintln("# of node", node))
 		}
 	}

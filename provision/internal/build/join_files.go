@@ -98,7 +98,7 @@ func lostOfFile(o *op.Op, member, node, file string) ([]string, error) {
 // isGeneratedFile returns whether a file of /etc/pve is a key or a state that each installation creates by itself.
 func isGeneratedFile(file string) bool {
 	return matchesFile(file,
-		"authkey.pub*", "priv/authkey.key", "pve-www.key", "pve-root-ca.pem", "priv/pve-root-ca.*", "priv/known_hosts*",
+		"cluster-id", "authkey.pub*", "priv/authkey.key", "pve-www.key", "pve-root-ca.pem", "priv/pve-root-ca.*", "priv/known_hosts*",
 		"nodes/*/pve-ssl.*", "nodes/*/ssh_known_hosts", "nodes/*/lrm_status*", "ha/manager_status*", "ha/crm_commands",
 		"sdn/mac-cache.json", "priv/macs.db", "priv/lock", "priv/quorate-lock.json")
 }

@@ -89,7 +89,7 @@ func readExporterInstall(o *op.Op) (want exporterInstall, err error) {
 	if want.security, err = readSecurity(o); err != nil {
 		return want, err
 	}
-	if want.files, err = exporterFiles(o.Env, want.security.choice, prometheus); err != nil {
+	if want.files, err = exporterFiles(o, want.security.choice, prometheus); err != nil {
 		return want, err
 	}
 	want.token, err = knownToken(o)

@@ -30,8 +30,9 @@ func absentFile(kind, path string) nodeFile {
 }
 
 // exporterFiles returns the program or the Debian package, and the configuration of its service.
-func exporterFiles(e *op.Env, access accessChoice, prometheus string) ([]nodeFile, error) {
-	name, deb, program, err := exporterProgram(e)
+func exporterFiles(o *op.Op, access accessChoice, prometheus string) ([]nodeFile, error) {
+	e := o.Env
+	name, deb, program, err := exporterProgram(o)
 	if err != nil {
 		return nil, err
 	}
@@ -93,9 +94,10 @@ func exporterSettings(e *op.Env, access accessChoice, prometheus string) nodeFil
 }
 
 // exporterProgram returns what to install on the nodes. deb is a Debian package, and name is its file name. It is the package that the
-// cluster file names. If the file names none and the running program was installed from a package, that package is rebuilt. Otherwise deb
+// cluster file names. If the file names none and installsPackage is true, the package is built from the running program. Otherwise deb
 // is nil, and program is copied instead.
-func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
+func exporterProgram(o *op.Op) (name string, deb, program []byte, err error) {
+	e := o.Env
 	if file := e.Want().Monitoring.Exporter.Package; file != "" {
 		if deb, err = e.Files.Read(file); err != nil {
 			return "", nil, nil, fmt.Errorf("spec.monitoring.exporter.package: %w", err)
@@ -110,12 +112,37 @@ func exporterProgram(e *op.Env) (name string, deb, program []byte, err error) {
 	if err != nil {
 		return "", nil, nil, err
 	}
-	if p.Path == packagedPath { // the running quorate was installed from the Debian package
+	asPackage, err := installsPackage(o)
+	if err != nil {
+		return "", nil, nil, err
+	}
+	if asPackage {
 		if name, deb, err = p.Package(); err != nil {
-			return "", nil, nil, fmt.Errorf("build the Debian package from the installed program: %w", err)
+			return "", nil, nil, fmt.Errorf("build the Debian package from this program: %w", err)
 		}
 	}
 	return name, deb, p.Data, nil
+}
+
+// installsPackage reports whether the nodes get a Debian package: the cluster file names one, the running program is from one, or the
+// exporter of a node is. A copy in /usr/local/bin would hide that package and each of its upgrades.
+func installsPackage(o *op.Op) (bool, error) {
+	if o.Want().Monitoring.Exporter.Package != "" {
+		return true, nil
+	}
+	p, err := o.Program()
+	if err != nil || p.Path == packagedPath {
+		return err == nil, err
+	}
+
+	packaged, err := op.OnNodes(o, o.Names(), func(o *op.Op, node string) ([]string, error) {
+		found, err := o.Existing(node, packagedPath, unitPath)
+		if !slices.Equal(found, []string{packagedPath}) { // with that unit, the exporter is a copy
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+	return len(packaged) > 0, err
 }
 
 // planExporterFiles plans the files of one node. stop are the commands that stop the exporter before a file is replaced.

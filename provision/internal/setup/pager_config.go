@@ -104,11 +104,11 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 func installedProgram(o *op.Op) (string, error) {
 	m := o.Want().Monitoring
 	if m.Exporter.Install {
-		p, err := o.Program()
+		asPackage, err := installsPackage(o)
 		if err != nil {
 			return "", err
 		}
-		if m.Exporter.Package != "" || p.Path == packagedPath {
+		if asPackage {
 			return packagedPath, nil
 		}
 		return programPath, nil
