@@ -43,6 +43,8 @@ receivers:
     #      {{ template "quorate.color" . }}
     #    title: |-
     #      {{ template "quorate.slack.title" . }}
+    #    title_link: |-
+    #      {{ template "quorate.page" . }}
     #    fallback: |-
     #      {{ template "quorate.slack.title" . }}
     #    text: |-

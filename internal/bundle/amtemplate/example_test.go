@@ -24,6 +24,16 @@ func TestAMessageLinksToThePageOfItsCluster(t *testing.T) {
 	am.wantShort(t, []string{"Status page: https://proxy/lab/\n"}, "mail.text/plain")
 }
 
+// The default link is to the web interface of Alertmanager, which Debian 12's package lacks.
+func TestTheTitleInSlackLinksToTheStatusPage(t *testing.T) {
+	example := string(must(os.ReadFile(examplesDir + "alertmanager.yml")))
+	block, _, _ := strings.Cut(example[strings.Index(example, "    #slack_configs:"):], "\n\n")
+	am := startWithTheExample(t, block, strings.NewReplacer("    #", "    ", "https://hooks.slack.com/services/YOUR/WEBHOOK", "MOCK/slack").Replace(block))
+
+	am.post(t, ofTheCore("critical", "a"))
+	am.want(t, "http://"+must(os.Hostname())+":9921/", "slack.attachments.title_link")
+}
+
 func TestTheRunbookOfAUserIsNoStatusPage(t *testing.T) {
 	am := startWithTheExample(t)
 	own := firing("critical", "a", "A.")
