@@ -44,6 +44,13 @@ func simulateCeph(t *testing.T) (*pvesim.Cluster, PVEConfig) {
 // openCephExporter returns a remote exporter with the collectors pve and ceph.
 func openCephExporter(t *testing.T, api PVEConfig) *collector.Exporter {
 	t.Helper()
+	e, _ := openRemoteExporter(t, api)
+	return e
+}
+
+// openRemoteExporter is openCephExporter, and also returns the sources. Their loops do not run yet.
+func openRemoteExporter(t *testing.T, api PVEConfig) (*collector.Exporter, *Sources) {
+	t.Helper()
 	p := &Program{Sources: Config{PVE: api}, Collectors: map[string]*Switch{}, Clusters: collector.ScopeAll}
 	for _, c := range collector.Specs() {
 		p.Collectors[c.Name] = &Switch{On: c.Name == "pve"}
@@ -70,7 +77,7 @@ func openCephExporter(t *testing.T, api PVEConfig) *collector.Exporter {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return e
+	return e, src
 }
 
 func TestWithATokenCephIsReadThroughAnotherURLIfOneFails(t *testing.T) {

@@ -21,13 +21,14 @@ func TestTheFactsOfANode(t *testing.T) {
 			s.sim.SetZFSPools(2, pvesim.ZFSPool{Name: "rpool", Health: "DEGRADED"})
 			s.sim.SetThinPools(2, pvesim.ThinPool{Group: "pve", Name: "data", MetadataPercent: 83})
 			s.sim.FailService(2, "pve-ha-crm")
-			s.run("systemctl stop chrony")
+			s.run("systemctl stop pvescheduler")
 			s.play(2 * time.Minute)
 
 			want(t, "ZFS", fmt.Sprint(s.ZFSPools.Recent()), "map[pve2:[{rpool degraded}]]")
 			want(t, "thin pools", fmt.Sprint(s.ThinPools.Recent()), "map[pve2:[{pve/data 0.83}]]")
 			want(t, "services", fmt.Sprint(s.Services.Recent()),
-				"map[chrony:map[pve2:stopped] pve-ha-crm:map[pve2:failed] pvescheduler:map[pve2:running] pvestatd:map[]]")
+				"map[chrony:map[pve2:running] pve-ha-crm:map[pve2:failed] pve-notify-worker:map[] pvescheduler:map[pve2:stopped] pvestatd:map[]]")
+			want(t, "requests that need Proxmox VE 9.3", s.requests("apt/update")+s.requests("services/pve-notify-worker/state"), 0)
 		})
 	}
 }
@@ -58,7 +59,7 @@ func TestTheRequestsOfAQuietHour(t *testing.T) {
 		}
 	}
 	want(t, "requests", fmt.Sprint(counts), "map[disks/lvmthin:6 disks/zfs:12 hosts:12 "+
-		"services/chrony/state:6 services/pve-ha-crm/state:12 services/pvescheduler/state:6]")
+		"services/chrony/state:6 services/pve-ha-crm/state:12 services/pve-notify-worker/state:6 services/pvescheduler/state:6]")
 }
 
 // Many people without HA turn its daemons off.

@@ -24,7 +24,7 @@ func TestSharedMemoryIsReadOnlyIfTheHistoryLacksTheCache(t *testing.T) {
 			s.play(15 * time.Minute)
 
 			want(t, "the bytes", fmt.Sprint(s.SharedMemory.Recent()), tt.want)
-			want(t, "requests", s.requests("status"), tt.requests)
+			want(t, "requests", s.requests("status"), tt.requests+1) // one is for the version
 		})
 	}
 }

@@ -1,9 +1,11 @@
 package bootwatch
 
 import (
+	"io/fs"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -55,5 +57,41 @@ func TestADaemonIsDeadFromAFailedRestartUntilItStarts(t *testing.T) {
 		if err != nil || len(v.Daemons) != 1 || v.Daemons[0].Dead != step.dead {
 			t.Errorf("%s: got %+v and error %v, want Dead = %t", step.name, v.Daemons, err, step.dead)
 		}
+	}
+}
+
+// withChrony is a node on which chrony is enabled.
+type withChrony struct{ *node }
+
+func (n withChrony) Open(name string) (fs.File, error) {
+	if strings.HasSuffix(name, ".wants/chrony.service") {
+		return fstest.MapFS{name: {}}.Open(name)
+	}
+	return n.node.Open(name)
+}
+
+func TestAChronyThatStaysStoppedIsDeadIfItIsEnabled(t *testing.T) {
+	for _, isEnabled := range []bool{true, false} {
+		n := newNode(t)
+		if isEnabled {
+			n.config.Root = withChrony{n}
+		}
+		w := New(n.config)
+		n.Stop(n.now, "chrony.service")
+
+		for _, want := range []bool{false, isEnabled} {
+			n.now = n.now.Add(90 * time.Second)
+			if v, err := update(t, w); err != nil || len(v.Daemons) != 1 || v.Daemons[0].Dead != want {
+				t.Errorf("enabled %t: got %+v and error %v, want Dead = %t", isEnabled, v.Daemons, err, want)
+			}
+		}
+	}
+}
+
+func TestTheNotifyWorkerIsWatched(t *testing.T) {
+	n := newNode(t)
+	n.Fail(n.now, "pve-notify-worker.service")
+	if v, err := update(t, New(n.config)); err != nil || len(v.Daemons) != 1 || !v.Daemons[0].Dead {
+		t.Errorf("got %+v and error %v", v.Daemons, err)
 	}
 }
