@@ -807,9 +807,7 @@ groups:
         keep_firing_for: 30m
         labels: {severity: warning, subject: exporter}
         annotations:
-          summary: >-
-            The {{ if printf "quorate_trusted_ca_expires{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}exporter's CA
-            certificate for{{ else }}certificate of{{ end }} node {{ $labels.node }} {{ if gt $value 0.0 }}expires soon{{ else }}has expired{{ end }}
+          summary: A certificate for node {{ $labels.node }} {{ if gt $value 0.0 }}expires soon{{ else }}has expired{{ end }}
           description: >-
             {{ $isCA := printf "quorate_trusted_ca_expires{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query -}}
             The {{ if $isCA }}exporter's CA certificate for{{ else }}certificate of{{ end }} node {{ $labels.node }}

@@ -26,10 +26,10 @@ func TestCoreSaysWhetherANodeOrTheTrustedCAExpires(t *testing.T) {
 		}
 	}
 	want := []textAlert{
-		alert("pve1", "The certificate of node pve1 expires soon",
+		alert("pve1", "A certificate for node pve1 expires soon",
 			"The certificate of node pve1 expires in 5d 0h 0m 0s. Browsers and clients of the API refuse an expired certificate, and so can the exporter. "+
 				"First step: Renew it in the web interface (node > System > Certificates). With ACME, the failed task of the node shows the reason."),
-		alert("pve2", "The exporter's CA certificate for node pve2 expires soon",
+		alert("pve2", "A certificate for node pve2 expires soon",
 			"The exporter's CA certificate for node pve2 expires in 5d 0h 0m 0s. After that, the exporter refuses the node. "+
 				"First step: Copy /etc/pve/pve-root-ca.pem from a node, or your own CA, to the file of --pve.ca-file again, and restart the exporter."),
 	}
