@@ -189,7 +189,7 @@ func (s standIn) labelValues() map[string][]string {
 		all["text"] = []string{"the HA agent of pve2 does not report"}
 		all["reason"] = []string{"HAAgentDown"}
 	case "NodeServiceDown":
-		all["daemon"] = []string{"chrony", "pve-ha-crm", "pvescheduler", "watchdog-mux"}
+		all["daemon"] = []string{"chrony", "pve-ha-crm", "pve-notify-worker", "pvescheduler", "watchdog-mux"}
 	case "ReplicationFailed":
 		all["id"] = []string{"101-0"}
 		all["guest"] = []string{"lxc/101"}
