@@ -26,7 +26,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 	up.Flag("ceph", "Add Ceph.").BoolVar(&o.Ceph)
 	up.Flag("ceph-pgs", "Placement groups of the rbd pool (0: a small default).").IntVar(&o.CephPGs)
 	up.Flag("pve", "Add a simulated Proxmox VE: API, /etc/pve, guests and HA.").BoolVar(&o.PVE)
-	up.Flag("pve-version", "Release of the simulated Proxmox VE.").Default("9.2").EnumVar(&o.PVEVersion, "8.4", "9.2")
+	up.Flag("pve-version", "Release of the simulated Proxmox VE.").Default("9.3").EnumVar(&o.PVEVersion, "8.4", "9.2", "9.3")
 	haPaceFlag(up, &o)
 
 	p.add(up, func(ctx context.Context) error {

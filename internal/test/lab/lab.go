@@ -56,7 +56,7 @@ type Options struct {
 	// tasks call these methods.
 	Bare       bool
 	PVE        bool   // add a simulated Proxmox VE: API, /etc/pve, guests, HA
-	PVEVersion string // "8.4" or "9.2"; empty: "9.2"
+	PVEVersion string // "8.4", "9.2" or "9.3"; empty: "9.3"
 	Pager      bool   // the simulated nodes show a pager, whose ports StartPaging serves
 	PVESSH     bool   // nodes of the simulated Proxmox VE have SSH servers, for the commands of quorate
 	// RealBoots lets the exporters of StartExporter see a loss of power: the uptime counts from that loss, and their

@@ -102,7 +102,7 @@ const (
 )
 
 // cephVersions are those that pveceph install brings, by release.
-var cephVersions = map[string]string{"quincy": "17.2.8", "reef": "18.2.7", "squid": "19.2.3", "tentacle": "20.2.0"}
+var cephVersions = map[string]string{"quincy": "17.2.8", "reef": "18.2.7", "squid": "19.2.3", "tentacle": "20.2.0", "umbrella": "21.2.0"}
 
 // cephVersion has the keys of the API for the version on a node.
 func (n *node) cephVersion() obj {

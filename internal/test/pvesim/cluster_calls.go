@@ -24,7 +24,9 @@ func clusterCalls() map[string]handler {
 }
 
 // release returns the version of pve-manager.
-func (v Version) release() string { return choose(v == V84, "8.4.14", "9.2.11") }
+func (v Version) release() string {
+	return map[Version]string{V84: "8.4.14", V92: "9.2.11", V93: "9.3.1"}[v]
+}
 
 func version(q *call) any {
 	return obj{"version": q.c.opt.Version.release(), "release": string(q.c.opt.Version), "repoid": "b502d23c55afcba1"}

@@ -280,7 +280,7 @@ func (s *shell) callAPI(verb, path string, params map[string]string) string {
 	var data any
 	refused := try(func() {
 		q.route(vars["node"])
-		s.c.schema.check(m, params)
+		q.checkParams()
 		q.checkLimits()
 		data = m.handle(q)
 	})

@@ -471,6 +471,9 @@ func (n *node) packages() map[string]string {
 	if n.c.opt.Version == V84 {
 		maps.Copy(all, map[string]string{"pve-cluster": "8.1.2", "pve-ha-manager": "4.0.7", "qemu-server": "8.4.2", "libpve-storage-perl": "8.3.7", "proxmox-ve": "8.4.0"})
 	}
+	if n.c.opt.Version == V93 {
+		maps.Copy(all, map[string]string{"pve-cluster": "9.1.17", "pve-ha-manager": "5.2.8", "qemu-server": "9.2.26", "libpve-storage-perl": "9.1.26"})
+	}
 	if n.cephRelease != "" {
 		all["ceph"] = cephVersions[n.cephRelease] + "-pve1"
 	}

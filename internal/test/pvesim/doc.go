@@ -1,5 +1,5 @@
 // Package pvesim is a simulated Proxmox VE cluster for tests and the demo: nodes with an API and an SSH server each, one
-// shared state, version 8.4 or 9.2.
+// shared state, version 8.4, 9.2 or 9.3.
 //
 // It plays the calls and commands that the program, its tests and the demo send. schema.txt lists the calls; every other one
 // answers 501. One table lists the commands; every other one ends with 127 (Cluster.SSHErrors). A refusal has the real status and

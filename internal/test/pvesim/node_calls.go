@@ -158,7 +158,7 @@ func nodeStatus(q *call) any {
 		cpu["flags"] = m.CPUFlags
 	}
 	return obj{
-		"cpu": n["cpu"], "wait": 0, "uptime": n["uptime"], "pveversion": "pve-manager/" + q.c.opt.Version.release(), "loadavg": list{"1.20", "1.10", "1.00"},
+		"cpu": n["cpu"], "wait": 0, "idle": 0, "uptime": n["uptime"], "pveversion": "pve-manager/" + q.c.opt.Version.release(), "loadavg": list{"1.20", "1.10", "1.00"},
 		"memory":         obj{"total": m.MemoryBytes, "used": used, "free": m.MemoryBytes - used, "available": m.MemoryBytes - used},
 		"rootfs":         obj{"total": root.total, "used": root.used, "free": free, "avail": free},
 		"boot-info":      obj{"mode": "legacy-bios"},
@@ -197,7 +197,7 @@ func setHosts(q *call) any {
 
 // cephReleases are those that pveceph install accepts, oldest first.
 func (c *Cluster) cephReleases() []string {
-	return strings.Fields(choose(c.opt.Version == V84, "quincy reef squid", "squid tentacle"))
+	return strings.Fields(map[Version]string{V84: "quincy reef squid", V92: "squid tentacle", V93: "squid tentacle umbrella"}[c.opt.Version])
 }
 
 // repositoryHandles are the names of the standard repositories.

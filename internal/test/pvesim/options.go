@@ -19,13 +19,22 @@ type Version string
 const (
 	V84 Version = "8.4"
 	V92 Version = "9.2"
+	V93 Version = "9.3"
 )
 
-// Options describe a cluster. The zero value is three nodes of 9.2 on a virtual clock.
+// Versions returns all releases that are simulated, oldest first.
+func Versions() []Version { return []Version{V84, V92, V93} }
+
+// since reports whether v is the release first or a later one.
+func (v Version) since(first Version) bool {
+	return slices.Index(Versions(), v) >= slices.Index(Versions(), first)
+}
+
+// Options describe a cluster. The zero value is three nodes of 9.3 on a virtual clock.
 type Options struct {
 	Nodes       int     // default 3; they are pve1, pve2, …
 	ClusterName string  // default "lab1"
-	Version     Version // default V92
+	Version     Version // default V93
 	// Start is the first instant of the cluster's clock; default 2026-01-01 00:00 UTC. Use time.Now() if a program compares
 	// its timestamps with the real clock.
 	Start time.Time
@@ -157,7 +166,7 @@ type Disk struct {
 
 func (o *Options) fill() {
 	o.Nodes = cmp.Or(o.Nodes, len(o.Machines), 3)
-	o.Version = cmp.Or(o.Version, V92)
+	o.Version = cmp.Or(o.Version, V93)
 	o.ClusterName = cmp.Or(o.ClusterName, "lab1")
 	o.RootPassword = cmp.Or(o.RootPassword, "fake-root")
 	o.BootTime = cmp.Or(o.BootTime, bootTime)

@@ -1,7 +1,6 @@
 package pvesim
 
 import (
-	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"flag"
@@ -18,7 +17,7 @@ import (
 var update = flag.Bool("update", false, "write schema.txt instead of comparing it")
 
 // schema.txt has facts of the published API schemas, whose licence does not allow copies. QUORATE_SCHEMAS is a folder with
-// pve-api-schema-8.4.json.gz and pve-api-schema-9.2.json.gz. The calls are those that the file has already: to play another one, add
+// pve-api-schema-RELEASE.json.gz for each release. The calls are those that the file has already: to play another one, add
 // a line such as "* GET /version {}", and run the test with -update.
 func TestSchemaIsThatOfThePublishedOnes(t *testing.T) {
 	dir := os.Getenv("QUORATE_SCHEMAS")
@@ -30,13 +29,13 @@ func TestSchemaIsThatOfThePublishedOnes(t *testing.T) {
 		f := strings.Fields(line)
 		played[f[1]+" "+f[2]] = true
 	}
-	f := &facts{lines: map[string]string{}, names: map[string]string{}, taken: map[string]int{}}
-	for _, v := range []Version{V84, V92} {
+	f := &facts{lines: map[string][]string{}, names: map[string]string{}, taken: map[string]int{}}
+	for _, v := range Versions() {
 		paths := readPublished(t, filepath.Join(dir, "pve-api-schema-"+string(v)+".json.gz"))
 		for _, path := range sortedKeys(paths) {
 			for _, verb := range sortedKeys(paths[path]) {
 				if played[verb+" "+path] {
-					f.method(verb, path, paths[path][verb], string(v[:1]))
+					f.method(verb, path, paths[path][verb], string(v))
 				}
 			}
 		}
@@ -130,7 +129,7 @@ func (n *schemaNode) result() *result {
 
 // facts writes schema.txt: lines by their call, with the releases in which they are true.
 type facts struct {
-	lines map[string]string // "POST /storage {…}": releases
+	lines map[string][]string // "POST /storage {…}": releases
 	names map[string]string // of inline formats, by their text
 	taken map[string]int
 }
@@ -141,20 +140,20 @@ func (f *facts) add(head string, v any, release string) {
 		panic(err)
 	}
 	line := head + " " + string(b)
-	if !strings.Contains(f.lines[line], release) {
-		f.lines[line] += release
+	if !slices.Contains(f.lines[line], release) {
+		f.lines[line] = append(f.lines[line], release)
 	}
 }
 
 func (f *facts) text() string {
 	var out []string
-	for line, releases := range f.lines {
-		if releases == "89" {
+	for _, line := range sortedKeys(f.lines) {
+		releases := strings.Join(f.lines[line], ",")
+		if len(f.lines[line]) == len(Versions()) {
 			releases = "*"
 		}
 		out = append(out, releases+" "+line)
 	}
-	slices.SortFunc(out, func(a, b string) int { return cmp.Or(cmp.Compare(a[2:], b[2:]), cmp.Compare(a, b)) })
 	return strings.Join(out, "\n") + "\n"
 }
 

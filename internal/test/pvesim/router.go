@@ -66,10 +66,21 @@ func (q *call) run(req *http.Request, path, body string) any {
 	q.route(vars["node"])
 	refuseIf(m.NoToken && q.id.token != "", 403, "Permission check failed (it needs a ticket)")
 	q.permit()
-	q.c.schema.check(m, q.params)
+	q.checkParams()
 	q.checkLimits()
 	q.needWorker()
 	return m.handle(q)
+}
+
+// checkParams refuses parameters that the schema does not allow. Since 9.3, those of a storage depend on its type, which an update
+// does not have to name.
+func (q *call) checkParams() {
+	if q.m.Path == "/storage/{storage}" && q.m.OneOf != nil && !q.has("type") {
+		s := q.view().find(storages, q.str("storage"))
+		refuseIf(s == nil, 500, "storage '%s' does not exist", q.str("storage"))
+		q.params["type"] = s.kind
+	}
+	q.c.schema.check(q.m, q.params)
 }
 
 // readParams joins the parameters of query, body and path.

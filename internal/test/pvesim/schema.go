@@ -14,9 +14,9 @@ import (
 )
 
 // schemaFacts has the calls that are played: who may make each, which node answers it, and what its parameters may be.
-// These are facts of the published API schemas of Proxmox VE 8.4 and 9.2. A line is
+// These are facts of the published API schemas of Proxmox VE 8.4, 9.2 and 9.3. A line is
 //
-//	RELEASE METHOD PATH JSON     RELEASE is 8, 9 or * for both
+//	RELEASE METHOD PATH JSON     RELEASE is a list such as 9.2,9.3, or * for all
 //	RELEASE FORMAT NAME JSON     a property string: "key=value,key=value"
 //	RELEASE RETURNS PATH JSON    the answer to a GET, for tests
 //
@@ -72,17 +72,26 @@ type schema struct {
 
 // schemas are read once. They do not change.
 var schemas = sync.OnceValue(func() map[Version]*schema {
-	return map[Version]*schema{V84: readSchema("8"), V92: readSchema("9")}
+	all := map[Version]*schema{}
+	for _, v := range Versions() {
+		all[v] = readSchema(v)
+	}
+	return all
 })
 
-func readSchema(release string) *schema {
+// isAmong reports whether the first field of a line of facts includes the release.
+func (v Version) isAmong(releases string) bool {
+	return releases == "*" || slices.Contains(strings.Split(releases, ","), string(v))
+}
+
+func readSchema(release Version) *schema {
 	s := &schema{methods: map[string][]*Method{}, formats: map[string]map[string]*Param{}, patterns: map[string]*regexp.Regexp{}}
 	handlers := playedCalls()
 	for line := range strings.Lines(schemaFacts + formatFacts) {
 		f := strings.SplitN(line, " ", 4)
 		verb, name := f[1], f[2]
 		switch {
-		case f[0] != "*" && f[0] != release || verb == "RETURNS":
+		case !release.isAmong(f[0]) || verb == "RETURNS":
 		case verb == "FORMAT":
 			s.formats[name] = decode[map[string]*Param](f[3])
 		case verb == "PATTERN":
@@ -335,8 +344,13 @@ func listFields(v string) []string {
 	return slices.DeleteFunc(listSeparator.Split(v, -1), func(field string) bool { return field == "" })
 }
 
-// matches reports whether the whole of v fits a pattern of Perl. Go knows no counts above 1000.
+// matches reports whether the whole of v fits a pattern of Perl. Go knows no counts above 1000, and no lookahead.
 func matches(pattern, v string) bool {
+	const noTemplate = `(?!.*(?:<%|\$\{))` // in the comments of interfaces, which ifupdown2 would run as Mako templates
+	if strings.Contains(pattern, noTemplate) && (strings.Contains(v, "<%") || strings.Contains(v, "${")) {
+		return false
+	}
+	pattern = strings.ReplaceAll(pattern, noTemplate, "")
 	pattern = strings.NewReplacer("(?^:", "(?:", "(?^u:", "(?:", "(?^i:", "(?i:", "{,", "{0,", "{0,4096}", "*").Replace(pattern)
 	re, err := regexp.Compile(`^(?:` + pattern + `)$`)
 	return err == nil && re.MatchString(v)

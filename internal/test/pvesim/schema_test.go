@@ -22,7 +22,7 @@ func publishedReturns(t *testing.T, v Version) map[string]*result {
 	out := map[string]*result{}
 	for _, line := range strings.Split(strings.TrimSpace(schemaFacts), "\n") {
 		f := strings.SplitN(line, " ", 4)
-		if f[1] != "RETURNS" || f[0] != "*" && f[0] != string(v[:1]) {
+		if f[1] != "RETURNS" || !v.isAmong(f[0]) {
 			continue
 		}
 		var r *result
@@ -35,7 +35,7 @@ func publishedReturns(t *testing.T, v Version) map[string]*result {
 }
 
 func TestEveryReplyObeysTheSchemasReturns(t *testing.T) {
-	for _, v := range []Version{V84, V92} {
+	for _, v := range Versions() {
 		t.Run(string(v), func(t *testing.T) {
 			returns := publishedReturns(t, v)
 			c := newCluster(t, Options{Version: v, Guests: []Guest{
@@ -70,7 +70,7 @@ func TestEveryReplyObeysTheSchemasReturns(t *testing.T) {
 					vmid = "201"
 				}
 				path = strings.ReplaceAll(path, "{vmid}", vmid)
-				if v == V92 && strings.HasPrefix(m.Path, "/cluster/ha/groups") {
+				if v != V84 && strings.HasPrefix(m.Path, "/cluster/ha/groups") {
 					continue // answers 500 for ever
 				}
 				n++

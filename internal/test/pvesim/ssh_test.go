@@ -47,7 +47,7 @@ func runSSH(t *testing.T, client *ssh.Client, command, stdin string) (exit int, 
 }
 
 func TestSSHServesTheCommandsOfAProvisionerAndNoOthers(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	client, err := dialSSH(t, c, 1, "fake-root")
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestSSHServesTheCommandsOfAProvisionerAndNoOthers(t *testing.T) {
 		{"a script that tests for a file", `bash -c 'if test -e "$0"; then echo yes; else echo no; fi' /etc/corosync/authkey`, "", 0, "no"},
 		{"a ping", "ping -n -c 20 -i 0.2 -W 1 10.0.100.12", "", 0, "20 packets transmitted, 20 received"},
 		{"a packet too large", "ping -n -M do -s 8972 -c 2 10.0.100.12", "", 1, "2 packets transmitted, 0 received"},
-		{"pvesh", "pvesh get /version --output-format json", "", 0, `"9.2.11"`},
+		{"pvesh", "pvesh get /version --output-format json", "", 0, `"9.3.1"`},
 		{"pvesh refuses parameters", "pvesh create /cluster/config --clustername abcdefghijklmnop", "", 255, "clustername: "},
 		{"pvesh knows its paths", "pvesh get /nope", "", 255, "No 'get' handler defined for '/nope'"},
 		{"Ceph without a yes", "pveceph install --repository no-subscription --version tentacle", "", 1, "Abort"},
@@ -116,7 +116,7 @@ func TestSSHServesTheCommandsOfAProvisionerAndNoOthers(t *testing.T) {
 }
 
 func TestSSHFaults(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	client, err := dialSSH(t, c, 1, "fake-root")
 	if err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestSSHFaults(t *testing.T) {
 }
 
 func TestPveshRunsATaskToItsEndAndPrintsItsLogBeforeTheUPID(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	exit, stdout, stderr := c.RunCommand(1, "pvesh create /cluster/config --clustername lab --output-format json", "")
 	lines := strings.Split(strings.TrimSpace(stdout), "\n")
 	if exit != 0 || !strings.HasPrefix(lines[len(lines)-1], `"UPID:pve1:`) || len(lines) < 3 {
@@ -149,7 +149,7 @@ func TestPveshRunsATaskToItsEndAndPrintsItsLogBeforeTheUPID(t *testing.T) {
 }
 
 func TestAResetOverSSHTakesTheNodeDownUntilItHasBooted(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	client, err := dialSSH(t, c, 2, "fake-root")
 	if err != nil {
 		t.Fatal(err)
@@ -167,7 +167,7 @@ func TestAResetOverSSHTakesTheNodeDownUntilItHasBooted(t *testing.T) {
 }
 
 func TestSSHInstallsAPackageFromAFile(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	deb := Deb("quorate", "1.2")
 	for _, step := range []struct {
 		command, stdin string

@@ -131,7 +131,7 @@ func (o *operator) formed() *operator {
 }
 
 func TestAClusterIsBuiltFromNodesThatHaveNone(t *testing.T) {
-	for _, v := range []Version{V84, V92} {
+	for _, v := range Versions() {
 		t.Run(string(v), func(t *testing.T) {
 			c := fresh(t, v)
 			o := newOperator(t, c)
@@ -154,7 +154,7 @@ func TestAClusterIsBuiltFromNodesThatHaveNone(t *testing.T) {
 					t.Errorf("%s sees %d nodes online", host, votes)
 				}
 			}
-			buildCeph(t, o, map[Version]string{V84: "squid", V92: "tentacle"}[v])
+			buildCeph(t, o, map[Version]string{V84: "squid", V92: "tentacle", V93: "umbrella"}[v])
 			if errs := c.SSHErrors(); errs != nil {
 				t.Errorf("commands nobody knew: %v", errs)
 			}
@@ -212,7 +212,7 @@ func buildCeph(t *testing.T, o *operator, release string) {
 }
 
 func TestAJoinIsPlayedBySeconds(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	o := newOperator(t, c)
 	o.must("pve1", "POST", "/cluster/config", "clustername", "lab")
 	if a, err := o.call("pve1", "GET", "/cluster/config/join"); err != nil || !strings.Contains(a.reason, "'/etc/pve/nodes/pve1/pve-ssl.pem' does not exist!") {
@@ -257,7 +257,7 @@ func TestAJoinIsPlayedBySeconds(t *testing.T) {
 }
 
 func TestAJoinIsRefusedForTheReasonsOfTheRealOne(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	o := newOperator(t, c)
 	o.must("pve1", "POST", "/cluster/config", "clustername", "homelab", "link0", "10.0.10.11")
 	c.Advance(5 * time.Second)
@@ -292,7 +292,7 @@ func TestAJoinIsRefusedForTheReasonsOfTheRealOne(t *testing.T) {
 }
 
 func TestASilentJoinerIsListedUntilItIsDeletedAndCleaned(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	o := newOperator(t, c)
 	if err := c.SilenceJoiner(2, true); err != nil {
 		t.Fatal(err)
@@ -324,7 +324,7 @@ func TestASilentJoinerIsListedUntilItIsDeletedAndCleaned(t *testing.T) {
 }
 
 func TestALostReplyAndACrashHaveDoneTheirEffect(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	o := newOperator(t, c)
 	died := false
 	c.CrashAfter(2, func() { died = true }) // 1: login, 2: the write
@@ -348,7 +348,7 @@ func jsonOf(v any) string {
 }
 
 func TestWritesAreRefusedForTheirMeaning(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	o := newOperator(t, c).formed()
 	if err := c.SetDisk(2, Disk{Dev: "/dev/sdc", Fails: true}); err != nil {
 		t.Fatal(err)
@@ -417,7 +417,7 @@ func buildSmallCeph(o *operator) {
 }
 
 func TestANetworkIsStagedUntilItIsReloadedAndTheSwitchPutsItBack(t *testing.T) {
-	c := fresh(t, V92)
+	c := fresh(t, V93)
 	o := newOperator(t, c)
 	has := func(addr string) bool {
 		return slices.ContainsFunc(o.must("pve1", "GET", "/nodes/pve1/network").([]any), func(r any) bool {

@@ -58,6 +58,7 @@ func seesStorage(q *call, s *object) bool {
 
 func checkStorage(q *call, s, before *object) {
 	if before != nil {
+		refuseIf(q.has("type") && q.str("type") != before.kind, 500, "cannot change storage type")
 		s.kind = before.kind
 	}
 	t, known := storageTypes[s.kind]
@@ -70,6 +71,9 @@ func checkStorage(q *call, s, before *object) {
 		refuseIf(s.set[key] == "" || before != nil && s.set[key] != before.set[key], 500, "option '%s' is required and cannot be changed", key)
 	}
 	possible := strings.Fields(t.content) // other kinds of content are dropped without an error
+	if slices.Contains(possible, "images") {
+		possible = append(possible, "vm-vol", "vm-state", "ct-vol") // only the schema of 9.3 accepts them
+	}
 	kept := slices.DeleteFunc(listFields(cmp.Or(s.set["content"], possible[0])), func(kind string) bool { return !slices.Contains(possible, kind) })
 	refuseIf(len(kept) == 0, 500, "storage does not support content type 'none'")
 	s.set["content"] = strings.Join(kept, ",")
