@@ -366,8 +366,24 @@ func setUpQDevice(s *shell) {
 func nodeMaintenance(s *shell) {
 	refuseIf(!s.quorate, 13, "cfs-lock 'domain-ha' error: no quorum!")
 	refuseIf(s.mate(s.args[2]) == nil, 255, "no such cluster node '%s'", s.args[2])
+	if s.c.opt.Version.since(V93) {
+		s.refuseMaintenance(s.args[1], s.args[2])
+	}
 	s.c.wantsHA = true // a CRM starts to work for a command too
 	s.own().command(s.args[1], "", s.args[2])
+}
+
+// refuseMaintenance refuses a request that the HA manager would ignore, as pve-ha-manager does since 5.2.7.
+func (s *shell) refuseMaintenance(verb, node string) {
+	h := &s.own().ha
+	refused := fmt.Sprintf("cannot %s maintenance mode for node '%s' - ", verb, node)
+	refuseIf(h.nodes[node] == "", 255, "%snot tracked by HA yet", refused)
+
+	isCurrent := s.c.ageOr(h.timestamp, "") == "" && len(h.commands) == 0
+	if verb == "enable" && !h.maintenance[node] && isCurrent {
+		refuseIf(h.disarm != "", 255, "%sHA stack is disarmed", refused)
+		refuseIf(h.nodes[node] != "online" && h.nodes[node] != "maintenance", 255, "%snode is not online", refused)
+	}
 }
 
 // guestAgent answers for guests with the tag "agent".

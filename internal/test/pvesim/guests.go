@@ -241,6 +241,7 @@ func guestCalls() map[string]handler {
 		"GET " + vm + "/migrate": migrateCheck, "POST /nodes/{node}/qemu": guestCreate, "DELETE " + vm: guestDelete, "PUT " + vm + "/config": guestConfigure,
 		"PUT " + vm + "/resize": guestResize, "POST " + vm + "/status/stop": guestStop, "POST " + vm + "/status/resume": guestResume, "GET /cluster/nextid": nextID,
 		"POST /nodes/{node}/startall": guestsStart, "POST " + vm + "/monitor": guestMonitor,
+		"GET /nodes/{node}/lxc/{vmid}/migrate": containerMigrateCheck,
 	}
 	for _, typ := range []string{"qemu", "lxc"} {
 		base := "/nodes/{node}/" + typ
@@ -356,6 +357,7 @@ func (c *Cluster) IgnoreShutdown(vmid int) { c.update(func() { c.deaf[vmid] = tr
 func guestShutdown(q *call) any {
 	g, limit := q.findGuest(), time.Duration(q.num("timeout", 60))*time.Second
 	invalidIf(q.flag("skiplock") && q.id.name() != rootUser, "skiplock", "Only root may use this option.")
+	refuseIf(g.lxc && !q.c.runsOn(g, q.n), 500, "CT %d not running", g.vmid)
 	needs, slow := q.c.slow[g.vmid]
 	if !slow {
 		needs = 4 * time.Second
@@ -556,7 +558,7 @@ func (q *call) checkDisks(conf map[string]string) {
 		}
 		s := q.own().find(storages, store)
 		refuseIf(s == nil, 500, "storage '%s' does not exist", store)
-		holds := slices.Contains(s.list("content"), "images") || strings.Contains(value, "media=cdrom")
+		holds := slices.Contains(s.list("content"), "images") || slices.Contains(s.list("content"), "vm-vol") || strings.Contains(value, "media=cdrom")
 		invalidIf(!holds, "storage", "storage '%s' does not support vm images", store)
 	}
 }

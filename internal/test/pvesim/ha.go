@@ -218,7 +218,8 @@ func checkRule(q *call, r, before *object) {
 	}
 	invalid := func(condition bool, why string) { refuseIf(condition, 500, "400 Rule '%s' is invalid.\n%s", r.id, why) }
 	invalid(r.kind == "resource-affinity" && len(resources) < 2, "a rule needs two resources")
-	invalid(r.set["affinity"] == "negative" && len(resources) > len(f.ha.nodes), "more resources than nodes") // none before the first round
+	separates := r.kind == "resource-affinity" && r.set["affinity"] == "negative"
+	invalid(separates && len(resources) > len(f.ha.nodes), "more resources than nodes") // none before the first round
 	for _, other := range f.objects[haRules] {
 		shared := 0
 		for _, sid := range resources {

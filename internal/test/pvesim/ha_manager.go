@@ -110,7 +110,8 @@ func (c *Cluster) runCommands() {
 		s := h.services[cmd.sid]
 		switch cmd.verb {
 		case "migrate":
-			if s != nil && (s.state == "started" || s.state == "stopped") && h.nodes[cmd.node] == "online" { // else it is ignored
+			if s != nil && (s.state == "started" || s.state == "stopped") && h.nodes[cmd.node] == "online" &&
+				c.haBlockers(cmd.sid, cmd.node) == nil { // else it is ignored
 				c.moveService(s, cmd.node)
 			}
 		case "stop": // the timeout is lost if the resource was already asked to stop
@@ -339,6 +340,15 @@ func (c *Cluster) followNodeAffinity(r *object, online []string) []string {
 		return online
 	}
 	wanted, best := priorities(rule), -1
+	if rule.set["affinity"] == "negative" { // it names the nodes to avoid
+		avoided := wanted
+		wanted = map[string]int{}
+		for _, name := range online {
+			if _, named := avoided[name]; !named {
+				wanted[name] = 0
+			}
+		}
+	}
 	for _, name := range online {
 		if priority, named := wanted[name]; named {
 			best = max(best, priority)

@@ -11,17 +11,22 @@ import (
 func guestMigrate(q *call) any {
 	q.needQuorum()
 	g, to := q.findGuest(), q.n.mate(q.str("target"))
-	running := q.c.runsOn(g, q.n)
 	invalidIf(to == q.n, "target", "target is local node.")
 	refuseIf(to == nil, 500, "no such cluster node '%s'", q.str("target"))
-	if q.managed(g) != nil { // its task only asks the HA manager, and ends with OK
+	q.refuseMigration(g, to)
+	if q.managed(g) != nil { // its task only asks the HA manager
 		return q.start("hamigrate", g.vmid, time.Second, func(t *task) {
 			t.logf("Requesting HA migration for VM %d to node %s", g.vmid, to.name)
+			s := q.own().ha.services[g.sid()]
+			refuseIf(s != nil && s.state == "error", 500, "service '%s' in error state, must be disabled and fixed first", g.sid())
+			refuseIf(q.c.haBlockers(g.sid(), to.name) != nil, 500, "cannot migrate resource '%s' to node '%s'", g.sid(), to.name)
 			q.own().command("migrate", g.sid(), to.name)
 		})
 	}
 	g.refuseLocked()
-	refuseIf(running && !q.flag("online") && !(g.lxc && q.flag("restart")), 500, "can't migrate a running guest without --online")
+	if g.lxc && q.flag("online") && q.c.runsOn(g, q.n) {
+		return q.start(g.migrationType(), g.vmid, time.Second, func(*task) { refuse(500, "lxc live migration is currently not implemented") })
+	}
 	store := q.str("targetstorage")
 	refuseIf(store != "" && store != "1" && q.own().find(storages, store) == nil, 500, "storage '%s' does not exist", store)
 	network := cmp.Or(q.str("migration_network"), properties(q.own().options["migration"], "type")["network"])
@@ -32,25 +37,6 @@ func guestMigrate(q *call) any {
 }
 
 func (g *guestConf) migrationType() string { return choose(g.lxc, "vzmigrate", "qmigrate") }
-
-// migrateCheck lists all other nodes as allowed, also those without power, as the real one does.
-func migrateCheck(q *call) any {
-	g, allowed, refused := q.findGuest(), bag{}, obj{}
-	for _, n := range q.n.mates() {
-		if n != q.n {
-			allowed, refused[n.name] = append(allowed, n.name), obj{}
-		}
-	}
-	local, mapped := g.devices(q.c.runsOn(g, q.n))
-	info := obj{}
-	for key, name := range mapped {
-		info[key] = obj{"name": name}
-	}
-	return obj{
-		"running": bit(q.c.runsOn(g, q.n)), "allowed_nodes": allowed, "not_allowed_nodes": refused, "local_disks": list{}, "local_resources": toList(local),
-		"mapped-resources": toList(sortedKeys(mapped)), "mapped-resource-info": info, "has-dbus-vmstate": 1,
-	}
-}
 
 // migrate starts the task of a migration. The guest's configuration is locked while it runs, and moves at the end. The HA manager
 // passes ended, which gets the status of the task.
@@ -72,6 +58,10 @@ func (c *Cluster) migrate(from, to *node, g *guestConf, user string, ended func(
 	}
 	t.work = func(*task) {
 		refuseIf(bound != "", 500, "%s", bound)
+		if g.lxc || byHA {
+			g.refuseMissingStorage(to)
+			refuseIf(g.losesIdentityOn(to), 500, "node '%s' is too old to keep the guest identity", to.name)
+		}
 		if !to.running() || to.group != from.group {
 			refuseTunnel(to)
 		}

@@ -130,7 +130,7 @@ func (n *schemaNode) result() *result {
 // facts writes schema.txt: lines by their call, with the releases in which they are true.
 type facts struct {
 	lines map[string][]string // "POST /storage {…}": releases
-	names map[string]string // of inline formats, by their text
+	names map[string]string   // of inline formats, by their text
 	taken map[string]int
 }
 
