@@ -41,7 +41,7 @@ func raise(t *testing.T, l *operatelab.Lab, code, summary string) {
 }
 
 func TestEachOSDFlagInTheChecksOfOperations(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	accept := []string{"OSDMAP_FLAGS"}
 	unset := map[string]string{
 		"nodown": "nodown", "noup": "noup", "norecover": "norecover", "nobackfill": "nobackfill", "pauserec": "pauserec",
@@ -61,7 +61,7 @@ func TestEachOSDFlagInTheChecksOfOperations(t *testing.T) {
 }
 
 func TestEachFlagOfAGroupInTheChecksOfOperations(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	run := func(command string) {
 		if exit, _, stderr := l.Fake.RunCommand(1, command, ""); exit != 0 {
 			t.Fatal(stderr)
@@ -88,7 +88,7 @@ func TestEachFlagOfAGroupInTheChecksOfOperations(t *testing.T) {
 // The tests of package cluster have the expected value of each row. Here it must arrive in each operation.
 func TestEachHealthCheckInTheChecksOfOperations(t *testing.T) {
 	testkit.Slow(t)
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	for _, row := range append(cephhealth.Checks(), cephhealth.Check{Code: "A_NEW_CHECK"}) {
 		if row.Code == "OSD_FLAGS" { // it needs details
 			continue

@@ -105,6 +105,12 @@ func (c *Cluster) ReadState(ctx context.Context, except ...string) (cluster.Stat
 	for _, err := range s.Unread { // the error of any part fails the whole read
 		return cluster.State{}, err
 	}
+
+	// A run without the cluster lock may have no SSH. It changes no node, so it does not depend on this part.
+	err = Within(ctx, reader.Limit, func(ctx context.Context) error { return c.AddOwnMaintenance(ctx, &s) })
+	if err != nil && c.Unguarded != nil {
+		return cluster.State{}, err
+	}
 	return s, nil
 }
 

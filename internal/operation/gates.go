@@ -63,7 +63,7 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	if loss.Unknown != "" {
 		reasons = append(reasons, unknownLoss(node, loss.Unknown))
 	}
-	return reasons, nil
+	return append(reasons, c.masterReasons(ctx, s, node, accept)...), nil
 }
 
 // obstacleReasons returns the current problems of the cluster that make it unsafe to cause the failure f. concerns selects the problems by

@@ -111,7 +111,7 @@ func TestLossOfOneOfTwoNodes(t *testing.T) {
 		"auto_tie_breaker: 1": {"pve1"},
 		"auto_tie_breaker: 1\nauto_tie_breaker_node: 2": {"pve2"},
 	} {
-		l := operatelab.New(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 2) })
+		l := operatelab.New(t, pvesim.V93, func(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 2) })
 		_, conf, _ := l.Fake.RunCommand(1, "cat /etc/pve/corosync.conf", "")
 		l.Fake.SetCorosyncConf(strings.Replace(conf, "quorum {\n", "quorum {\n"+options+"\n", 1))
 		for _, node := range []string{"pve1", "pve2"} {
@@ -124,7 +124,7 @@ func TestLossOfOneOfTwoNodes(t *testing.T) {
 }
 
 func TestLossIsUnknownIfCorosyncCannotBeRead(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Command: "pvecm status", Status: 1, Reason: "Cannot initialize CMAP service"})
 	got, err := l.Cluster.LossReasons(t.Context(), l.State(), "pve2")
 	if err != nil || !slices.Contains(got.Codes(), operation.LossUnknown) {
@@ -133,7 +133,7 @@ func TestLossIsUnknownIfCorosyncCannotBeRead(t *testing.T) {
 }
 
 func TestLossReasonsWithoutAnAnswerFromCeph(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	s := l.State()
 	l.Fake.Inject(pvesim.Rule{Command: "ok-to-stop", Status: 1, Reason: "monclient(hunting): authenticate timed out after 300"})
 	if _, err := l.Cluster.LossReasons(t.Context(), s, "pve1"); err == nil || !strings.Contains(err.Error(), "authenticate timed out") {
@@ -147,7 +147,7 @@ func TestLossIsUnknownIfCorosyncHangs(t *testing.T) {
 			continue
 		}
 		for _, tool := range []string{"pvecm status", "corosync-cmapctl"} {
-			l := operatelab.New(t, pvesim.V92)
+			l := operatelab.New(t, pvesim.V93)
 			if tt.do != nil {
 				tt.do(t, l)
 			}
@@ -161,7 +161,7 @@ func TestLossIsUnknownIfCorosyncHangs(t *testing.T) {
 }
 
 func TestVotesAreEstimatedWithoutSSH(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	l.TimeOut("")
 	if v := l.State().Votes; !v.Estimated || v.Unsure != "" || v.Present != 3 {
 		t.Errorf("%+v", v)

@@ -2,8 +2,10 @@ package operation
 
 import (
 	"context"
+	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -27,4 +29,22 @@ func (c *Cluster) ReadHAManagers(ctx context.Context, s *cluster.State) {
 		}
 	}
 	s.Services = map[string]map[string]pve.ServiceState{pve.UnitHAManager: states}
+}
+
+// masterReasons returns a reason if the node is the HA master, and no other node is known to take over. Nothing would then restart
+// the HA guests of any node while it is down.
+func (c *Cluster) masterReasons(ctx context.Context, s cluster.State, node string, accept []string) Reasons {
+	if s.HA == nil || s.HA.Master != node {
+		return nil
+	}
+	c.ReadHAManagers(ctx, &s)
+	s.Nodes = slices.DeleteFunc(slices.Clone(s.Nodes), func(n cluster.Node) bool { return n.Name == node })
+
+	switch why, isCertain := forecast.WhyNoNewMaster(s); {
+	case isCertain:
+		return UnlessAccepted(accept, cluster.AcceptHA, cluster.HAWouldNotRestart, "%s; run `systemctl start pve-ha-crm` there", why)
+	case why != "":
+		return UnlessAccepted(accept, cluster.AcceptHA, LossUnknown, "it is unknown %s", why)
+	}
+	return nil
 }

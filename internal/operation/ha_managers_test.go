@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheMasterMustNotCrashWithoutAStandbyManager(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	for _, dead := range []int{2, 3} {
 		l.Fake.FailService(dead, "pve-ha-crm")
 		reasons, _, err := l.Cluster.CrashReasons(t.Context(), l.State(), "pve1")

@@ -27,7 +27,7 @@ func TestEstimatedVotesHaveTheConnectionOfEachNodeToTheQuorumDevice(t *testing.T
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := operatelab.NewWithoutCeph(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = o.Machines[:2] })
+			l := operatelab.NewWithoutCeph(t, pvesim.V93, func(o *pvesim.Options) { o.Machines = o.Machines[:2] })
 			for _, node := range l.Cluster.Names {
 				if err := l.Cluster.Run(t.Context(), node, nodes.InstallPackages("corosync-qdevice")); err != nil {
 					t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestNoNodeGoesDownWhileCephIsUnsure(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Command: "ok-to-stop", Status: 11, Reason: "Error EAGAIN: 3 pgs have unknown state"})
 	got, err := l.Cluster.LossReasons(t.Context(), l.State(), "pve1", operation.Acceptable()...)
 	if err != nil || !slices.Equal(got.Codes(), []cluster.Code{operation.LossUnknown}) || !strings.Contains(got.String(), "3 pgs") {
@@ -22,7 +22,7 @@ func TestNoNodeGoesDownWhileCephIsUnsure(t *testing.T) {
 }
 
 func TestReadStateFailsIfAPartCannotBeRead(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	for _, path := range []string{"/cluster/ha/status/*", "/cluster/resources", "/cluster/ceph/flags"} {
 		remove := l.Fake.Inject(pvesim.Rule{Path: path, Status: 403, Reason: "Permission check failed"})
 		if _, err := l.Cluster.ReadState(t.Context()); err == nil || !strings.Contains(err.Error(), "Permission check failed") {
@@ -33,7 +33,7 @@ func TestReadStateFailsIfAPartCannotBeRead(t *testing.T) {
 }
 
 func TestTaskReasonsFailIfTheTasksCannotBeRead(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	s := l.State()
 	l.Fake.Inject(pvesim.Rule{Path: "/cluster/tasks", Status: 403, Reason: "Permission check failed"})
 	if got, err := l.Cluster.TaskReasons(t.Context(), s, "pve1", nil); err == nil || !strings.Contains(err.Error(), "Permission check failed") {
@@ -42,7 +42,7 @@ func TestTaskReasonsFailIfTheTasksCannotBeRead(t *testing.T) {
 }
 
 func TestAnOperationContinuesWithoutTheLockOnlyIfItIsOptional(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Command: "/etc/pve/.members", Status: 1, Reason: "Transport endpoint is not connected"})
 	for _, optional := range []bool{false, true} {
 		l.Cluster.LockOptional = optional

@@ -68,7 +68,7 @@ func TestWrongValueNeverAllowsAnOperation(t *testing.T) {
 	unused := strings.Fields("cpu disk maxdisk netin netout diskread diskwrite uptime degraded_objects write_bytes_sec")
 	for _, tt := range lossCases {
 		t.Run(tt.name, func(t *testing.T) {
-			l := operatelab.New(t, pvesim.V92)
+			l := operatelab.New(t, pvesim.V93)
 			if tt.do != nil {
 				tt.do(t, l)
 			}

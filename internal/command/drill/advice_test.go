@@ -21,7 +21,7 @@ type refusedDrill struct {
 func newRefusedDrill(t *testing.T, way string) *refusedDrill {
 	t.Helper()
 	t.Parallel()
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	return &refusedDrill{w, NodeDown{Node: "pve3", Way: way}}
 }
 

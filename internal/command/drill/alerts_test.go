@@ -149,7 +149,7 @@ func TestDrillFailsIfTheAlertIsNotSent(t *testing.T) {
 		{"another critical alert", func(p *fakePager) { p.alsoFires = "HAServiceError" }, "", "the critical alert HAServiceError fired too"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+			w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 			p := &fakePager{w: w}
 			if tt.after == "" {
 				tt.harm(p)
@@ -168,7 +168,7 @@ func TestDrillFailsIfTheAlertIsNotSent(t *testing.T) {
 }
 
 func TestDrillOfANodeThatIsBackBeforeTheAlert(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, 30*time.Second)
+	w, _ := newDrillLab(t, pvesim.V93, 30*time.Second)
 	p := &fakePager{w: w}
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Pager: p.start(t)}))
 	if err != nil {
@@ -185,7 +185,7 @@ func TestDrillIsRefusedIfTheAlertCannotBeSent(t *testing.T) {
 		"502 Bad Gateway":                 {down: true},
 		"not to lab1":                     {clusters: []string{"home", "office"}},
 	} {
-		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 		broken.w = w
 		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Pager: broken.start(t)}))
 		if err == nil || !strings.Contains(err.Error(), want) || !w.Fake.Hears(1, 3) {
@@ -195,7 +195,7 @@ func TestDrillIsRefusedIfTheAlertCannotBeSent(t *testing.T) {
 }
 
 func TestDrillLeavesOutTheHeartbeat(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	p := &fakePager{w: w, alsoFires: "Heartbeat"}
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayPowerOff, Pager: p.start(t)}))
 	if err != nil {

@@ -17,7 +17,7 @@ func TestChecksAboutKeyTypesDoNotStopADrill(t *testing.T) {
 		}
 	}
 	t.Run("OSD", func(t *testing.T) {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		raise(t, w)
 		r, err := OSDDown(t.Context(), w.Cluster, 4, nil)
 		if err != nil || !r.OK() {
@@ -25,7 +25,7 @@ func TestChecksAboutKeyTypesDoNotStopADrill(t *testing.T) {
 		}
 	})
 	t.Run("node, and they appear during it", func(t *testing.T) {
-		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 		w.OnEvent("reset the node", func() { raise(t, w) })
 		r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayHard}))
 		if err != nil || !r.OK() || len(r.Left) > 0 {
@@ -33,7 +33,7 @@ func TestChecksAboutKeyTypesDoNotStopADrill(t *testing.T) {
 		}
 	})
 	t.Run("load, and they appear during it", func(t *testing.T) {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		w.OnEvent("MiB/s for", func() { raise(t, w) })
 		r, err := RunStorage(t.Context(), w.Cluster, shortLoad())
 		if err != nil || r.Load.Stopped != "" {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestDocsShowTheReport(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92, operatelab.Homelab, func(o *pvesim.Options) { o.BootTime = 6 * time.Minute })
+	w := newGuestLab(t, pvesim.V93, operatelab.Homelab, func(o *pvesim.Options) { o.BootTime = 6 * time.Minute })
 	w.Cluster.Name = "homelab"
 	p := &fakePager{w: w}
 

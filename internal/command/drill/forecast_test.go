@@ -21,7 +21,7 @@ func TestADrillComparesTheForecast(t *testing.T) {
 		{"wrong", false, "is not replicated; it started on pve"}, // the simulator does not look at the disk
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+			w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 			w.Fake.SetConfig(111, "scsi1", "local:111/vm-111-disk-1.raw")
 			w.Fake.FailStart("vm:111", tt.fails)
 			d := drillPve3(NodeDown{Way: WayPowerOff})

@@ -26,7 +26,7 @@ func (s slowResetShell) Run(ctx context.Context, c nodes.Command) (nodes.Output,
 
 func TestSimulatedTimeWaitsForTheReset(t *testing.T) {
 	testkit.Slow(t)
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	w.Cluster.Nodes = slowReset{w.Cluster.Nodes}
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
 	if err != nil {

@@ -27,7 +27,7 @@ func onSampledReleases(t *testing.T, do func(t *testing.T, w *guestLab)) {
 
 func newLabWithoutCeph(t *testing.T) *guestLab {
 	t.Helper()
-	return &guestLab{operatelab.NewWithoutCeph(t, pvesim.V92)}
+	return &guestLab{operatelab.NewWithoutCeph(t, pvesim.V93)}
 }
 
 // A faultClock causes a fault after some pauses of the drill.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestANodeDrillWaitsForCleanPlacementGroupsDespiteAnAcceptedHealthCheck(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	if err := w.Fake.SetCephHealth("HEALTH_WARN", map[string]string{"PG_DEGRADED": "a text"}); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ func noAnswer(times int) pvesim.Rule {
 
 func TestNodeDrillFailsIfNoNodeAnswersAfterTheFirstHealthyView(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 20*time.Second)
+	w, _ := newDrillLab(t, pvesim.V93, 20*time.Second)
 	w.OnEvent("must stay healthy", func() { w.Fake.Inject(noAnswer(0)) })
 
 	r := w.runDrill(t, NodeDown{})
@@ -27,7 +27,7 @@ func TestNodeDrillFailsIfNoNodeAnswersAfterTheFirstHealthyView(t *testing.T) {
 
 func TestAGapInTheAnswersOnlyDelaysTheEndOfANodeDrill(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 20*time.Second)
+	w, _ := newDrillLab(t, pvesim.V93, 20*time.Second)
 	var healthyAt time.Time
 	w.OnEvent("must stay healthy", func() {
 		healthyAt = w.Fake.Now()

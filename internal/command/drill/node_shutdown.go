@@ -67,7 +67,7 @@ func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s c
 		reasons.Add(operation.GuestsFrozen, "the shutdown policy of HA is freeze, so these guests stay off until %s is back: %s; "+
 			"change the policy, or use --lose-guests", n.Node, strings.Join(names, ", "))
 	case policy == policyMigrate:
-		targets := migrate.NewTargetFinder(c, s, guests...)
+		targets := migrate.NewEvacuationFinder(c, s, guests...)
 		for _, g := range guests {
 			target, why, err := targets.Find(ctx, g, n.Accept)
 			if err != nil {

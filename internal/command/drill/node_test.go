@@ -155,7 +155,7 @@ func TestNodeDrillMeasuresTheRealTimes(t *testing.T) {
 }
 
 func TestDrillOfANodeThatIsBackBeforeFencing(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, 20*time.Second)
+	w, _ := newDrillLab(t, pvesim.V93, 20*time.Second)
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{}))
 	if err != nil {
 		t.Fatal(err)
@@ -248,7 +248,7 @@ func TestNodeDrillIsRefused(t *testing.T) {
 		{"no such node", NodeDown{Node: "pve9"}, nil, "the cluster has no node pve9"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+			w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 			if tt.do != nil {
 				tt.do(t, w)
 			}
@@ -271,7 +271,7 @@ func TestNodeDrillIsRefused(t *testing.T) {
 
 func TestDrillFailsIfAGuestDoesNotRecover(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 4*time.Minute)
 	w.Fake.FailStart("vm:111", true)
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayPowerOff, Budget: operation.Budget{BudgetRecovery: time.Minute}}))
 	if err != nil {
@@ -300,7 +300,7 @@ func TestDrillFailsIfAGuestDoesNotRecover(t *testing.T) {
 }
 
 func TestDrillStopsItsTimerIfTheFailureCannotBeCaused(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	w.Fake.Inject(pvesim.Rule{Command: "nft -f", Status: 1, Reason: "nft: no such table"})
 	_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayIsolate}))
 	if err == nil || !strings.Contains(err.Error(), "nft: no such table") || operation.ExitCode(err, nil) != operation.ExitPartial {
@@ -313,7 +313,7 @@ func TestDrillStopsItsTimerIfTheFailureCannotBeCaused(t *testing.T) {
 
 func TestDrillVMStartsWithoutKVM(t *testing.T) {
 	testkit.Slow(t)
-	w := newGuestLab(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = []pvesim.Machine{{NoKVM: true}, {NoKVM: true}, {NoKVM: true}} })
+	w := newGuestLab(t, pvesim.V93, func(o *pvesim.Options) { o.Machines = []pvesim.Machine{{NoKVM: true}, {NoKVM: true}, {NoKVM: true}} })
 	w.Fake.Advance(2 * time.Minute)
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
 	if err != nil {
@@ -322,7 +322,7 @@ func TestDrillVMStartsWithoutKVM(t *testing.T) {
 }
 
 func TestDrillVMDoesNotStart(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 3*time.Minute)
 	w.Fake.FailStart("vm:102", true)
 	_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
 	for _, text := range []string{"could not start vm:102", "QEMU exited with code 1", "no node was taken down"} {
@@ -346,7 +346,7 @@ func TestInterruptedNodeDrill(t *testing.T) {
 		{"with a test VM", WayHard, "(fence)", true, []string{"the next drill removes the test VM vm:102"}, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+			w, _ := newDrillLab(t, pvesim.V93, 3*time.Minute)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			w.OnEvent(tt.at, cancel)
@@ -383,7 +383,7 @@ func TestInterruptedNodeDrill(t *testing.T) {
 }
 
 func TestTimerEndsTheIsolationOfANode(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	for _, c := range []nodes.Command{nodes.ArmDrillUndo(nodes.MendCorosync()), nodes.CutCorosync()} {
 		if exit, _, stderr := w.Fake.RunCommand(3, c.String(), string(c.Stdin)); exit != 0 {
 			t.Fatal(stderr)
@@ -401,7 +401,7 @@ func TestTimerEndsTheIsolationOfANode(t *testing.T) {
 
 func TestANodeDrillDoesNotWaitForRemovedNodes(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 4*time.Minute)
 	w.Fake.AddRemovedNode("pve8", "gone")
 	if h, err := w.Cluster.StateReader().HA(t.Context(), "pve1"); err != nil || len(h.Nodes) != 3 {
 		t.Errorf("commands get the HA nodes %v, %v", h.Nodes, err)

@@ -15,7 +15,7 @@ import (
 
 func TestTheLossOfTheHAMasterIsExpectedToTakeLonger(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 5*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 5*time.Minute)
 	master := w.State().HA.Master
 
 	r, err := RunNodeDown(t.Context(), w.Cluster, NodeDown{Node: master, Way: WayPowerOff, VM: true, LoseGuests: true})
@@ -35,7 +35,7 @@ func TestTheLossOfTheHAMasterIsExpectedToTakeLonger(t *testing.T) {
 
 func TestTheTimeThatAPersonNeedsToPullThePlugIsNotMarkedAsSlow(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	clock := &faultClock{Clock: w.Cluster.Clock, fault: func() {
 		if err := w.Fake.SetNodeDown(3, true); err != nil {
 			t.Error(err)
@@ -76,7 +76,7 @@ func (a hangingCephAPI) Do(ctx context.Context, method, path string, p pve.Param
 }
 
 func TestTheWaitForCephIsNotAddedToTheTimeOfAPhase(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	var isDown bool
 	var firstHangWithoutNode time.Time
 	w.OnEvent("power off the node", func() { isDown = true })

@@ -9,7 +9,7 @@ import (
 )
 
 func TestDrillsRefuseTheirOwnNodeAndNameAnother(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	w.Cluster.OwnNode = "pve1"
 	_, nodeErr := RunNodeDown(t.Context(), w.Cluster, NodeDown{Node: "pve1", LoseGuests: true})
 	_, linkErr := LinkDown(t.Context(), w.Cluster, "pve1", 1, nil)

@@ -16,7 +16,7 @@ import (
 // newPairLab returns two nodes with two links and a quorum device.
 func newPairLab(t *testing.T) *guestLab {
 	t.Helper()
-	w := &guestLab{operatelab.NewWithoutCeph(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = o.Machines[:2] })}
+	w := &guestLab{operatelab.NewWithoutCeph(t, pvesim.V93, func(o *pvesim.Options) { o.Machines = o.Machines[:2] })}
 	w.Fake.AddLink(1, "10.0.100.1")
 	for _, node := range w.Cluster.Names {
 		if err := w.Cluster.Run(t.Context(), node, nodes.InstallPackages("corosync-qdevice")); err != nil {

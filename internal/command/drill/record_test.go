@@ -31,7 +31,7 @@ func (w *guestLab) wantRecord(t *testing.T, drill, result string) pve.DrillRecor
 
 func TestOnlyADrillThatHasPassedIsRecordedAsPassed(t *testing.T) {
 	testkit.Slow(t)
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	run := func(ctx context.Context, b operation.Budget) *DrillReport {
 		r, _ := OSDDown(ctx, w.Cluster, 4, b) // the records tell the result
 		w.Fake.Advance(10 * time.Second)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestNodeIsNotResetIfTheClusterChangesWhileTheMigrationStarts(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 4*time.Minute)
 	w.OnEvent("start a live migration", func() {
 		w.Fake.RunCommand(1, "systemctl stop ceph-osd@0", "")
 		w.Fake.Advance(10 * time.Second)
@@ -26,7 +26,7 @@ func TestNodeIsNotResetIfTheClusterChangesWhileTheMigrationStarts(t *testing.T) 
 
 func TestGuestThatArrivesWhileTheWriterStartsHasToRecover(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	w.OnEvent("creating a test image", func() {
 		if err := w.Fake.AddVM(pvesim.Guest{VMID: 112, Node: 3, Name: "c", MemoryBytes: 1 << 30, DiskBytes: 8 << 30, Storage: "vm-storage"}); err != nil {
 			t.Fatal(err)
@@ -47,7 +47,7 @@ func TestGuestThatArrivesWhileTheWriterStartsHasToRecover(t *testing.T) {
 func TestDrillFailsIfTheWatchdogDoesNotResetTheNode(t *testing.T) {
 	testkit.Slow(t)
 	for _, way := range []string{WayDisconnect, WayIsolate} {
-		w, _ := newDrillLab(t, pvesim.V92, time.Minute) // its nodes have no watchdog
+		w, _ := newDrillLab(t, pvesim.V93, time.Minute) // its nodes have no watchdog
 		r := w.runDrill(t, NodeDown{Way: way})
 		if len(r.Failed) != 1 || r.after(phaseBack) == nil {
 			t.Errorf("%s:\n%s", way, r.Text())
@@ -72,7 +72,7 @@ func playWatchdog(t *testing.T, w *guestLab) {
 
 func TestDisconnectPassesIfTheWatchdogResetsTheNode(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 3*time.Minute)
 	playWatchdog(t, w)
 	if r := w.runDrill(t, NodeDown{Way: WayDisconnect}); !r.OK() {
 		t.Errorf("\n%s", r.Text())
@@ -80,7 +80,7 @@ func TestDisconnectPassesIfTheWatchdogResetsTheNode(t *testing.T) {
 }
 
 func TestProcessThatWaitsForTheTestVMIsEnded(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	d := &nodeDrill{drill: drill{c: w.Cluster, log: w.Cluster.Log("drill")}, vm: &drillVM{}}
 	d.vm.guest.VMID = 110 // its process on pve3 stands for the one that waits
 	cut := &CutMigration{Guest: "vm:110", Target: "pve3", Interrupted: new(true), Status: "running", Lock: new(""), Stray: "4711"}
@@ -107,7 +107,7 @@ func TestNodeOfAMeshIsNotDisconnected(t *testing.T) {
 		"/etc/network/interfaces.d/ovs":  "up ovs-vsctl set Bridge ${IFACE} rstp_enable=true",
 		"/etc/frr/frr.conf":              "router openfabric",
 	} {
-		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 		w.Fake.SetFile(3, file, "\tbridge-stp off\n\t"+line+"\n")
 		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayDisconnect}))
 		if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), line) || w.Reported("block all networks") {
@@ -118,7 +118,7 @@ func TestNodeOfAMeshIsNotDisconnected(t *testing.T) {
 
 func TestNodeThatForwardsPacketsIsNotDisconnected(t *testing.T) {
 	for _, file := range []string{"/proc/sys/net/ipv4/conf/ens19/forwarding", "/proc/sys/net/ipv6/conf/all/forwarding"} {
-		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 		w.Fake.SetFile(3, file, "1\n")
 		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayDisconnect}))
 		if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), "--accept forwarding") || w.Reported("block all networks") {

@@ -43,7 +43,7 @@ func TestOSDDrill(t *testing.T) {
 }
 
 func TestADrillWaitsForNoHealthCheckThatIsHarmlessOrAccepted(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	checks := map[string]string{"BLUESTORE_SLOW_OP_ALERT": "1 OSD(s) experiencing slow operations", "OSD_NEARFULL": "1 nearfull osd(s)"}
 	if err := w.Fake.SetCephHealth("HEALTH_WARN", checks); err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestADrillWaitsForNoHealthCheckThatIsHarmlessOrAccepted(t *testing.T) {
 }
 
 func TestOSDDrillsDoNotReachTheStartLimitOfSystemd(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	for run := 1; run <= 4; run++ {
 		if r, err := OSDDown(t.Context(), w.Cluster, 4, nil); err != nil || !r.OK() {
 			t.Fatalf("run %d: %v, %+v", run, err, r)
@@ -119,7 +119,7 @@ func TestOSDAndLinkDrillsAreRefused(t *testing.T) {
 		}, link("pve3", 0), "pve1 is connected on no other link"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newGuestLab(t, pvesim.V92)
+			w := newGuestLab(t, pvesim.V93)
 			if tt.do != nil {
 				tt.do(t, w)
 			}
@@ -139,7 +139,7 @@ func TestOSDAndLinkDrillsAreRefused(t *testing.T) {
 func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
 	testkit.Slow(t)
 	t.Run("interrupted", func(t *testing.T) {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		w.OnEvent("(down)", cancel)
@@ -153,7 +153,7 @@ func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
 		w.upAfter(t, 10*time.Second)
 	})
 	t.Run("the undo command fails", func(t *testing.T) {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		for range 2 { // both attempts; the first command that names it arms the switch
 			w.Fake.Inject(pvesim.Rule{Command: "systemctl start ceph-osd@4", Nth: 2, Status: 1, Reason: "Job failed"})
 		}
@@ -164,7 +164,7 @@ func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
 		w.upAfter(t, nodes.DrillTime)
 	})
 	t.Run("another drill runs", func(t *testing.T) {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		if exit, _, stderr := w.Fake.RunCommand(2, nodes.ArmDrillUndo(nodes.MendCorosync()).String(), ""); exit != 0 {
 			t.Fatal(stderr)
 		}
@@ -177,7 +177,7 @@ func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
 		}
 	})
 	t.Run("the program is killed", func(t *testing.T) {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		for _, c := range []nodes.Command{nodes.ArmDrillUndo(nodes.MendCorosync()), nodes.CutCorosync(1)} {
 			if exit, _, stderr := w.Fake.RunCommand(3, c.String(), string(c.Stdin)); exit != 0 {
 				t.Fatal(stderr)

@@ -57,7 +57,7 @@ func TestLoadStopsIfTheClusterBecomesUnhealthy(t *testing.T) {
 		{"the writer dies", underLoad, func(w *guestLab) { w.Fake.KillWriters() }, "the writer has died", 6 * time.Second},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newGuestLab(t, pvesim.V92)
+			w := newGuestLab(t, pvesim.V93)
 			clock := &faultClock{Clock: w.Cluster.Clock, fault: func() { tt.fault(w) }}
 			w.Cluster.Clock = clock
 			w.OnEvent(tt.at, func() { clock.left = 5 })
@@ -73,7 +73,7 @@ func TestLoadStopsIfTheClusterBecomesUnhealthy(t *testing.T) {
 }
 
 func TestInterruptedLoadEndsAtOnce(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	clock := &faultClock{Clock: w.Cluster.Clock, fault: cancel}
@@ -87,7 +87,7 @@ func TestInterruptedLoadEndsAtOnce(t *testing.T) {
 }
 
 func TestStorageDrillIsRefused(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	refused := func(o Storage, why string) {
 		t.Helper()
 		if _, err := RunStorage(t.Context(), w.Cluster, o); err == nil || !strings.Contains(err.Error(), why) || len(w.Writes()) > 0 {

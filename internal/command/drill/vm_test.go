@@ -16,7 +16,7 @@ import (
 func TestTestVMIsRemovedIfItsDiskCannotBeReadAfterItsCreation(t *testing.T) {
 	testkit.Slow(t)
 	for delay := time.Duration(0); delay < 10*time.Second; delay += time.Second {
-		w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, 3*time.Minute)
 		w.Fake.Advance(delay)
 		w.Fake.Inject(pvesim.Rule{Command: "rbd diff", Status: 5, Reason: "Input/output error"})
 
@@ -35,7 +35,7 @@ func TestTestVMIsRemovedIfItsDiskCannotBeReadAfterItsCreation(t *testing.T) {
 // The list of resources has no name for a guest that pvestatd has not reported yet.
 func TestAGuestThatTakesTheIDOfTheTestVMIsKept(t *testing.T) {
 	for delay := time.Duration(0); delay < 10*time.Second; delay += 3 * time.Second {
-		w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, 3*time.Minute)
 		w.Fake.Advance(delay)
 		w.OnEvent("create the test VM", func() {
 			params := pve.Params{"vmid": 102, "name": "theirs"}
@@ -54,7 +54,7 @@ func TestAGuestThatTakesTheIDOfTheTestVMIsKept(t *testing.T) {
 
 func TestTestVMUsesTheNamespaceOfItsStorage(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 4*time.Minute)
 	storage := pve.Params{"storage": "a-shared", "type": "rbd", "pool": "vm-storage", "namespace": "clusterA", "content": "images"}
 	if err := w.Cluster.Nodes.API("pve1").Do(t.Context(), "POST", "/storage", storage, nil); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func (c *imageWriterClock) Sleep(ctx context.Context, d time.Duration) error {
 }
 
 func TestDrillDoesNotWriteToAnImageWithData(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	w.Cluster.Clock = &imageWriterClock{Clock: w.Cluster.Clock, fake: w.Fake}
 	_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
 	if err == nil || !strings.Contains(err.Error(), "image vm-storage/vm-102-disk-0 already has data") {
@@ -95,7 +95,7 @@ func TestDrillDoesNotWriteToAnImageWithData(t *testing.T) {
 
 func TestTheDrillDoesNotWaitForAShutdownOfItsTestVM(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	w.Fake.IgnoreShutdown(102)
 	var began time.Time
 	w.OnEvent("remove the test VM", func() { began = w.Fake.Now() })

@@ -10,7 +10,7 @@ import (
 
 func TestNodeDrillShowsWhatItWaitsFor(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, 4*time.Minute)
 	if _, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{})); err != nil {
 		t.Fatal(err)
 	}

@@ -73,7 +73,7 @@ func TestShutdownFollowsThePolicyOfHA(t *testing.T) {
 }
 
 func TestNewWaysAreRefused(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	refused := func(n NodeDown, why string) {
 		t.Helper()
 		before := len(w.Writes())
@@ -99,7 +99,7 @@ func TestShutdownExpectsNoCriticalAlert(t *testing.T) {
 		"NodeAway": "",
 		"NodeDown": "the critical alert NodeDown fired too",
 	} {
-		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+		w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 		p := &fakePager{w: w, orderly: fires == "NodeAway"}
 		r := w.runDrill(t, NodeDown{Way: WayShutdown, Pager: p.start(t)})
 		if r.OK() != (want == "") {
@@ -114,7 +114,7 @@ func TestShutdownExpectsNoCriticalAlert(t *testing.T) {
 
 func TestDisconnectedNodeComesBackWithoutHelp(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	w.OnEvent("(fence)", func() {
 		if err := w.Cluster.Run(t.Context(), "pve3", nodes.BootID()); err == nil {
 			t.Error("the node answers over SSH")
@@ -127,7 +127,7 @@ func TestDisconnectedNodeComesBackWithoutHelp(t *testing.T) {
 }
 
 func TestDisconnectionEndsWithoutTheDrillAndItsTimer(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w, _ := newDrillLab(t, pvesim.V93, time.Minute)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	w.OnEvent("(offline)", func() {

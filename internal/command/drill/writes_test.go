@@ -43,7 +43,7 @@ func (w *guestLab) wantImages(t *testing.T, want int) {
 
 func TestPauseIsInAllFormatsAndHasABudget(t *testing.T) {
 	testkit.Slow(t)
-	w, _ := newDrillLab(t, pvesim.V92, 7*time.Minute) // longer than the writer waits for an order
+	w, _ := newDrillLab(t, pvesim.V93, 7*time.Minute) // longer than the writer waits for an order
 	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Budget: operation.Budget{BudgetPause: 10 * time.Second}}))
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestPauseIsInAllFormatsAndHasABudget(t *testing.T) {
 
 func TestWriterDoesNotRunOnTheNodeThatFails(t *testing.T) {
 	testkit.Slow(t)
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	r, err := RunNodeDown(t.Context(), w.Cluster, NodeDown{Node: "pve1", LoseGuests: true, Way: WayPowerOff})
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestDrillFailsUnlessAllWritesAreKnownToBeGood(t *testing.T) {
 			[]string{"FAIL writes", "No space left"}, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newGuestLab(t, pvesim.V92)
+			w := newGuestLab(t, pvesim.V93)
 			if tt.at == "(clean)" { // the drill would wait for HEALTH_OK
 				if err := w.Fake.SetCephHealth("HEALTH_OK", nil); err != nil {
 					t.Fatal(err)
@@ -115,7 +115,7 @@ func TestDrillFailsUnlessAllWritesAreKnownToBeGood(t *testing.T) {
 }
 
 func TestDrillWithoutAWriter(t *testing.T) {
-	w := newGuestLab(t, pvesim.V92)
+	w := newGuestLab(t, pvesim.V93)
 	w.Fake.Inject(pvesim.Rule{Command: "python3", Status: 127, Reason: "env: '/usr/bin/python3': No such file or directory"})
 	_, err := OSDDown(t.Context(), w.Cluster, 4, operation.Budget{BudgetPause: time.Second})
 	if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), "remove pause from --budget") || w.Reported("stop osd.4") {
@@ -155,7 +155,7 @@ func TestNoFailureIsCausedIfTheClusterChangesWhileTheWriterStarts(t *testing.T) 
 		"the first writes": func(w *guestLab) { w.SetOSDFlags("pause") },
 		"OSD_DOWN":         func(w *guestLab) { w.Fake.RunCommand(1, "systemctl stop ceph-osd@0", "") },
 	} {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		w.OnEvent("creating a test image", func() { fault(w) })
 		_, err := OSDDown(t.Context(), w.Cluster, 4, nil)
 		if err == nil || !strings.Contains(err.Error(), want) || w.Reported("stop osd.4") {
@@ -166,7 +166,7 @@ func TestNoFailureIsCausedIfTheClusterChangesWhileTheWriterStarts(t *testing.T) 
 
 func TestInterruptedDrillRemovesItsImage(t *testing.T) {
 	for _, at := range []string{"to the test image", "(down)", "reading the acknowledged"} {
-		w := newGuestLab(t, pvesim.V92)
+		w := newGuestLab(t, pvesim.V93)
 		ctx, cancel := context.WithCancel(t.Context())
 		w.OnEvent(at, cancel)
 		if _, err := OSDDown(ctx, w.Cluster, 4, nil); operation.ExitCode(err, nil) != operation.ExitInterrupted {

@@ -38,7 +38,7 @@ func (l *lab) leaveMigrationLock(status string) {
 func TestMaintenanceStartsAGuestThatACrashHasLeftLocked(t *testing.T) {
 	testkit.Slow(t)
 	for _, enable := range []bool{true, false} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		l.leaveMigrationLock("unexpected status")
 		do := Disable
 		if enable {
@@ -55,7 +55,7 @@ func TestMaintenanceStartsAGuestThatACrashHasLeftLocked(t *testing.T) {
 func TestMaintenanceKeepsTheLockOfAMigrationThatHasNotFailed(t *testing.T) {
 	testkit.Slow(t)
 	for _, status := range []string{"OK", ""} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		l.leaveMigrationLock(status)
 		if r, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"}); err != nil || r.OK() || l.Reported("unlock") {
 			t.Errorf("status %q: %v, %+v", status, err, r)
@@ -67,7 +67,7 @@ func TestMaintenanceKeepsTheLockOfAMigrationThatHasNotFailed(t *testing.T) {
 // Such a migration also fails if only its last steps do, when the guest already runs in the other cluster.
 func TestMaintenanceKeepsTheLockOfAFailedMigrationToAnotherCluster(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.leaveMigrationLock("migration aborted")
 	task := l.Fake.AddTask(2, "qmigrate", "200", "root@pam", "", 0, 0)
 	logErr := l.Fake.LogTask(task, "2026-01-05 10:00:00 remote: started tunnel worker 'UPID:far1:1:1:1:qmtunnel:200:root@pam!move:'")
@@ -84,7 +84,7 @@ func TestMaintenanceKeepsTheLockOfAFailedMigrationToAnotherCluster(t *testing.T)
 }
 
 func TestMaintenanceThatFailsRemovesTheLockOfItsMigration(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "unexpected status"})
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "unexpected status", func() {
 		l.Fake.KillGuest(200)
@@ -97,7 +97,7 @@ func TestMaintenanceThatFailsRemovesTheLockOfItsMigration(t *testing.T) {
 
 func TestMaintenanceNamesAGuestThatHasGoneOffWithItsNode(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	m := Request{Node: "pve2", Leave: []int{200}}
 	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestMaintenanceNamesAGuestThatHasGoneOffWithItsNode(t *testing.T) {
 }
 
 func TestEndOfTheMaintenanceOfAnOfflineNodeRestoresWhatItCan(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.AddNodeAffinity("licence", map[string]int{"pve2": 1}, true, "vm:101")
 	if _, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Leave: []int{101, 200}}); err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestEndOfTheMaintenanceOfAnOfflineNodeRestoresWhatItCan(t *testing.T) {
 }
 
 func TestRebootDoesNotStartAnHAGuestThatIsOff(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.SetConfig(101, "onboot", "1")
 	if exit, _, stderr := l.Fake.RunCommand(1, "pvesh set /cluster/ha/resources/vm:101 --state stopped", ""); exit != 0 {
 		t.Fatal(stderr)
@@ -159,7 +159,7 @@ func TestRebootDoesNotStartAnHAGuestThatIsOff(t *testing.T) {
 
 func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	m := Request{Node: "pve2", Leave: []int{200}, Force: true}
 	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
 
 func TestGuestThatWasUnlockedAndStartedStaysOffIfAPersonStopsIt(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "unexpected status"})
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "unexpected status", func() {
 		l.Fake.KillGuest(200)
@@ -207,7 +207,7 @@ func TestGuestThatWasUnlockedAndStartedStaysOffIfAPersonStopsIt(t *testing.T) {
 
 func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	m := Request{Node: "pve2", Leave: []int{200}}
 	if _, err := l.enableWithoutStop(m); err != nil {
 		t.Fatal(err)
@@ -231,7 +231,7 @@ func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
 // Before it moves the configuration, Proxmox VE writes the names into it that the local disks have on the target.
 func TestMaintenanceKeepsTheLockOfAGuestWhoseDisksHaveChanged(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.leaveMigrationLock("unexpected status")
 	l.Fake.SetConfig(200, "scsi0", "local-lvm:vm-200-disk-1,size=32G")
 	r, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"})
@@ -243,7 +243,7 @@ func TestMaintenanceKeepsTheLockOfAGuestWhoseDisksHaveChanged(t *testing.T) {
 
 func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.leaveMigrationLock("unexpected status")
 	const newerThanTheList = `{"data":{"name":"build","status":"stopped","lock":"rollback"}}`
 	l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve2/qemu/200/status/current", Status: 200, Body: newerThanTheList})
@@ -255,7 +255,7 @@ func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
 func TestAnUnlockedGuestIsStartedOrNamedAfterAFailedRead(t *testing.T) {
 	testkit.Slow(t)
 	for _, failures := range []int{1, 100} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		l.leaveMigrationLock("unexpected status")
 		list, err := ReadGuestList(t.Context(), l.Cluster, "pve2")
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 func TestMaintenanceGivesUpOnAMigrationThatKeepsFailing(t *testing.T) {
 	testkit.Slow(t)
 	for _, back := range []bool{false, true} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		do := Enable
 		if back { // without such a rule, the HA manager tries only once
 			l.Fake.AddNodeAffinity("prefers2", map[string]int{"pve1": 1, "pve2": 2, "pve3": 1}, false, "vm:101")
@@ -36,7 +36,7 @@ func TestMaintenanceGivesUpOnAMigrationThatKeepsFailing(t *testing.T) {
 
 func TestMaintenanceGivesUpIfNothingMoves(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "put the node into maintenance mode", func() { l.Fake.SetLock(200, "migrate") })
 	_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
 	operatelab.WantWords(t, fmt.Sprint(err), "no guest has moved for 10m0s", "vm:200 (build) is locked for a migration", "pve2 is in maintenance mode")
@@ -44,7 +44,7 @@ func TestMaintenanceGivesUpIfNothingMoves(t *testing.T) {
 
 func TestMaintenanceNamesAGuestThatDoesNotRunOnItsNewNode(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "2 of 2 guests moved", func() { l.Fake.RunCommand(3, "qm stop 200 --skiplock 1", "") })
 	r, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
 	if err != nil || r.OK() {
@@ -56,7 +56,7 @@ func TestMaintenanceNamesAGuestThatDoesNotRunOnItsNewNode(t *testing.T) {
 func TestTheEndOfAMaintenanceStartsOnlyWhatARebootHasStopped(t *testing.T) {
 	testkit.Slow(t)
 	for command, starts := range map[string]bool{"systemctl reboot": true, "qm stop 200 --skiplock 1": false} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		if _, err := l.enableWithoutStop(Request{Node: "pve2", Leave: []int{200}}); err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func TestTheEndOfAMaintenanceStartsOnlyWhatARebootHasStopped(t *testing.T) {
 }
 
 func TestAResumedOperationWaitsForTheStartAfterAShutdown(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	const state = "/etc/pve/priv/quorate-shutdown.json"
 	l.Fake.RunCommand(1, "tee "+state, `{"began":"2026-01-01T00:00:00Z","nodes":["pve1"]}`)
 	waited := false
@@ -89,7 +89,7 @@ func TestAResumedOperationWaitsForTheStartAfterAShutdown(t *testing.T) {
 }
 
 func TestGuestsToLeaveAreFoundByEachForm(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	for text, want := range map[string]int{"200": 200, "vm:200 (build)": 200, "qemu/101": 101, "build": 200, "999": 999, "ct:200": 0} {
 		selector, err := pve.ParseGuestSelector(text)
 		if err != nil {

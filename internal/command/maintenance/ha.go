@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,22 +22,46 @@ type HAManager struct {
 	Services map[string]struct {
 		Home string `json:"maintenance_node"` // node that the guest has left because of its maintenance
 	} `json:"service_status"`
+	Nodes map[string]pve.Text `json:"node_status"`
+
+	withoutHA []string // the nodes in maintenance mode that the manager does not list
 }
 
 // Requested reports whether the maintenance of a node was requested.
-func (m HAManager) Requested(node string) bool { return m.Requests[node].Maintenance.V == 1 }
+func (m HAManager) Requested(node string) bool {
+	return m.Requests[node].Maintenance.V == 1 || slices.Contains(m.withoutHA, node)
+}
 
-// ReadHAManager reads the status of the HA manager.
+// ReadHAManager reads the status of the HA manager. For the nodes that it does not list, it reads Quorate's own record.
 func ReadHAManager(ctx context.Context, c *operation.Cluster, reader string) (HAManager, error) {
 	reply, err := pve.Read[struct {
 		Manager HAManager `json:"manager_status"`
 	}](ctx, c.Nodes.API(reader), "/cluster/ha/status/manager_status")
-	return reply.Manager, err
+	m := reply.Manager
+	isListed := func(node string) bool { return m.Nodes[node] != "" }
+	if err != nil || len(slices.DeleteFunc(slices.Clone(c.Names), isListed)) == 0 {
+		return m, err
+	}
+
+	own, err := c.ReadOwnMaintenance(ctx, reader)
+	m.withoutHA = slices.DeleteFunc(own, isListed)
+	return m, err
 }
 
-// setMaintenance asks the HA manager to switch the maintenance mode of a node on or off. Repeating the request does no harm.
+// setMaintenance asks the HA manager to switch the maintenance mode of a node on or off. If HA does not manage that node, the mode is
+// kept in Quorate's own record. Repeating the request does no harm.
 func setMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, node string, on bool) error {
-	return c.Run(ctx, s.Reader, nodes.NodeMaintenance(node, on))
+	n, _ := s.Node(node)
+	isListed := slices.ContainsFunc(s.HA.Nodes, func(listed pve.HANode) bool { return listed.Name == node })
+	if n.HA == pve.HANodeMaintenance && !isListed {
+		return c.SetOwnMaintenance(ctx, s.Reader, node, on)
+	}
+
+	err := c.Run(ctx, s.Reader, nodes.NodeMaintenance(node, on))
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && strings.Contains(failed.Stderr, "not tracked by HA") {
+		return c.SetOwnMaintenance(ctx, s.Reader, node, on)
+	}
+	return err
 }
 
 // waitHAState waits until the HA manager reports the state want for a node.
@@ -48,7 +73,8 @@ func waitHAState(ctx context.Context, c *operation.Cluster, node, want string, l
 		if !n.Online && want == pve.HANodeMaintenance {
 			return false, "", wentOfflineError(node)
 		}
-		return n.HA == want, fmt.Sprintf("it is %q, and a change can take 2 minutes", n.HA), nil
+		isOnlineWithoutHA := n.HA == "" && want == pve.HANodeOnline
+		return n.HA == want || isOnlineWithoutHA, fmt.Sprintf("it is %q, and a change can take 2 minutes", n.HA), nil
 	})
 }
 

@@ -45,7 +45,7 @@ func leaveBoth() Request { return Request{Node: "pve2", Leave: []int{101, 200}} 
 
 func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 	testkit.Slow(t)
-	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
 		l := newLab(t, v)
 		l.Fake.SetConfig(101, "startup", "order=2,down=300")
 		l.Fake.SetConfig(200, "startup", "order=1")
@@ -79,7 +79,7 @@ func TestLeftGuestsStopInTheirOrderAndRunAgainOnTheirNode(t *testing.T) {
 }
 
 func TestABootStartsNoLeftGuestOutOfOrder(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.SetConfig(101, "startup", "order=1")
 	l.Fake.SetConfig(200, "startup", "order=2")
 	l.Fake.SetConfig(200, "onboot", "1")
@@ -98,14 +98,14 @@ func TestABootStartsNoLeftGuestOutOfOrder(t *testing.T) {
 }
 
 func TestALeftGuestThatDoesNotShutDownIsNamed(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.IgnoreShutdown(101)
 	operatelab.WantWords(t, l.enable(leaveBoth()).Text(), "vm:101 (web) did not shut down, and was stopped by force")
 	l.WantRunning(101, false)
 }
 
 func TestALockedGuestIsNotStopped(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.SetLock(200, "snapshot")
 	l.Fake.Advance(15 * time.Second)
 	_, err := Enable(t.Context(), l.Cluster, leaveBoth())
@@ -120,7 +120,7 @@ func TestLeftGuestsStartIfTheMaintenanceWasEndedWithoutThem(t *testing.T) {
 		"with --no-wait":  func(l *lab) { l.disable(Request{Node: "pve2", NoWait: true}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLab(t, pvesim.V92)
+			l := newLab(t, pvesim.V93)
 			l.enable(leaveBoth())
 			end(l)
 			l.Fake.Advance(2 * time.Minute)
@@ -132,7 +132,7 @@ func TestLeftGuestsStartIfTheMaintenanceWasEndedWithoutThem(t *testing.T) {
 
 func TestAnHAStateThatAPersonHasSetStays(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.enable(leaveBoth())
 	if err := l.Fake.SetHAState("vm:101", "disabled"); err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func TestAnHAStateThatAPersonHasSetStays(t *testing.T) {
 func TestDisableTakesBackAnEnableThatWasInterruptedAtAnyWrite(t *testing.T) {
 	testkit.Slow(t)
 	for k, interrupted := 1, true; interrupted; k++ {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		ctx, cancel := context.WithCancel(t.Context())
 		l.Cluster.Nodes = operatelab.AfterWrites(l.Cluster.Nodes, k, cancel)
 		l.Fake.ShutDownAfter(200, 90*time.Second)
@@ -170,7 +170,7 @@ func TestDisableTakesBackAnEnableThatWasInterruptedAtAnyWrite(t *testing.T) {
 }
 
 func TestDisableStartsTheHAGuestThatAnEarlierReleaseHasStopped(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.AddNodeAffinity("licence", map[string]int{"pve2": 1}, true, "vm:101")
 	commands := nodes.ReplaceClusterFile(shutdown.MaintenanceFile("pve2"), []byte(`{"off":[101],"haStopped":[101]}`))
 	if err := l.Cluster.Run(t.Context(), "pve1", append(commands, nodes.NodeMaintenance("pve2", true))...); err != nil {
@@ -187,7 +187,7 @@ func TestDisableStartsTheHAGuestThatAnEarlierReleaseHasStopped(t *testing.T) {
 
 // Both guests would fit on pve1. But the HA manager counts guests, so it sends the second one to pve3.
 func TestTheProposedListAllowsForTheChoiceOfTheHAManager(t *testing.T) {
-	l := &lab{operatelab.NewWithHAGuests(t, pvesim.V92, [][]int64{{1}, {16, 16}, {44}})}
+	l := &lab{operatelab.NewWithHAGuests(t, pvesim.V93, [][]int64{{1}, {16, 16}, {44}})}
 	_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
 	if operation.ExitCode(err, nil) != 4 {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ func TestMaintenanceIsRefused(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			l := newLab(t, pvesim.V92)
+			l := newLab(t, pvesim.V93)
 			if tt.do != nil {
 				tt.do(t, l)
 			}
@@ -132,7 +132,7 @@ func TestMaintenanceIsRefused(t *testing.T) {
 }
 
 func TestMaintenanceLeave(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.hold(`{"data":{"running":1,"local_disks":[{"volid":"local-lvm:vm-200-disk-1"}],"local_resources":[]}}`)
 	r, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Leave: []int{200}})
 	if err != nil {
@@ -193,7 +193,7 @@ func TestMaintenanceContinuesAfterAnInterrupt(t *testing.T) {
 }
 
 func TestFailedMaintenanceShowsTheState(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "migration aborted"})
 	_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
 	var unfinished *operation.UnfinishedError
@@ -209,7 +209,7 @@ func TestFailedMaintenanceShowsTheState(t *testing.T) {
 
 func TestMaintenanceStopsIfItsNodeFails(t *testing.T) {
 	for _, moment := range []string{"waiting for the HA state", "0 of 2 guests moved"} {
-		l := operatelab.New(t, pvesim.V92)
+		l := operatelab.New(t, pvesim.V93)
 		l.OnEvent(moment, func() { l.LoseNode(2) })
 		_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"})
 		if operation.ExitCode(err, nil) != 5 || !strings.Contains(err.Error(), "pve2 went offline") || !strings.Contains(err.Error(), "pve2 is offline") {
@@ -219,7 +219,7 @@ func TestMaintenanceStopsIfItsNodeFails(t *testing.T) {
 }
 
 func TestMaintenanceNoWait(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	before := len(l.Writes())
 	r, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", NoWait: true})
 	if err != nil || r.Waited || len(l.Writes()) != before+4 { // the request, the flag noout, and two for the file
@@ -232,7 +232,7 @@ func TestMaintenanceNoWait(t *testing.T) {
 
 func TestMaintenanceWaitsUntilCephHasNoticedALostNode(t *testing.T) {
 	for _, notices := range []bool{true, false} {
-		l := operatelab.New(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 5) })
+		l := operatelab.New(t, pvesim.V93, func(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 5) })
 		l.SetOSDFlags("nodown")
 		l.LoseNode(5)
 		if notices {

@@ -43,7 +43,7 @@ func (l *lab) wantFlags(want ...string) {
 
 func TestCephKeepsTheOSDsOfANodeInMaintenanceIn(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	m := Request{Node: "pve2"}
 	operatelab.WantWords(t, l.enable(m).Text(), "the OSD flag noout is set for pve2")
 	l.wantFlags("noout for pve2")
@@ -71,7 +71,7 @@ func TestCephKeepsTheOSDsOfANodeInMaintenanceIn(t *testing.T) {
 
 func TestTheFlagNooutOfAPersonStays(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.RunCommand(1, "ceph osd set-group noout pve2", "")
 	l.enable(Request{Node: "pve2"})
 	l.disable(Request{Node: "pve2"})
@@ -79,7 +79,7 @@ func TestTheFlagNooutOfAPersonStays(t *testing.T) {
 }
 
 func TestTheFlagNooutEndsWithTheMaintenanceOfAnOfflineNode(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.enable(Request{Node: "pve2"})
 	l.LoseNode(2)
 	l.disable(Request{Node: "pve2", Force: true})
@@ -88,7 +88,7 @@ func TestTheFlagNooutEndsWithTheMaintenanceOfAnOfflineNode(t *testing.T) {
 
 func TestTheFlagNooutOfOneMaintenanceDoesNotRefuseAnother(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.enable(Request{Node: "pve2"})
 	l.enable(Request{Node: "pve1", Accept: []string{cluster.AcceptNodes}})
 	l.disable(Request{Node: "pve2"})
@@ -97,7 +97,7 @@ func TestTheFlagNooutOfOneMaintenanceDoesNotRefuseAnother(t *testing.T) {
 
 func TestOSDsOutsideTheBucketOfTheirHostGetTheFlagThemselves(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Command: "set-group noout pve2", Status: 22, Reason: "Error EINVAL: unable to parse osd id or crush node"})
 	l.enable(Request{Node: "pve2"})
 	l.wantFlags("noout for osd.2", "noout for osd.3")

@@ -13,7 +13,7 @@ import (
 func TestMaintenanceThatWasEndedOfflineStartsNoGuestThatHasRunSince(t *testing.T) {
 	testkit.Slow(t)
 	for _, enable := range []bool{true, false} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		l.Fake.SetConfig(200, "onboot", "1")
 		m := Request{Node: "pve2", Leave: []int{200}, Force: true}
 		if _, err := Enable(t.Context(), l.Cluster, m); err != nil {
@@ -47,7 +47,7 @@ func TestMaintenanceThatWasEndedOfflineStartsNoGuestThatHasRunSince(t *testing.T
 }
 
 func TestOldListOfAMaintenanceStartsNoGuest(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.KillGuest(200)
 	l.Fake.RunCommand(1, "tee "+shutdown.MaintenanceFile("pve2"), `{"off":[200],"endedOffline":true}`)
 	r, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"})

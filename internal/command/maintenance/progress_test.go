@@ -11,7 +11,7 @@ import (
 
 func TestEachMigrationHasItsProgressAndOneEnd(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	rates := map[string]bool{}
 	ends := map[string]int{}
 	l.Cluster.OnEvent = func(e ui.Event) {
@@ -42,7 +42,7 @@ func TestEachMigrationHasItsProgressAndOneEnd(t *testing.T) {
 }
 
 func TestTheExporterOfTheSourceShowsThatAMigrationConverges(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	const metrics = `
 qemu_migration_active{vmid="101"} 1
 qemu_migration_iterations{vmid="101"} 2

@@ -53,7 +53,7 @@ func MemoryReasons(s cluster.State, m Request, guests []pve.Guest) operation.Rea
 func MoveReasons(
 	ctx context.Context, c *operation.Cluster, s cluster.State, m Request, guests []pve.Guest,
 ) (reasons operation.Reasons, bound []int, err error) {
-	targets := migrate.NewTargetFinder(c, s, guests...)
+	targets := migrate.NewEvacuationFinder(c, s, guests...)
 	for _, g := range guests {
 		_, why, err := targets.Find(ctx, g, m.Accept)
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 func TestTheEndOfAMaintenanceSurvivesARestartOfPmxcfs(t *testing.T) {
 	testkit.Slow(t)
 	for _, command := range []string{"cat ", "rm -f "} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		if _, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Leave: []int{200}}); err != nil {
 			t.Fatal(err)
 		}

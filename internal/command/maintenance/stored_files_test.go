@@ -10,7 +10,7 @@ import (
 const savedGuestsOfPve2 = "/etc/pve/priv/quorate-maintenance-pve2.json"
 
 func TestTheStoredGuestsOfAMaintenanceOpenWhole(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	for _, file := range []string{"8a97bdc/quorate-maintenance-pve2.json", "24f8d7a6/quorate-maintenance-pve2.json"} {
 		text := stored.Read(t, file)
 		l.Fake.SetFile(1, savedGuestsOfPve2, string(text))
@@ -25,7 +25,7 @@ func TestTheStoredGuestsOfAMaintenanceOpenWhole(t *testing.T) {
 
 // The file is that of the same maintenance with --leave, as the release has begun it.
 func TestAStoredMaintenanceWithLeftGuestsEnds(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.SetConfig(101, "startup", "order=1")
 	l.Fake.SetConfig(200, "startup", "order=2")
 	l.Fake.SetConfig(200, "onboot", "1")

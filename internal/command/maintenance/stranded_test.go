@@ -16,7 +16,7 @@ import (
 
 // withHAError returns a list with the guest 100, which HA has given up, and which can start again.
 func withHAError(t *testing.T) (*lab, *GuestList) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.FailStart("vm:100", true)
 	for _, state := range []string{"stopped", "started"} {
 		if err := l.Fake.SetHAState("vm:100", state); err != nil {
@@ -83,7 +83,7 @@ func TestOnlyItsOwnRecentMigrationStrandsAContainer(t *testing.T) {
 		"it is long ago":                    {from: "pve3", age: 8 * 24 * time.Hour},
 		"only its node still lists a start": {from: "pve3", ran: true},
 	} {
-		l := newLab(t, pvesim.V92)
+		l := newLab(t, pvesim.V93)
 		s := l.State()
 		g, _ := s.Guest(200)
 		l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "")
@@ -119,7 +119,7 @@ func TestAGuestThatIsMissingInOneReplyDoesNotStayDisabled(t *testing.T) {
 }
 
 func TestTheHAResetOfARemovedGuestEnds(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	list := &GuestList{c: l.Cluster, node: "pve1", maintenanceGuests: maintenanceGuests{HADisabled: 999}}
 	if err := list.endHAReset(t.Context()); err != nil || list.HADisabled != 0 {
 		t.Errorf("got %d, %v", list.HADisabled, err)

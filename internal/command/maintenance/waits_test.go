@@ -13,7 +13,7 @@ import (
 )
 
 func TestFailedMigrationOfHAHasItsTaskAndItsCause(t *testing.T) {
-	l := operatelab.New(t, pvesim.V92)
+	l := operatelab.New(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "101", TaskStatus: "migration problems"})
 	l.Cluster.OnEvent = func(ui.Event) {
 		tasks, _ := pve.RunningTasks(t.Context(), l.Cluster.Nodes.API("pve2"), "pve2")
@@ -26,7 +26,7 @@ func TestFailedMigrationOfHAHasItsTaskAndItsCause(t *testing.T) {
 }
 
 func TestEachRunNamesTheGuestThatItWaitsFor(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	if _, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2"}); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestEachRunNamesTheGuestThatItWaitsFor(t *testing.T) {
 }
 
 func TestGuestThatDoesNotRunHasTheCauseOfItsFailedStart(t *testing.T) {
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "")
 	l.Fake.Advance(operation.TaskLimit)
 	upid := l.Fake.AddTask(2, "qmstart", "200", "root@pam", "", 0, 0)

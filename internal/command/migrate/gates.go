@@ -50,6 +50,9 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		if err != nil {
 			return nil, err
 		}
+		if f.evacuates {
+			rules = withoutPreferences(rules)
+		}
 		if why := forecast.RuleAgainst(s, rules, g.SID(), m.Target); why != "" {
 			reasons.Add(operation.HARuleForbids, "%s", why)
 		}
@@ -61,9 +64,9 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 	}
 
 	if g.Kind == pve.KindContainer {
-		reasons, err = containerReasons(ctx, c, g, m.Target)
+		reasons, err = f.containerReasons(ctx, g, m.Target)
 	} else {
-		reasons, err = vmReasons(ctx, c, g, m, ha)
+		reasons, err = f.vmReasons(ctx, g, m, ha)
 	}
 	if err != nil || reasons != nil {
 		return reasons, err

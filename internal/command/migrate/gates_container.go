@@ -15,9 +15,27 @@ import (
 // mountPoint matches the settings of a container that contain a volume or a path.
 var mountPoint = regexp.MustCompile(`^(rootfs|mp\d+|unused\d+)$`)
 
-// containerReasons returns why Proxmox VE would refuse to migrate a container. The checks follow PVE::LXC::Migrate. They read the
-// configuration, because for containers the API has no request that lists the preconditions.
-func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, target string) (reasons operation.Reasons, err error) {
+// containerPreconditions are the reply of GET /nodes/NODE/lxc/VMID/migrate.
+type containerPreconditions struct {
+	Allowed *[]string                `json:"allowed-nodes"`
+	Refused map[string]targetRefusal `json:"not-allowed-nodes"`
+}
+
+// containerReasons returns why Proxmox VE would refuse to migrate a container.
+func (f *TargetFinder) containerReasons(ctx context.Context, g pve.Guest, target string) (operation.Reasons, error) {
+	path := fmt.Sprintf("/nodes/%s/lxc/%d/migrate?target=%s", g.Node, g.VMID, target)
+	p, err := pve.Read[containerPreconditions](ctx, f.c.Nodes.API(g.Node), path)
+	if err != nil && !pve.IsKind(err, pve.NotImplemented) { // Proxmox VE 8 does not have this request
+		return nil, err
+	}
+
+	reasons, err := volumeReasons(ctx, f.c, g, target)
+	return append(reasons, f.targetReasons(g, target, p.Allowed, p.Refused[target])...), err
+}
+
+// volumeReasons returns why the volumes of a container keep it from moving. The checks follow PVE::LXC::Migrate. They read the
+// configuration, because the preconditions of a container say nothing about its volumes.
+func volumeReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, target string) (reasons operation.Reasons, err error) {
 	api := c.Nodes.API(g.Node)
 	path := fmt.Sprintf("/nodes/%s/lxc/%d/", g.Node, g.VMID)
 	config, err := pve.Read[pve.Settings](ctx, api, path+"config")

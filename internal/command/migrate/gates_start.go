@@ -19,12 +19,22 @@ type TargetFinder struct {
 	s      cluster.State
 	guests []pve.Guest
 	nodes  []string // the nodes that can be a source or a target
+
+	evacuates bool // the HA manager moves the HA guests by itself, because their node has to be empty
 }
 
 // NewTargetFinder returns a finder for these guests.
 func NewTargetFinder(c *operation.Cluster, s cluster.State, guests ...pve.Guest) *TargetFinder {
 	s.Failover = nil // the forecast data in s covers only HA guests, so startReasons reads it anew
 	return &TargetFinder{c: c, s: s, guests: guests, nodes: s.NodeNames()}
+}
+
+// NewEvacuationFinder returns a finder for the guests of a node that enters maintenance mode, or shuts down with the policy migrate.
+// Its HA guests can also move to nodes that their rules do not prefer.
+func NewEvacuationFinder(c *operation.Cluster, s cluster.State, guests ...pve.Guest) *TargetFinder {
+	f := NewTargetFinder(c, s, guests...)
+	f.evacuates = true
+	return f
 }
 
 // Find returns the node with the most free memory that a guest can move to. If there is none, why is the reason against the first node that

@@ -14,11 +14,11 @@ import (
 
 // preconditions are the reply of GET /nodes/NODE/qemu/VMID/migrate.
 type preconditions struct {
-	Running pve.Bool                              `json:"running"`
-	Allowed *[]string                             `json:"allowed_nodes"` // before Proxmox VE 9, missing for a running VM
-	Refused map[string]map[string]json.RawMessage `json:"not_allowed_nodes"`
-	Disks   []localDisk                           `json:"local_disks"`
-	Local   []string                              `json:"local_resources"` // devices such as usb0; can include mapped ones
+	Running pve.Bool                 `json:"running"`
+	Allowed *[]string                `json:"allowed_nodes"` // before Proxmox VE 9, missing for a running VM
+	Refused map[string]targetRefusal `json:"not_allowed_nodes"`
+	Disks   []localDisk              `json:"local_disks"`
+	Local   []string                 `json:"local_resources"` // devices such as usb0; can include mapped ones
 	Mapped  map[string]struct {
 		Name string   `json:"name"`
 		Live pve.Bool `json:"live-migration"` // the VM can move while it runs
@@ -38,8 +38,8 @@ type localDisk struct {
 
 // vmReasons returns why Proxmox VE would refuse to migrate a VM. The checks follow prepare in PVE::QemuMigrate. They are weaker for
 // an HA guest, which the HA manager moves even if it has local devices, or if the target has no replica of its disks.
-func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, ha bool) (reasons operation.Reasons, err error) {
-	api := c.Nodes.API(g.Node)
+func (f *TargetFinder) vmReasons(ctx context.Context, g pve.Guest, m Move, ha bool) (reasons operation.Reasons, err error) {
+	api := f.c.Nodes.API(g.Node)
 	p, err := pve.Read[preconditions](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/migrate?target=%s", g.Node, g.VMID, m.Target))
 	if err != nil {
 		return nil, err
@@ -69,10 +69,7 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 		reasons = append(reasons, d.reason(p.Running.V, replicated, ha, m.Accept)...)
 	}
 
-	if p.Allowed != nil && !slices.Contains(*p.Allowed, m.Target) {
-		reasons.Add(operation.TargetNotAllowed, "Proxmox VE does not allow %s as the target: %s", m.Target, p.whyRefused(m.Target))
-	}
-	return reasons, nil
+	return append(reasons, f.targetReasons(g, m.Target, p.Allowed, p.Refused[m.Target])...), nil
 }
 
 // deviceReasons returns a reason for each device of the host that keeps the VM from moving.
@@ -96,21 +93,6 @@ func (p preconditions) deviceReasons(m Move, ha bool) (reasons operation.Reasons
 		}
 	}
 	return reasons
-}
-
-// whyRefused returns why Proxmox VE does not allow a node as the target. The causes are storages or mapped devices that the node
-// does not have, and HA resources that must not be on the same node as the VM.
-func (p preconditions) whyRefused(target string) string {
-	var causes []string
-	for kind, list := range p.Refused[target] {
-		causes = append(causes, strings.ReplaceAll(kind, "_", " ")+" "+strings.Trim(string(list), "[]"))
-	}
-	if causes == nil {
-		return "no reason given"
-	}
-
-	slices.Sort(causes)
-	return strings.Join(causes, ", ")
 }
 
 // reason returns why this local disk keeps its VM from moving, or nil. The checks follow scan_local_volumes in PVE::QemuMigrate.

@@ -27,9 +27,21 @@ func ReadHARules(ctx context.Context, c *operation.Cluster, reader string) ([]pv
 	return pve.RulesOfGroups(groups, resources), err
 }
 
+// withoutPreferences returns the rules as they bind the HA manager when it empties a node: a rule that is not strict avoids no node.
+func withoutPreferences(rules []pve.HARule) []pve.HARule {
+	rules = slices.Clone(rules)
+	for i, r := range rules {
+		if r.Avoids() && !r.Strict.V {
+			rules[i].Nodes = nil
+		}
+	}
+	return rules
+}
+
 // Pinned returns why the HA rules allow a guest on no usable node but its current one. It returns "" if they allow another node, or
 // if no other node is usable.
 func Pinned(rules []pve.HARule, s cluster.State, g pve.Guest) string {
+	rules = withoutPreferences(rules)
 	var reasons []string
 	for _, n := range s.Nodes {
 		if n.Name == g.Node || !n.Usable() {

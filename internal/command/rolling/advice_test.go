@@ -39,18 +39,18 @@ func TestTheAdviceAgainstAnUpdateWorks(t *testing.T) {
 		})
 	})
 	t.Run("a guest that cannot move", func(t *testing.T) {
-		u := newRefusedUpdate(t, pvesim.V92)
+		u := newRefusedUpdate(t, pvesim.V93)
 		u.addPassthroughVM(1)
 		advice.Follow(t, "not all guests can move", u.try, func(r advice.Reason) { u.Leave = r.Numbers("use --leave") })
 	})
 	t.Run("a pending network", func(t *testing.T) {
-		u := newRefusedUpdate(t, pvesim.V92)
+		u := newRefusedUpdate(t, pvesim.V93)
 		active, _, _ := u.Fake.FileOf(1, nodes.InterfacesFile)
 		u.Fake.SetFile(1, nodes.PendingInterfacesFile, active+"\tmtu 1400\n")
 		advice.Follow(t, "which its reboot would activate", u.try, u.accept)
 	})
 	t.Run("the OSDs of an offline node", func(t *testing.T) {
-		u := newRefusedUpdate(t, pvesim.V92, withFiveNodes)
+		u := newRefusedUpdate(t, pvesim.V93, withFiveNodes)
 		err := u.Fake.SetMembership(5, []int{5}, false)
 		for i := 1; i <= 4 && err == nil; i++ {
 			err = u.Fake.SetMembership(i, []int{1, 2, 3, 4}, true)

@@ -15,7 +15,7 @@ func TestAHarmlessWarningIsShownAndDoesNotStopARollingUpdate(t *testing.T) {
 	for _, code := range []string{"BLUESTORE_SLOW_OP_ALERT", "RECENT_CRASH"} {
 		t.Run(code, func(t *testing.T) {
 			t.Parallel()
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			w := l.watch()
 			note := "note: Ceph reports " + code + ": a text; this does not stop the operation"
 			raise := func() {

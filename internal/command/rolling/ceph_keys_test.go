@@ -14,7 +14,7 @@ func TestChecksAboutKeyTypesDoNotStopARollingUpdate(t *testing.T) {
 	for _, when := range []string{"before", "during"} {
 		t.Run(when, func(t *testing.T) {
 			t.Parallel()
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			w := l.watch()
 			raise := func() {
 				if err := l.Fake.UpdateCephMonitors(); err != nil {

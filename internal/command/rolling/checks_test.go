@@ -60,7 +60,7 @@ func TestRollingUpdateChecksAllNodesFirst(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			tt.do(l)
 			plan, err := Plan(t.Context(), l.Cluster, Update{})
 			if err != nil || plan.OK() == tt.inPlan || strings.Contains(plan.Text(), tt.want) != tt.inPlan {
@@ -77,7 +77,7 @@ func TestRollingUpdateChecksAllNodesFirst(t *testing.T) {
 }
 
 func TestABackupOnALaterNodeDoesNotBlockTheStart(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
 	l.Fake.SetLock(100, "backup")
 	if plan, err := Plan(t.Context(), l.Cluster, Update{}); err != nil || !plan.OK() {
@@ -105,7 +105,7 @@ func TestWhichUpdatesAreMajor(t *testing.T) {
 
 func TestAfterARebootTheSameGuestsRun(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.addPassthroughVM(2)
 	l.addGuest(pvesim.Guest{VMID: 301, Node: 2, OnBoot: true, Stopped: true})
 	l.Fake.AddNodeAffinity("licence", map[string]int{"pve2": 1}, true, "vm:101")
@@ -133,7 +133,7 @@ func TestAfterARebootTheSameGuestsRun(t *testing.T) {
 
 func TestRollingUpdateStopsIfAGuestDoesNotStartAfterTheReboot(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.addPassthroughVM(2)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmstart", TaskID: "300", TaskStatus: "no PCI device found"})
 	l.Fake.SetUpdates(1)
@@ -154,7 +154,7 @@ func TestRollingUpdateStopsIfAGuestDoesNotStartAfterTheReboot(t *testing.T) {
 
 func TestRollingUpdateNamesAGuestThatHasStoppedMeanwhile(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() { l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "") })
 	r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve3"}})
 	if err != nil || r.OK() || !slices.Equal(r.NotRunning, []string{"vm:200 (build) ran before, and does not run on pve2 now"}) {
@@ -166,7 +166,7 @@ func TestRollingUpdateNamesAGuestThatHasStoppedMeanwhile(t *testing.T) {
 // The unit on pve2 ends with its node, and calls the update again after the boot.
 func TestRollingUpdateContinuesAfterTheRebootOfItsOwnNode(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.addPassthroughVM(2)
 	w := l.watch()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -203,7 +203,7 @@ func TestRollingUpdateContinuesAfterTheRebootOfItsOwnNode(t *testing.T) {
 
 func TestAContinuedUpdateKeepsTheNooutOfAPerson(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	flag("noout")(t, l)
 	remove := l.Fake.Inject(pvesim.Rule{Command: "-y -o Dpkg", Status: 100, Reason: "E: disk full"})
 	u := Update{Nodes: []string{"pve2"}}
@@ -219,7 +219,7 @@ func TestAContinuedUpdateKeepsTheNooutOfAPerson(t *testing.T) {
 // The first releases saved nothing in the cluster file system, only a file on the node.
 func TestRollingUpdateContinuesThatOfAnEarlierRelease(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	if err := l.Cluster.Run(t.Context(), "pve1", nodes.NodeMaintenance("pve2", true)); err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func TestRollingUpdateContinuesThatOfAnEarlierRelease(t *testing.T) {
 
 func TestEachRollingUpdateNamesAGuestThatAMoveHasLeftOff(t *testing.T) {
 	testkit.Slow(t)
-	l := newLab(t, pvesim.V92)
+	l := newLab(t, pvesim.V93)
 	for node := 1; node <= 3; node++ {
 		l.Fake.SetUpdates(node)
 	}
@@ -267,7 +267,7 @@ func TestEachRollingUpdateNamesAGuestThatAMoveHasLeftOff(t *testing.T) {
 
 func TestRollingUpdateNamesAGuestThatAnEarlierRebootOfItsLastNodeHasLeftOff(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "")
 	l.Fake.Advance(time.Minute)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmstart", TaskID: "200", TaskStatus: "no PCI device found"})
@@ -285,7 +285,7 @@ func TestRollingUpdateNamesAGuestThatAnEarlierRebootOfItsLastNodeHasLeftOff(t *t
 // pve2 is the first node in turn. pve1 is the last, so the other nodes have their updates before its VM moves.
 func TestANewerMachineVersionBlocksOnlyTheFirstNode(t *testing.T) {
 	for node, blocks := range map[int]bool{1: false, 2: true} {
-		l := newRollingLab(t, pvesim.V92)
+		l := newRollingLab(t, pvesim.V93)
 		l.addGuest(pvesim.Guest{VMID: 300, Node: node})
 		l.InjectNewerQEMU(fmt.Sprint("pve", node), 300)
 
@@ -297,7 +297,7 @@ func TestANewerMachineVersionBlocksOnlyTheFirstNode(t *testing.T) {
 }
 
 func TestANewerMachineVersionDoesNotBlockAnUpdateWithoutAReboot(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.InjectNewerQEMU("pve2", 101)
 
 	for reboot, want := range map[string]bool{RebootAuto: false, RebootNever: true} {

@@ -19,7 +19,7 @@ func (l *lab) publishKernel(node int) {
 
 func TestOnlyConfirmedRebootsHappen(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	w := l.watch()
 	u := Update{Nodes: []string{"pve2", "pve3"}, Confirm: func(*Report) (bool, error) {
 		l.publishKernel(3)
@@ -36,7 +36,7 @@ func TestOnlyConfirmedRebootsHappen(t *testing.T) {
 }
 
 func TestPlanOfAPinnedKernelHasNoReboot(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Fake.RunCommand(2, "install -D -m 0644 /dev/stdin "+kernels.PinFile, "6.14.8-2-pve\n")
 	plan, err := Plan(t.Context(), l.Cluster, Update{})
 	if err != nil {
@@ -51,7 +51,7 @@ func TestPlanNamesNoKernelThatTheUpdateReplaces(t *testing.T) {
 }
 
 func TestPlanPromisesNothingForAnOfflineNode(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.LoseNode(2)
 	plan, err := Plan(t.Context(), l.Cluster, Update{})
 	if err != nil {
@@ -86,7 +86,7 @@ func TestRefreshAndPlan(t *testing.T) {
 		}, 0, []string{old, "anna"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			tt.do(l)
 			plan, err := RefreshAndPlan(t.Context(), l.Cluster, Update{})
 			if err != nil || l.count("/apt/update") != tt.refreshes || len(l.changes()) > 0 {
@@ -99,7 +99,7 @@ func TestRefreshAndPlan(t *testing.T) {
 
 func TestTheRefreshForAPlanReleasesTheLock(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
-		l := newRollingLab(t, pvesim.V92)
+		l := newRollingLab(t, pvesim.V93)
 		ctx, cancel := context.WithCancel(t.Context())
 		t.Cleanup(cancel)
 		if interrupted {

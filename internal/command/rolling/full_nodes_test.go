@@ -91,7 +91,7 @@ func TestAnUpdateOfFullNodesWorksWithTheProposedList(t *testing.T) {
 // A guest without HA does not move back, so it takes room that the guests of the later nodes need.
 func TestTheProposedListAllowsForGuestsThatDoNotMoveBack(t *testing.T) {
 	testkit.Slow(t)
-	l := &lab{operatelab.NewWithHAGuests(t, pvesim.V92, [][]int64{{32, 8, 8}, {32}, {32, 8, 8}})}
+	l := &lab{operatelab.NewWithHAGuests(t, pvesim.V93, [][]int64{{32, 8, 8}, {32}, {32, 8, 8}})}
 	for _, vmid := range []int{211, 212} {
 		if err := l.Fake.AddVM(pvesim.Guest{VMID: vmid, Node: 2, MemoryBytes: 8 << 30, UsedBytes: 8 << 30}); err != nil {
 			t.Fatal(err)
@@ -106,7 +106,7 @@ func TestTheProposedListAllowsForGuestsThatDoNotMoveBack(t *testing.T) {
 
 func TestAnUpdateWithoutARebootNeedsNoRoom(t *testing.T) {
 	testkit.Slow(t)
-	l := newFullLab(t, pvesim.V92, pvesim.Update{Package: "pve-manager", From: "9.2.11", To: "9.2.12"})
+	l := newFullLab(t, pvesim.V93, pvesim.Update{Package: "pve-manager", From: "9.3.1", To: "9.3.2"})
 	if r, err := Run(t.Context(), l.Cluster, Update{}); err != nil || !r.OK() || l.count("dist-upgrade") != 3 {
 		t.Errorf("%v, %+v", err, r)
 	}

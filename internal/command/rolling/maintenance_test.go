@@ -64,7 +64,7 @@ func TestTheMaintenanceOfAPersonIsAnObstacle(t *testing.T) {
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			tt.do(l)
 			node := l.Fake.Node(tt.node).Name()
 			u := Update{Nodes: []string{node}}
@@ -93,7 +93,7 @@ func TestTheMaintenanceOfAPersonIsAnObstacle(t *testing.T) {
 }
 
 func TestAMaintenanceThatBeginsDuringTheUpdateStays(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() {
 		l.Fake.RunCommand(1, "ha-manager crm-command node-maintenance enable pve3", "")
 	})
@@ -125,7 +125,7 @@ func TestTheNooutOfAPersonStaysAfterAnInterrupt(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			interrupt(l)
 			flag("noout")(t, l)
 
@@ -139,7 +139,7 @@ func TestTheNooutOfAPersonStaysAfterAnInterrupt(t *testing.T) {
 
 func TestARecordWithoutTheKeyMaintenanceIsContinued(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.haManagerMaintenance("pve2", true)
 	flag("noout")(t, l)
 	record := json.RawMessage(`{"id":"a","began":"2020-01-01T00:00:00Z","saved":"2020-01-01T00:01:00Z",
@@ -161,7 +161,7 @@ func TestARecordWithoutTheKeyMaintenanceIsContinued(t *testing.T) {
 
 func TestThePlanAndTheResultShowCriticalProblems(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	u := Update{Nodes: []string{"pve3"}}
 	if plan, err := Plan(t.Context(), l.Cluster, u); err != nil || plan.Problems != nil {
 		t.Fatalf("of a healthy cluster: %v, %+v", err, plan)
@@ -184,7 +184,7 @@ func TestThePlanAndTheResultShowCriticalProblems(t *testing.T) {
 }
 
 func TestAFailedReadIsNotShownAsNoCriticalProblem(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() {
 		l.Fake.Inject(pvesim.Rule{Path: "/cluster/ha/status/*", Status: 500, Reason: "got timeout"})
 	})
@@ -194,7 +194,7 @@ func TestAFailedReadIsNotShownAsNoCriticalProblem(t *testing.T) {
 }
 
 func TestAFailedUpdateDoesNotGuessTheMaintenanceMode(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Path: "/cluster/ha/status/manager_status", Nth: 2, Status: 403}) // the first read is that of the state
 	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: "pve2"}, c: l.Cluster}
 	v.ownsMaintenance = true

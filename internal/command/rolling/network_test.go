@@ -12,7 +12,7 @@ import (
 
 func TestANodeIsNotRebootedIntoAPendingNetwork(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	active, _, _ := l.Fake.FileOf(1, nodes.InterfacesFile)
 	l.Fake.SetFile(1, nodes.PendingInterfacesFile, active+"\tmtu 1400\n")
 

@@ -17,7 +17,7 @@ func withFiveNodes(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 5) }
 func TestRollingUpdateWaitsUntilCephHasNoticedALostNode(t *testing.T) {
 	testkit.Slow(t)
 	for _, accept := range [][]string{{"nodes"}, {"nodes", "offline-osds"}} {
-		l := newRollingLab(t, pvesim.V92, withFiveNodes)
+		l := newRollingLab(t, pvesim.V93, withFiveNodes)
 		l.SetOSDFlags("nodown")
 		l.LoseNode(5)
 		if err := l.Cluster.Nodes.API("pve1").Do(t.Context(), "PUT", "/cluster/ceph/flags/nodown", pve.Params{"value": false}, nil); err != nil {
@@ -35,7 +35,7 @@ func TestRollingUpdateWaitsUntilCephHasNoticedALostNode(t *testing.T) {
 
 func TestRollingUpdateCountsOnOfflineOSDsOnlyIfAccepted(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92, withFiveNodes)
+	l := newRollingLab(t, pvesim.V93, withFiveNodes)
 	for i := 1; i <= 4; i++ { // only corosync has lost pve5
 		if err := l.Fake.SetMembership(i, []int{1, 2, 3, 4}, true); err != nil {
 			t.Fatal(err)

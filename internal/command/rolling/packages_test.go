@@ -10,7 +10,7 @@ import (
 )
 
 func TestPinnedKernel(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	if exit, _, stderr := l.Fake.RunCommand(1, "install -D -m 0644 /dev/stdin /etc/kernel/proxmox-boot-pin", "6.14.8-2-pve\n"); exit != 0 {
 		t.Fatal(stderr)
 	}

@@ -11,7 +11,7 @@ import (
 
 func newLabWithPausedVM(t *testing.T) *lab {
 	t.Helper()
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	if err := l.Fake.AddVM(pvesim.Guest{VMID: 150, Node: 2, Name: "desk", DiskBytes: 8 << 30, Storage: "vm-storage"}); err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ const newKernel = "6.14.11-3-pve"
 func newRollingLab(t *testing.T, v pvesim.Version, change ...func(*pvesim.Options)) *lab {
 	t.Helper()
 	l := newLab(t, v, change...)
-	manager := pvesim.Update{Package: "pve-manager", From: "9.2.11", To: "9.2.12"}
+	manager := pvesim.Update{Package: "pve-manager", From: "9.3.1", To: "9.3.2"}
 	kernel := pvesim.Update{Package: "proxmox-kernel-" + newKernel + "-signed", To: "6.14.11-3"}
 	l.Fake.SetUpdates(1, manager, kernel)
 	l.Fake.SetUpdates(2, manager, kernel)
@@ -148,7 +148,7 @@ func TestRollingUpdate(t *testing.T) {
 				t.Errorf("a second run: %v, changed %q", err, l.changes()[before:])
 			}
 			text := r.Text() + second.Text()
-			for _, words := range []string{"lab1 is up to date; the update took ", "1. pve2: 2 updates, reboot from 6.14.8-2-pve into " + newKernel + ", done in ", "pve-manager 9.2.11 → 9.2.12", "2. pve3: 1 update, no reboot, done in ", "lab1 is up to date; nothing was changed", "1. pve2: nothing to do"} {
+			for _, words := range []string{"lab1 is up to date; the update took ", "1. pve2: 2 updates, reboot from 6.14.8-2-pve into " + newKernel + ", done in ", "pve-manager 9.3.1 → 9.3.2", "2. pve3: 1 update, no reboot, done in ", "lab1 is up to date; nothing was changed", "1. pve2: nothing to do"} {
 				if !strings.Contains(text, words) {
 					t.Errorf("%q is missing in\n%s", words, text)
 				}
@@ -158,7 +158,7 @@ func TestRollingUpdate(t *testing.T) {
 }
 
 func TestRollingUpdatePlan(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	before := len(l.Writes())
 	l.Cluster.Nodes = nodes.ReadOnly(l.Cluster.Nodes)
 	r, err := Plan(t.Context(), l.Cluster, Update{Reboot: RebootAuto})
@@ -174,7 +174,7 @@ func TestRollingUpdatePlan(t *testing.T) {
 		t.Errorf("OK says %v; wrote %q", r.OK(), l.Writes()[before:])
 	}
 	js, err := json.Marshal(r)
-	if err != nil || !bytes.Contains(js, []byte(`"updates":[{"name":"pve-manager","from":"9.2.11","to":"9.2.12"}`)) {
+	if err != nil || !bytes.Contains(js, []byte(`"updates":[{"name":"pve-manager","from":"9.3.1","to":"9.3.2"}`)) {
 		t.Errorf("%s, %v", js, err)
 	}
 }
@@ -185,7 +185,7 @@ func TestRollingUpdateContinuesAfterAnyWrite(t *testing.T) {
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
-			every := map[pvesim.Version]int{pvesim.V84: 23, pvesim.V92: 11}[v] / testkit.Effort()
+			every := map[pvesim.Version]int{pvesim.V84: 23, pvesim.V93: 11}[v] / testkit.Effort()
 			for k := 1; ; k += every {
 				l := newRollingLab(t, v)
 				w := l.watch()
@@ -260,7 +260,7 @@ func TestFailedRollingUpdateShowsTheState(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			w := l.watch()
 			tt.do(l)
 			_, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto})
@@ -306,7 +306,7 @@ func TestRollingUpdateIsRefused(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			tt.do(t, l)
 			before := len(l.changes())
 			_, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto})
@@ -323,7 +323,7 @@ func TestRollingUpdateIsRefused(t *testing.T) {
 
 func TestRollingUpdateFlags(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	w := l.watch()
 	r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve1"}, Reboot: RebootNever})
 	if err != nil {
@@ -352,7 +352,7 @@ func TestRollingUpdateFlags(t *testing.T) {
 
 func TestRollingUpdateKeepsNoout(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	flag("noout")(t, l)
 	r, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto})
 	if err != nil {
@@ -367,7 +367,7 @@ func TestRollingUpdateKeepsNoout(t *testing.T) {
 }
 
 func TestRollingUpdateNotConfirmed(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	before := len(l.Writes())
 	_, err := Run(t.Context(), l.Cluster, Update{Confirm: func(p *Report) (bool, error) { return len(p.Nodes) != 3, nil }})
 	if !errors.Is(err, operation.ErrNotConfirmed) || len(l.Writes()) > before {
@@ -378,7 +378,7 @@ func TestRollingUpdateNotConfirmed(t *testing.T) {
 // The installation takes minutes, so the checks before it say nothing about the reboot.
 func TestRollingUpdateChecksAgainBeforeTheReboot(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() {
 		l.Fake.Inject(pvesim.Rule{Command: "ok-to-stop", Status: 16, Reason: "Error EBUSY: unsafe to stop osd(s) at this time"})
 	})
@@ -415,7 +415,7 @@ func TestNotRecovered(t *testing.T) {
 func TestRollingUpdateContinuesAfterALostReply(t *testing.T) {
 	testkit.Slow(t)
 	tries := 4 * testkit.Effort()
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	before := l.Fake.Requests()
 	if _, err := Run(t.Context(), l.Cluster, Update{Reboot: RebootAuto}); err != nil {
 		t.Fatal(err)
@@ -426,7 +426,7 @@ func TestRollingUpdateContinuesAfterALostReply(t *testing.T) {
 	}
 	for i := range tries {
 		k := 7 + i*all/tries
-		l := newRollingLab(t, pvesim.V92)
+		l := newRollingLab(t, pvesim.V93)
 		w := l.watch()
 		ctx, cancel := context.WithCancel(t.Context())
 		l.Fake.CrashAfter(k, cancel)
@@ -462,7 +462,7 @@ func (c interruptClock) Sleep(ctx context.Context, d time.Duration) error {
 
 func TestRollingUpdateRebootsOnceAfterAnInterrupt(t *testing.T) {
 	testkit.Slow(t)
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	w := l.watch()
 	ctx, cancel := context.WithCancel(t.Context())
 	l.Cluster.Clock = interruptClock{w, l, cancel}
@@ -513,7 +513,7 @@ func TestAnUnreadableListThatTheUpdateDoesNotNeedIsAWarning(t *testing.T) {
 	testkit.Slow(t)
 	for _, node := range []string{"pve1", "pve3"} { // not updated; updated without a reboot
 		t.Run(node, func(t *testing.T) {
-			l := newRollingLab(t, pvesim.V92)
+			l := newRollingLab(t, pvesim.V93)
 			file := l.damageList(node)
 			r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve3"}})
 			if err != nil {
@@ -532,7 +532,7 @@ func TestAnUnreadableListThatTheUpdateDoesNotNeedIsAWarning(t *testing.T) {
 }
 
 func TestAnUnreadableListOfANodeInMaintenanceIsAnError(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: "pve2"}, c: l.Cluster, saved: &savedUpdate{}}
 	if err := v.enterMaintenance(t.Context(), l.State()); err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestARecordWithoutAnUpdateIsRefused(t *testing.T) {
-	l := newRollingLab(t, pvesim.V92)
+	l := newRollingLab(t, pvesim.V93)
 	for _, text := range []string{"null", "{}", `{"moving":[100]}`} {
 		if err := operation.WriteSaved(t.Context(), l.Cluster, rollingFile, json.RawMessage(text)); err != nil {
 			t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 func TestTheStoredStateOfAnUpdateOpensWhole(t *testing.T) {
 	for file, node := range map[string]string{"8a97bdc/quorate-rolling-update.json": "pve1", "24f8d7a6/quorate-rolling-update.json": "pve2"} {
 		text := stored.Read(t, file)
-		l := newRollingLab(t, pvesim.V92)
+		l := newRollingLab(t, pvesim.V93)
 		l.Fake.SetFile(1, "/etc/pve/priv/quorate-rolling-update.json", string(text))
 
 		update, err := operation.ReadSaved[savedUpdate](t.Context(), l.Cluster, rollingFile, "began")

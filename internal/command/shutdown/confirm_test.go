@@ -9,7 +9,7 @@ import (
 )
 
 func TestAShutdownThatIsNotConfirmedChangesNothing(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	before := len(l.Writes())
 	var shown *ShutdownReport
 	refuse := func(plan *ShutdownReport) (bool, error) {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDocsShowThePlan(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92, operatelab.Homelab)
+	l := newShutdownLab(t, pvesim.V93, operatelab.Homelab)
 	l.Cluster.Name = "homelab"
 	r, err := Plan(t.Context(), l.Cluster, Shutdown{Here: "pve1"})
 	if err != nil {

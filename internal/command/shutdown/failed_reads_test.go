@@ -11,7 +11,7 @@ import (
 )
 
 func TestOrderOfAGuestIsReadAgain(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/*/qemu/100/config", Times: 1, Status: 500, Reason: "broken"})
 	at := l.watchStops(101, 100)
 	l.shutDown(Shutdown{Within: 8 * time.Minute, Here: "pve1"})
@@ -22,7 +22,7 @@ func TestOrderOfAGuestIsReadAgain(t *testing.T) {
 
 func TestHAThatWasNotReadForThePlanIsReadAgain(t *testing.T) {
 	testkit.Slow(t)
-	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
 		t.Run(string(v), func(t *testing.T) {
 			l := newShutdownLab(t, v)
 			l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/ha/status/manager_status", Times: 1, Status: 500, Reason: "broken"})
@@ -42,7 +42,7 @@ func TestHAThatWasNotReadForThePlanIsReadAgain(t *testing.T) {
 // While pmxcfs restarts, the API knows only its own node, and no guests.
 func TestListWithoutTheNodesRemovesNoGuest(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	const onlyItself = `{"data":[{"id":"node/pve1","type":"node","node":"pve1","status":"unknown"}]}`
 	l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/resources", Times: 1, Status: 200, Body: onlyItself})
@@ -53,7 +53,7 @@ func TestListWithoutTheNodesRemovesNoGuest(t *testing.T) {
 // After a shutdown without quorum, only the file of a node has its guests.
 func TestStartDoesNotFinishANodeWhoseStateItCannotRead(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.addGuest(pvesim.Guest{VMID: 400, Node: 3, Name: "router"}, "order=1")
 	l.switchOff()
 	l.powerOn(1, 2, 3)
@@ -67,7 +67,7 @@ func TestStartDoesNotFinishANodeWhoseStateItCannotRead(t *testing.T) {
 }
 
 func TestOnlyStateThatCannotBeReadIsNotTakenForNone(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.addGuest(pvesim.Guest{VMID: 400, Node: 3, Name: "router"}, "order=1")
 	l.LoseNode(1)
 	l.LoseNode(2)
@@ -85,7 +85,7 @@ func TestOnlyStateThatCannotBeReadIsNotTakenForNone(t *testing.T) {
 func TestAnyReadCanFailOnce(t *testing.T) {
 	stride := 37 / testkit.Effort()
 	testkit.Slow(t)
-	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
 		for first := 1; ; first += stride {
 			reached := false
 			t.Run(fmt.Sprint(v, "/", first), func(t *testing.T) {

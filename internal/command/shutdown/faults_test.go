@@ -41,7 +41,7 @@ func (l *lab) shutDown(d Shutdown) *ShutdownReport {
 // The timeouts add up to far more than the limit, but the guests need less.
 func TestGuestsKeepTheirOrderWhileTimeIsLeft(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	for vmid, startup := range map[int]string{100: "order=1,down=600", 101: "order=2,down=600", 110: "order=3,down=600"} {
 		l.Fake.SetConfig(vmid, "startup", startup)
 	}
@@ -55,7 +55,7 @@ func TestGuestsKeepTheirOrderWhileTimeIsLeft(t *testing.T) {
 
 func TestNewerTimeLimitEndsTheOrder(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.SetConfig(200, "startup", "down=600")
 	l.Fake.IgnoreShutdown(200)
 	var end time.Time
@@ -75,7 +75,7 @@ func TestNewerTimeLimitEndsTheOrder(t *testing.T) {
 
 func TestNodeWhoseAPIDoesNotAnswerIsNotEmpty(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	repair := l.Fake.Inject(pvesim.Rule{Path: "/nodes/pve2/*", Status: 595, Reason: "Connection refused"})
 	at := l.watchStops(200, 101, 100)
 	r := l.shutDown(Shutdown{Here: "pve1"})
@@ -90,7 +90,7 @@ func TestNodeWhoseAPIDoesNotAnswerIsNotEmpty(t *testing.T) {
 
 func TestNodeThatDoesNotAnswerAtAllIsNamed(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/pve2/*", Status: 595, Reason: "Connection refused"})
 	l.Cluster.Nodes = &cutSet{Set: l.Cluster.Nodes, only: "pve2"}
 	l.Cluster.Nodes.(*cutSet).cut.Store(true)
@@ -143,7 +143,7 @@ func (a cutAPI) Do(ctx context.Context, method, path string, p pve.Params, out a
 // The command runs on a workstation, whose way to the nodes leads through a guest.
 func TestNodeContinuesAShutdownThatHasLostItsCommand(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	set := &cutSet{Set: l.Cluster.Nodes}
 	l.Cluster.Nodes = set
 	l.OnEvent("shut down vm:101", func() { set.cut.Store(true) })
@@ -160,7 +160,7 @@ func TestNodeContinuesAShutdownThatHasLostItsCommand(t *testing.T) {
 }
 
 func TestNodesDoNotContinueAfterCtrlC(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	ctx, cancel := context.WithCancel(t.Context())
 	l.OnEvent("shut down vm:101", cancel)
 	if _, err := Run(ctx, l.Cluster, Shutdown{Here: "pve1"}); err == nil || !strings.Contains(err.Error(), "run this command again") {
@@ -193,7 +193,7 @@ func (l *lab) resumeFor(node string, d time.Duration) {
 // The power fails again while the guests start. The unit that starts them switches the cluster off, and forgets no guest.
 func TestSecondShutdownDuringTheStart(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
 	l.OnEvent("start vm:100", func() { l.request(request{Off: true, End: l.Fake.Now().Add(8 * time.Minute), Within: 8 * time.Minute}) })
@@ -206,7 +206,7 @@ func TestSecondShutdownDuringTheStart(t *testing.T) {
 }
 
 func TestShutdownWithoutQuorum(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.addGuest(pvesim.Guest{VMID: 400, Node: 3, Name: "router"}, "order=1")
 	l.LoseNode(1)
 	l.LoseNode(2)
@@ -223,7 +223,7 @@ func TestShutdownWithoutQuorum(t *testing.T) {
 
 func TestShutdownThatCannotReadTheStateForgetsNoGuest(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	ctx, cancel := context.WithCancel(t.Context())
 	l.OnEvent("shut down vm:101", cancel)
 	if _, err := Run(ctx, l.Cluster, Shutdown{Here: "pve1"}); err == nil {
@@ -268,7 +268,7 @@ func TestGuestsThatAreLockedOrStillBoot(t *testing.T) {
 
 func TestNodeWakesTheOthers(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.WakeOnLAN(2)
 	l.Fake.WakeOnLAN(3)
 	l.switchOff()
@@ -289,7 +289,7 @@ func TestNodeWakesTheOthers(t *testing.T) {
 
 func TestStartEndsAlthoughAServiceIsMasked(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Command: "pvestatd pvescheduler", Status: 1, Reason: "Unit pvescheduler.service is masked."})
 	l.powerOn(1, 2, 3)
@@ -307,7 +307,7 @@ func TestHAKeepsRunningIfItStillManagesGuests(t *testing.T) {
 
 // A node ends its SSH sessions as soon as it begins to shut down. The UPS must not cut the power yet.
 func TestNodeThatLosesOneSessionIsNotOff(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Node: 2, Command: "systemctl poweroff", CloseBefore: true})
 	var slowUntil time.Time
 	l.OnEvent("power off", func() { slowUntil = l.Fake.Now().Add(30 * time.Second) })
@@ -329,7 +329,7 @@ func TestNodeThatLosesOneSessionIsNotOff(t *testing.T) {
 }
 
 func TestUnitOfTheLastShutdownIsReloaded(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Node: 2, Command: "--no-block " + unitName, Times: 1, Status: 1, Reason: "Device or resource busy"})
 	if r := l.switchOff(); len(r.Warnings) > 0 {
 		t.Errorf("%q", r.Warnings)

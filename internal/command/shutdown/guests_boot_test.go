@@ -32,7 +32,7 @@ func (l *lab) resetNode3() {
 func TestUptimeDecidesIfANodeDoesNotSayWhetherItBoots(t *testing.T) {
 	testkit.Slow(t)
 	for _, boots := range []bool{true, false} {
-		l := newBootLab(t, pvesim.V92)
+		l := newBootLab(t, pvesim.V93)
 		if boots {
 			l.resetNode3()
 		}
@@ -46,7 +46,7 @@ func TestUptimeDecidesIfANodeDoesNotSayWhetherItBoots(t *testing.T) {
 
 func TestNextWorkerKnowsThatANodeWasBooting(t *testing.T) {
 	testkit.Slow(t)
-	l := newBootLab(t, pvesim.V92)
+	l := newBootLab(t, pvesim.V93)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
 	repair := l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve3/qemu/300/config", Status: 500, Reason: "broken"})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -64,7 +64,7 @@ func TestNextWorkerKnowsThatANodeWasBooting(t *testing.T) {
 
 func TestStartReadsTheBootGuestsThatTheShutdownCouldNotRead(t *testing.T) {
 	testkit.Slow(t)
-	l := newBootLab(t, pvesim.V92)
+	l := newBootLab(t, pvesim.V93)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
 	repair := l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve3/qemu/300/config", Status: 500, Reason: "broken"})
 	l.switchOff()
@@ -99,7 +99,7 @@ func TestBootStartsNoHAGuest(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			prepare(l)
 			node, _ := l.Fake.GuestNode(300)
 			l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, node}
@@ -114,7 +114,7 @@ func TestBootStartsNoHAGuest(t *testing.T) {
 func TestGuestThatWasStoppedAfterItsNodeMissedTheShutdownStaysOff(t *testing.T) {
 	testkit.Slow(t)
 	for _, byHand := range []bool{true, false} {
-		l := newBootLab(t, pvesim.V92)
+		l := newBootLab(t, pvesim.V93)
 		if err := l.Fake.SetNodeDown(3, true); err != nil {
 			t.Fatal(err)
 		}

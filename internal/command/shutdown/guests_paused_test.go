@@ -25,7 +25,7 @@ func TestAPausedVMShutsDownOrIsInTheReport(t *testing.T) {
 		{name: "the resume fails", status: "paused", resumeFails: true, isCut: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			l.Fake.Halt(200, tt.status)
 			l.Fake.SetLock(200, tt.lock)
 			if tt.resumeFails {

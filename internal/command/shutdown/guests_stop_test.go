@@ -36,7 +36,7 @@ func TestNextActionForAGuestThatShutsDown(t *testing.T) {
 // HA is never disarmed, so the shutdown waits for it again when the guests are off. A slow guest starts in that time.
 func TestAGuestThatStartsDuringTheLastWaitForHAIsStopped(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/ha/status/disarm-ha", Status: 200, Body: `{"data":null}`})
 	l.Fake.IgnoreShutdown(300)
 	l.after(5*time.Minute, func() { l.Fake.StartGuest(300) })

@@ -38,7 +38,7 @@ func TestAGuestThatLeavesTheHAStateErrorLateDoesNotStayDisabled(t *testing.T) {
 // While a resource in the state recovery defers the disarm, the master neither drops commands nor removes ignored resources.
 func TestTheStartArmsAMasterThatKeepsAStopCommand(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
 	const deferred = `{"data":{"quorum":{"node":"pve1","quorate":"1"},"lrm_status":{},"manager_status":{"master_node":"pve1","timestamp":1,

@@ -16,7 +16,7 @@ import (
 // HA is never disarmed. vm:200 has no HA, and is in the first group together with ct:110.
 func TestGuestWithoutHADoesNotWaitForTheDisarm(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/ha/status/disarm-ha", Status: 200, Body: `{"data":null}`})
 	at := l.watchStops(200, 110)
 
@@ -30,7 +30,7 @@ func TestGuestWithoutHADoesNotWaitForTheDisarm(t *testing.T) {
 // The HA master has crashed, and no other node becomes the master in time.
 func TestHAGuestsShutDownWithoutAnHAMaster(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	master := slices.Index(l.Cluster.Names, l.State().HA.Master)
 	here := l.Cluster.Names[(master+1)%3]
 	if err := l.Fake.SetNodeDown(master+1, true); err != nil {
@@ -63,7 +63,7 @@ func TestWorkerWhoseProcessHasEndedIsReplacedAtOnce(t *testing.T) {
 		"it is an earlier release": {worker{Node: "pve1"}, true},
 		"it runs on a workstation": {worker{PID: 7}, true},
 	} {
-		l := newShutdownLab(t, pvesim.V92)
+		l := newShutdownLab(t, pvesim.V93)
 		l.Cluster.Processes = fakeProcesses{ended: 7}
 		c.worker.ID, c.worker.Since, c.worker.Alive = "other", l.Fake.Now(), l.Fake.Now()
 		text, err := json.Marshal(nodeCopy{Worker: c.worker})
@@ -87,7 +87,7 @@ func TestWorkerWhoseProcessHasEndedIsReplacedAtOnce(t *testing.T) {
 
 func TestWorkerWhoseNodeHasCrashedIsReplacedAfterOneHeartbeat(t *testing.T) {
 	for _, crashes := range []bool{true, false} {
-		l := newShutdownLab(t, pvesim.V92)
+		l := newShutdownLab(t, pvesim.V93)
 		if err := l.Fake.SetNodeDown(2, crashes); err != nil {
 			t.Fatal(err)
 		}
@@ -142,7 +142,7 @@ func TestShutdownWithATimeLimitWaitsForASlowAPIOnlyIfThereIsNoOtherWay(t *testin
 		"the API hangs":                      {needs: time.Hour, tries: 2},
 		"the API is slow, and SSH is broken": {needs: 10 * time.Second, sshCut: true, tries: 4},
 	} {
-		l := newShutdownLab(t, pvesim.V92)
+		l := newShutdownLab(t, pvesim.V93)
 		var waited time.Duration
 		cut := &cutSet{Set: l.Cluster.Nodes}
 		cut.cut.Store(c.sshCut)
@@ -170,7 +170,7 @@ func (s withShells) Shell(node string) nodes.Shell { return s.shells.Shell(node)
 
 // The shutdown still has pve2 as a member, and then finds that its SSH does not answer.
 func TestShutdownWithATimeLimitDoesNotWaitForANodeThatHasCrashed(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	var waited time.Duration
 	l.Cluster.Nodes = slowSet{l.Cluster.Nodes, time.Hour, &waited}
 	s := newSession(l.Cluster, "shutdown", "pve1")
@@ -189,7 +189,7 @@ func TestShutdownWithATimeLimitDoesNotWaitForANodeThatHasCrashed(t *testing.T) {
 
 // The backup does not end when it is cancelled.
 func TestGuestsDoNotWaitForACancelledBackupWithATimeLimit(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
 	l.Fake.Inject(pvesim.Rule{Method: "DELETE", Path: "/nodes/pve1/tasks/*", Status: 200, Body: `{"data":null}`})
 	at := l.watchStops(200)

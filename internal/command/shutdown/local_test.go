@@ -28,7 +28,7 @@ func (s withoutSSH) Shell(node string) nodes.Shell {
 
 func TestWorkerPreparesItsNodeWithoutSSH(t *testing.T) {
 	testkit.Slow(t)
-	l := newBootLab(t, pvesim.V92)
+	l := newBootLab(t, pvesim.V93)
 	local := l.Cluster.Nodes.Shell("pve3")
 	l.Cluster.Nodes = withoutSSH{l.Cluster.Nodes, "pve3"}
 	l.shutDown(Shutdown{Within: 8 * time.Minute, Here: "pve3", StayOn: true, Local: local})
@@ -39,7 +39,7 @@ func TestWorkerPreparesItsNodeWithoutSSH(t *testing.T) {
 }
 
 func TestProcessThatIsNotTheWorkerPreparesItsNodeWithoutSSH(t *testing.T) {
-	l := newBootLab(t, pvesim.V92)
+	l := newBootLab(t, pvesim.V93)
 	s := newSession(l.Cluster, "shutdown", "pve3")
 	s.local = l.Cluster.Nodes.Shell("pve3")
 	prepared := func() bool {

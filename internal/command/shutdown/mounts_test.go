@@ -30,7 +30,7 @@ func TestShutdownLeavesOwnMountsInPlace(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	if _, err := Run(t.Context(), l.Cluster, Shutdown{}); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestThePlanWarnsOfAPendingNetwork(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	active, _, _ := l.Fake.FileOf(2, nodes.InterfacesFile)
 	l.Fake.SetFile(2, nodes.PendingInterfacesFile, active+"\tmtu 1400\n")
 

@@ -24,7 +24,7 @@ func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
 		"a cluster without pager": {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			l.removeHAAndStartupOrder()
 			if c.hasPager {
 				l.Fake.SetFile(3, pager.AlertmanagerUnitFile, "")
@@ -52,7 +52,7 @@ func TestAQuickShutdownLetsThePagersReportIt(t *testing.T) {
 // The power fails again, before the start has ended.
 func TestASecondShutdownGivesThePagersItsOwnTime(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.Fake.Advance(2 * time.Hour)
 	l.powerOn(1, 2, 3)

@@ -34,7 +34,7 @@ func (a powerAPI) Do(ctx context.Context, method, path string, p pve.Params, out
 }
 
 func TestNodeWhoseSSHFailsDoesNotTakeThatForItsBoot(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	set := noSSHSet{&cutSet{Set: l.Cluster.Nodes, only: "pve3"}, func() { l.command(3, "systemctl poweroff", "") }}
 	l.request(request{Off: true, Phase: phaseHeld})
 	other := *l.Cluster
@@ -70,7 +70,7 @@ func (s noDialSet) Shell(node string) nodes.Shell {
 // The battery is low again when the node of the UPS has booted.
 func TestShutdownWaitsForNodesThatBoot(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.powerOn(1)
 	l.Cluster.Nodes = noDialSet{l.Cluster.Nodes, l.Fake}
@@ -91,7 +91,7 @@ func TestShutdownWaitsForNodesThatBoot(t *testing.T) {
 
 func TestNodeThatBootsJustBeforeTheUPSCutsThePowerStartsNoGuest(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.shutDown(Shutdown{Here: "pve1", StayOn: true})
 	l.powerOn(2, 3)
 	l.after(20*time.Second, func() { l.command(1, "systemctl poweroff", "") })

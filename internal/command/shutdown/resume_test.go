@@ -22,7 +22,7 @@ func TestNodeWithoutAStateRunsOneStartAllAtATime(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			l.command(3, "install -D -m 0644 /dev/stdin "+startDropIn, dropInText)
 			startAlls := func() []pve.Task {
 				tasks, err := pve.RunningTasks(t.Context(), l.Cluster.Nodes.API("pve3"), "pve3")

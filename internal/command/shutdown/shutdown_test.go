@@ -144,7 +144,7 @@ func TestShutdownAndStart(t *testing.T) {
 // A battery for 3 minutes: the backup is cancelled, the guest that does not react is stopped, and Ceph still gets its flag.
 func TestShutdownInThreeMinutes(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.IgnoreShutdown(101)
 	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
 	began := l.Fake.Now()
@@ -222,7 +222,7 @@ func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
 // Power comes back while the guests stop: the shutdown ends before the next group, and everything starts again.
 func TestPowerReturnsDuringShutdown(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Cluster.OnEvent = func(e ui.Event) {
 		l.Record(e)
 		if strings.HasPrefix(e.Text, "shut down vm:101") {
@@ -249,7 +249,7 @@ func TestPowerReturnsDuringShutdown(t *testing.T) {
 // A node and an OSD do not come back: the cluster starts without them, and the report names them.
 func TestStartReportsWhatIsMissing(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	if _, err := Run(t.Context(), l.Cluster, Shutdown{Here: "pve1"}); err != nil {
 		t.Fatal(err)
 	}
@@ -286,7 +286,7 @@ func TestStartReportsWhatIsMissing(t *testing.T) {
 }
 
 func TestShutdownPlan(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	before := len(l.Writes())
 	l.Cluster.Nodes = nodes.ReadOnly(l.Cluster.Nodes)
 	r, err := Plan(t.Context(), l.Cluster, Shutdown{Within: 3 * time.Minute, Here: "pve1"})
@@ -306,7 +306,7 @@ func TestShutdownPlan(t *testing.T) {
 
 // Without the saved state, the next start would not know which guests ran, and that HA has to be armed.
 func TestShutdownChangesNothingIfItsStateCannotBeSaved(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.Inject(pvesim.Rule{Command: stateFile + ".new", Status: 1, Reason: "No space left on device"})
 	before := len(l.Writes())
 	_, err := Run(t.Context(), l.Cluster, Shutdown{})
@@ -351,7 +351,7 @@ func (f shellFunc) Run(ctx context.Context, c nodes.Command) (nodes.Output, erro
 
 func TestTimeOfThePlanCoversATaskThatNeverEnds(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
 	for within, want := range map[time.Duration]string{
 		0:                "at most 20m30s:\n1. wait up to 10m0s for running tasks, then cancel them: vzdump 100",

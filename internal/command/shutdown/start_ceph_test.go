@@ -101,7 +101,7 @@ func (l *lab) timedStart(each func(time.Duration)) (*StartReport, time.Duration)
 }
 
 func TestShutdownSetsOnlyNoout(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	r := l.switchOff()
 	want := []string{"noout"}
 	if got := l.Fake.CephFlags(); !slices.Equal(got, want) || !slices.Equal(r.Flags, want) {
@@ -111,7 +111,7 @@ func TestShutdownSetsOnlyNoout(t *testing.T) {
 
 func TestStartRemovesTheFlagsOfTheEarlierRelease(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOffAsReleased(releasedState)
 	if r := l.boot(); !r.OK() || r.Guests != 4 {
 		t.Errorf("%+v", r)
@@ -123,7 +123,7 @@ func TestShutdownContinuesOneOfTheEarlierRelease(t *testing.T) {
 	testkit.Slow(t)
 	for name, set := range map[string][]string{"killed before the flags": nil, "killed between the flags": {"noout", "norebalance", "norecover"}} {
 		t.Run(name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			l.command(1, "tee "+stateFile, releasedState)
 			l.SetOSDFlags(set...)
 			r := l.switchOff()
@@ -157,7 +157,7 @@ func TestStartKeepsTheFlagsOfTheAdministrator(t *testing.T) {
 		}, []string{"nodown", "norebalance"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			tt.switchOff(l)
 			r := l.boot()
 			if got := l.Fake.CephFlags(); !slices.Equal(got, tt.want) || !r.OK() || r.Guests != 4 {
@@ -177,7 +177,7 @@ func TestStartDoesNotWaitForTheOSDsOfANodeThatIsOff(t *testing.T) {
 	testkit.Slow(t)
 	for name, switchOff := range switchOffs {
 		t.Run(name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			switchOff(l)
 			l.powerOn(1, 2)
 			r, waited := l.timedStart(nil)
@@ -199,7 +199,7 @@ func TestStartDoesNotTrustTheReportFromBeforeTheShutdown(t *testing.T) {
 	testkit.Slow(t)
 	for name, switchOff := range switchOffs {
 		t.Run(name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			switchOff(l)
 			l.powerOn(1, 2, 3)
 			allOSDs := func(verb string) {
@@ -233,7 +233,7 @@ func TestOSDThatDoesNotStartDoesNotHoldTheGuests(t *testing.T) {
 		{"slow", 2 * time.Minute, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			l.switchOff()
 			l.powerOn(1, 2, 3)
 			l.command(2, "systemctl stop ceph-osd@2", "")
@@ -253,7 +253,7 @@ func TestOSDThatDoesNotStartDoesNotHoldTheGuests(t *testing.T) {
 
 func TestStartWithoutAManagerOfCeph(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/mgr", Status: 200, Body: `{"data":[]}`})
 	l.powerOn(1, 2, 3)
@@ -265,7 +265,7 @@ func TestStartWithoutAManagerOfCeph(t *testing.T) {
 
 func TestGuestsStartAlthoughTheMonitorsDoNotAnswer(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.addGuest(pvesim.Guest{VMID: 990, Node: 3, Name: "router", DiskBytes: 1 << 30}, "order=5")
 	l.switchOff()
 	repair := l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
@@ -305,7 +305,7 @@ func (l *lab) runs(vmid int) bool {
 }
 
 func TestUndoKeepsANooutThatWasSetDuringAnInterrupt(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "disarm HA", cancel)

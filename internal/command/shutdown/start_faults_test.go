@@ -56,7 +56,7 @@ func TestStartUsesSSHIfTheAPIFailsItsWrites(t *testing.T) {
 
 func TestRequestThatFailsIsNoTryToStartAGuest(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	repairAPI := l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve2/startall", Status: 503, Reason: "Service Unavailable"})
 	repairSSH := l.Fake.Inject(pvesim.Rule{Node: 2, Command: "startall", CloseBefore: true})
@@ -73,7 +73,7 @@ func TestRequestThatFailsIsNoTryToStartAGuest(t *testing.T) {
 
 func TestVMThatHasMissedTheShutdownIsNotKilledAfterItsEnd(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.IgnoreShutdown(200)
 	l.endShutdownAt("shut down vm:200")
 	l.Fake.HeedShutdown(200)
@@ -87,7 +87,7 @@ func TestVMThatHasMissedTheShutdownIsNotKilledAfterItsEnd(t *testing.T) {
 
 func TestGuestThatHangsDoesNotHoldTheLaterOnesForItsWholeTimeout(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.SetConfig(100, "startup", "order=1,down=600")
 	l.Fake.IgnoreShutdown(100)
 	l.endShutdownAt("shut down vm:100")
@@ -102,7 +102,7 @@ func TestGuestThatHangsDoesNotHoldTheLaterOnesForItsWholeTimeout(t *testing.T) {
 }
 
 func TestBackupThatBeginsDuringTheShutdownIsCancelled(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.OnEvent("disarm HA", func() { l.Fake.AddTask(1, "vzdump", "110", "root@pam", "", 0, 0) })
 	if r := l.switchOff(); !slices.Equal(r.Cancelled, []string{"vzdump 110 on pve1"}) {
 		t.Errorf("cancelled: %q", r.Cancelled)
@@ -111,7 +111,7 @@ func TestBackupThatBeginsDuringTheShutdownIsCancelled(t *testing.T) {
 
 func TestHAIsNotArmedWhileABackupLocksItsGuest(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.endShutdownAt("shut down vm:101")
 	l.Fake.SetLock(110, "backup")
 	backup := l.Fake.AddTask(1, "vzdump", "110", "root@pam", "", 0, 0)
@@ -129,7 +129,7 @@ func TestHAIsNotArmedWhileABackupLocksItsGuest(t *testing.T) {
 // HA restarts a container that it moves.
 func TestHAGuestThatIsOffForAMomentIsStartedToo(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.KillGuest(110)
 	l.switchOff()
 	if r := l.boot(); r.Guests != 4 || !l.runs(110) {
@@ -155,7 +155,7 @@ func (s bootingSet) Shell(node string) nodes.Shell {
 
 func TestNodeThatStillBootsKeepsItsDropIn(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
@@ -172,7 +172,7 @@ func TestNodeThatStillBootsKeepsItsDropIn(t *testing.T) {
 
 func TestGuestsThatABootWasAboutToStartRunAfterTheShutdown(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Cluster.Nodes = bootingSet{l.Cluster.Nodes, "pve3"}
 	l.switchOff()
 	if r := l.boot(); !l.runs(300) {

@@ -119,7 +119,7 @@ func TestAGuestThatAnEarlierReleaseHasLeftDisabledIsMissing(t *testing.T) {
 
 func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
 	testkit.Slow(t)
-	for _, l := range []*lab{newShutdownLab(t, pvesim.V84), newShutdownLab(t, pvesim.V92)} {
+	for _, l := range []*lab{newShutdownLab(t, pvesim.V84), newShutdownLab(t, pvesim.V93)} {
 		l.switchOff()
 		l.powerOn(1, 2, 3)
 		l.requestHA("vm:101", "disabled")
@@ -162,7 +162,7 @@ func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
 
 func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	if err := l.Fake.SetNodeDown(2, true); err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +180,7 @@ func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
 // pve3 has missed the shutdown, and Proxmox VE needs 30 s to start its guests.
 func TestHAIsArmedOnlyAfterTheBootOfANodeThatHasMissedTheShutdown(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	if err := l.Fake.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAnInterruptedStartDoesNotSayThatTheClusterIsOn(t *testing.T) {
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -24,7 +24,7 @@ func TestAnInterruptedStartDoesNotSayThatTheClusterIsOn(t *testing.T) {
 func TestTheStartNamesOnlyTheGuestsThatAMaintenanceStillHasToStart(t *testing.T) {
 	testkit.Slow(t)
 	for list, missing := range map[string]int{`{"off":[300]}`: 1, `{"left":[300]}`: 1, `{"noBoot":[300]}`: 0, `damaged`: 0} {
-		l := newShutdownLab(t, pvesim.V92)
+		l := newShutdownLab(t, pvesim.V93)
 		l.Fake.RunCommand(1, "tee "+MaintenanceFile("pve2"), `{"left":[200]}`) // this guest runs
 		l.Fake.RunCommand(1, "tee "+MaintenanceFile("pve3"), list)
 		l.switchOff()

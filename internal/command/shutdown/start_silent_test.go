@@ -10,7 +10,7 @@ import (
 
 func TestStartNeedsCephAlsoIfNooutWasSetBefore(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.SetOSDFlags("noout")
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
@@ -23,7 +23,7 @@ func TestStartNeedsCephAlsoIfNooutWasSetBefore(t *testing.T) {
 
 func TestStartRemovesNooutIfTheManagersCannotBeRead(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.switchOff()
 	l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/mgr", Status: 500, Reason: "got timeout"})
 	l.powerOn(1, 2, 3)

@@ -9,7 +9,7 @@ import (
 
 func TestTheStoredStateOfAShutdownOpensWhole(t *testing.T) {
 	text := stored.Read(t, "687bd9d4/quorate-shutdown.json")
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	l.Fake.SetFile(1, "/etc/pve/priv/quorate-shutdown.json", string(text))
 
 	state, err := readStateFile(t.Context(), l.Cluster, "pve1", stateFile)

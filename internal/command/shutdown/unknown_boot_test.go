@@ -37,7 +37,7 @@ func (a countingAPI) Do(ctx context.Context, method, path string, p pve.Params, 
 // Each of these reads can hang, and use up the time of the guests.
 func TestShutdownDoesNotRepeatAFailedReadForABootingNode(t *testing.T) {
 	for _, path := range []string{"/cluster/ha/status/manager_status", "/nodes/pve3/qemu/300/config"} {
-		l := newBootLab(t, pvesim.V92)
+		l := newBootLab(t, pvesim.V93)
 		var calls atomic.Int32
 		l.Cluster.Nodes = countingSet{bootingSet{l.Cluster.Nodes, "pve3"}, path, &calls}
 		l.Fake.Inject(pvesim.Rule{Method: "GET", Path: path, Status: 500, Reason: "broken"})
@@ -62,7 +62,7 @@ func TestShutdownDoesNotRepeatAFailedReadForABootingNode(t *testing.T) {
 func TestUptimeAtTheStartStartsNoGuest(t *testing.T) {
 	testkit.Slow(t)
 	for _, listed := range []bool{true, false} { // the list of the cluster has the uptime
-		l := newBootLab(t, pvesim.V92)
+		l := newBootLab(t, pvesim.V93)
 		l.Fake.Inject(pvesim.Rule{Node: 3, Command: "is-system-running", Times: 1, CloseBefore: true})
 		repair := l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve3/status", Status: 500, Reason: "broken"})
 		if !listed {
@@ -96,7 +96,7 @@ func (l *lab) startWithoutSSH() {
 
 func TestRepairOfSSHIsNoReboot(t *testing.T) {
 	testkit.Slow(t)
-	l := newBootLab(t, pvesim.V92)
+	l := newBootLab(t, pvesim.V93)
 	l.startWithoutSSH()
 	for _, repaired := range []bool{false, true} {
 		if repaired {
@@ -114,7 +114,7 @@ func TestRepairOfSSHIsNoReboot(t *testing.T) {
 
 func TestNextShutdownDoesNotKeepAGuestThatHasRunWithoutSSH(t *testing.T) {
 	testkit.Slow(t)
-	l := newBootLab(t, pvesim.V92)
+	l := newBootLab(t, pvesim.V93)
 	l.startWithoutSSH()
 	l.Cluster.Nodes = l.Cluster.Nodes.(withoutSSH).Set
 	r := l.switchOff()

@@ -21,7 +21,7 @@ func TestReturningPowerCancelsOnlyAShutdownOfTheUPS(t *testing.T) {
 		{"the UPS, then a person", []bool{true, false}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newShutdownLab(t, pvesim.V92)
+			l := newShutdownLab(t, pvesim.V93)
 			for _, byUPS := range tt.byUPS {
 				s := newSession(l.Cluster, "shutdown", "pve1")
 				err := s.publishRequest(t.Context(), Shutdown{ByUPS: byUPS}.request(s, l.Cluster.Clock.Now()))

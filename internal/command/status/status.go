@@ -152,6 +152,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 	r.state = reader.Read(ctx, m)
 	r.state.Answers = r.Answers
 
+	r.readOptional(ctx, "the maintenance mode", func(ctx context.Context) error { return c.AddOwnMaintenance(ctx, &r.state) })
 	r.readOptional(ctx, "tasks", func(ctx context.Context) error { return readTasks(ctx, c, r) })
 	r.state.Unread[cluster.PartStopped] = operation.Within(ctx, partTimeout, func(ctx context.Context) error {
 		return readCrashed(ctx, c, &r.state)

@@ -132,6 +132,9 @@ func migrationCheck(q request) any {
 	if g.storage == localStorage {
 		disks = append(disks, object{"volid": fmt.Sprintf("%s:vm-%d-disk-0", g.storage, g.vmid), "is_attached": 1})
 	}
+	if g.container {
+		return object{"running": bit(g.status() == "running"), "allowed-nodes": allowed}
+	}
 	return object{"running": bit(g.status() == "running"), "allowed_nodes": allowed, "local_resources": devices, "local_disks": disks}
 }
 

@@ -32,7 +32,7 @@ type shape struct {
 const (
 	clusterName = "lab"
 	version8    = "8.4"
-	version9    = "9.2"
+	version9    = "9.3"
 )
 
 type guestShape struct {

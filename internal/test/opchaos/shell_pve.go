@@ -117,6 +117,9 @@ func (s *shell) wakeOnLAN(args []string) (string, error) {
 func (s *shell) haManager(args []string) (string, error) {
 	switch line := strings.Join(args, " "); {
 	case strings.HasPrefix(line, "crm-command node-maintenance "):
+		if s.shape.version != version8 && s.ha.nodes[s.node(args[3])] == "" {
+			return "", exitStatus{255, "cannot " + args[2] + " maintenance mode for node '" + args[3] + "' - not tracked by HA yet"}
+		}
 		return "", s.queueCommand(s.n, crmCommand{verb: args[2], node: s.node(args[3])})
 	case line == "crm-command arm-ha" && s.shape.version == version8:
 		return "", exitStatus{255, "unknown command"}

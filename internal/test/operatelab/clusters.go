@@ -15,7 +15,7 @@ import (
 // SampledReleases returns one release of Proxmox VE, which depends on the commit.
 func SampledReleases(t *testing.T) []pvesim.Version {
 	t.Helper()
-	return testkit.Sample(t, []pvesim.Version{pvesim.V84, pvesim.V92}, 1)
+	return testkit.Sample(t, []pvesim.Version{pvesim.V84, pvesim.V93}, 1)
 }
 
 // newWorld returns an empty world with the storage vm-storage.
@@ -124,6 +124,23 @@ func NewWithoutCeph(t *testing.T, v pvesim.Version, change ...func(*pvesim.Optio
 	t.Helper()
 	l := &Lab{T: t, World: newWorld(t, v, change...)}
 	l.Fake.Advance(time.Minute)
+	l.Restart()
+	return l
+}
+
+// NewWithoutHA returns a lab with Ceph whose HA manager has never run. vm:200 and vm:201 run on pve2.
+func NewWithoutHA(t *testing.T, v pvesim.Version) *Lab {
+	t.Helper()
+	l := &Lab{T: t, World: newWorld(t, v)}
+	err := l.Fake.SpreadCeph(2)
+	for _, vmid := range []int{200, 201} {
+		g := pvesim.Guest{VMID: vmid, Node: 2, MemoryBytes: 2 << 30, DiskBytes: 8 << 30, Storage: "vm-storage"}
+		err = errors.Join(err, l.Fake.AddVM(g))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.Fake.Advance(2 * time.Minute)
 	l.Restart()
 	return l
 }

@@ -26,7 +26,7 @@ func WantWords(t *testing.T, text string, words ...string) {
 // WantNoSavedState checks that no rolling update, and no maintenance of pve1 or pve2, has left its file.
 func (l *Lab) WantNoSavedState() {
 	l.T.Helper()
-	for _, name := range []string{"rolling-update", "maintenance-pve1", "maintenance-pve2"} {
+	for _, name := range []string{"rolling-update", "maintenance-pve1", "maintenance-pve2", "without-ha"} {
 		file := "/etc/pve/priv/quorate-" + name + ".json"
 		if code, text, _ := l.Fake.RunCommand(3, "cat "+file, ""); code == 0 {
 			l.T.Errorf("%s is left: %s", file, text)
