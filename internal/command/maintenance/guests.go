@@ -302,9 +302,23 @@ func (l *GuestList) finish(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	stranded := l.Moving
+	if len(sentences) > 0 {
+		l.c.RememberLeftOff(ctx, l.stillOff(ctx, operation.Union(l.Off, stranded)), l.c.Log("maintenance"))
+	}
 	l.forget()
 	l.Moving = stranded
 	return sentences, l.save(ctx)
+}
+
+// stillOff returns those of the guests that do not run. If that cannot be read, it returns all.
+func (l *GuestList) stillOff(ctx context.Context, vmids []int) []int {
+	s, err := l.c.ReadState(ctx)
+	if err != nil {
+		return vmids
+	}
+	running, _ := operation.InUseOf(ctx, l.c, s, vmids)
+	_, off := splitIDs(vmids, running)
+	return off
 }
 
 // withoutID returns a sorted copy of all without id. It returns nil instead of an empty slice, because save recognizes an empty list

@@ -73,7 +73,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.report.fill(v, r)
 
 	v.warnOfMissingProgram(ctx)
-	v.warnOfPendingNetworks(ctx, r)
+	v.findPendingNetworks(ctx, r)
 	return errors.Join(v.stateErr, readerErr, guestErr)
 }
 
@@ -141,6 +141,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	// If the start after the earlier shutdown has not reached its end, that state is continued. Otherwise a new state begins, which
 	// takes over the late nodes and the OSD flags.
 	v.state.HARestored = false
+	v.state.HAFound = nil
 	old := v.state
 	if old.Began.IsZero() || old.OnlyLateNodesLeft {
 		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags, ListsHAResets: true}

@@ -23,6 +23,7 @@ func (v *shutdownRun) save(ctx context.Context) error {
 		v.addClusterState(ctx)
 	}
 	names := v.addNodeStates(ctx)
+	v.addScriptGuests(ctx, exclude(names, v.state.Nodes))
 	v.state.Nodes = union(v.state.Nodes, v.up)
 
 	text, err := json.Marshal(v.state)
@@ -55,6 +56,7 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	v.hasPrepared = true
 	v.warn(err)
 	return nil
 }

@@ -53,6 +53,8 @@ type session struct {
 	endWait func()
 	unlock  func() // releases the cluster lock; nil if the process does not hold it
 
+	hasPrepared bool // this process has prepared each node that answered, so that their units can continue the shutdown
+
 	exchanging chan struct{} // a semaphore, so that only one exchange runs at a time
 
 	mu         sync.Mutex

@@ -63,6 +63,8 @@ type shutdownRun struct {
 	saved       string               // state as JSON, as it was last written to stateFile
 	prepared    map[string]string    // by node: a fingerprint of the files that were written there for its next boot
 
+	pendingNetworks []string // nodes with a pending network configuration that the shutdown sets aside
+
 	pagersDoneAt time.Time // when the pagers have had the time to report the shutdown, which they see in MetricsFile
 
 	stops      map[int]*guestStop // by VMID
@@ -151,12 +153,29 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 
 	if errors.Is(ctx.Err(), context.Canceled) {
 		s.holdAfterInterrupt(ctx, s.id)
+		s.handOver(ctx, asked)
 	}
 	wanted := s.wanted()
 	if errors.Is(err, errNotBegun) {
 		return nil, err
 	}
 	return report, unfinishedShutdown(err, wanted)
+}
+
+// handOver prepares the nodes if this process has to end before it has done that, for example because its own node reboots. Only the
+// unit of a prepared node can continue the shutdown.
+func (s *session) handOver(ctx context.Context, asked request) {
+	w, works := s.otherWorker()
+	hasSuccessor := works && w.Off
+	if !s.wanted().isStopping() || s.hasPrepared || hasSuccessor {
+		return
+	}
+
+	ctx, cancel := operation.AfterEnd(ctx)
+	defer cancel()
+	if err := s.work(ctx, workOff, s.newShutdownRun(asked).begin); err != nil {
+		s.log.Warning("", "", "the other nodes may not continue the shutdown: "+err.Error(), nil)
+	}
 }
 
 // unfinishedShutdown adds the state of the cluster and the next step to the error of a shutdown that has begun.
@@ -345,6 +364,9 @@ func (v *shutdownRun) begin(ctx context.Context) error {
 	if err == nil || continuesAnyway {
 		err = errors.Join(err, v.save(ctx))
 		v.pagersDoneAt = v.Clock.Now().Add(pager.ShutdownReportTime)
+		if err == nil || v.hasTimeLimit() {
+			v.setPendingNetworksAside(ctx)
+		}
 	}
 
 	if err != nil && !v.hasTimeLimit() && !mustEnd(ctx, err) {

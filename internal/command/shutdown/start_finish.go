@@ -260,6 +260,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	}
 	v.fillReport(slices.Concat(v.describeMaintenanceGuests(ctx), flags)...)
 	v.warnOfFailedStarts(ctx)
+	v.RememberLeftOff(ctx, v.failedGuests(), v.log)
 
 	if err := v.markLate(ctx); err != nil {
 		return err
@@ -285,6 +286,16 @@ func (v *startRun) finish(ctx context.Context) error {
 		return v.save(ctx)
 	}
 	return v.removeState(ctx)
+}
+
+// failedGuests returns the guests that have not run since the shutdown, and that the start has given up on.
+func (v *startRun) failedGuests() (vmids []int) {
+	for _, g := range v.state.Guests {
+		if s := v.guests[g.VMID]; s.state == guestFailed && s.tries > 0 {
+			vmids = append(vmids, g.VMID)
+		}
+	}
+	return vmids
 }
 
 // cleanUpIfSafe calls cleanUp, unless the node still boots and needs its files. Without startDropIn, the boot could start guests that were

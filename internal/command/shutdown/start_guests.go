@@ -135,6 +135,7 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	if err := v.requestStarts(ctx); err != nil {
 		return err
 	}
+	v.noteHARequests(ctx)
 	v.finishStops(ctx)
 	v.removeBackupLocks(ctx, now)
 	v.watchCeph(ctx)

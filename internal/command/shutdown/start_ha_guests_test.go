@@ -219,3 +219,25 @@ func (s startingGuests) Shell(node string) nodes.Shell {
 		return s.Set.Shell(node).Run(ctx, c)
 	})
 }
+
+func TestAStartKeepsAnHAStateThatAPersonSetsBeforeHAIsRestored(t *testing.T) {
+	testkit.Slow(t)
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
+		l := newShutdownLab(t, v)
+		l.switchOff()
+		repairCeph := l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
+		l.powerOn(1, 2, 3)
+		l.after(3*time.Minute, func() {
+			l.requestHA("vm:101", "stopped")
+			repairCeph()
+		})
+
+		r, _ := l.timedStart(nil)
+		l.Fake.Advance(time.Minute)
+		if s, _ := l.State().HA.Service("vm:101"); s.Requested != "stopped" || !r.OK() {
+			t.Errorf("%s: the request is %q; missing: %q", v, s.Requested, r.Missing)
+		}
+		l.WantRunning(101, false)
+		l.WantRunning(100, true)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
@@ -84,6 +85,33 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 		}
 	}
 	return left, v.setHAStates(ctx, ignored)
+}
+
+// lateRequestTime is how long after the beginning of a start a request of the shutdown can still arrive at HA.
+const lateRequestTime = 15 * time.Second
+
+// noteHARequests saves once which requested HA states the shutdown has left. A later change then comes from a person, and is kept. It
+// leaves out the resources that HA still has to stop. After an error, the next round tries again.
+func (v *startRun) noteHARequests(ctx context.Context) {
+	isDue := v.state.HAFound == nil && len(v.state.HA) > 0 && !v.state.HARestored
+	if !isDue || v.Clock.Now().Sub(v.began) < lateRequestTime {
+		return
+	}
+
+	stops, err := v.readHAStops(ctx)
+	if err != nil {
+		return
+	}
+	h, err := v.readHA(ctx)
+	if err != nil {
+		return
+	}
+	v.state.HAFound = map[string]pve.HARequest{}
+	for _, s := range h.Services {
+		if s.Requested != "" && !slices.Contains(stops, s.SID) {
+			v.state.HAFound[s.SID] = s.Requested
+		}
+	}
 }
 
 // awaitHAStops waits until HA has no command left to stop a guest. It need not wait for a queued command to disarm HA, because the

@@ -33,6 +33,9 @@ type savedState struct {
 	// HARestored is true if the start has restored the requested HA states, and still waits for a storage. From then on, a change of
 	// a requested state comes from a person, and is kept.
 	HARestored bool `json:"haRestored,omitempty"`
+	// HAFound has the requested states that the shutdown has left, as the start has found them. It lacks the resources that the
+	// shutdown may still change, and is nil until the start has read it.
+	HAFound map[string]pve.HARequest `json:"haFound,omitempty"`
 	// HAResets has the HA resources that the start has disabled to clear their state "error", and still has to enable again.
 	HAResets []string `json:"haResets,omitempty"`
 	// ListsHAResets is false if an earlier release has saved the state. Its start did not fill HAResets, so a disabled resource may
@@ -137,15 +140,16 @@ func (s *savedState) addHA(h pve.HA) {
 // mayHaveRequested reports whether the current requested state of an HA resource may have been set by the shutdown or the start. If
 // not, a person has set it.
 //
-// The shutdown itself causes the states stopped and ignored. So if a person sets one of them before the start has restored the HA
-// states, the guest is started all the same. The state disabled counts as a person's choice, unless the start is resetting that
+// The shutdown itself causes the states stopped and ignored. So they count as a person's choice only if the start has found another
+// state before, or has restored the HA states. The state disabled counts as a person's choice, unless the start is resetting that
 // resource. The fallback script does not make this distinction, and restores all saved states.
 func (s savedState) mayHaveRequested(v pve.HAService) bool {
 	switch v.Requested {
 	case pve.HARequestDisabled:
 		return slices.Contains(s.HAResets, v.SID)
 	case pve.HARequestIgnored, pve.HARequestStopped:
-		return !s.HARestored
+		found, isFound := s.HAFound[v.SID]
+		return !s.HARestored && (!isFound || found == v.Requested)
 	}
 	return false
 }
@@ -237,6 +241,7 @@ func (s *savedState) merge(node string, other savedState) {
 		s.HAResets = union(s.HAResets, other.HAResets)
 		s.Disabled = union(s.Disabled, other.Disabled)
 		s.HARestored = false // the shutdown of that node may have changed HA again
+		s.HAFound = nil
 	}
 
 	s.Nodes = union(s.Nodes, []string{node})

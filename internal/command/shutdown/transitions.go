@@ -131,6 +131,7 @@ func (u *unit) requestOnAfterBoot(ctx context.Context, ended request) {
 func (v *startRun) markLate(ctx context.Context) error {
 	v.state.OnlyLateNodesLeft = true
 	v.state.HA = nil
+	v.state.HAFound = nil
 	v.state.HAResets = nil
 	return v.save(ctx)
 }

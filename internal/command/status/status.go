@@ -157,6 +157,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 	r.state.Unread[cluster.PartStopped] = operation.Within(ctx, partTimeout, func(ctx context.Context) error {
 		return readCrashed(ctx, c, &r.state)
 	})
+	r.readOptional(ctx, "guests that an operation has left off", func(ctx context.Context) error { return readLeftOff(ctx, c, &r.state) })
 	r.readOptional(ctx, "names of guests", func(ctx context.Context) error { return readNames(ctx, c, &r.state, r.Reader) })
 	r.readOptional(ctx, "the state of `quorate shutdown`", func(ctx context.Context) (err error) {
 		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)

@@ -58,6 +58,9 @@ func (w *world) staysOff(n *node, text string) violation {
 	return v
 }
 
+// ownMaintenanceFile exists while a node is in maintenance mode without HA.
+const ownMaintenanceFile = etcPVE + "/priv/quorate-without-ha.json"
+
 func (w *world) leftInCluster() (all []violation) {
 	left := func(v violation) {
 		v.check = "left"
@@ -83,6 +86,9 @@ func (w *world) leftInCluster() (all []violation) {
 		if w.ha.maintenance[n] || n.api && w.ha.nodes[n] == "maintenance" {
 			left(violation{code: "maintenance mode", node: n, text: n.name})
 		}
+	}
+	if text, isThere := w.cfs.files[ownMaintenanceFile]; isThere {
+		left(violation{code: "maintenance mode", text: text})
 	}
 	for _, dir := range slices.Sorted(maps.Keys(w.cfs.locks)) {
 		if strings.Contains(dir, "quorate") && w.now-w.cfs.locks[dir].renewed <= lockTimeout {

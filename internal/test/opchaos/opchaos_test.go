@@ -277,3 +277,16 @@ func TestAnUpdateStartsTheGuestThatItStoppedBeforeAPowerCut(t *testing.T) {
 		t.Errorf("the start does not name the guest, or the sequence has a violation:\n%s", story)
 	}
 }
+
+func TestNoGuestIsLostOrForgotten(t *testing.T) {
+	testkit.Slow(t)
+	for name, p := range map[string]plan{
+		"a guest cannot start after a shutdown, and the next operation succeeds":  newPlan(5148),
+		"a second shutdown comes while the scripts of the nodes start the guests": newPlan(8730278),
+		"a shutdown begins on the node of the UPS as an update reboots it":        newPlanWithRoom(7200177),
+	} {
+		if w := playPlan(t, p); len(w.violations) > 0 {
+			t.Errorf("%s:\n%s", name, w.story(len(w.diary)))
+		}
+	}
+}
