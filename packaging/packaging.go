@@ -166,6 +166,7 @@ func (d Deb) controlFiles(arch string, installed []debFile) []debFile {
 		{"md5sums", 0o644, []byte(sums.String())},
 		{"postinst", 0o755, embeddedDebFile("deb/postinst")},
 		{"postrm", 0o755, embeddedDebFile("deb/postrm")},
+		{"preinst", 0o755, embeddedDebFile("deb/preinst")},
 		{"prerm", 0o755, embeddedDebFile("deb/prerm")},
 	}
 }
