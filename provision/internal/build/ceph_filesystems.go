@@ -47,6 +47,15 @@ func planFilesystems(o *op.Op) ([]engine.Change, error) {
 			return nil, err
 		}
 
+		servers, err := countMetadataServers(o)
+		if err != nil {
+			return nil, err
+		}
+		if needed := len(existing) + len(changes) + 1; servers < needed {
+			c = op.Forbidden(c, fmt.Sprintf("each file system needs its own metadata server, and there are %d for %d; add a node to spec.ceph.mds",
+				servers, needed))
+		}
+
 		for _, name := range []string{f.Name + "_data", f.Name + "_metadata"} {
 			if _, inFile := o.Spec.Pool(name); inFile {
 				c.Text = c.Summary
@@ -56,6 +65,19 @@ func planFilesystems(o *op.Op) ([]engine.Change, error) {
 		changes = append(changes, c)
 	}
 	return changes, nil
+}
+
+// countMetadataServers returns how many metadata servers the cluster has after the step ceph-mds. Proxmox VE creates a file system only
+// if one of them is in standby.
+func countMetadataServers(o *op.Op) (int, error) {
+	all, err := cephop.Read[[]pve.CephDaemon](o, "mds")
+	count := len(all)
+	for _, node := range o.Want().Ceph.MDS {
+		if !slices.ContainsFunc(all, func(d pve.CephDaemon) bool { return d.Host == node || d.Name == node }) {
+			count++
+		}
+	}
+	return count, err
 }
 
 func waitForFilesystems(o *op.Op) error {
