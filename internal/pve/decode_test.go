@@ -69,7 +69,8 @@ func TestABrokenRowCostsOnlyItself(t *testing.T) {
 	testkit.CheckLeaks(t)
 	const guest = `{"id":"qemu/100","type":"qemu","vmid":100,"node":"pve1","status":"running","cpu":0.5,"mem":"1024"}`
 	for name, c := range map[string]struct{ row, says string }{
-		"wrong type of a number": {`{"id":"qemu/101","type":"qemu","vmid":"lots"}`, `row 1: "lots" is not a whole number in {"id":"qemu/101"`},
+		"wrong type of a number": {`{"id":"qemu/101","type":"qemu","vmid":"lots"}`, `row 1: "lots" is not a whole number in id "qemu/101"`},
+		"an object for a number": {`{"id":"qemu/101","type":"qemu","vmid":{"a":1}}`, `row 1: an object is not a whole number in id "qemu/101"`},
 		"wrong type of a string": {`{"id":"qemu/101","type":"qemu","lock":{"a":1}}`, "row 1: json: cannot unmarshal object into Go struct field Resource.lock"},
 		"a list for a row":       {`[1,2]`, "row 1: "},
 		"no id":                  {`{"type":"qemu"}`, "row 1: a required field is missing"},

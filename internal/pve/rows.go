@@ -69,8 +69,18 @@ func readAllRows[T any](ctx context.Context, api API, path string, complete func
 	return rows, nil
 }
 
+// rowError returns the error for a row of a list. It names the row by the first of its identifying fields that can be read.
 func rowError(index int, cause error, text []byte) error {
-	return &Error{Kind: Type, Text: fmt.Sprintf("row %d: %v in %.200s", index, cause, text)}
+	where := ""
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(text, &fields) // a row that is no object has no name
+	for _, key := range []string{"id", "upid", "sid", "vmid", "storage", "name", "node"} {
+		if name, ok := scalar(fields[key]); ok && name != "" {
+			where = fmt.Sprintf(" in %s %.100q", key, name)
+			break
+		}
+	}
+	return &Error{Kind: Type, Text: fmt.Sprintf("row %d: %v%s", index, cause, where)}
 }
 
 // forgetNegative marks each negative size or count as not known.

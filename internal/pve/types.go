@@ -54,7 +54,7 @@ func (i *Int) UnmarshalJSON(b []byte) error {
 
 	var f Float
 	if err := f.UnmarshalJSON(b); err != nil || f.V != math.Trunc(f.V) || math.Abs(f.V) >= 1<<63 {
-		return fmt.Errorf("%.40s is not a whole number", b)
+		return fmt.Errorf("%s is not a whole number", describeValue(b))
 	}
 	*i = Int{int64(f.V), f.Known}
 	return nil
@@ -69,7 +69,7 @@ func (f *Float) UnmarshalJSON(b []byte) error {
 	}
 	n, err := strconv.ParseFloat(s, 64)
 	if err != nil || strings.ContainsAny(s, "xXnN_") { // ParseFloat also accepts hexadecimal numbers, Inf and NaN
-		return fmt.Errorf("%.40s is not a number", b)
+		return fmt.Errorf("%s is not a number", describeValue(b))
 	}
 	*f = Float{n, true}
 	return nil
@@ -96,7 +96,7 @@ func (v *Bool) UnmarshalJSON(b []byte) error {
 	case ok && s == "0", ok && s == "":
 		*v = Bool{false, true}
 	default:
-		return fmt.Errorf("%.40s is not a truth value", b)
+		return fmt.Errorf("%s is not a truth value", describeValue(b))
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (v *Bool) UnmarshalJSON(b []byte) error {
 func (t *Text) UnmarshalJSON(b []byte) error {
 	s, ok := scalar(b)
 	if !ok {
-		return fmt.Errorf("%.40s is not text", b)
+		return fmt.Errorf("%s is not text", describeValue(b))
 	}
 	*t = Text(s)
 	return nil
@@ -131,4 +131,15 @@ func scalar(b []byte) (s string, ok bool) {
 		return "0", true
 	}
 	return string(b), true
+}
+
+// describeValue names a JSON value for an error. It shows a text or a number, and of an object or a list only the kind.
+func describeValue(b []byte) string {
+	switch {
+	case strings.HasPrefix(string(b), "{"):
+		return "an object"
+	case strings.HasPrefix(string(b), "["):
+		return "a list"
+	}
+	return fmt.Sprintf("%.40s", b)
 }
