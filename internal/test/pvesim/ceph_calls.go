@@ -81,6 +81,7 @@ func cephCreate(kind, param string) handler {
 		refuseIf(kind == "mon" && inConf, 500, "monitor '%s' already exists", name)
 		address := append(n.addressesIn(s.conf["public_network"]), n.ip.String())[0]
 		if kind == "mon" {
+			s.refuseOlderMonitor(n)
 			address = strings.Join(q.monitorAddresses(), " ")
 		}
 		return q.perform("cephcreate"+kind, kind+"."+name, 3*time.Second, func(t *task) {
@@ -101,10 +102,24 @@ func cephCreate(kind, param string) handler {
 	}
 }
 
+// refuseOlderMonitor refuses a monitor whose release is older than that of each monitor of the cluster.
+func (s *cephState) refuseOlderMonitor(n *node) {
+	var versions []string
+	for _, d := range s.daemons["mon"] {
+		if d.n != n {
+			versions = append(versions, cephVersions[d.n.cephRelease])
+		}
+	}
+	isOlder := versions != nil && cephVersions[n.cephRelease] < slices.Min(versions)
+	refuseIf(isOlder, 500, "the monitors need a newer release than %s - upgrade Ceph on this node first", n.cephRelease)
+}
+
 func cephCreateFS(q *call) any {
 	s, name, pgs := q.needCeph(), q.str("name"), q.num("pg_num", 128)
 	refuseIf(!slices.ContainsFunc(s.daemons["mds"], cephDaemon.runs), 500, "no running Metadata Server (MDS) found!")
 	refuseIf(slices.Contains(s.fs, name) || s.pool(name+"_data") != nil, 500, "ceph fs '%s' already exists", name)
+	running := slices.DeleteFunc(slices.Clone(s.daemons["mds"]), func(d cephDaemon) bool { return !d.runs() })
+	refuseIf(len(running) <= len(s.fs), 500, "no standby Metadata Server (MDS) found!") // each file system has taken one
 	refuseIf(q.flag("add-storage"), 501, "add-storage is not simulated")
 	return q.perform("cephfscreate", name, 4*time.Second, func(*task) {
 		s.add(&cephPool{name: name + "_data", pgs: pgs, app: "cephfs"}, q.c.now)

@@ -25,6 +25,8 @@ type osdRequest struct {
 func cephCreateOSD(q *call) any {
 	s, n, d := q.needCeph(), q.n, q.n.findDisk(q.str("dev"))
 	invalidIf(q.has("osds-per-device") && q.has("db_dev"), "db_dev", "cannot use 'osds-per-device' parameter with 'db_dev'")
+	network := choose(s.conf["cluster_network"] != "", "cluster_network", "public_network")
+	refuseIf(s.conf[network] != "" && n.osdAddress(network) == "", 500, "No address from ceph %s found on node '%s'", network, n.name)
 	refuseIf(d != nil && d.under != "", 500, "unable to get device info for '%s'", q.str("dev"))
 	refuseIf(d == nil || d.used() != "", 500, "device '%s' does not exist, or is already in use", q.str("dev"))
 

@@ -320,7 +320,8 @@ func guestCurrent(q *call) any {
 }
 
 func nextID(q *call) any {
-	id := q.num("vmid", 100)
+	lower, _, _ := q.view().idRange()
+	id := q.num("vmid", lower)
 	invalidIf(q.has("vmid") && q.view().guests[id] != nil, "vmid", "VM already exists")
 	for q.view().guests[id] != nil {
 		id++
@@ -455,6 +456,7 @@ func guestCreate(q *call) any {
 	q.checkDisks(conf)
 	q.needQuorum()
 	refuseIf(f.guests[id] != nil, 500, "unable to create VM %d - it already exists", id)
+	f.checkNewID(id)
 	g := f.newGuest(id, q.n, map[string]string{"lock": "create"})
 	var images []Image
 	for _, d := range q.newDisks(g, conf) {
@@ -520,6 +522,7 @@ func guestConfigure(q *call) any {
 	refuseIf(len(conf) == 0, 500, "no options specified")
 	q.checkDigest(g.text())
 	g.refuseLocked()
+	q.checkChanges(g, conf)
 	q.allocate(g, conf, &task{})
 	for k, v := range conf {
 		g.change(k, v)
@@ -536,6 +539,9 @@ func guestResize(q *call) any {
 		size := sizeBytes(asked) + choose(grows, sizeBytes(old), 0)
 		g.refuseLocked()
 		refuseIf(g.conf[key] == "", 500, "disk '%s' does not exist", key)
+		if s, _ := q.view().volume(g.conf[key]); s != nil {
+			refuseIf(!q.n.usable(s), 500, "storage '%s' is not available on node '%s'", s.id, q.n.name)
+		}
 		refuseIf(size < sizeBytes(old), 500, "shrinking disks is not supported")
 		g.change(key, strings.Replace(g.conf[key], "size="+old, "size="+diskSize(size), 1))
 		g.disk = size

@@ -220,6 +220,9 @@ func checkRule(q *call, r, before *object) {
 	invalid(r.kind == "resource-affinity" && len(resources) < 2, "a rule needs two resources")
 	separates := r.kind == "resource-affinity" && r.set["affinity"] == "negative"
 	invalid(separates && len(resources) > len(f.ha.nodes), "more resources than nodes") // none before the first round
+	avoids := r.kind == "node-affinity" && r.set["affinity"] == "negative"
+	invalid(avoids && len(priorities(r)) == len(q.n.mates()), "it avoids all nodes")
+	invalid(avoids && strings.Contains(r.set["nodes"], ":"), "nodes to avoid have no priority")
 	for _, other := range f.objects[haRules] {
 		shared := 0
 		for _, sid := range resources {

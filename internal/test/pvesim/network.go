@@ -123,6 +123,7 @@ func networkRevert(q *call) any {
 
 // networkReload replaces the file before ifupdown2 has tried it, as the real one does.
 func networkReload(q *call) any {
+	refuseIf(q.n.packages()["ifupdown2"] == "", 500, "you need ifupdown2 to reload network configuration")
 	n := q.n
 	n.commitInterfaces()
 	return q.start("srvreload", "networking", 2*time.Second, func(t *task) {

@@ -87,7 +87,8 @@ func checkStorage(q *call, s, before *object) {
 	if s.id == "local" { // parse_config in PVE::Storage::Plugin drops its node list
 		delete(s.set, "nodes")
 	}
-	if before == nil && q.n.enables(s) {
+	if before == nil && q.n.enables(s) { // the node activates a new storage, and does not keep it if that fails
+		refuseIf(q.c.lostStorages[s.id], 500, "create storage failed: storage '%s' is not online", s.id)
 		q.n.volumes.add(s)
 	}
 }
@@ -256,6 +257,9 @@ func checkBackupJob(q *call, j, before *object) {
 	}
 	invalidIf(j.set["schedule"] == "" && j.set["starttime"] == "", "schedule", "missing")
 	invalidIf(j.set["schedule"] != "" && j.set["starttime"] != "", "starttime", "conflicts with schedule")
+	invalidIf(q.str("exclude") != "" && q.str("vmid") != "", "exclude", "conflicts with vmid")
+	variables := regexp.MustCompile(`\{\{(?:cluster|guestname|node|uid|vmid)}}`)
+	invalidIf(matches(`.*\{\{[^\s{}]+}}.*`, variables.ReplaceAllString(q.str("notes-template"), "")), "notes-template", "unknown variable")
 	refuseIf(len(named(j.set)) != 1, 500, "Parameter verification failed: exactly one of all, vmid and pool is needed")
 }
 
