@@ -25,12 +25,17 @@ type containerPreconditions struct {
 func (f *TargetFinder) containerReasons(ctx context.Context, g pve.Guest, target string) (operation.Reasons, error) {
 	path := fmt.Sprintf("/nodes/%s/lxc/%d/migrate?target=%s", g.Node, g.VMID, target)
 	p, err := pve.Read[containerPreconditions](ctx, f.c.Nodes.API(g.Node), path)
-	if err != nil && !pve.IsKind(err, pve.NotImplemented) { // Proxmox VE 8 does not have this request
+	var locked operation.Reasons
+	switch {
+	case isLockedError(err):
+		locked = f.lockReasons(g)
+	case pve.IsKind(err, pve.NotImplemented): // Proxmox VE 8 does not have this request
+	case err != nil:
 		return nil, err
 	}
 
 	reasons, err := volumeReasons(ctx, f.c, g, target)
-	return append(reasons, f.targetReasons(g, target, p.Allowed, p.Refused[target])...), err
+	return slices.Concat(locked, reasons, f.targetReasons(g, target, p.Allowed, p.Refused[target])), err
 }
 
 // volumeReasons returns why the volumes of a container keep it from moving. The checks follow PVE::LXC::Migrate. They read the

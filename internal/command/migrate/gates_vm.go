@@ -41,6 +41,9 @@ type localDisk struct {
 func (f *TargetFinder) vmReasons(ctx context.Context, g pve.Guest, m Move, ha bool) (reasons operation.Reasons, err error) {
 	api := f.c.Nodes.API(g.Node)
 	p, err := pve.Read[preconditions](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/migrate?target=%s", g.Node, g.VMID, m.Target))
+	if isLockedError(err) {
+		return f.lockReasons(g), nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -42,6 +42,18 @@ func (f *TargetFinder) targetReasons(g pve.Guest, target string, allowed *[]stri
 	return operation.Because(operation.TargetNotAllowed, "Proxmox VE does not allow %s as the target: %s", target, strings.Join(causes, "; "))
 }
 
+// isLockedError reports whether Proxmox VE has refused to list the targets of a guest because the guest is locked.
+func isLockedError(err error) bool { return pve.Says(err, "is locked (") }
+
+// lockReasons is for a guest that is locked, although g has no lock. The plan of a rolling update passes such a guest if its task can
+// end before its node's turn. The checks of that turn then ask Proxmox VE again.
+func (f *TargetFinder) lockReasons(g pve.Guest) operation.Reasons {
+	if f.evacuates {
+		return nil
+	}
+	return operation.Because(operation.GuestLocked, "%s has just been locked; wait until its task ends", g)
+}
+
 // describeCause returns the sentence for one entry of a targetRefusal. An entry with a new key or shape is named by its key.
 func (f *TargetFinder) describeCause(g pve.Guest, key string, value json.RawMessage) string {
 	var names []string

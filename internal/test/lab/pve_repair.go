@@ -257,16 +257,18 @@ func (l *Lab) endMaintenance(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // without HA guests there is no manager
 		return err
 	}
+	isAnyWithoutHA := l.hasClusterFile(ctx, "priv/quorate-without-ha.json")
 	for _, node := range l.nodesUp() {
 		name := NodeName(node)
-		if status.Nodes[name] != "maintenance" && !l.hasClusterFile(ctx, "priv/quorate-maintenance-"+name+".json") {
+		mayBeInMaintenance := isAnyWithoutHA || status.Nodes[name] == "maintenance"
+		if !mayBeInMaintenance && !l.hasClusterFile(ctx, "priv/quorate-maintenance-"+name+".json") {
 			continue
 		}
 		if err := l.runProgram(ctx, "maintenance", "disable", name); err != nil {
 			return err
 		}
 	}
-	_, err = l.inCluster(ctx, "rm -f /etc/pve/"+savedUpdate)
+	_, err = l.inCluster(ctx, "rm -f /etc/pve/"+savedUpdate+" /etc/pve/priv/quorate-left-off.json")
 	return err
 }
 

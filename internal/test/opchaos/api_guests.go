@@ -15,7 +15,7 @@ func guestRoutes() map[string]route {
 		"GET " + guest + "config":           read(func(q request) any { return q.guest.config() }),
 		"GET " + guest + "snapshot":         constant([]object{{"name": "current"}}),
 		"GET " + guest + "status/current":   read(currentStatus),
-		"GET " + guest + "migrate":          read(migrationCheck),
+		"GET " + guest + "migrate":          migrationCheck,
 		"POST " + guest + "migrate":         postMigrate,
 		"POST " + guest + "status/start":    postStart,
 		"POST " + guest + "status/shutdown": postShutdown,
@@ -118,8 +118,11 @@ func currentStatus(q request) any {
 	return row
 }
 
-func migrationCheck(q request) any {
+func migrationCheck(q request) (any, error) {
 	g := q.guest
+	if g.lock != "" {
+		return nil, g.checkLock()
+	}
 	allowed, devices, disks := []string{}, []string{}, []object{}
 	for _, n := range q.nodes {
 		if n != q.n {
@@ -133,9 +136,9 @@ func migrationCheck(q request) any {
 		disks = append(disks, object{"volid": fmt.Sprintf("%s:vm-%d-disk-0", g.storage, g.vmid), "is_attached": 1})
 	}
 	if g.container {
-		return object{"running": bit(g.status() == "running"), "allowed-nodes": allowed}
+		return object{"running": bit(g.status() == "running"), "allowed-nodes": allowed}, nil
 	}
-	return object{"running": bit(g.status() == "running"), "allowed_nodes": allowed, "local_resources": devices, "local_disks": disks}
+	return object{"running": bit(g.status() == "running"), "allowed_nodes": allowed, "local_resources": devices, "local_disks": disks}, nil
 }
 
 func postMigrate(q request) (any, error) {
