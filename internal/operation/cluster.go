@@ -106,10 +106,10 @@ func (c *Cluster) ReadState(ctx context.Context, except ...string) (cluster.Stat
 		return cluster.State{}, err
 	}
 
-	// A run without the cluster lock may have no SSH. It changes no node, so it does not depend on this part.
-	err = Within(ctx, reader.Limit, func(ctx context.Context) error { return c.AddOwnMaintenance(ctx, &s) })
-	if err != nil && c.Unguarded != nil {
-		return cluster.State{}, err
+	if isAnyNodeWithoutHA(s) { // otherwise, the one read in Begin is enough
+		if err := c.completeMaintenance(ctx, &s); err != nil {
+			return cluster.State{}, err
+		}
 	}
 	return s, nil
 }

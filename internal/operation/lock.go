@@ -20,7 +20,11 @@ func (c *Cluster) Begin(ctx context.Context, command, what string) (locked *Clus
 	if locked, unlock, err = c.Lock(ctx, what, nodes.LockRequest{For: command, Wait: c.Wait}); err != nil {
 		return nil, s, nil, err
 	}
-	if s, err = locked.ReadState(ctx); err != nil {
+	s, err = locked.ReadState(ctx)
+	if err == nil && !isAnyNodeWithoutHA(s) {
+		err = locked.completeMaintenance(ctx, &s)
+	}
+	if err != nil {
 		unlock()
 	}
 	return locked, s, unlock, err

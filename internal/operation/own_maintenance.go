@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
@@ -25,8 +26,7 @@ type ownMaintenance struct {
 	Nodes   []string `json:"maintenance"`
 }
 
-// ReadOwnMaintenance returns the nodes that are in maintenance mode without HA. reader is a node with quorum. An entry counts only
-// while the HA manager does not list its node.
+// ReadOwnMaintenance returns the nodes that are in maintenance mode without HA. reader is a node with quorum.
 func (c *Cluster) ReadOwnMaintenance(ctx context.Context, reader string) ([]string, error) {
 	text, err := nodes.Read(ctx, c.Nodes.Shell(reader), ownMaintenanceFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -64,17 +64,33 @@ func (c *Cluster) SetOwnMaintenance(ctx context.Context, reader, node string, on
 }
 
 // AddOwnMaintenance gives the nodes that are in maintenance mode without HA the state that HA would give them. So each check treats
-// both kinds of maintenance alike. It reads nothing if the HA manager lists all nodes.
+// both kinds of maintenance alike. That includes a node that HA has begun to manage during its maintenance.
 func (c *Cluster) AddOwnMaintenance(ctx context.Context, s *cluster.State) error {
-	if s.HA == nil || !slices.ContainsFunc(s.Nodes, func(n cluster.Node) bool { return n.HA == "" }) {
+	if s.HA == nil {
 		return nil
 	}
 
 	all, err := c.ReadOwnMaintenance(ctx, s.Reader)
 	for i, n := range s.Nodes {
-		if n.HA == "" && slices.Contains(all, n.Name) {
+		isAvailableForHA := n.HA == "" || n.HA == pve.HANodeOnline
+		if isAvailableForHA && slices.Contains(all, n.Name) {
 			s.Nodes[i].HA = pve.HANodeMaintenance
 		}
 	}
 	return err
+}
+
+// completeMaintenance is AddOwnMaintenance with a time limit. A run without the cluster lock may have no SSH. It changes no node,
+// so it gets no error.
+func (c *Cluster) completeMaintenance(ctx context.Context, s *cluster.State) error {
+	err := Within(ctx, time.Minute, func(ctx context.Context) error { return c.AddOwnMaintenance(ctx, s) })
+	if c.Unguarded == nil {
+		return nil
+	}
+	return err
+}
+
+// isAnyNodeWithoutHA reports whether the HA manager lacks a node of the cluster.
+func isAnyNodeWithoutHA(s cluster.State) bool {
+	return s.HA != nil && len(s.HA.Nodes) < len(s.Nodes)
 }

@@ -81,7 +81,7 @@ func (d *disableRun) readHAManager(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.requested = manager.Requested(d.m.Node)
+	d.requested = manager.Requested(d.m.Node) || isInOwnMaintenance(d.s, d.m.Node)
 
 	for _, service := range d.s.HA.Services {
 		if manager.Services[service.SID].Home == d.m.Node {

@@ -38,6 +38,9 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	if err := e.read(ctx); err != nil {
 		return nil, err
 	}
+	if err := e.passToHA(ctx); err != nil {
+		return nil, err
+	}
 	if err := e.cleanUp(ctx); err != nil {
 		return nil, err
 	}
@@ -107,7 +110,7 @@ func (e *enableRun) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	e.requested = manager.Requested(e.m.Node)
+	e.requested = manager.Requested(e.m.Node) || isInOwnMaintenance(e.s, e.m.Node)
 	if e.rules, err = migrate.ReadHARules(ctx, e.c, e.s.Reader); err != nil {
 		return err
 	}

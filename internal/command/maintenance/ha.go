@@ -51,10 +51,10 @@ func ReadHAManager(ctx context.Context, c *operation.Cluster, reader string) (HA
 // setMaintenance asks the HA manager to switch the maintenance mode of a node on or off. If HA does not manage that node, the mode is
 // kept in Quorate's own record. Repeating the request does no harm.
 func setMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, node string, on bool) error {
-	n, _ := s.Node(node)
-	isListed := slices.ContainsFunc(s.HA.Nodes, func(listed pve.HANode) bool { return listed.Name == node })
-	if n.HA == pve.HANodeMaintenance && !isListed {
-		return c.SetOwnMaintenance(ctx, s.Reader, node, on)
+	if isInOwnMaintenance(s, node) {
+		if err := c.SetOwnMaintenance(ctx, s.Reader, node, on); err != nil || !isListedByHA(s, node) {
+			return err
+		}
 	}
 
 	err := c.Run(ctx, s.Reader, nodes.NodeMaintenance(node, on))
@@ -62,6 +62,30 @@ func setMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, 
 		return c.SetOwnMaintenance(ctx, s.Reader, node, on)
 	}
 	return err
+}
+
+// isInOwnMaintenance reports whether the maintenance mode of a node is in Quorate's own record, and not in the HA manager.
+func isInOwnMaintenance(s cluster.State, node string) bool {
+	n, _ := s.Node(node)
+	return n.HA == pve.HANodeMaintenance && !slices.Contains(s.HA.Nodes, pve.HANode{Name: node, State: pve.HANodeMaintenance})
+}
+
+func isListedByHA(s cluster.State, node string) bool {
+	return slices.ContainsFunc(s.HA.Nodes, func(n pve.HANode) bool { return n.Name == node })
+}
+
+// passToHA moves the maintenance mode from Quorate's own record to the HA manager, if the cluster has got its first HA guest since
+// the maintenance began. Only then does HA keep its guests away from the node.
+func (e *enableRun) passToHA(ctx context.Context) error {
+	if !isInOwnMaintenance(e.s, e.m.Node) || !isListedByHA(e.s, e.m.Node) {
+		return nil
+	}
+	e.log.Change(e.m.Node, "put the node into the maintenance mode of HA too")
+	if err := e.c.Run(ctx, e.s.Reader, nodes.NodeMaintenance(e.m.Node, true)); err != nil {
+		return err
+	}
+	e.node.HA = pve.HANodeOnline // so that this run waits for the HA manager
+	return e.c.SetOwnMaintenance(ctx, e.s.Reader, e.m.Node, false)
 }
 
 // waitHAState waits until the HA manager reports the state want for a node.

@@ -140,3 +140,28 @@ func TestTheMaintenanceOfTheHAMasterNeedsAnotherManager(t *testing.T) {
 	wantError(t, err, "no other node can become HA master: pve-ha-crm does not run on pve2, pve3", "--accept ha")
 	l.mustEnable(Request{Node: "pve1", NoWait: true, Accept: []string{cluster.AcceptHA}})
 }
+
+func TestTheFirstHAGuestDoesNotEndAMaintenance(t *testing.T) {
+	testkit.Slow(t)
+	for _, enablesAgain := range []bool{false, true} {
+		l := &lab{operatelab.NewWithoutHA(t, pvesim.V93)}
+		m := Request{Node: "pve2", Leave: []int{201}}
+		l.mustEnable(m)
+		if err := l.Fake.AddHAResource(pvesim.HAResource{SID: "vm:200"}); err != nil {
+			t.Fatal(err)
+		}
+		l.Fake.Advance(time.Minute)
+
+		_, err := migrate.Run(t.Context(), l.Cluster, migrate.Move{VMID: 200, Target: "pve2"})
+		wantError(t, err, "pve2 is in maintenance mode")
+		if enablesAgain {
+			if l.mustEnable(m); l.Fake.NodeStatus(2) != pve.HANodeMaintenance {
+				t.Errorf("the HA state of pve2 is %s", l.Fake.NodeStatus(2))
+			}
+		}
+
+		l.mustDisable("pve2")
+		l.WantRunning(201, true)
+		l.WantNoSavedState()
+	}
+}

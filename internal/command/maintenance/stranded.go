@@ -164,7 +164,7 @@ func offSinceFailedMigration(tasks []pve.Task, vmid int) (migration pve.Task, of
 		case string(t.ID) != strconv.Itoa(vmid):
 		case operation.IsMigration(t):
 			return t, t.Failed()
-		case t.Type.StopsGuest(), t.Type.StartsGuest() && !t.Failed():
+		case t.Type.StopsGuest(), t.Type.StartsGuest() && !t.Failed() && !t.Runs(): // the start on a crashed node seems to run
 			return pve.Task{}, false
 		}
 	}

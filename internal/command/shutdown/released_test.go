@@ -47,7 +47,7 @@ func (l *lab) replay(file string) {
 
 func TestClusterThatTheEarlierReleaseHasShutDownStarts(t *testing.T) {
 	testkit.Slow(t)
-	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
 		t.Run(string(v), func(t *testing.T) {
 			l := newShutdownLab(t, v)
 			l.replay("testdata/e4aa08b-" + string(v) + ".jsonl")
