@@ -105,6 +105,12 @@ func (c *Cluster) ReadState(ctx context.Context, except ...string) (cluster.Stat
 	for _, err := range s.Unread { // the error of any part fails the whole read
 		return cluster.State{}, err
 	}
+
+	if isAnyNodeWithoutHA(s) { // otherwise, the one read in Begin is enough
+		if err := c.completeMaintenance(ctx, &s); err != nil {
+			return cluster.State{}, err
+		}
+	}
 	return s, nil
 }
 

@@ -119,7 +119,7 @@ func TestAGuestThatAnEarlierReleaseHasLeftDisabledIsMissing(t *testing.T) {
 
 func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
 	testkit.Slow(t)
-	for _, l := range []*lab{newShutdownLab(t, pvesim.V84), newShutdownLab(t, pvesim.V92)} {
+	for _, l := range []*lab{newShutdownLab(t, pvesim.V84), newShutdownLab(t, pvesim.V93)} {
 		l.switchOff()
 		l.powerOn(1, 2, 3)
 		l.requestHA("vm:101", "disabled")
@@ -162,7 +162,7 @@ func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
 
 func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	if err := l.Fake.SetNodeDown(2, true); err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +180,7 @@ func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
 // pve3 has missed the shutdown, and Proxmox VE needs 30 s to start its guests.
 func TestHAIsArmedOnlyAfterTheBootOfANodeThatHasMissedTheShutdown(t *testing.T) {
 	testkit.Slow(t)
-	l := newShutdownLab(t, pvesim.V92)
+	l := newShutdownLab(t, pvesim.V93)
 	if err := l.Fake.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)
 	}
@@ -218,4 +218,26 @@ func (s startingGuests) Shell(node string) nodes.Shell {
 		}
 		return s.Set.Shell(node).Run(ctx, c)
 	})
+}
+
+func TestAStartKeepsAnHAStateThatAPersonSetsBeforeHAIsRestored(t *testing.T) {
+	testkit.Slow(t)
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
+		l := newShutdownLab(t, v)
+		l.switchOff()
+		repairCeph := l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
+		l.powerOn(1, 2, 3)
+		l.after(3*time.Minute, func() {
+			l.requestHA("vm:101", "stopped")
+			repairCeph()
+		})
+
+		r, _ := l.timedStart(nil)
+		l.Fake.Advance(time.Minute)
+		if s, _ := l.State().HA.Service("vm:101"); s.Requested != "stopped" || !r.OK() {
+			t.Errorf("%s: the request is %q; missing: %q", v, s.Requested, r.Missing)
+		}
+		l.WantRunning(101, false)
+		l.WantRunning(100, true)
+	}
 }
