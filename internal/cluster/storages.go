@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"strings"
+	"slices"
 
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -26,8 +26,9 @@ type Storage struct {
 // InCeph reports whether the storage is RBD or CephFS.
 func (v Storage) InCeph() bool { return v.Type == "rbd" || v.Type == "cephfs" }
 
-// CanBlockPvestatd reports whether the storage is shared, and pvestatd waits for it without a time limit. It does so for each mounted
-// file system, in vgs for LVM, and in the rescan of an iSCSI session. Types of other vendors count too, because their limits are unknown.
+// CanBlockPvestatd reports whether the storage is shared, and pvestatd can wait for it without a time limit. It does so for each mounted
+// file system, in the rescan of an iSCSI session, and before Proxmox VE 9.3 in vgs for LVM. Types of other vendors count too, because
+// their limits are unknown.
 func (v Storage) CanBlockPvestatd() bool {
 	switch v.Type {
 	case "rbd", "zfs", "pbs": // the request times out, and the storage is then not available
@@ -38,19 +39,29 @@ func (v Storage) CanBlockPvestatd() bool {
 	return v.Shared
 }
 
+// IsHiddenBySAN reports whether a local storage of LVM has no status only because a shared one may hang. Proxmox VE 9.3 reads all volume
+// groups of a node with one command, gives up after 15 s, and then reports each of them as inactive.
+func (s State) IsHiddenBySAN(v Storage) bool {
+	if v.Available || v.Shared || !pve.IsLVM(v.Type) {
+		return false
+	}
+
+	isLVMOfNode := func(other Storage) bool { return other.Node == v.Node && pve.IsLVM(other.Type) }
+	hasSAN := slices.ContainsFunc(s.Storages, func(other Storage) bool { return isLVMOfNode(other) && other.Shared })
+	return hasSAN && !slices.ContainsFunc(s.Storages, func(other Storage) bool { return isLVMOfNode(other) && other.Available })
+}
+
 // IsOnRoot reports whether the storage is a directory on the root file system of its node, which has the size rootSize.
 func (v Storage) IsOnRoot(rootSize int64) bool {
 	return v.Type == "dir" && !v.Shared && v.Size > 0 && v.Size == rootSize
 }
 
-// HasGuestDisks reports whether the storage is configured for the disks of VMs or containers.
-func (v Storage) HasGuestDisks() bool {
-	return strings.Contains(v.Content, "images") || strings.Contains(v.Content, "rootdir")
-}
+// HasGuestDisks reports whether the storage is configured for the volumes of VMs or containers, or for content that is unknown.
+func (v Storage) HasGuestDisks() bool { return pve.ParseContent(v.Content).MayHoldGuests() }
 
 // CanFillUp reports whether the used space of the storage is watched: it is for disks of guests or for backups, and is not thick LVM.
 func (v Storage) CanFillUp() bool {
-	return (v.HasGuestDisks() || strings.Contains(v.Content, "backup")) && v.Type != "lvm"
+	return (v.HasGuestDisks() || pve.ParseContent(v.Content).Allows(pve.Backups)) && v.Type != "lvm"
 }
 
 // UsedFraction returns the used fraction, from 0 to 1. It returns 0 for thick LVM: each disk has all its space from the start there, so a full

@@ -43,9 +43,12 @@ type FailoverConfig struct {
 
 // IsShared reports whether all nodes that have the storage see the same content (PVE::Storage::Plugin).
 func (s Storage) IsShared() bool {
-	always := []string{"iscsi", "nfs", "cifs", "glusterfs", "rbd", "cephfs", "iscsidirect", "zfs", "drbd", "pbs"}
+	always := []string{"iscsi", "nfs", "cifs", "glusterfs", "rbd", "cephfs", "iscsidirect", "zfs", "drbd", "pbs", "nvmeof"}
 	return s.Shared.V || slices.Contains(always, s.Type)
 }
+
+// IsLVM reports whether a type of storage lies in a volume group.
+func IsLVM(storageType string) bool { return storageType == "lvm" || storageType == "lvmthin" }
 
 // EnabledOn reports whether the configuration allows the storage on a node.
 func (s Storage) EnabledOn(node string) bool {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -149,11 +148,10 @@ func (n *nodeWatch) follow(online bool, rows []*pve.Resource, now time.Time) boo
 	n.guests = n.guests[:0]
 	n.templates = nil
 	for _, r := range rows {
-		hasDisks := strings.Contains(string(r.Content), "images") || strings.Contains(string(r.Content), "rootdir")
 		switch {
 		case r.Type == "node":
 			uptime = r.Uptime
-		case r.Type == "storage" && hasDisks && r.Status != "available":
+		case r.Type == "storage" && r.Status != "available" && pve.ParseContent(string(r.Content)).MayHoldGuests():
 			lost = append(lost, string(r.Storage))
 		case r.VMID.Known && r.Template.V:
 			n.templates = append(n.templates, r.Guest())
