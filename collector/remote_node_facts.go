@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/source/hardware"
 )
 
-// collectNodeFacts adds the pools, disks and services of all nodes. isCurrent says whether d is complete, and from a node with quorum.
+// collectNodeFacts adds the pools, disks, services and updates of all nodes. isCurrent says whether d is complete, and from a node with quorum.
 //
 // Of a reading that is not recent, it adds only the faults. So a node that cannot be asked never looks healthy, and its alerts do not end.
 func (r *RemoteNodes) collectNodeFacts(m *Metrics, d pveData, isCurrent bool) {
@@ -28,6 +28,9 @@ func (r *RemoteNodes) collectNodeFacts(m *Metrics, d pveData, isCurrent bool) {
 	m.addRemoteZFSPools(r.Facts.ZFSPools)
 	m.addRemoteThinPools(r.Facts.ThinPools)
 	m.addRemoteHeadroom(r.Facts)
+	for node, count := range r.Facts.Updates.Recent() {
+		m.Add(updatesOfNode, float64(count), node)
+	}
 	for node, last := range r.Facts.Disks.Last() {
 		m.addRemoteDisks(node, last)
 	}

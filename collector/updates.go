@@ -9,7 +9,11 @@ import (
 
 var updatesPending = NewGauge(metricname.UpdatesPending,
 	"Packages of this node with an update, from the daily check of Proxmox VE. "+
-		"Absent if packages were changed after the check, or if it is older than three days.")
+		"Absent if packages were changed after the check, or if it is older than three days. "+
+		"With only a token, it needs Proxmox VE 9.3, has the label node, and follows the last refresh of the node's package lists.")
+
+// updatesOfNode is the same metric from an exporter that reads all nodes.
+var updatesOfNode = NewGauge(updatesPending.Name, updatesPending.Help, "node")
 
 var rebootPending = NewGauge(metricname.RebootPending,
 	"1 if a reboot of this node would start another kernel than the running one, else 0. Absent if the kernels cannot be read.")

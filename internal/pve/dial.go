@@ -27,13 +27,12 @@ const (
 )
 
 // newHTTP returns an HTTP/1.1 transport that checks certificates as c says. Connection attempts end with base.
-func newHTTP(base context.Context, c Config) *http.Transport {
+func newHTTP(base context.Context, c Config, checked *lastCheck) *http.Transport {
 	dial := c.Dial
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
 
-	var checked lastCheck
 	return &http.Transport{
 		DialContext: dial,
 		DialTLSContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -46,7 +45,7 @@ func newHTTP(base context.Context, c Config) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			verify, err := c.TLS.verifier(ctx, host, &checked)
+			verify, err := c.TLS.verifier(ctx, host, checked)
 			if err != nil {
 				return nil, &handshakeError{err}
 			}
@@ -123,7 +122,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string, checked *lastCheck
 			return &UntrustedError{Fingerprint: FormatFingerprint(fingerprint), Chain: s.PeerCertificates, Err: err}
 		}
 
-		checked.remember(host, fingerprint, trusted.CAs, chains[0], now)
+		checked.remember(host, fingerprint, trusted.CAs, longestChain(chains), now)
 		return nil
 	}, nil
 }

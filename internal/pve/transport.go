@@ -26,6 +26,7 @@ type transport struct {
 	endpoints []*url.URL
 	http      *http.Transport
 	singleUse *http.Transport // opens a connection for each request
+	checked   lastCheck
 	auth      *auth
 	maxReply  int64
 	readOnly  bool
@@ -49,8 +50,8 @@ func newTransport(c Config) (*transport, error) {
 		t.endpoints = append(t.endpoints, u)
 	}
 	t.base, t.cancel = context.WithCancel(context.Background())
-	t.http = newHTTP(t.base, c)
-	t.singleUse = newHTTP(t.base, c)
+	t.http = newHTTP(t.base, c, &t.checked)
+	t.singleUse = newHTTP(t.base, c, &t.checked)
 	t.singleUse.DisableKeepAlives = true
 	t.singleUse.MaxConnsPerHost = 0
 	t.auth = &auth{Auth: c.Auth, now: c.Now, base: t.base, timeout: c.Timeout, post: t.postForm}

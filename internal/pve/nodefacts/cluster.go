@@ -18,6 +18,7 @@ type Cluster struct {
 
 	CertificateEnds *Values[time.Time]
 	SharedMemory    *Values[int64]
+	Updates         *Values[int]
 
 	zfsCaches *Values[map[string]ZFSCache]
 }
@@ -31,7 +32,7 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 			pve.UnitPVEStatd:  Add(r, pvestatd()),
 			pve.UnitHAManager: Add(r, haManager()),
 			pve.UnitScheduler: Add(r, service(pve.UnitScheduler, 10*time.Minute)),
-			pve.UnitChrony:    Add(r, service(pve.UnitChrony, 10*time.Minute)),
+			pve.UnitChrony:    Add(r, chrony()),
 		},
 		ZFSPools:  Add(r, ZFSPools()),
 		zfsCaches: Add(r, zfsCaches(r)),
@@ -40,6 +41,11 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 		CertificateEnds: Add(r, CertificateEnd(now)),
 	}
 	c.SharedMemory = Add(r, sharedMemory(c.zfsCaches))
+
+	releases := Add(r, release())
+	c.Services[pve.UnitNotifications] = addSince93(r, releases, service(pve.UnitNotifications, 10*time.Minute))
+	c.Updates = addSince93(r, releases, updates())
+
 	if readsSMART {
 		c.Disks = addDisks(r)
 	} else {

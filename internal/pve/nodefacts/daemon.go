@@ -92,9 +92,12 @@ func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (isHeld bool) 
 	}
 
 	// systemctl ends by itself when systemd does not answer, so a full disk of the exporter need not stop the reads of services.
-	if err := r.save(); err != nil && t.lane() == OfDisks {
+	switch err := r.save(); {
+	case err != nil && t.lane() == OfDisks:
 		r.fail(t, n, fmt.Errorf("%w: %w", errNotSaved, err))
-	} else {
+	case t.runsLVM() && r.findsLVMInactive(ctx, api, n):
+		api.hasRun = false // this says nothing about an earlier request for the fact
+	default:
 		t.read(ctx, api, n, n.listedAt)
 	}
 

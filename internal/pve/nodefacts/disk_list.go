@@ -34,6 +34,7 @@ func addDisks(r *Reader) *Values[[]Disk] {
 			return last != nil && slices.ContainsFunc(last.Value, Disk.needsReplacement)
 		},
 		Unwanted: "no disk of the node is failing or worn out",
+		RunsLVM:  true,
 	})
 	return health
 }

@@ -27,7 +27,7 @@ type Disk struct {
 
 // Disks returns the fact of smartctl. Its interval is long, because the call of smartctl in Proxmox VE wakes a disk in standby.
 func Disks() Fact[[]Disk] {
-	return Fact[[]Disk]{Key: keyOfSMART, Name: "the health of disks", Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks}
+	return Fact[[]Disk]{Key: keyOfSMART, Name: "the health of disks", Lane: OfDisks, Every: 12 * time.Hour, Read: readDisks, RunsLVM: true}
 }
 
 // A diskRow is a row of disks/list.

@@ -1,5 +1,5 @@
 // Package nodefacts reads facts of the nodes that change slowly: ZFS pools and their cache, thin pools, the health of disks, services,
-// and certificates.
+// updates and certificates.
 //
 // Each Fact has its own file, which defines the request and its interval. A Reader schedules all of them. Cluster has the facts of an
 // exporter with only a token, and Local those of an exporter on a node.
@@ -17,6 +17,7 @@
 //     the Lane.
 //   - If it has timed out, it is a hang, and the worker can stay blocked for any time. The Lane opens when the node has booted, its
 //     pvedaemon was restarted, or pvestatd has completed the same program.
+//   - A node with a SAN gets no request that runs LVM while all its storages of LVM are inactive.
 //
 // # Goroutines
 //

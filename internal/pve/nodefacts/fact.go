@@ -15,7 +15,7 @@ type Lane string
 const (
 	// InProxy is for requests that pveproxy answers itself. They continue while pvedaemon hangs.
 	InProxy Lane = "node_status"
-	// OfSystemd is for requests in which pvedaemon waits for systemd or rrdcached. They continue while a disk hangs.
+	// OfSystemd is for requests in which pvedaemon waits for systemd, rrdcached or apt. They continue while a disk hangs.
 	OfSystemd Lane = "node_services"
 	// OfDisks is for requests that run zpool, lvs or smartctl in pvedaemon. They need a Store, and a node whose pvestatd works.
 	OfDisks Lane = "node_disks"
@@ -42,6 +42,8 @@ type Fact[T any] struct {
 	EveryAfter func(Node, T) time.Duration
 	// RunByPVEStatd reports whether the node's report shows that pvestatd has completed the program of this fact. It can be nil.
 	RunByPVEStatd func(Node) bool
+	// RunsLVM is set if the request runs a command of LVM, which hangs with a SAN.
+	RunsLVM bool
 }
 
 const (
@@ -87,6 +89,7 @@ type task interface {
 	name() string
 	lane() Lane
 	isOfCluster() bool
+	runsLVM() bool
 	canRead(Node) bool
 	isWanted(Node) bool
 	whyUnwanted() omission
@@ -159,6 +162,7 @@ func (v *Values[T]) interval(n Node, last T) time.Duration {
 func (v *Values[T]) isWanted(n Node) bool  { return v.fact.Wanted == nil || v.fact.Wanted(n) }
 func (v *Values[T]) whyUnwanted() omission { return omission(v.fact.Unwanted) }
 func (v *Values[T]) isOfCluster() bool     { return v.fact.IsOfCluster }
+func (v *Values[T]) runsLVM() bool         { return v.fact.RunsLVM }
 func (v *Values[T]) canRead(n Node) bool   { return !v.fact.IsOfCluster || n.hasURL() }
 
 // isMissing reports whether a node has answered that it lacks the request.

@@ -25,6 +25,8 @@ type hold struct {
 	HasTimedOut bool `json:"timedOut,omitempty"`
 	// WasSilent is set once pvestatd has reported nothing after the request.
 	WasSilent bool `json:"wasSilent,omitempty"`
+	// HasLostLVM is set if pvestatd has reported all of LVM as inactive soon after the request, as Proxmox VE 9.3 does while LVM hangs.
+	HasLostLVM bool `json:"lostLVM,omitempty"`
 	// Restarts has the UPIDs of the restarts of pvedaemon that the first read of the tasks has found. It is nil before that read. With
 	// them, no clocks need to be compared.
 	Restarts []string `json:"restarts"`
@@ -192,12 +194,19 @@ func (r *Reader) followHolds() {
 	for _, n := range r.nodes {
 		for _, h := range r.unanswered(n.Name) {
 			h.WasSilent = h.WasSilent || n.Silent
+			// A later loss has another cause, so its end shows nothing about this request.
+			isSoon := n.listedAt.Sub(h.Sent.At).Abs() < 2*maxUptimeAge
+			h.HasLostLVM = h.HasLostLVM || n.Online && n.isLVMInactive() && isSoon
 		}
 
 		r.endHolds(n.Name, "the node has booted", func(h *hold) bool { return n.hasBootedSince(h.Sent) })
 		r.endHolds(n.Name, "pvestatd has waited too, and has completed the same program", func(h *hold) bool {
 			t := r.taskOf(h)
 			return h.WasSilent && n.hasNewReport && t != nil && t.isRunByPVEStatd(n)
+		})
+		r.endHolds(n.Name, "LVM has hung, and is active again", func(h *hold) bool {
+			t := r.taskOf(h)
+			return h.HasLostLVM && n.hasNewReport && t != nil && t.runsLVM() && n.activeLVM() != ""
 		})
 	}
 }

@@ -14,6 +14,7 @@ const (
 	omittedUnwanted  omission = "this exporter does not need the fact of that node"
 	omittedNoStore   omission = "the exporter has no state directory"
 	omittedSilent    omission = "pvestatd reports nothing, so a disk may hang"
+	omittedSAN       omission = "all storages of LVM are inactive, so a SAN may hang"
 	omittedHang      omission = "an earlier request got no answer, and may still block a worker of pvedaemon"
 	omittedDoubt     omission = "an earlier request was cut off, and is sent once more first"
 	omittedNoDaemon  omission = "pvedaemon does not answer"
@@ -40,6 +41,8 @@ func (r *Reader) omissionOf(t task, n Node) omission {
 		return omittedNoStore
 	case t.lane() == OfDisks && n.Silent:
 		return omittedSilent
+	case t.runsLVM() && r.maySANHang(n):
+		return omittedSAN
 	case closing == nil, isRepeated:
 		return notOmitted
 	case r.isRepeatable(closing):

@@ -18,6 +18,7 @@ type Node struct {
 	IsEndpoint bool
 	// Storages has the types of its storages, such as lvmthin. A value is true if a storage of that type is available.
 	Storages map[string]bool
+	LVM      []LVMStorage
 
 	client       *pve.Client // for its own URL; nil if none works
 	listedAt     time.Time   // the time of that scrape
@@ -45,6 +46,9 @@ func Nodes(members pve.Members, resources []pve.Resource, silent map[string]bool
 		case n == nil:
 		case r.Type == "storage":
 			n.Storages[r.PluginType] = n.Storages[r.PluginType] || r.Status == "available"
+			if pve.IsLVM(r.PluginType) {
+				n.LVM = append(n.LVM, LVMStorage{Name: string(r.Storage), Shared: r.Shared.V, Available: r.Status == "available"})
+			}
 		case r.Type == "node" && n.Online:
 			n.Uptime = r.Uptime.V
 		}

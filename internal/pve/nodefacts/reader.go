@@ -43,6 +43,8 @@ type Reader struct {
 	holds   []*hold // the oldest first
 	logs    map[nodeLane]*source.ChangeLog
 	omitted map[nodeTask]omission // at the last scrape
+
+	lvmInactiveAt map[string]time.Time // when findsLVMInactive was last true, by node
 }
 
 // A route gets one request at a time.
@@ -73,6 +75,8 @@ func NewReader(api API, now func() time.Time, log *slog.Logger) *Reader {
 		observed: make(chan struct{}, 1),
 		busy:     map[route]bool{},
 		logs:     map[nodeLane]*source.ChangeLog{},
+
+		lvmInactiveAt: map[string]time.Time{},
 	}
 }
 

@@ -47,7 +47,7 @@ func (l Lane) Subject() string {
 	case OfSystemd:
 		return "the services"
 	}
-	return "the certificate and the shared memory"
+	return "the certificate, the version and the shared memory"
 }
 
 // result reports whether a node was asked in a lane, and returns the first error. r.mu must be locked.

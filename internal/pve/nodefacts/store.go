@@ -27,6 +27,7 @@ const (
 	keyOfDiskList  = "disk list"
 	keyOfSMART     = "the health of disks"
 	keyOfThinPools = "thin pools"
+	keyOfUpdates   = "updates"
 	keyOfZFSCaches = "the cache of ZFS"
 	keyOfZFSPools  = "ZFS pools"
 )

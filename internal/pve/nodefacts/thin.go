@@ -38,6 +38,7 @@ func ThinPools() Fact[[]ThinPool] {
 			}
 			return 0
 		},
+		RunsLVM: true,
 		// For the status of such a storage, pvestatd runs the same command over all volume groups.
 		RunByPVEStatd: func(n Node) bool { return n.Storages["lvmthin"] },
 	}

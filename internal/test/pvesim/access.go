@@ -172,16 +172,34 @@ func isTokenOfUser(q *call, t *object) bool { return strings.HasPrefix(t.id, q.s
 
 func checkToken(q *call, t, before *object) {
 	refuseIf(q.own().find(users, q.str("userid")) == nil, 500, "no such user ('%s')", q.str("userid"))
+	policy := properties(q.own().options["token-policy"], "")
+	expire := t.num("expire", 0)
 	if before == nil {
+		const failed = "generating token failed: "
 		invalidIf(q.own().find(tokens, t.id) != nil, "tokenid", "Token already exists.")
-		policy, refused := properties(q.own().options["token-policy"], ""), "generating token failed: the datacenter token policy requires "
-		expire, longest := t.num("expire", 0), numberOr(policy["max-lifetime"], 0)
-		refuseIf(expire == 0 && (longest > 0 || policy["require-expiry"] == "1"), 500, "%s", refused+"an expiration date")
-		refuseIf(longest > 0 && int64(expire) > q.c.unix()+int64(longest), 500, "generating token failed: the expiration date exceeds the maximum token "+
-			"lifetime of %d seconds set by the datacenter token policy", longest)
-		refuseIf(policy["require-privilege-separation"] == "1" && q.has("privsep") && !q.flag("privsep"), 500, "%s", refused+"privilege separation")
+		checkExpiry(q, policy, expire, failed)
+		refuseIf(policy["require-privilege-separation"] == "1" && q.has("privsep") && !q.flag("privsep"), 500,
+			"%s", failed+"the datacenter token policy requires privilege separation")
 		t.set["secret"], t.set["privsep"] = q.c.newUUID(), fmt.Sprint(bit(!q.has("privsep") || q.flag("privsep")))
+		return
 	}
+
+	// Only a change is checked, so a token from before the policy can still be edited.
+	if old := before.num("expire", 0); expire != old {
+		const failed = "updating token info failed: "
+		isExtended := old != 0 && (expire == 0 || expire > old)
+		refuseIf(isExtended && policy["disallow-expiry-extension"] == "1", 500,
+			"%s", failed+"the datacenter token policy does not allow extending the expiration date of an existing token")
+		checkExpiry(q, policy, expire, failed)
+	}
+}
+
+// checkExpiry follows assert_token_policy in PVE::AccessControl.
+func checkExpiry(q *call, policy map[string]string, expire int, failed string) {
+	longest := numberOr(policy["max-lifetime"], 0)
+	refuseIf(expire == 0 && (longest > 0 || policy["require-expiry"] == "1"), 500, "%s", failed+"the datacenter token policy requires an expiration date")
+	refuseIf(longest > 0 && int64(expire) > q.c.unix()+int64(longest), 500,
+		"%sthe expiration date exceeds the maximum token lifetime of %d seconds set by the datacenter token policy", failed, longest)
 }
 
 func tokenRow(_ *call, t *object, row obj) {

@@ -120,9 +120,11 @@ func serviceState(q *call) any {
 	switch u := q.n.units[name]; {
 	case u != nil && u.failed:
 		return with(row, obj{"state": "failed", "active-state": "failed"})
+	case q.n.halted[name] && q.n.disabled[name]:
+		return with(row, obj{"state": "dead", "active-state": "inactive", "unit-state": "disabled"})
 	case q.n.halted[name]:
 		return with(row, obj{"state": "dead", "active-state": "inactive"})
-	case u == nil && !slices.Contains(baseUnits, name):
+	case u == nil && !slices.Contains(baseUnits, name) && name != "pve-notify-worker": // only the schema of 9.3 has that name
 		return with(row, obj{"state": "dead", "active-state": "inactive", "unit-state": "not-found"})
 	}
 	return row

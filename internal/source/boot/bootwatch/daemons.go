@@ -1,6 +1,7 @@
 package bootwatch
 
 import (
+	"io/fs"
 	"strings"
 	"time"
 
@@ -14,13 +15,13 @@ type Daemon struct {
 	OfCeph  bool
 	Crashed time.Time // the last failure; zero if there was none
 	Stopped time.Time // the last stop or restart that was requested from systemd; zero if there was none
-	Dead    bool      // the daemon has failed and has not started since
+	Dead    bool      // the daemon has failed and has not started since; or it is chrony, and was left stopped
 }
 
 var (
 	cephUnit    = lazyregexp.New(`^ceph-(osd|mon|mgr|mds)@([\w.-]{1,64})\.service$`)
 	clusterUnit = lazyregexp.New(`^(chrony|corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|` +
-		`pvedaemon|pveproxy|pvescheduler|pvestatd|watchdog-mux)\.service$`)
+		`pve-notify-worker|pvedaemon|pveproxy|pvescheduler|pvestatd|watchdog-mux)\.service$`)
 )
 
 type daemonName struct {
@@ -80,7 +81,21 @@ func (w *Watch) viewDaemons(b boot) (all []Daemon) {
 		if events.stopped > 0 {
 			d.Stopped = b.at.Add(events.stopped)
 		}
+		if d.Name == "chrony" && events.stopped > events.started {
+			d.Dead = d.Dead || w.isClockLeftAlone(d.Stopped)
+		}
 		all = append(all, d)
 	}
 	return all
+}
+
+// isClockLeftAlone reports whether chrony has been stopped for longer than a restart takes, although it is enabled. Who replaces it by
+// another time service also disables it, or removes its package.
+func (w *Watch) isClockLeftAlone(stoppedAt time.Time) bool {
+	const maxRestart = 2 * time.Minute
+	if w.config.Now().Sub(stoppedAt) < maxRestart {
+		return false
+	}
+	_, err := fs.Stat(w.config.Root, "etc/systemd/system/multi-user.target.wants/chrony.service") // a link to the unit
+	return err == nil
 }
