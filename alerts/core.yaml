@@ -807,11 +807,17 @@ groups:
         keep_firing_for: 30m
         labels: {severity: warning, subject: exporter}
         annotations:
-          summary: The certificate of node {{ $labels.node }} {{ if gt $value 0.0 }}expires soon{{ else }}has expired{{ end }}
+          summary: >-
+            The {{ if printf "quorate_trusted_ca_expires{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}exporter's CA
+            certificate for{{ else }}certificate of{{ end }} node {{ $labels.node }} {{ if gt $value 0.0 }}expires soon{{ else }}has expired{{ end }}
           description: >-
-            The certificate of node {{ $labels.node }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
-            Browsers and clients of the API refuse an expired certificate, and so can the exporter.
-            First step: Renew it in the web interface (node > System > Certificates). With ACME, the failed task of the node shows the reason.
+            {{ $isCA := printf "quorate_trusted_ca_expires{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query -}}
+            The {{ if $isCA }}exporter's CA certificate for{{ else }}certificate of{{ end }} node {{ $labels.node }}
+            {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
+            {{ if $isCA }}After that, the exporter refuses the node.
+            First step: Copy /etc/pve/pve-root-ca.pem from a node, or your own CA, to the file of --pve.ca-file again, and restart the exporter.
+            {{- else }}Browsers and clients of the API refuse an expired certificate, and so can the exporter.
+            First step: Renew it in the web interface (node > System > Certificates). With ACME, the failed task of the node shows the reason.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCertificateExpires.md
 
       # With only a token, the next five are read every 5 minutes to 12 hours. The exporter repeats a fault while it cannot ask the node.
@@ -870,20 +876,21 @@ groups:
             First step: Order a new disk, and check the other disks of the same age in the web interface (node > Disks).
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
 
-      # A service has failed, systemd does not restart it, and nothing else shows that. Only the package sees watchdog-mux.
+      # A service has failed, systemd does not restart it, and nothing else shows that. A stopped chrony counts too. Only the package sees watchdog-mux.
       - alert: NodeServiceDown
         expr: |
           max by (cluster, node, daemon) (
-            last_over_time(quorate_service_failed{daemon=~"chrony|pve-ha-crm|pvescheduler|watchdog-mux"}[35m])) == 1
+            last_over_time(quorate_service_failed{daemon=~"chrony|pve-ha-crm|pve-notify-worker|pvescheduler|watchdog-mux"}[35m])) == 1
         for: 5m
         labels: {severity: warning, subject: quorum}
         annotations:
-          summary: Service {{ $labels.daemon }} has failed on node {{ $labels.node }}
+          summary: Service {{ $labels.daemon }} does not run on node {{ $labels.node }}
           description: >-
-            Service {{ $labels.daemon }} has failed on node {{ $labels.node }}.
+            Service {{ $labels.daemon }} does not run on node {{ $labels.node }}.
             {{ if eq $labels.daemon "pvescheduler" }}No backup job or replication job starts there.
             {{- else if eq $labels.daemon "pve-ha-crm" }}That node cannot become the HA master. If no node can, nothing restarts HA guests.
             {{- else if eq $labels.daemon "watchdog-mux" }}HA cannot start guests there.
+            {{- else if eq $labels.daemon "pve-notify-worker" }}Proxmox VE sends no notifications from there, such as those about backups.
             {{- else }}Its clock can drift.{{ end }}
             First step: On {{ $labels.node }}, run `systemctl start {{ $labels.daemon }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceDown.md
@@ -1022,7 +1029,7 @@ groups:
           description: >-
             The exporter's API token expires in {{ $value | humanizeDuration }}. After that, alerts about guests, storages and HA cannot fire.
             This alert also ends when the token has expired.
-            First step: In the web interface, give the token a later date (Datacenter > Permissions > API Tokens), and its user too if that expires.
+            First step: Run `quorate check` as root on the machine of the exporter. It prints the commands that extend or replace the token.
             With the package, run `quorate setup`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 

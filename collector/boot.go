@@ -24,9 +24,10 @@ var (
 	guestKilled = NewGauge(metricname.GuestOOMKillTimestamp,
 		"Last time in this boot at which the kernel killed the guest for lack of memory. Present for a day.", "node", "id")
 	serviceFailed = NewGauge("quorate_service_failed",
-		"1 if corosync, chrony or a service of Proxmox VE has failed and has not started since, otherwise 0. A stop with systemd is no failure. "+
+		"1 if corosync, chrony or a service of Proxmox VE has failed and has not started since, otherwise 0. "+
+			"A stop with systemd is no failure, unless chrony stays stopped while it is enabled. "+
 			"Absent if the recent journal of this boot has nothing about the service. With only a token, it has "+
-			"chrony, pve-ha-crm and pvescheduler, and pvestatd while that reports nothing.", "node", "daemon")
+			"chrony, pve-ha-crm, pve-notify-worker and pvescheduler, and pvestatd while that reports nothing.", "node", "daemon")
 )
 
 // BootSpec returns the collector of what the node's journal shows.

@@ -75,12 +75,15 @@ func (m *Metrics) addGuestsNotBackedUp(state cluster.State) {
 
 // ClusterHeadroom returns the facts of the early warnings that the metrics have.
 func (f Facts) ClusterHeadroom() cluster.Headroom {
-	h := cluster.Headroom{ZFSCache: map[string]int64{}, CertificateEnds: map[string]time.Time{}}
+	h := cluster.Headroom{ZFSCache: map[string]int64{}, CertificateEnds: map[string]time.Time{}, CAEndsFirst: map[string]bool{}}
 	for s, bytes := range f.Each(zfsCache.Name) {
 		h.ZFSCache[s.Label("node")] = int64(bytes)
 	}
 	for s, end := range f.Each(certificateExpiry.Name) {
 		h.CertificateEnds[s.Label("node")] = time.Unix(int64(end), 0)
+	}
+	for s := range f.Each(trustedCAExpires.Name) {
+		h.CAEndsFirst[s.Label("node")] = true
 	}
 
 	for s, seconds := range f.Each(haCondition.Name) {

@@ -13,7 +13,10 @@ var (
 			"With only a token, it is absent for a node with ZFS and Proxmox VE 8.", "node")
 	certificateExpiry = NewGauge("quorate_node_certificate_expiry_timestamp_seconds",
 		"Time when the certificate of the node's web interface expires, or the cluster's CA if that has issued it and ends earlier. "+
-			"Absent while the daily renewal by Proxmox VE is near, and not overdue.", "node")
+			"With only a token, also the CA of --pve.ca-file in its last 90 days. Absent while a renewal is near, and not overdue.", "node")
+	trustedCAExpires = NewGauge("quorate_trusted_ca_expires",
+		"1 if quorate_node_certificate_expiry_timestamp_seconds is the end of the CA in --pve.ca-file, else absent. "+
+			"Only from an exporter that is not on a node.", "node")
 )
 
 func (m *Metrics) addCertificateEnd(node string, end time.Time) {
@@ -29,8 +32,11 @@ func (m *Metrics) addRemoteHeadroom(facts *nodefacts.Cluster) {
 	for node, bytes := range facts.ZFSCacheSizes() {
 		m.Add(zfsCache, float64(bytes), node)
 	}
-	for node, last := range facts.CertificateEnds.Last() {
-		m.addCertificateEnd(node, last.Value)
+	for node, end := range facts.TrustEnds() {
+		m.addCertificateEnd(node, end.At)
+		if end.IsOfCA {
+			m.Add(trustedCAExpires, 1, node)
+		}
 	}
 }
 

@@ -116,7 +116,7 @@ func pveClusterFamilies() []*Family {
 	return slices.Concat([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
 		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
-		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes, sourceNodeFailed,
+		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes, sourceNodeFailed, trustedCAExpires,
 	}, pveNumbers.families, logFamilies())
 }
 
@@ -261,7 +261,8 @@ func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
 		m.Add(pveGuestInfo, 1, r.ID, r.Node, string(r.Name), r.Type, flagText(r.Template), string(r.Tags))
 		if d.allLocks {
 			m.addStates(pveLockState, r.ID, r.Lock, pveLocks)
-		} else if r.Lock != "" {
+		}
+		if isInSet := d.allLocks && slices.Contains(pveLocks, r.Lock); r.Lock != "" && !isInSet {
 			m.Add(pveLockState, 1, r.ID, r.Lock)
 		}
 		if d.haStates {

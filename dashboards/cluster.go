@@ -59,13 +59,15 @@ func busiestGuestsTable() Panel {
 
 // nodeOverviewTable lists the nodes that are down first, and then those with the most updates.
 func nodeOverviewTable() Panel {
-	const about = "Each node with its load, and the number of its running guests. With the package, it also has the number of " +
-		"packages with an update, which is unknown from an installation until the next daily check. " +
+	const about = "Each node with its load, and the number of its running guests. It also has the number of packages with an update. " +
+		"That needs Proxmox VE 9.3 or the package, with which it is unknown from an installation until the next daily check. " +
 		"A reboot is pending if it would start another kernel."
-	// asLabel makes a label of a value that only the package has. Grafana shows a column for an empty query, but none for a missing label.
+	// asLabel makes a label of a value that can be missing. Its series has the label node only with a token.
+	// Grafana shows a column for an empty query, but none for a missing label.
 	asLabel := func(label, metric string) string {
 		return `count_values by (cluster, node) ("` + label + `",
-  max by (cluster, node) (quorate_node_info{CLUSTER} * ignoring (node) group_left () ` + metric + unlessDown + `)
+  max by (cluster, node) (
+    (` + metric + `{CLUSTER, node!=""} or quorate_node_info{CLUSTER} * ignoring (node) group_left () ` + metric + `{node=""})` + unlessDown + `)
   or ` + unknownNodes + `)`
 	}
 	keys := []Key{

@@ -201,6 +201,16 @@ func TestUpdatesThatWereNotReadAreUnknown(t *testing.T) {
 	})
 }
 
+func TestTheUpdatesOfEachNodeWithOnlyAToken(t *testing.T) {
+	inputs := constant(map[string]string{
+		`quorate_updates_pending{cluster="a",instance="monitor:9921",node="pve1"}`: "14",
+		`quorate_updates_pending{cluster="a",instance="monitor:9921",node="pve2"}`: "0",
+	})
+	promtool(t, inputs, []exprTest{
+		columnTest(nodeOverviewTable(), 4, sample{`{node="pve1",updates="14"}`, 1}, sample{`{node="pve2",updates="0"}`, 1}),
+	})
+}
+
 func TestALostNodeKeepsItsMovedGuestsWithTheirLastBackup(t *testing.T) {
 	inputs := append(constant(map[string]string{
 		`quorate:node_up{cluster="a",node="pve2"}`:                               "1",

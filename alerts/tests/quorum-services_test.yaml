@@ -15,7 +15,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, daemon: pvescheduler, severity: warning, subject: quorum}
             exp_annotations:
-              summary: 'Service pvescheduler has failed on node pve1 (a)'
+              summary: 'Service pvescheduler does not run on node pve1 (a)'
               description: 'No backup job or replication job starts on pve1.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceDown.md
       - {eval_time: 22m, alertname: NodeServiceDown}

@@ -18,6 +18,7 @@ type Headroom struct {
 	WithoutBackupJob map[int]bool         // the guests that no enabled job saves and that are not new, by VMID; nil if the jobs were not read
 	DeadAgents       []string             // the online nodes whose HA agent has not reported for DeadAgentLimit
 	CertificateEnds  map[string]time.Time // the first end of a certificate that the web interface needs, by node
+	CAEndsFirst      map[string]bool      // the nodes for which that is the CA of --pve.ca-file
 }
 
 // DeadAgentLimit is the silence after which an HA agent counts as dead, as in the alert HALRMDead.

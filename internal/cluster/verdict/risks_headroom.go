@@ -102,9 +102,14 @@ func certificateRisks(s cluster.State) (all []cluster.Problem) {
 		}
 
 		p := cluster.Problem{Code: cluster.NodeCertificateExpires, Severity: cluster.Warning, Subject: n.Name}
-		p.Text = "the certificate of " + n.Name + " has expired"
+		name := "the certificate of " + n.Name
+		if s.Headroom.CAEndsFirst[n.Name] {
+			name = "the exporter's CA certificate for " + n.Name
+			p.Next = "after that, the exporter refuses the node, so copy the CA to the file of --pve.ca-file again"
+		}
+		p.Text = name + " has expired"
 		if left > 0 {
-			p.Text = "the certificate of " + n.Name + " expires in " + human.Duration(left)
+			p.Text = name + " expires in " + human.Duration(left)
 		}
 		all = append(all, p)
 	}

@@ -12,13 +12,13 @@ import (
 func serviceRisks(s cluster.State) (all []cluster.Problem) {
 	for _, failed := range s.FailedServices {
 		switch failed.Unit {
-		case pve.UnitChrony, pve.UnitHAManager, pve.UnitScheduler, "watchdog-mux":
+		case pve.UnitChrony, pve.UnitHAManager, pve.UnitNotifications, pve.UnitScheduler, "watchdog-mux":
 			all = append(all, cluster.Problem{
 				Code:     cluster.NodeServiceDown,
 				Severity: cluster.Warning,
 				Subject:  failed.Node,
 				Object:   failed.Unit,
-				Text:     fmt.Sprintf("service %s has failed on node %s", failed.Unit, failed.Node),
+				Text:     fmt.Sprintf("service %s does not run on node %s", failed.Unit, failed.Node),
 			})
 		}
 	}

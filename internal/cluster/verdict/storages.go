@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -73,7 +72,7 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 
 	for _, v := range reports {
 		switch n, _ := s.Node(v.Node); {
-		case !n.Online || n.Silent:
+		case !n.Online || n.Silent, s.IsHiddenBySAN(v):
 		case v.Available && v.UsageUnknown && c.Available:
 			// This report lacks the usage. Another node has already reported the storage as available, and its report may have the usage,
 			// so keep that one.
@@ -88,7 +87,6 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 	c.addHang(s, reports)
 	pool, poolIsBroken := brokenPoolOf(s, first)
 	pgsAreUnknown := s.Ceph == nil || s.Ceph.NoPGs
-	hasDisksOrBackups := c.HasGuestDisks() || strings.Contains(c.Content, "backup")
 	isLossWorse := c.guests != nil && c.HasFreeSpace() // some guests have lost the storage, and the others can still write
 
 	switch {
@@ -126,7 +124,7 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		c.Condition = Condition{cluster.Warning, "a pool in Ceph is full"}
 	case !c.Available, c.InCeph() && pgsAreUnknown:
 		c.Condition = Condition{cluster.Unknown, "unknown"}
-	case c.UsedFraction() > storageNearFull && hasDisksOrBackups:
+	case c.UsedFraction() > storageNearFull && c.CanFillUp():
 		c.code = cluster.StorageNearFull
 		c.Condition = Condition{cluster.Warning, "nearly full"}
 	case c.UsageUnknown:

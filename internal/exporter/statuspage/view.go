@@ -103,6 +103,9 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	}
 
 	guests := verdict.GuestConditions(s, v.Problems)
+	if s.Remote {
+		latest.Updates = f.By(metricname.UpdatesPending, "node")
+	}
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
 	v.Affected = affectedGuests(v.Problems, guests)

@@ -41,7 +41,7 @@ func TestAFailedServiceIsNamedBeforeItsAlertFires(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if want := "Service chrony has failed on node pve1"; len(p.Alerts) != 1 || p.Alerts[0].Summary != want {
+	if want := "Service chrony does not run on node pve1"; len(p.Alerts) != 1 || p.Alerts[0].Summary != want {
 		t.Errorf("got %+v, want %q", p.Alerts, want)
 	}
 }

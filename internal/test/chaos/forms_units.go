@@ -8,9 +8,10 @@ import (
 // unitForms are the sentences about the faults of single units.
 func unitForms() []form {
 	return []form{
-		says(`Service [\w-]+ has failed on node {N}`, alert("NodeServiceDown"), namedUnitIsBroken),
+		says(`Service [\w-]+ does not run on node {N}`, alert("NodeServiceDown"), namedUnitIsBroken),
 		says(`No backup job or replication job starts on {N}`, nodesHold(unitIsBroken(unitScheduler))),
 		says(`{N} cannot become the HA master`, nodesHold(unitIsBroken(unitCRM))),
+		says(`Proxmox VE sends no notifications from {N}`, alert("NodeServiceDown")),
 		says(`HA cannot start guests on {N}`, nodesHave(agentDead)),
 		says(`The HA agent \(pve-ha-lrm\) of {N} does not report`, nodesHave(agentDead)),
 		says(`The clock of {N} can drift`, nodesHold(unitIsBroken(unitTime))),
