@@ -302,6 +302,7 @@ groups:
 
       # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
       # The hour bridges a failure of the exporter. A storage that hangs has no status, so the exporter of the node names it.
+      # While a shared volume group hangs, Proxmox VE 9.3 reports the node's local ones as inactive too.
       - record: quorate:storage_away
         expr: |-
           (quorate:storage_up == 0) + 1
@@ -309,6 +310,9 @@ groups:
             quorate:storage_listed{plugintype=~"rbd|cephfs"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~".+"}) < 0.5
             or quorate:storage_listed{plugintype=~"rbd|cephfs"}
             and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~".+"}[1h]) == 0)
+            or quorate:storage_listed{plugintype=~"lvm|lvmthin"} == 0
+            and on (cluster, node) quorate:storage_listed{plugintype=~"lvm|lvmthin"} == 1
+            unless on (cluster, node) (quorate:storage_listed{plugintype=~"lvm|lvmthin"} and on (cluster, node, storage) quorate:storage_up == 1)
           )
           or group by (cluster, node, storage) (quorate_storage_probably_hangs{job=~"proxmox|ceph|quorate-ceph"})
 
@@ -443,6 +447,7 @@ groups:
       # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
       # provisioning is left out too: a volume group can be allocated completely on purpose. The pools of the cluster's own
       # Ceph have their own alerts. A Ceph storage that is much fuller than all of them is on another Ceph cluster.
+      # The selectors list the content types that do not count, so that one of a later release does.
       - record: quorate:storage_used:ratio
         expr: |-
           max by (cluster, node, storage) (
@@ -451,11 +456,11 @@ groups:
             (
               (
                 max by (cluster, id, storage) (
-                  pve_storage_info{content=~".*(images|rootdir|backup).*", plugintype!="lvm", job=~"proxmox|ceph|quorate-ceph"}
+                  pve_storage_info{content!~"((iso|vztmpl|snippets|import|none),?)*", plugintype!="lvm", job=~"proxmox|ceph|quorate-ceph"}
                   and on (cluster, instance, id) (pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"} == 1)
                 )
                 or on (cluster, id)
-                max by (cluster, id, node, storage) (pve_storage_info{content=~".*(images|rootdir|backup).*", plugintype!="lvm", job=~"proxmox|ceph|quorate-ceph"})
+                max by (cluster, id, node, storage) (pve_storage_info{content!~"((iso|vztmpl|snippets|import|none),?)*", plugintype!="lvm", job=~"proxmox|ceph|quorate-ceph"})
               )
               unless on (cluster, id)
               (
@@ -507,7 +512,7 @@ groups:
       - record: quorate:storage_full:seen
         expr: |-
           quorate:storage_used:ratio > 0.98
-          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or quorate:storage_listed{content=~".*(images|rootdir).*"})
+          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or quorate:storage_listed{content!~"((backup|iso|vztmpl|snippets|import|none),?)*"})
           unless on (cluster, node) quorate:storages_outdated
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, StorageFull reads the last value.

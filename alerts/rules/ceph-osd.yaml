@@ -244,7 +244,7 @@ groups:
         expr: |-
           0.05 * pool:ceph_pool_free_raw_bytes:min / (1 - pool:ceph_pool_percent_used:max)
           > predict_linear(pool:ceph_pool_free_raw_bytes:min[2d], 5 * 86400)
-          and 0.85 >= pool:ceph_pool_percent_used:max > 0.1
+          and pool:ceph_pool_percent_used:max > 0.1 <= 0.85
           and pool:ceph_pool_free_raw_bytes:min < on (cluster) group_left () sum by (cluster) (max by (cluster, pool_id) ((ceph_pool_bytes_used{job=~".+"} unless (ceph_pool_bytes_used{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) quorate_source_up{job!~"proxmox|ceph|quorate-ceph"}))))
 
       # The fault that CephPoolGrowth reports.

@@ -231,7 +231,7 @@ groups:
       - record: quorate:disk_wear:in90d
         expr: quorate:disk_wear:ratio + 90 * last_over_time(quorate:disk_wear:per_day[2h])
 
-      # Some disks stop at 99%.
+      # Above the threshold, or at its end within 90 days. Some disks stop at 99%.
       - alert: DiskWearOut
         expr: |-
           (
@@ -239,7 +239,10 @@ groups:
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"})
           )
           + on (cluster, node, model, serial) group_left ()
-          (quorate:disk_wear:ratio and quorate:disk_wear:in90d >= 0.99)
+          (
+            quorate:disk_wear:ratio >= 0.85
+            or quorate:disk_wear:ratio and quorate:disk_wear:in90d >= 0.99 >= 0.85
+          )
           or on (cluster, node, serial)
           (
             quorate:disk_alert:labels{alertname="DiskWearOut"}
@@ -250,7 +253,7 @@ groups:
           severity: warning
           subject: hardware
         annotations:
-          description: '{{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
+          description: '{{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. Errors become more likely at its end.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is nearly worn out: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
 

@@ -227,7 +227,8 @@ groups:
       # Of an earlier migration, only the longer part of the pause is known. A VM that was paused before is left out.
       - alert: MigrationLongPause
         expr: |-
-          max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds{job=~"proxmox|ceph|quorate-ceph"}) > 2.5
+          max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds{job=~"proxmox|ceph|quorate-ceph"})
+          > 2.5
           unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m])
         for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
         labels:

@@ -7,7 +7,7 @@ groups:
     rules:
       # The fault that NodeServiceDown reports.
       - record: quorate:service_failed
-        expr: max by (cluster, node, daemon) (quorate_service_failed{daemon=~"chrony|pve-ha-crm|pvescheduler|watchdog-mux", job=~"proxmox|ceph|quorate-ceph"})
+        expr: max by (cluster, node, daemon) (quorate_service_failed{daemon=~"chrony|pve-ha-crm|pve-notify-worker|pvescheduler|watchdog-mux", job=~"proxmox|ceph|quorate-ceph"})
 
       # Above 0 once the fault has lasted, and 0 at its end. Without data, NodeServiceDown reads the last value.
       - record: quorate:service_failed:lasting
@@ -25,9 +25,9 @@ groups:
           severity: warning
           subject: quorum
         annotations:
-          description: '{{ if eq $labels.daemon "pvescheduler" }}No backup job or replication job starts on {{ $labels.node }}. {{- else if eq $labels.daemon "pve-ha-crm" }}{{ $labels.node }} cannot become the HA master. {{- else if eq $labels.daemon "watchdog-mux" }}HA cannot start guests on {{ $labels.node }}. {{- else }}The clock of {{ $labels.node }} can drift.{{ end }}'
+          description: '{{ if eq $labels.daemon "pvescheduler" }}No backup job or replication job starts on {{ $labels.node }}. {{- else if eq $labels.daemon "pve-ha-crm" }}{{ $labels.node }} cannot become the HA master. {{- else if eq $labels.daemon "watchdog-mux" }}HA cannot start guests on {{ $labels.node }}. {{- else if eq $labels.daemon "pve-notify-worker" }}Proxmox VE sends no notifications from {{ $labels.node }}. {{- else }}The clock of {{ $labels.node }} can drift.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceDown.md
-          summary: Service {{ $labels.daemon }} has failed on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Service {{ $labels.daemon }} does not run on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
 
   # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-quorum-services-last-known

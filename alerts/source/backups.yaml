@@ -508,16 +508,16 @@ groups:
       # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
       - alert: StorageFull
         fault: |
-          quorate:storage_used:ratio > $threshold(StorageFull)
+          quorate:storage_used:ratio > $threshold(StorageFull, quorate:storage_used:ratio)
           and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or quorate:storage_listed{content!~"((backup|iso|vztmpl|snippets|import|none),?)*"})
           unless on (cluster, node) quorate:storages_outdated
         recorded_as: quorate:storage_full:seen
-        healthy: $storage_has_room($threshold(StorageFull)) unless on (cluster, node) quorate:storages_outdated
+        healthy: $storage_has_room($threshold(StorageFull, quorate:storage_used:ratio)) unless on (cluster, node) quorate:storages_outdated
         hold: 7d
         # A restarted Prometheus still finds the old record of the fault at first, so the current value counts first.
-        expr: $firing() unless (quorate:storage_used:ratio <= $threshold(StorageFull) unless on (cluster, node) quorate:storages_outdated)
+        expr: $firing() unless (quorate:storage_used:ratio <= $threshold(StorageFull, quorate:storage_used:ratio) unless on (cluster, node) quorate:storages_outdated)
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
-        threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
+        threshold: {min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: critical
         about: [node]
         object: [storage]
@@ -527,12 +527,12 @@ groups:
         description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop when no space is left, and can lose data.{{ end }}'
 
       - alert: StorageNearFull
-        fault: quorate:storage_used:ratio > $threshold(StorageNearFull)
+        fault: quorate:storage_used:ratio > $threshold(StorageNearFull, quorate:storage_used:ratio)
         recorded_as: quorate:storage_near_full:seen
-        healthy: $storage_has_room($threshold(StorageNearFull))
+        healthy: $storage_has_room($threshold(StorageNearFull, quorate:storage_used:ratio))
         hold: 7d
         for: 6h # longer than the backups of a night, after which old ones are removed
-        threshold: {value: 90, min: 10, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
+        threshold: {min: 10, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
         about: [node]
         object: [storage]
@@ -571,10 +571,10 @@ groups:
           )
 
       - alert: StorageGrowth
-        fault: quorate:storage_full:seconds < $threshold(StorageGrowth) * 86400 unless quorate:storage_used:ratio > $threshold(StorageNearFull)
+        fault: quorate:storage_full:seconds < $threshold(StorageGrowth) * 86400 unless quorate:storage_used:ratio > $threshold(StorageNearFull, quorate:storage_used:ratio)
         recorded_as: quorate:storage_growth:seen
         # If the storage becomes nearly full, the alert goes on.
-        healthy: $storage_has_room($threshold(StorageNearFull))
+        healthy: $storage_has_room($threshold(StorageNearFull, quorate:storage_used:ratio))
         hold: 30d
         for: 3h # longer than a backup takes, after which old ones are removed
         threshold: {value: 4, min: 1, max: 365, meaning: 'time until the storage is full, in days'}

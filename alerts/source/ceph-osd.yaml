@@ -197,16 +197,16 @@ groups:
       # ceph_pool_percent_used is a ratio from 0 to 1. This alert and the next one do not end because the next limit is reached.
       - alert: CephPoolNearFull
         fault: |
-          (pool:ceph_pool_quota_used:max < 1) > $threshold(CephPoolNearFull)
-          or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull) unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL"} == 1
+          (pool:ceph_pool_quota_used:max < 1) > $threshold(CephPoolNearFull, pool:ceph_pool_quota_used:max)
+          or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull, pool:ceph_pool_percent_used:max) unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL"} == 1
         recorded_as: quorate:ceph_pool_near_full:seen
         healthy: |
           $held() and on (cluster) pool:ceph_pool_percent_used:max
-          unless (pool:ceph_pool_quota_used:max > $threshold(CephPoolNearFull) or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull))
+          unless (pool:ceph_pool_quota_used:max > $threshold(CephPoolNearFull, pool:ceph_pool_quota_used:max) or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull, pool:ceph_pool_percent_used:max))
         hold: 30d
         while: on (cluster) up
         for: 30m # like CephOSDNearFull
-        threshold: {value: 85, min: 51, max: 99, scale: 0.01, meaning: 'used space, in percent'}
+        threshold: {min: 51, max: 99, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
         object: [pool]
         short: A Ceph pool is nearly full
@@ -225,7 +225,7 @@ groups:
         expr: |
           0.05 * pool:ceph_pool_free_raw_bytes:min / (1 - pool:ceph_pool_percent_used:max)
           > predict_linear(pool:ceph_pool_free_raw_bytes:min[2d], 5 * 86400)
-          and $threshold(CephPoolNearFull) >= pool:ceph_pool_percent_used:max > 0.1
+          and pool:ceph_pool_percent_used:max > 0.1 <= $threshold(CephPoolNearFull, pool:ceph_pool_percent_used:max)
           and pool:ceph_pool_free_raw_bytes:min < on (cluster) group_left () sum by (cluster) (max by (cluster, pool_id) (ceph_pool_bytes_used))
 
       # One import also makes such a trend. So the free space must still shrink that fast, or have done so on each of the last two days.
@@ -238,7 +238,7 @@ groups:
         # A new record of the free space needs a day to show the growth of each night.
         healthy: |
           $held() and on (cluster) pool:ceph_pool_percent_used:max and on (cluster) pool:ceph_pool_free_raw_bytes:min offset 1d
-          unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull))
+          unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull, pool:ceph_pool_percent_used:max))
         hold: 30d
         while: on (cluster) up
         for: 6h # longer than a large import takes

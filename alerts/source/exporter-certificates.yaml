@@ -8,12 +8,12 @@ groups:
 
       # The value is the time that is left, and 1 for a certificate that has expired.
       - alert: NodeCertificateExpires
-        fault: clamp_min(quorate:node_certificate_left:seconds < $threshold(NodeCertificateExpires) * 86400, 1)
+        fault: clamp_min(quorate:node_certificate_left:seconds < $threshold(NodeCertificateExpires, quorate:node_certificate_left:seconds) * 86400, 1)
         recorded_as: quorate:node_certificate_expires:seen
         healthy: $held() and quorate:node_certificate_left:seconds
         hold: 1d
         for: 15m # the exporter reads a renewed certificate within that time
-        threshold: {value: 14, min: 1, max: 90, meaning: 'time that is left, in days'}
+        threshold: {min: 1, max: 90, meaning: 'time that is left, in days'}
         severity: warning
         about: [node]
         short: A certificate expires soon

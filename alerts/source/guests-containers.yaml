@@ -13,12 +13,12 @@ groups:
 
       # Both alerts end after half an hour below the threshold, so that a value near it does not send one message after another.
       - alert: ContainerMemoryLow
-        fault: max by (cluster, node, id, name) (quorate_container_memory_used_ratio) > $threshold(ContainerMemoryLow)
+        fault: max by (cluster, node, id, name) (quorate_container_memory_used_ratio) > $threshold(ContainerMemoryLow, max by (cluster, node, id, name) (quorate_container_memory_used_ratio))
         recorded_as: quorate:container_memory_low:seen
         healthy: $held() and on (cluster, node) quorate:containers_read unless present_over_time(quorate:container_memory_low:seen[30m])
         hold: 1d
         for: 15m # longer than a build or an update usually needs all memory
-        threshold: {value: 95, min: 50, max: 99.9, scale: 0.01, meaning: 'used memory, in percent'}
+        threshold: {min: 50, max: 99.9, scale: 0.01, meaning: 'used memory, in percent'}
         severity: warning
         about: [node, id]
         short: A container is short of memory
@@ -29,12 +29,12 @@ groups:
           slow, and the kernel kills its processes.
 
       - alert: ContainerDiskNearFull
-        fault: max by (cluster, node, id, name) (quorate_container_disk_used_ratio) > $threshold(ContainerDiskNearFull)
+        fault: max by (cluster, node, id, name) (quorate_container_disk_used_ratio) > $threshold(ContainerDiskNearFull, max by (cluster, node, id, name) (quorate_container_disk_used_ratio))
         recorded_as: quorate:container_disk_near_full:seen
         healthy: $held() and on (cluster, node) quorate:containers_read unless present_over_time(quorate:container_disk_near_full:seen[30m])
         hold: 1d
         for: 15m # an update needs space for its downloads for some minutes
-        threshold: {value: 90, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
+        threshold: {min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
         about: [node, id]
         short: A container's disk is nearly full

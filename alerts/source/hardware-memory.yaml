@@ -8,12 +8,12 @@ groups:
 
       # It ends after half an hour below the threshold, so that a value near it does not send one message after another.
       - alert: NodeMemoryLow
-        fault: quorate:node_memory_used:ratio > $threshold(NodeMemoryLow)
+        fault: quorate:node_memory_used:ratio > $threshold(NodeMemoryLow, quorate:node_memory_used:ratio)
         recorded_as: quorate:node_memory_low:seen
         healthy: $held() and quorate:node_memory_used:ratio unless present_over_time(quorate:node_memory_low:seen[30m])
         hold: 1d
         for: 15m # ballooning and KSM free memory within some minutes
-        threshold: {value: 90, min: 50, max: 99.9, scale: 0.01, meaning: 'used memory, in percent'}
+        threshold: {min: 50, max: 99.9, scale: 0.01, meaning: 'used memory, in percent'}
         severity: warning
         about: [node]
         short: A node is short of memory

@@ -270,7 +270,7 @@ groups:
       - record: quorate:disk_wear:in90d
         expr: quorate:disk_wear:ratio + 90 * last_over_time(quorate:disk_wear:per_day[2h])
 
-      # Some disks stop at 99%.
+      # Above the threshold, or at its end within 90 days. Some disks stop at 99%.
       - alert: DiskWearOut
         expr: |
           (
@@ -278,13 +278,17 @@ groups:
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
           )
           + on (cluster, node, model, serial) group_left ()
-          (quorate:disk_wear:ratio and quorate:disk_wear:in90d >= 0.99)
+          (
+            quorate:disk_wear:ratio >= $threshold(DiskWearOut, quorate:disk_wear:ratio)
+            or quorate:disk_wear:ratio and quorate:disk_wear:in90d >= 0.99 >= $threshold(DiskWearOut, quorate:disk_wear:in90d)
+          )
           or on (cluster, node, serial)
           (
             quorate:disk_alert:labels{alertname="DiskWearOut"}
             unless on (cluster, node, serial) (quorate:disk_wear:in90d and on (cluster, node, serial) quorate_disk_wear_ratio)
           )
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
+        threshold: {min: 10, max: 255, scale: 0.01, meaning: 'used endurance, in percent'}
         severity: warning
         about: [node]
         object: [serial|device]
@@ -294,8 +298,8 @@ groups:
           {{ $labels.model }}, serial {{ $labels.serial }}
         end: $disk() no longer reports high wear
         description: >-
-          {{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two
-          weeks, the disk reaches its end within 3 months.$new_disk_name()
+          {{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. Errors become more likely
+          at its end.$new_disk_name()
 
       - alert: DiskHot
         expr: |
@@ -466,14 +470,14 @@ groups:
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
 
       - alert: ThinPoolMetadataNearFull
-        fault: quorate:thin_pool_metadata:ratio > $threshold(ThinPoolMetadataNearFull) or 0 * quorate:thin_pool_metadata:ratio
+        fault: quorate:thin_pool_metadata:ratio > $threshold(ThinPoolMetadataNearFull, quorate:thin_pool_metadata:ratio) or 0 * quorate:thin_pool_metadata:ratio
         recorded_as: quorate:thin_pool_near_full
         hold: 7d
         while: on (cluster, instance) up
         keeps_value: true
         expr: max by (cluster, node, pool) ($firing() unless quorate:thin_pool_removed)
         for: 30m # the snapshot of a backup needs metadata for a while
-        threshold: {value: 80, min: 10, max: 95, scale: 0.01, meaning: 'used metadata, in percent'}
+        threshold: {min: 10, max: 95, scale: 0.01, meaning: 'used metadata, in percent'}
         severity: warning
         about: [node]
         object: [pool]

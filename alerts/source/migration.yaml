@@ -253,7 +253,8 @@ groups:
       # Of an earlier migration, only the longer part of the pause is known. A VM that was paused before is left out.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds) > $threshold(MigrationLongPause)
+          max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds)
+          > $threshold(MigrationLongPause, max by (cluster, vmid) (quorate:vm_last_pause:seconds or qemu_migration_longest_pause_seconds))
           unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
         threshold: {value: 2.5, min: 0.1, max: 300, meaning: 'pause, in seconds'}
@@ -264,7 +265,7 @@ groups:
         title: >-
           $migrated_vm() was paused too long by its migration$from_to(
           topk by (cluster) (1, qemu_migration_source_stopped_timestamp_seconds{vmid=%q})
-          and on (cluster, vmid) quorate:vm_last_pause:seconds > $threshold(MigrationLongPause),
+          and on (cluster, vmid) quorate:vm_last_pause:seconds > $threshold(MigrationLongPause, quorate:vm_last_pause:seconds),
           topk by (cluster) (1, qemu_migration_destination_running_timestamp_seconds{vmid=%q}))
         end: the long pause of vm:{{ $labels.vmid }} in its migration is over
         description: 'vm:{{ $labels.vmid }} did not answer for about {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'

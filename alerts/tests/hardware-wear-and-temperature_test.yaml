@@ -4,22 +4,30 @@ evaluation_interval: 1h
 group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-pause, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-quorum,
   quorate-disks, quorate-temperatures]
 tests:
-  - name: of three SSDs, one wears out soon, one is old but idle, and one is new and busy
+  - name: of three SSDs, one wears out soon, one is idle above the threshold, and one is new and busy
     interval: 1h
     input_series:
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="S4510",serial="A",use="osd.1",state="ok"}', values: 1x300}
-      - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="S4510",serial="A",use="osd.1"}', values: '0.92x120 0.93x120 0.94x100'}
+      - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="S4510",serial="A",use="osd.1"}', values: '0.80x120 0.82x120 0.84x100'}
       - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sdb",path="/dev/sdb",model="S4510",serial="B",use="osd.2"}', values: '0.97x340'}
       - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sdc",path="/dev/sdc",model="S4510",serial="C",use="osd.3"}', values: '0x120 0.01x120 0.02x100'}
+    promql_expr_test:
+      - expr: group by (serial) (ALERTS{alertname="DiskWearOut", alertstate="firing"})
+        eval_time: 4d
+        exp_samples: [{labels: '{serial="B"}', value: 1}]
     alert_rule_test:
-      - {eval_time: 4d, alertname: DiskWearOut, exp_alerts: []}
       - eval_time: 12d
         alertname: DiskWearOut
         exp_alerts:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sda', path: '/dev/sda', model: 'S4510', serial: 'A', use: 'osd.1'}
             exp_annotations:
               summary: 'Disk of osd.1 on pve1 is nearly worn out: /dev/sda, S4510, serial A'
-              description: '94% of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.'
+              description: '84% of the rated endurance is used. Errors become more likely at its end.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
+          - exp_labels: {severity: warning, subject: hardware, node: 'pve1', device: 'sdb', path: '/dev/sdb', model: 'S4510', serial: 'B', use: 'osd.2'}
+            exp_annotations:
+              summary: 'Disk of osd.2 on pve1 is nearly worn out: /dev/sdb, S4510, serial B'
+              description: '97% of the rated endurance is used. Errors become more likely at its end.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
 
   - name: a fan fails, and later the CPU reaches its critical temperature

@@ -154,8 +154,7 @@ func activeInhibitions(t *testing.T) []string {
 func TestBundleRefusesWhatTheCoreCannotDo(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for flags, want := range map[string]string{
-		"--rules core --alerts mine.yaml": "mine.yaml apply only to the full set",
-		"--rules small":                   "use --rules core or --rules full",
+		"--rules small": "use --rules core or --rules full",
 	} {
 		if out := runBundleCommand(t, exitSyntax, "write quorate "+flags); !strings.Contains(out, want) {
 			t.Errorf("%s: got %q, want %q", flags, out, want)

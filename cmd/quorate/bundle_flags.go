@@ -76,7 +76,7 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	}
 
 	// Only a new bundle gets the default file with alert thresholds. An existing bundle keeps its setting, even if that is empty.
-	if !s.Stored && s.Rules != bundle.CoreRules {
+	if !s.Stored {
 		if _, err := os.ReadFile(alertconfig.Path); err == nil {
 			s.AlertsFile = alertconfig.Path
 		}

@@ -1,14 +1,14 @@
 package alertconfig
 
 import (
+	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
@@ -25,6 +25,9 @@ type Config struct {
 	subjects []subjectSwitch
 	groups   *yaml.Node // the groups with the user's own rules; nil if there are none
 	own      []OwnRule
+
+	spareNodes []normal.Selector
+	labelNames map[string]bool // those that were checked
 }
 
 // An OwnRule is a rule that the user has added.
@@ -40,21 +43,44 @@ type change struct {
 	line        int
 	off         bool
 	on          bool // the file has "enabled: true", which keeps the alert if its subject is off
-	exempt      []exemption
+	exempt      []normal.Selector
 	threshold   *float64
+	overrides   []normal.Override
 	forDuration string            // the new value of "for"; "" keeps it
 	labels      map[string]string // the labels to set, including severity
 }
 
+// An Error is a mistake in the file.
+type Error struct {
+	Path string
+	Line int // 0 if it is about the whole file
+	Text string
+}
+
+func (e *Error) Error() string {
+	if e.Line == 0 {
+		return e.Path + " " + e.Text
+	}
+	return fmt.Sprintf("%s, line %d: %s", e.Path, e.Line, e.Text)
+}
+
 func errorAt(line int, format string, args ...any) error {
-	return fmt.Errorf("%s, line %d: %s", Path, line, fmt.Sprintf(format, args...))
+	return &Error{Path: Path, Line: line, Text: fmt.Sprintf(format, args...)}
+}
+
+// InFile gives an error of this package the path of the user's file, in place of Path.
+func InFile(path string, err error) error {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return &Error{Path: path, Line: e.Line, Text: e.Text}
+	}
+	return err
 }
 
 // Parse reads the file. It does not check the names of the alerts, which Apply does, or the user's expressions, which only Prometheus can
 // check.
 func Parse(data []byte) (c Config, err error) {
 	if len(data) > MaxSize {
-		return c, fmt.Errorf("%s is larger than 1 MiB", Path)
+		return c, errorAt(0, "is larger than 1 MiB")
 	}
 
 	docs, invalid := yamlfile.Documents(data)
@@ -71,16 +97,19 @@ func Parse(data []byte) (c Config, err error) {
 		return c, errorAt(docs[1].Line, "a second YAML document begins here: remove the --- above")
 	}
 
-	err = eachKey(root, "the sections subjects:, alerts: and groups:", func(key, value *yaml.Node) error {
+	c.labelNames = map[string]bool{}
+	err = eachKey(root, "the sections subjects:, alerts:, spareNodes: and groups:", func(key, value *yaml.Node) error {
 		switch key.Value {
 		case "subjects":
 			return eachKey(value, "the name of a subject, and a colon", c.readSubject)
 		case "alerts":
 			return eachKey(value, "the name of an alert, and a colon", c.readChange)
+		case "spareNodes":
+			return c.readSpareNodes(key, value)
 		case "groups":
 			return c.readGroups(value)
 		}
-		return unknownKey(key, "alerts, groups, subjects")
+		return unknownKey(key, "alerts, groups, subjects, spareNodes")
 	})
 	return c, err
 }
@@ -102,7 +131,7 @@ func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Nod
 			return errorAt(key.Line, "%.40q is already in line %d: remove one of them", key.Value, first)
 		}
 		lines[key.Value] = key.Line
-		if yamlfile.IsNull(value) && slices.Contains([]string{"alerts", "groups", "subjects"}, key.Value) {
+		if yamlfile.IsNull(value) && slices.Contains([]string{"alerts", "groups", "subjects", "spareNodes"}, key.Value) {
 			continue
 		}
 		if err := read(key, value); err != nil {
@@ -125,7 +154,7 @@ func unknownKey(key *yaml.Node, known string) error {
 // readChange reads the settings of one alert in the section alerts:.
 func (c *Config) readChange(name, settings *yaml.Node) error {
 	one := change{alert: name.Value, line: name.Line, labels: map[string]string{}}
-	const keys = "enabled, threshold, for, severity, labels, except"
+	const keys = "enabled, threshold, for, severity, labels, except, overrides"
 	err := eachKey(settings, "an indented line below the alert, with one of "+keys, func(key, value *yaml.Node) error {
 		switch key.Value {
 		case "enabled":
@@ -136,11 +165,13 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 			one.on = enabled
 			one.off = !enabled
 		case "except":
-			return eachKey(value, "guests: or nodes: below except:, with a list", one.readExemptions)
+			return eachKey(value, "a list below except:, such as guests: [100] or nodes: [pve1]", one.readExceptions)
+		case "overrides":
+			return one.readOverrides(key, value)
 		case "threshold":
-			number, err := strconv.ParseFloat(value.Value, 64)
-			if err != nil || math.IsNaN(number) {
-				return errorAt(value.Line, "threshold: expected a number without a unit, such as 95 or 2.5")
+			number, err := readThreshold(value)
+			if err != nil {
+				return err
 			}
 			one.threshold = &number
 		case "for":
@@ -154,7 +185,7 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 			}
 			one.labels["severity"] = value.Value
 		case "labels":
-			return eachKey(value, "labels as NAME: VALUE", one.readLabel)
+			return eachKey(value, "labels as NAME: VALUE", func(name, value *yaml.Node) error { return c.readLabel(name, value, one.labels) })
 		default:
 			return unknownKey(key, keys)
 		}
@@ -165,15 +196,28 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 	return err
 }
 
-// readLabel checks one entry below labels:, and adds it to the change.
-func (c *change) readLabel(name, value *yaml.Node) error {
+// maxLabelNames limits the different labels in the file, because the check of each reads all rules.
+const maxLabelNames = 30
+
+// readLabel checks one entry below labels:, and adds it to labels.
+func (c *Config) readLabel(name, value *yaml.Node, labels map[string]string) error {
 	if yamlfile.IsNull(value) {
 		return errorAt(name.Line, "the label %.40q has no value", name.Value)
 	}
-	if err := CheckLabel(name.Value, value.Value); err != nil {
+
+	check := CheckLabel
+	if c.labelNames[name.Value] {
+		check = checkLabelForm
+	}
+	if err := check(name.Value, value.Value); err != nil {
 		return errorAt(name.Line, "%v", err)
 	}
-	c.labels[name.Value] = value.Value
+
+	c.labelNames[name.Value] = true
+	if len(c.labelNames) > maxLabelNames {
+		return errorAt(name.Line, "the file can have at most %d different labels: remove some", maxLabelNames)
+	}
+	labels[name.Value] = value.Value
 	return nil
 }
 

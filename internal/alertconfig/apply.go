@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/glob"
 )
@@ -37,7 +38,7 @@ func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[st
 	}
 	maps.Copy(files, pagerFiles)
 
-	if len(c.changes) > 0 || len(c.subjects) > 0 {
+	if len(c.changes) > 0 || len(c.subjects) > 0 || len(c.spareNodes) > 0 {
 		if err := c.applyChanges(files, names, pagerFiles); err != nil {
 			return nil, err
 		}
@@ -46,7 +47,7 @@ func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[st
 	for name, text := range files {
 		files[name] = withFirstSteps(text)
 	}
-	files[OwnFile], err = c.ownFile()
+	files[OwnFile], err = c.OwnFile()
 	return files, err
 }
 
@@ -68,14 +69,14 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 		parsed[name] = f
 	}
 	known := alertsByName(parsed)
-	if err := cmp.Or(c.checkNames(known), c.checkSubjects(known), c.checkExemptions(), c.checkThresholds()); err != nil {
+	if err := c.check(known); err != nil {
 		return err
 	}
 
 	// The shipped rules are generated again with the changes.
 	changes := map[string]rulegen.Change{}
 	for _, one := range c.changes {
-		changes[one.alert] = rulegen.Change{For: one.forDuration, Threshold: one.threshold}
+		changes[one.alert] = rulegen.Change{For: one.forDuration, Threshold: one.threshold, Overrides: one.ruleOverrides()}
 	}
 	off := c.alertsOff(known)
 	for _, name := range off {
@@ -103,7 +104,7 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 		}
 	}
 
-	if err := c.changeLabelsAndExemptions(files); err != nil {
+	if err := c.changeLabelsAndExemptions(files, names); err != nil {
 		return err
 	}
 	if len(off) == 0 {
@@ -116,13 +117,13 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 	return rulegen.AddSettingRecord(files, rulegen.AlertsOffRule(off), "The alerts that are switched off. `quorate check` reads this list.")
 }
 
-func (c Config) changeLabelsAndExemptions(files map[string][]byte) error {
-	if !slices.ContainsFunc(c.changes, func(one change) bool { return len(one.labels) > 0 || len(one.exempt) > 0 }) {
+func (c Config) changeLabelsAndExemptions(files map[string][]byte, names rulegen.Names) error {
+	if c.spareNodes == nil && !slices.ContainsFunc(c.changes, func(one change) bool { return len(one.labels) > 0 || len(one.exempt) > 0 }) {
 		return nil
 	}
 	return EditAlerts(files, func(r *alerts.Rule) {
 		maps.Copy(r.Labels, c.changeOf(r.Alert).labels)
-		r.Expr = c.withExemptions(*r)
+		r.Expr = c.withExemptions(*r, names)
 	})
 }
 
@@ -141,9 +142,8 @@ func alertsByName(files map[string]ruleFile) map[string]alerts.Rule {
 	return known
 }
 
-// Causes returns the alerts that must not be switched off. For the faults that these alerts report, the other rules do not fire. So if one
-// of these alerts were off, its fault would cause no message at all.
-func Causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachable", "NodeDown"} }
+// Causes returns the alerts that must not be switched off.
+func Causes() []string { return normal.Causes() }
 
 // checkNames refuses changes to alerts that do not exist, and changes that would break the alerting. An alert without the label "subject",
 // such as the heartbeat, is needed by the pager itself, and cannot be changed at all.
@@ -195,7 +195,8 @@ func (f ruleFile) edit(changes map[string]rulegen.Change) (changed bool) {
 	return changed
 }
 
-func (c Config) ownFile() ([]byte, error) {
+// OwnFile returns the rule file with the user's own rules.
+func (c Config) OwnFile() ([]byte, error) {
 	groups := cmp.Or(c.groups, &yaml.Node{Kind: yaml.SequenceNode})
 	return marshal(struct {
 		Groups *yaml.Node `yaml:"groups"`

@@ -38,6 +38,18 @@ func CheckSeverity(severity string) error {
 
 // CheckLabel refuses a label that a user cannot add to an alert.
 func CheckLabel(name, value string) error {
+	if err := checkLabelForm(name, value); err != nil {
+		return err
+	}
+
+	used, err := rulesUseLabel(name)
+	if used {
+		return fmt.Errorf("the rules of Quorate use the label %s: choose another name", name)
+	}
+	return err
+}
+
+func checkLabelForm(name, value string) error {
 	switch {
 	case !labelName.MatchString(name):
 		return fmt.Errorf("%.70q cannot be the name of a label: use letters, digits and _", name)
@@ -46,12 +58,7 @@ func CheckLabel(name, value string) error {
 	case name == "severity":
 		return fmt.Errorf("%s is a setting of its own: do not list it with the labels", name)
 	}
-
-	used, err := rulesUseLabel(name)
-	if used {
-		return fmt.Errorf("the rules of Quorate use the label %s: choose another name", name)
-	}
-	return err
+	return nil
 }
 
 // rulesUseLabel reports whether the shipped rules use a label. It applies labelUse only to the lines that contain the name, because that

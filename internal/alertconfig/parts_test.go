@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/rulecases"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -94,7 +96,10 @@ func TestExemptionsUseTheLabelsThatAlertsHave(t *testing.T) {
 	}
 	for name := range shippedAlerts(t) {
 		for label, form := range forms {
-			used, _ := exemption{isGuest: label != "node"}.labelIn(name)
+			used := normal.Guests.LabelIn(name)
+			if label == "node" {
+				used = normal.Nodes.LabelIn(name)
+			}
 			if has := form.MatchString(fired[name]); has != (used == label) {
 				t.Errorf("%s: an exemption uses the label %q, and the alert has %s: %t; "+
 					"list the labels of its node and its guest in the key about, run make rules, and expect them in a rule test", name, used, label, has)
@@ -128,7 +133,7 @@ func TestExemptionsRemoveOnlyTheirGuestOrNode(t *testing.T) {
   promql_expr_test:
 `
 	for alert, want := range map[string]int{"GuestDown": 11010, "VMStoppedByError": 11100, "DiskLost": 11010, "CephOSDDiskLost": 11010, "DiskHot": 11111} {
-		expr := c.withExemptions(alerts.Rule{Alert: alert, Expr: "x or y"})
+		expr := c.withExemptions(alerts.Rule{Alert: alert, Expr: "x or y"}, rulegen.DefaultNames())
 		test += fmt.Sprintf("  - {expr: %q, exp_samples: [{labels: '{}', value: %d}]}\n", "sum("+expr+")", want)
 	}
 
@@ -151,7 +156,7 @@ func TestMistakesInSubjectsAndExemptionsAreNamed(t *testing.T) {
 		"alerts:\n  NodeDown: {except: {nodes: [a]}}":        "line 2: NodeDown cannot have exemptions",
 		"alerts:\n  CephOSDFull: {except: {nodes: [a]}}":     "line 2: CephOSDFull has no label for a node",
 		"alerts:\n  BackupFailed: {except: {guests: [100]}}": "line 2: BackupFailed has no label for a guest",
-		guestDown + "[100]":                                  "line 3: expected guests: or nodes:",
+		guestDown + "[100]":                                  "line 3: expected a list below except:",
 		guestDown + "{guests: 100}":                          "line 3: guests: expected a list of VMIDs",
 		guestDown + "{guests: [web]}":                        `line 3: guests: "web" is not valid`,
 		guestDown + `{nodes: ['a"b']}`:                       `line 3: nodes: "a\"b" is not valid`,

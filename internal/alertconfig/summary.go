@@ -21,7 +21,7 @@ func (c Config) Summary() string {
 		}
 		if one.off {
 			off = append(off, one.title(critical[one.alert]))
-		} else if one.threshold != nil || one.forDuration != "" || len(one.labels) > 0 || len(one.exempt) > 0 {
+		} else if one.hasThreshold() || one.forDuration != "" || len(one.labels) > 0 || len(one.exempt) > 0 {
 			changed = append(changed, one.title(critical[one.alert]))
 		}
 	}
@@ -41,6 +41,13 @@ func (c Config) Summary() string {
 	}
 	if changed != nil {
 		parts = append(parts, "changes "+strings.Join(changed, ", "))
+	}
+	if c.spareNodes != nil {
+		var names []string
+		for _, node := range c.spareNodes {
+			names = append(names, node.Name)
+		}
+		parts = append(parts, "allows the shutdown of "+strings.Join(names, ", "))
 	}
 	if c.HasOwnRules() {
 		parts = append(parts, "adds rules")

@@ -12,7 +12,7 @@ import (
 // removeUnusedRecords removes the shipped recording rules that nothing reads. A file without rules stays, so that it replaces its
 // earlier version wherever that was copied to.
 func (c Config) removeUnusedRecords(files, pagerFiles map[string][]byte) error {
-	own, err := c.ownFile()
+	own, err := c.OwnFile()
 	if err != nil {
 		return err
 	}

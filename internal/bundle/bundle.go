@@ -4,7 +4,6 @@ package bundle
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,20 +40,23 @@ func Render(s Settings) (c Content, err error) {
 		return c, err
 	}
 
-	if s.Rules == CoreRules { // its groups are small enough for Mimir
-		err = c.useCore(s)
-		return c, err
-	}
-
 	var changes []byte
 	if s.AlertsFile != "" {
 		if changes, err = textfile.Read(s.AlertsFile, alertconfig.MaxSize); err != nil {
 			return c, fmt.Errorf("cannot read your changes to the alerts: %w: name the file with --alerts, or use --alerts='' for the shipped rules", err)
 		}
 	}
-	if err := c.changeAlerts(changes, s); err != nil {
-		// The error has the path that this file has on a pager. Replace it by the path of the user's file.
-		return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
+	config, err := parseAlerts(changes, s.Names())
+	if err != nil {
+		return c, alertconfig.InFile(s.AlertsFile, err)
+	}
+
+	if s.Rules == CoreRules { // its groups are small enough for Mimir
+		err = c.useCore(s, config)
+		return c, alertconfig.InFile(s.AlertsFile, err)
+	}
+	if err := c.changeAlerts(config, s); err != nil {
+		return c, alertconfig.InFile(s.AlertsFile, err)
 	}
 	if err := c.useNames(s.Names()); err != nil {
 		return c, err
@@ -97,24 +99,25 @@ func (c *Content) splitGroups() error {
 	return err
 }
 
-// changeAlerts sets c.Rules to the shipped rules with the changes in text, which is the content of s.AlertsFile. The file may also name
-// alerts that only a pager has, so that one file serves both.
-func (c *Content) changeAlerts(text []byte, s Settings) error {
+// parseAlerts reads the user's file, and gives its own rules the names of the bundle.
+func parseAlerts(text []byte, names rulegen.Names) (alertconfig.Config, error) {
 	config, err := alertconfig.Parse(text)
-	if err != nil {
-		return err
-	}
-	names := s.Names()
-	if !names.IsDefault() {
-		exported := install.ExportedNames()
-		config = config.RenameInOwnRules(func(expr string) string {
-			return names.OwnQuery(expr, func(metric string) bool { return slices.Contains(exported, metric) })
-		})
+	if err != nil || names.IsDefault() {
+		return config, err
 	}
 
+	exported := install.ExportedNames()
+	return config.RenameInOwnRules(func(expr string) string {
+		return names.OwnQuery(expr, func(metric string) bool { return slices.Contains(exported, metric) })
+	}), nil
+}
+
+// changeAlerts sets c.Rules to the full set with the changes of s.AlertsFile. The file may also name alerts that only a pager has, so that
+// one file serves both.
+func (c *Content) changeAlerts(config alertconfig.Config, s Settings) (err error) {
 	// Apply gets the pager's rules only so that it accepts the names of their alerts. The bundle does not contain them.
 	const pagerFile = "pager.yaml"
-	if c.Rules, err = config.Apply(names, map[string][]byte{pagerFile: install.PagerRules()}); err != nil {
+	if c.Rules, err = config.Apply(s.Names(), map[string][]byte{pagerFile: install.PagerRules()}); err != nil {
 		return err
 	}
 	delete(c.Rules, pagerFile)
@@ -125,16 +128,20 @@ func (c *Content) changeAlerts(text []byte, s Settings) error {
 		return err
 	}
 
-	header := []byte("# Written by `quorate bundle write`. Make your changes in a file for its flag --alerts.\n")
-	if s.AlertsFile != "" {
-		header = fmt.Appendf(nil, "# Written by `quorate bundle write`. Make your changes in %q.\n", s.AlertsFile)
-	}
 	for name, rules := range c.Rules {
-		c.Rules[name] = bytes.Replace(rules, []byte(alertconfig.Header), header, 1)
+		c.Rules[name] = bytes.Replace(rules, []byte(alertconfig.Header), s.headerOfChangedRules(), 1)
 	}
 	c.Changes = config.Summary()
 	c.Warnings, err = ownRuleWarnings(config, s)
 	return err
+}
+
+// headerOfChangedRules returns the first line of a rule file that the user's file can change.
+func (s Settings) headerOfChangedRules() []byte {
+	if s.AlertsFile == "" {
+		return []byte("# Written by `quorate bundle write`. Make your changes in a file for its flag --alerts.\n")
+	}
+	return fmt.Appendf(nil, "# Written by `quorate bundle write`. Make your changes in %q.\n", s.AlertsFile)
 }
 
 // ownRuleWarnings returns a warning for each unknown metric that the user's rules read, if its name begins with quorate: or quorate_. Other

@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/alertconfig"
 )
 
 // A RuleSet names the alert rules of a bundle. The empty one means FullRules.
@@ -28,19 +30,15 @@ const (
 
 func (s Settings) validateRules() error {
 	switch s.Rules {
-	case "", FullRules:
-		return nil
-	case CoreRules:
-		if s.AlertsFile != "" {
-			return fmt.Errorf("the changes in %s apply only to the full set of rules: use --rules full, or add --alerts= for the unchanged core", s.AlertsFile)
-		}
+	case "", FullRules, CoreRules:
 		return nil
 	}
 	return fmt.Errorf("%.40q is no set of rules: use --rules core or --rules full", s.Rules)
 }
 
-// useCore adds the core alerts to c, with the names, labels and links of s. It edits their text, so that comments and layout stay.
-func (c *Content) useCore(s Settings) error {
+// useCore adds the core alerts to c, with the names, labels and links of s, and the waits, labels and rules of config. It edits their
+// text, so that comments and layout stay.
+func (c *Content) useCore(s Settings, config alertconfig.Config) error {
 	text, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
 	if err != nil {
 		return err
@@ -59,13 +57,16 @@ func (c *Content) useCore(s Settings) error {
 	next := 1
 	for _, g := range groups {
 		for _, r := range g.Rules {
-			if sections[next], err = s.adaptCoreAlert(sections[next], r); err != nil {
+			if sections[next], err = s.adaptCoreAlert(sections[next], r, config); err != nil {
 				return fmt.Errorf("alert %s: %w", r.Alert, err)
 			}
 			next++
 		}
 	}
 	c.Rules = map[string][]byte{alerts.CoreFile: []byte(coreHeader + strings.Join(sections, alertKey))}
+	if err := c.addOwnRulesToCore(s, config); err != nil {
+		return err
+	}
 	if err := c.useNames(s.Names()); err != nil {
 		return err
 	}
@@ -82,9 +83,32 @@ func (c *Content) useCore(s Settings) error {
 	return nil
 }
 
+// addOwnRulesToCore checks the user's file, and adds its own rules. The exporters apply the rest of it.
+func (c *Content) addOwnRulesToCore(s Settings, config alertconfig.Config) error {
+	forExporters, err := config.Settings()
+	if err != nil {
+		return err
+	}
+	c.Changes = config.Summary()
+	if c.Warnings, err = ownRuleWarnings(config, s); err != nil {
+		return err
+	}
+	if forExporters.Entries() != nil && s.AlertsFile != alertconfig.Path {
+		c.Warnings = append(c.Warnings, "the exporters apply enabled, threshold, overrides, except and spareNodes to the core: give them "+
+			s.AlertsFile+" too, with `quorate serve --alerts`, or as "+alertconfig.Path)
+	}
+	if !config.HasOwnRules() {
+		return nil
+	}
+
+	own, err := config.OwnFile()
+	c.Rules[alertconfig.OwnFile] = bytes.Replace(own, []byte(alertconfig.Header), s.headerOfChangedRules(), 1)
+	return err
+}
+
 // adaptCoreAlert returns the text of the alert r for a bundle. It reads only the bundle's jobs, names its cluster in the summary, and has
-// the labels that the user has chosen.
-func (s Settings) adaptCoreAlert(text string, r alerts.Rule) (string, error) {
+// the wait and the labels that the user has chosen.
+func (s Settings) adaptCoreAlert(text string, r alerts.Rule, config alertconfig.Config) (string, error) {
 	for line := range strings.Lines(r.Expr) {
 		text = strings.Replace(text, line, s.Names().Query(line), 1)
 	}
@@ -94,7 +118,13 @@ func (s Settings) adaptCoreAlert(text string, r alerts.Rule) (string, error) {
 	const afterSummary = "\n          description:" // a summary can have several lines
 	text = strings.Replace(text, afterSummary, "{{ with $labels.cluster }} ({{ . }}){{ end }}"+afterSummary, 1)
 
+	wait, ownLabels := config.RuleChanges(r.Alert)
+	if wait != "" {
+		text = strings.Replace(text, "\n        for: "+r.For+"\n", "\n        for: "+wait+"\n", 1)
+	}
+
 	shipped := maps.Clone(r.Labels)
+	maps.Copy(r.Labels, ownLabels)
 	s.completeAlert(&r)
 	if maps.Equal(r.Labels, shipped) {
 		return text, nil

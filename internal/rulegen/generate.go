@@ -23,9 +23,16 @@ type Settings struct {
 
 // A Change applies to all rules with the same alert name.
 type Change struct {
-	Off       bool     // omit the alert; UnusedRecords finds the recording rules that only it has read
-	For       string   // a duration of Prometheus; "" for the shipped one
-	Threshold *float64 // in the unit of Threshold.Meaning
+	Off       bool       // omit the alert; UnusedRecords finds the recording rules that only it has read
+	For       string     // a duration of Prometheus; "" for the shipped one
+	Threshold *float64   // in the unit of Threshold.Meaning
+	Overrides []Override // the first one that matches counts
+}
+
+// An Override is the threshold of some series.
+type Override struct {
+	Matcher   string // what follows "and" to select them, such as: on (node) QUERY
+	Threshold float64
 }
 
 // Header is the first line of each generated file.
