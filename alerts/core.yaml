@@ -2,7 +2,11 @@
 # - for an API token: https://github.com/quorate/quorate/blob/main/docs/01-token.md
 # - for the package:  https://github.com/quorate/quorate/blob/main/docs/04-prometheus.md
 #
-# You can change "for", a threshold such as 0.9, and the texts. You can also add labels, and delete a whole alert. Keep:
+# You need not edit this file. Thresholds, exceptions and spare nodes belong in the exporter's alerts.yaml, which no upgrade replaces:
+# https://github.com/quorate/quorate/blob/main/docs/guides/change-alerts.md
+# The exporter applies that file to quorate_alert_value, and exports each object's limit as quorate_alert_limit.
+#
+# You can change "for" and the texts. You can also add labels, and delete a whole alert. Keep:
 # - the names and the labels of the alerts, especially subject. The dashboards and core-inhibit-rules.yml find an alert by them.
 # - "First step: " in each description. By these words, Quorate's templates for Alertmanager recognise its alerts.
 # - "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
@@ -37,7 +41,7 @@ groups:
 
       # The vote of a node or of the quorum device is missing, and one more failure can end the quorum.
       - alert: ClusterQuorumAtRisk
-        expr: last_over_time(max by (cluster) (quorate_quorum_at_risk)[35m:15s]) == 1
+        expr: last_over_time(max by (cluster) (quorate_alert_value{alert="ClusterQuorumAtRisk"})[35m:15s]) == 1
         for: 15m
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -51,8 +55,8 @@ groups:
       # The vote has been missing for 5 of the last 10 minutes.
       - alert: CorosyncQdeviceLost
         expr: |
-          count_over_time(group by (cluster) (quorate_qdevice_lost == 1)[10m:15s]) > 18
-          and on (cluster) max_over_time(quorate_qdevice_lost[90s]) == 1
+          count_over_time(group by (cluster) (quorate_alert_value{alert="CorosyncQdeviceLost"})[10m:15s]) > 18
+          and on (cluster) max_over_time(quorate_alert_value{alert="CorosyncQdeviceLost"}[90s])
         for: 30s
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -98,7 +102,7 @@ groups:
       # A node that was just shut down does not count, because a quick reboot has that state at both ends.
       - alert: NodeClusterServiceDown
         expr: |
-          count_over_time((max by (cluster, node) (quorate_node_pmxcfs_down) == 1)[110s:15s]) > 2
+          count_over_time(group by (cluster, node) (quorate_alert_value{alert="NodeClusterServiceDown"})[110s:15s]) > 2
           unless on (cluster, node) last_over_time(quorate_node_failed[2m]) == 0
         for: 0s
         keep_firing_for: 1m
@@ -112,7 +116,9 @@ groups:
 
       # A node left the cluster in an orderly way, as in a shutdown or a reboot, and has not joined again.
       - alert: NodeNotBack
-        expr: last_over_time(max by (cluster, node) (quorate_node_failed unless on (cluster, instance) pve_cluster_quorum == 0)[80s:15s]) == 0
+        expr: |
+          last_over_time(max by (cluster, node) (
+            quorate_alert_value{alert="NodeNotBack"} unless on (cluster, instance) pve_cluster_quorum == 0)[80s:15s]) == 0
         for: 15m
         keep_firing_for: 1m
         labels: {severity: warning, subject: quorum}
@@ -127,7 +133,7 @@ groups:
       # A node has booted in the last hour, and its journal or its tasks show no shutdown. A quick boot ends before NodeDown fires.
       # The label boot makes each boot an alert of its own. The value is an uptime, so that a step of a clock does not change it.
       - alert: NodeRebootedUnexpectedly
-        expr: max by (cluster, node, reason, boot) (last_over_time(quorate_unexpected_boot_uptime_seconds[1h])) < 3600
+        expr: max by (cluster, node, reason, boot) (last_over_time(quorate_alert_value{alert="NodeRebootedUnexpectedly"}[1h])) < 3600
         for: 0s
         labels: {severity: warning, subject: boot}
         annotations:
@@ -142,7 +148,7 @@ groups:
       - alert: CorosyncLinkDown
         expr: |
           count_over_time(group by (cluster, link) (
-            corosync_link_connected == 0 and on (cluster, instance, peer) corosync_link_connected == 1)[140s:15s]) > 4
+            quorate_alert_value{alert="CorosyncLinkDown"} and on (cluster, instance, peer) corosync_link_connected == 1)[140s:15s]) > 4
         for: 0s
         labels: {severity: warning, subject: links}
         annotations:
@@ -159,7 +165,7 @@ groups:
       # A monitor is not in the quorum of Ceph's monitors. The alert also ends if the monitor was removed.
       - alert: CephMonDown
         expr: |
-          last_over_time(min by (cluster, ceph_daemon) (min_over_time(ceph_mon_quorum_status[80s]) and on (job) quorate_source_up)[35m:15s]) == 0
+          last_over_time(min by (cluster, ceph_daemon) (min_over_time(quorate_alert_value{alert="CephMonDown"}[80s]))[35m:15s]) == 0
           and on (cluster, ceph_daemon)
             (ceph_mon_quorum_status or last_over_time(ceph_mon_quorum_status[35m]) unless on (cluster, job) ceph_mon_quorum_status)
         for: 15m
@@ -172,12 +178,12 @@ groups:
             First step: If its node is up, run there: `systemctl reset-failed {{ $unit }}; systemctl start {{ $unit }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
-      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. While its node may reboot, quorate_osd_down is 2,
+      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. While its node may reboot, the value is 2,
       # and "< 2" keeps the previous state. So a reboot can take 15 minutes.
       - alert: CephOSDDown
         expr: |
-          last_over_time((max by (cluster, ceph_daemon, hostname) (label_replace(
-            quorate_osd_down > 0 or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
+          last_over_time((max by (cluster, ceph_daemon, hostname) (label_replace(quorate_alert_value{alert="CephOSDDown"} > 0
+            or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
             "hostname", "$1", "osd_host", "(.*)")) < 2)[35m:15s]) > 0
         for: 270s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
@@ -194,7 +200,8 @@ groups:
       # An OSD of a host went down three times, and was never up for 15 minutes in between. A reboot of its node does not count.
       - alert: CephOSDFlapping
         expr: |
-          last_over_time(max by (cluster, hostname) (label_replace(quorate_osd_flapping, "hostname", "$1", "osd_host", "(.*)"))[35m:15s]) > 0
+          last_over_time(max by (cluster, hostname) (
+            label_replace(quorate_alert_value{alert="CephOSDFlapping"}, "hostname", "$1", "osd_host", "(.*)"))[35m:15s]) > 0
         for: 0s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
         annotations:
@@ -210,7 +217,7 @@ groups:
       # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them.
       # The exporter leaves out those that peer one after another, as in a split or a merge.
       - alert: CephPGsInactive
-        expr: count_over_time(group by (cluster) (quorate_ceph_pgs_unavailable > 0)[140s:15s]) > 4
+        expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephPGsInactive"})[140s:15s]) > 4
         for: 0s
         keep_firing_for: 1m
         labels: {severity: critical, subject: ceph}
@@ -224,9 +231,7 @@ groups:
 
       # Some PGs lack a copy of their data. Ceph calls them degraded, or only undersized if they are empty.
       - alert: CephPGsDegraded
-        expr: |
-          last_over_time(sum by (cluster) (max by (cluster, pool_id) (
-            (ceph_pg_degraded > ceph_pg_undersized or ceph_pg_undersized) and on (job) quorate_source_up))[35m:15s]) > 0
+        expr: last_over_time(sum by (cluster) (max by (cluster, pool_id) (quorate_alert_value{alert="CephPGsDegraded"}))[35m:15s]) > 0
         for: 20m
         keep_firing_for: 1m
         labels: {severity: warning, subject: ceph}
@@ -240,9 +245,7 @@ groups:
 
       # An OSD is above one of Ceph's limits for used space. By default, the lowest one is 85 %.
       - alert: CephOSDNearFull
-        expr: |
-          last_over_time(group by (cluster) (
-            ceph_health_detail{name=~"OSD_NEARFULL|OSD_BACKFILLFULL|OSD_FULL"} == 1 and on (job) quorate_source_up)[80s:15s])
+        expr: last_over_time(group by (cluster) (quorate_alert_value{alert="CephOSDNearFull"})[80s:15s])
         for: 5m
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -254,7 +257,7 @@ groups:
 
       # For a minute, a pool refuses writes, because it has reached its quota or an OSD is full. Ceph calls that only a warning.
       - alert: CephPoolFull
-        expr: count_over_time(group by (cluster) (quorate_ceph_check_raised{name="POOL_FULL"})[140s:15s]) > 4
+        expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephPoolFull"})[140s:15s]) > 4
         for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
@@ -267,7 +270,7 @@ groups:
 
       # No OSD that is up has the newest version of some objects. Ceph finds them again when a restarted OSD is back.
       - alert: CephObjectsUnfound
-        expr: last_over_time(group by (cluster) (quorate_ceph_check_raised{name="OBJECT_UNFOUND"})[80s:15s])
+        expr: last_over_time(group by (cluster) (quorate_alert_value{alert="CephObjectsUnfound"})[80s:15s])
         for: 5m
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -279,7 +282,7 @@ groups:
 
       # Without a manager, nothing reports inactive PGs. Many clusters have only one, so the wait is longer than the reboot of its node.
       - alert: CephNoActiveMgr
-        expr: last_over_time(group by (cluster) (quorate_ceph_check_raised{name="MGR_DOWN"})[2m:15s])
+        expr: last_over_time(group by (cluster) (quorate_alert_value{alert="CephNoActiveMgr"})[2m:15s])
         for: 15m
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -292,7 +295,7 @@ groups:
       # A health check of Ceph reports an error, such as OSD_FULL, for a minute, and is not muted. Insecure keys do not count,
       # and a failed module of the manager is only a warning.
       - alert: CephHealthError
-        expr: count_over_time(group by (cluster, name) (quorate_ceph_check_raised{level="error", name!~"AUTH_INSECURE_.+"})[140s:15s]) > 4
+        expr: count_over_time(group by (cluster, name) (quorate_alert_value{alert="CephHealthError", name!~"AUTH_INSECURE_.+"})[140s:15s]) > 4
         for: 0s
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -306,7 +309,7 @@ groups:
       - alert: CephHealthWarning
         expr: |
           last_over_time(group by (cluster, name) (
-            quorate_ceph_check_raised{level="warning", name!~"(MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND"}
+            quorate_alert_value{alert="CephHealthWarning", name!~"(MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND"}
           )[80s:15s])
         for: 15m
         labels: {severity: warning, subject: ceph}
@@ -323,7 +326,7 @@ groups:
       # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
       # That time begins again when a node joins or leaves, so the end is delayed.
       - alert: HAManagerDead
-        expr: max by (cluster) (last_over_time(quorate_ha_condition_seconds{condition=~"manager|no_master"}[90s]) >= 150)
+        expr: max by (cluster) (last_over_time(quorate_alert_value{alert="HAManagerDead"}[90s]) >= 150)
         for: 30s
         keep_firing_for: 4m
         labels: {severity: critical, subject: ha}
@@ -338,8 +341,9 @@ groups:
       # A failover normally takes 2 to 3 minutes. The alert ends only when the state of HA is known, and the guest has no condition of HA at all.
       - alert: HAFailoverFailed
         expr: |
-          last_over_time(max by (cluster, id, node) (quorate_ha_failover_failed
-            or 0 * last_over_time(quorate_ha_failover_failed[35m]) and on (cluster) quorate_ha_condition_seconds{condition="manager"}
+          last_over_time(max by (cluster, node, id, name, tags, resource_pool) (quorate_alert_value{alert="HAFailoverFailed"}
+            or 0 * last_over_time(quorate_alert_value{alert="HAFailoverFailed"}[35m])
+              and on (cluster) quorate_ha_condition_seconds{condition="manager"}
               unless on (cluster, id) quorate_ha_condition_seconds{id!=""} > 0)[35m:15s]) > 0
         for: 30s
         labels: {severity: critical, subject: ha}
@@ -368,9 +372,10 @@ groups:
       # A guest in a failover is excused too, because HAFailoverFailed reports it.
       - alert: GuestDown
         expr: |
-          last_over_time(max by (cluster, id, name) (
-            (quorate_guest_down or on (cluster, id) last_over_time(quorate_guest_down[90s])) unless on (cluster, id) quorate_guest_excused
-            or 0 * last_over_time(quorate_guest_down[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
+          last_over_time(max by (cluster, id, name, tags, resource_pool) (
+            (quorate_alert_value{alert="GuestDown"} or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestDown"}[90s]))
+              unless on (cluster, id) quorate_guest_excused
+            or 0 * last_over_time(quorate_alert_value{alert="GuestDown"}[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
         for: 150s
         keep_firing_for: 1m
         labels: {severity: critical, subject: guests}
@@ -401,7 +406,7 @@ groups:
       # The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
       # The subject is "backups", as for all storage alerts.
       - alert: GuestStorageLost
-        expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_guest_affected_info{effect="storage"})[320s:15s]) > 12)
+        expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_alert_value{alert="GuestStorageLost"})[320s:15s]) > 12)
         for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: backups}
@@ -435,9 +440,8 @@ groups:
       # The subject is "migration", as for all alerts from QEMU.
       - alert: VMStoppedByError
         expr: |
-          count_over_time(group by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended|debug"} or qemu_vm_silent_seconds > 600
-            or label_replace(quorate_guest_status{status=~"io-error|internal-error|guest-panicked|watchdog"}, "vmid", "$1", "id", "qemu/(.+)")
-          )[110s:15s]) > 2
+          count_over_time(group by (cluster, vmid, status, id, name, tags, resource_pool) (
+            quorate_alert_value{alert="VMStoppedByError"})[110s:15s]) > 2
         for: 0s
         keep_firing_for: 1m
         labels: {severity: critical, subject: migration}
@@ -453,10 +457,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # A VM is still paused 30 s after its migration. A VM that was already paused before a migration is left out for a week.
-      # The second metric is from an exporter with only a token, which counts from the end of the task.
+      # An exporter with only a token counts from the end of the task.
       - alert: VMPausedAfterMigration
         expr: |
-          max by (cluster, vmid) (qemu_paused_after_migration_seconds > 30 or quorate_migration_paused_seconds > 30)
+          max by (cluster, vmid, id, name, tags, resource_pool) (quorate_alert_value{alert="VMPausedAfterMigration"} > 30)
             unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[1w])
         for: 0s
         keep_firing_for: 2m
@@ -478,8 +482,9 @@ groups:
       # last 4 minutes, and also in the last one. That has held for 30 s. Proxmox VE can force its end with a long pause after 4.5 minutes.
       - alert: MigrationNotConverging
         expr: |
-          count_over_time(group by (cluster, vmid) (quorate_vm_converging and last_over_time(quorate_vm_converging[1m] offset 150s)
-            and avg_over_time(quorate_vm_converging[4m]) < 0.6 and min_over_time(quorate_vm_converging[1m]) == 0)[110s:15s]) > 2
+          count_over_time(group by (cluster, vmid, id, name, tags, resource_pool) (quorate_alert_value{alert="MigrationNotConverging"}
+            and on (cluster, instance, vmid) (last_over_time(quorate_vm_converging[1m] offset 150s)
+              and avg_over_time(quorate_vm_converging[4m]) < 0.6 and min_over_time(quorate_vm_converging[1m]) == 0))[110s:15s]) > 2
         for: 0s
         labels: {severity: warning, subject: migration}
         annotations:
@@ -497,8 +502,8 @@ groups:
       # The migration of a guest, with or without HA, has failed in the last 10 minutes. One that a user has stopped does not count.
       - alert: HAMigrationFailed
         expr: |
-          group by (cluster, node, id, target) (quorate_guest_migration_failed_target_info)
-          or on (cluster, node, id) group by (cluster, node, id) (quorate_guest_migration_failed_timestamp_seconds)
+          group by (cluster, node, target, id, name, tags, resource_pool) (quorate_alert_value{alert="HAMigrationFailed", target!=""})
+          or on (cluster, node, id) group by (cluster, node, id, name, tags, resource_pool) (quorate_alert_value{alert="HAMigrationFailed"})
         for: 0s
         keep_firing_for: 90s
         labels: {severity: warning, subject: migration}
@@ -513,12 +518,13 @@ groups:
             First step: Open the failed task of the node in the web interface. The last lines of its log show the reason.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
-      # A live migration of the last 10 minutes has paused a running VM for more than 5 s. Up to about 1 s is normal.
+      # A live migration of the last 10 minutes has paused a running VM for too long. Up to about 1 s is normal.
       # A token shows only the downtime in the task log, which is the first part of the pause.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid) (last_over_time(quorate_vm_pause_seconds[90s])) > 5
-            unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
+          max by (cluster, vmid, id, name, tags, resource_pool) (
+            last_over_time(quorate_alert_value{alert="MigrationLongPause"}[90s]) > last_over_time(quorate_alert_limit{alert="MigrationLongPause"}[90s]))
+          unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s
         labels: {severity: warning, subject: migration}
         annotations:
@@ -543,8 +549,8 @@ groups:
       # A shared storage has no node, so it fires only one alert. The root file system of a node is the storage "/".
       - alert: StorageNearFull
         expr: |
-          last_over_time(max by (cluster, node, storage) (
-            label_replace(quorate_storage_used_ratio > 0.9, "node", "$1", "storage_node", "(.*)"))[80s:15s])
+          last_over_time(max by (cluster, node, storage) (label_replace(
+            quorate_alert_value{alert="StorageNearFull"} > quorate_alert_limit{alert="StorageNearFull"}, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 15m
         keep_firing_for: 1m
         labels: {severity: warning, subject: backups}
@@ -566,8 +572,8 @@ groups:
       # A storage for the disks of guests, or a root file system, has almost no free space.
       - alert: StorageFull
         expr: |
-          last_over_time(max by (cluster, node, storage) (
-            label_replace(quorate_storage_used_ratio{holds="guests"} > 0.98, "node", "$1", "storage_node", "(.*)"))[80s:15s])
+          last_over_time(max by (cluster, node, storage) (label_replace(
+            quorate_alert_value{alert="StorageFull"} > quorate_alert_limit{alert="StorageFull"}, "node", "$1", "storage_node", "(.*)"))[80s:15s])
         for: 5m
         keep_firing_for: 1m
         labels: {severity: critical, subject: backups}
@@ -589,7 +595,7 @@ groups:
       # The root disk of a running container has almost no space that it can use. On ext4, that is so from 93 %.
       # A full disk often has a little for a moment, so the end is delayed.
       - alert: ContainerDiskFull
-        expr: last_over_time(max by (cluster, node, id, name) (quorate_container_disk_full_ratio)[80s:15s])
+        expr: last_over_time(max by (cluster, node, id, name, tags, resource_pool) (quorate_alert_value{alert="ContainerDiskFull"})[80s:15s])
         for: 5m
         keep_firing_for: 5m
         labels: {severity: critical, subject: guests}
@@ -603,7 +609,9 @@ groups:
 
       # A ZFS pool is suspended, faulted or unavailable. With only a token, this and the next one are read every few minutes.
       - alert: ZFSPoolUnavailable
-        expr: max by (cluster, node, pool) (max_over_time(quorate_zfs_pool_fault[90s]) or last_over_time(quorate_zfs_pool_fault[35m])) > 1
+        expr: |
+          max by (cluster, node, pool) (
+            max_over_time(quorate_alert_value{alert="ZFSPoolUnavailable"}[90s]) or last_over_time(quorate_alert_value{alert="ZFSPoolUnavailable"}[35m])) > 1
         for: 2m
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -617,7 +625,7 @@ groups:
       - alert: ThinPoolMetadataFull
         expr: |
           max by (cluster, node, pool) (
-            last_over_time(quorate_thin_pool_metadata_ratio[35m]) > 0.95 or last_over_time(quorate_thin_pool_failed[35m]) == 1)
+            last_over_time(quorate_alert_value{alert="ThinPoolMetadataFull"}[35m]) > last_over_time(quorate_alert_limit{alert="ThinPoolMetadataFull"}[35m]))
         for: 2m
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -632,7 +640,7 @@ groups:
 
       # A storage is not available on a node that is online. The wait is longer than the reboot of a file server or a backup server.
       - alert: StorageUnavailable
-        expr: sum by (cluster, storage) (max_over_time(quorate_storage_unavailable[90s])) > 0
+        expr: sum by (cluster, storage) (max_over_time(quorate_alert_value{alert="StorageUnavailable"}[90s])) > 0
         for: 15m
         labels: {severity: warning, subject: backups}
         annotations:
@@ -655,7 +663,7 @@ groups:
 
       # A backup task of a node has failed, and its guests have not been saved since.
       - alert: BackupFailed
-        expr: max by (cluster, node) (quorate_node_backup_failed) == 1
+        expr: max by (cluster, node) (quorate_alert_value{alert="BackupFailed"}) == 1
         for: 0s
         keep_firing_for: 2m
         labels: {severity: warning, subject: backups}
@@ -676,7 +684,7 @@ groups:
 
       # A backup job was due twice since it last saved a running guest, and the first of these runs is at least a day ago.
       - alert: GuestBackupOld
-        expr: last_over_time(max by (cluster, id, storage) (quorate_guest_backup_overdue)[20m:15s]) == 1
+        expr: last_over_time(max by (cluster, storage, id, name, tags, resource_pool) (quorate_alert_value{alert="GuestBackupOld"})[20m:15s]) == 1
         for: 30m
         labels: {severity: warning, subject: backups}
         annotations:
@@ -693,7 +701,7 @@ groups:
       # An enabled replication job has failed twice in a row, or is more than an hour behind its schedule.
       # Proxmox VE tries again after 5, 10 and 15 minutes.
       - alert: ReplicationFailed
-        expr: last_over_time(max by (cluster, id) (quorate_replication_failed)[20m:15s]) == 1
+        expr: last_over_time(max by (cluster, id, name, tags, resource_pool) (quorate_alert_value{alert="ReplicationFailed"})[20m:15s]) == 1
         for: 30m
         labels: {severity: warning, subject: backups}
         annotations:
@@ -714,7 +722,9 @@ groups:
     rules:
       # The cache of ZFS does not count. The delay of the end keeps a value near the threshold from sending one message after another.
       - alert: NodeMemoryLow
-        expr: max by (cluster, node) (max_over_time(quorate_node_memory_used_ratio[90s])) > 0.9
+        expr: |
+          max by (cluster, node) (
+            max_over_time(quorate_alert_value{alert="NodeMemoryLow"}[90s]) > last_over_time(quorate_alert_limit{alert="NodeMemoryLow"}[90s]))
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: hardware}
@@ -727,7 +737,9 @@ groups:
 
       # The file cache does not count. The exporter leaves out containers below 0.5, also for the next alert.
       - alert: ContainerMemoryLow
-        expr: max by (cluster, node, id, name) (max_over_time(quorate_container_memory_used_ratio[90s])) > 0.95
+        expr: |
+          max by (cluster, node, id, name, tags, resource_pool) (
+            max_over_time(quorate_alert_value{alert="ContainerMemoryLow"}[90s]) > last_over_time(quorate_alert_limit{alert="ContainerMemoryLow"}[90s]))
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: guests}
@@ -741,7 +753,9 @@ groups:
 
       # Proxmox VE reports only the root disk of a container, and no file system of a VM.
       - alert: ContainerDiskNearFull
-        expr: max by (cluster, node, id, name) (max_over_time(quorate_container_disk_used_ratio[90s])) > 0.9
+        expr: |
+          max by (cluster, node, id, name, tags, resource_pool) (
+            max_over_time(quorate_alert_value{alert="ContainerDiskNearFull"}[90s]) > last_over_time(quorate_alert_limit{alert="ContainerDiskNearFull"}[90s]))
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: guests}
@@ -755,7 +769,9 @@ groups:
 
       # A pool without a storage in Proxmox VE, such as one for Kubernetes. StorageNearFull names the others.
       - alert: CephPoolNearFull
-        expr: max by (cluster, pool) (max_over_time(quorate_ceph_pool_used_ratio[90s])) > 0.85
+        expr: |
+          max by (cluster, pool) (
+            max_over_time(quorate_alert_value{alert="CephPoolNearFull"}[90s]) > last_over_time(quorate_alert_limit{alert="CephPoolNearFull"}[90s]))
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: ceph}
@@ -768,7 +784,7 @@ groups:
 
       # A node is online, but its HA agent writes no status. A restarted exporter counts from 0 again, so the end is delayed.
       - alert: HALRMDead
-        expr: max by (cluster, node) (last_over_time(quorate_ha_condition_seconds{condition="agent"}[90s])) >= 120
+        expr: max by (cluster, node) (last_over_time(quorate_alert_value{alert="HALRMDead"}[90s])) >= 120
         for: 1m
         keep_firing_for: 4m
         labels: {severity: warning, subject: ha}
@@ -802,7 +818,9 @@ groups:
 
       # The certificate of a node's web interface expires within two weeks. One that Proxmox VE is about to renew does not count.
       - alert: NodeCertificateExpires
-        expr: min by (cluster, node) (last_over_time(quorate_node_certificate_expiry_timestamp_seconds[90s])) - time() < 14 * 86400
+        expr: |
+          min by (cluster, node) (last_over_time(quorate_alert_value{alert="NodeCertificateExpires"}[90s]) - time()
+            < last_over_time(quorate_alert_limit{alert="NodeCertificateExpires"}[90s]))
         for: 15m
         keep_firing_for: 30m
         labels: {severity: warning, subject: exporter}
@@ -824,7 +842,9 @@ groups:
       # The alert of a pool or disk that was removed ends after the time in [brackets].
       # A ZFS pool is not online. The value is 2 if it is suspended, faulted or unavailable.
       - alert: ZFSPoolDegraded
-        expr: max by (cluster, node, pool) (max_over_time(quorate_zfs_pool_fault[90s]) or last_over_time(quorate_zfs_pool_fault[35m])) > 0
+        expr: |
+          max by (cluster, node, pool) (
+            max_over_time(quorate_alert_value{alert="ZFSPoolDegraded"}[90s]) or last_over_time(quorate_alert_value{alert="ZFSPoolDegraded"}[35m])) > 0
         for: 5m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -837,7 +857,9 @@ groups:
 
       # The usage of a storage does not show the metadata. The snapshot of a backup needs some for a while.
       - alert: ThinPoolMetadataNearFull
-        expr: max by (cluster, node, pool) (last_over_time(quorate_thin_pool_metadata_ratio[35m])) > 0.8
+        expr: |
+          max by (cluster, node, pool) (
+            last_over_time(quorate_alert_value{alert="ThinPoolMetadataNearFull"}[35m]) > last_over_time(quorate_alert_limit{alert="ThinPoolMetadataNearFull"}[35m]))
         for: 30m
         keep_firing_for: 30m
         labels: {severity: warning, subject: hardware}
@@ -852,7 +874,7 @@ groups:
 
       # SMART's verdict. The serial number identifies the disk, because a name such as sda can change at each boot.
       - alert: DiskFailing
-        expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_failing[35m])) == 1
+        expr: max by (cluster, node, model, serial) (last_over_time(quorate_alert_value{alert="DiskFailing"}[35m])) == 1
         for: 10m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -865,7 +887,9 @@ groups:
 
       # An SSD has used most of its rated endurance.
       - alert: DiskWearOut
-        expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[35m])) >= 0.85
+        expr: |
+          max by (cluster, node, model, serial) (
+            last_over_time(quorate_alert_value{alert="DiskWearOut"}[35m]) >= last_over_time(quorate_alert_limit{alert="DiskWearOut"}[35m]))
         for: 15m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -880,7 +904,8 @@ groups:
       - alert: NodeServiceDown
         expr: |
           max by (cluster, node, daemon) (
-            last_over_time(quorate_service_failed{daemon=~"chrony|pve-ha-crm|pve-notify-worker|pvescheduler|watchdog-mux"}[35m])) == 1
+            last_over_time(
+              quorate_alert_value{alert="NodeServiceDown", daemon=~"chrony|pve-ha-crm|pve-notify-worker|pvescheduler|watchdog-mux"}[35m])) == 1
         for: 5m
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -934,8 +959,8 @@ groups:
       - alert: CephMonitorsUnreachable
         expr: |
           last_over_time(max by (cluster) (
-            max_over_time(quorate_source_up{source="ceph"}[40s]) and quorate_source_up)[35m:15s]) == 0
-          or count_over_time((max by (cluster) (quorate_source_up{source="ceph"}) == 0)[3m:15s]) > 7
+            max_over_time(quorate_alert_value{alert="CephMonitorsUnreachable"}[40s]) and quorate_alert_value{alert="CephMonitorsUnreachable"})[35m:15s]) == 0
+          or count_over_time((max by (cluster) (quorate_alert_value{alert="CephMonitorsUnreachable"}) == 0)[3m:15s]) > 7
         for: 1m
         keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
@@ -950,7 +975,8 @@ groups:
       - alert: QuorateDown
         expr: |
           last_over_time(min by (cluster, instance) (min_over_time(up[80s]) and on (cluster, job) quorate_source_up)[35m:15s]) == 0
-          and on (cluster, instance) up
+          and on (cluster, instance) (label_replace(up, "node", "$1", "instance", "([^.:]+).*")
+            unless on (cluster, node) quorate_alert_excused{alert="QuorateDown"})
         for: 15m
         labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
         annotations:
@@ -978,15 +1004,22 @@ groups:
       # That was so for 5 of the last 15 minutes.
       - alert: QuorateSourceDown
         expr: |
-          count_over_time(group by (cluster, source) (quorate_source_up == 0)[15m:15s]) > 18
-          and on (cluster, source) min_over_time(quorate_source_up[80s]) == 0
+          count_over_time(group by (cluster, source) (quorate_alert_value{alert="QuorateSourceDown"})[15m:15s]) > 18
+          and on (cluster, source) last_over_time(quorate_alert_value{alert="QuorateSourceDown"}[80s]) == 0
         for: 30s
         keep_firing_for: 2m
         labels: {severity: warning, subject: exporter}
         annotations:
-          summary: An exporter gets no data from {{ $labels.source }}
+          summary: >-
+            {{ if eq $labels.source "alerts_file" }}The alerts file has a mistake{{ else }}An exporter gets no data from {{ $labels.source }}{{ end }}
           description: >-
             {{ $cluster := or $labels.cluster "" -}}
+            {{ if eq $labels.source "alerts_file" -}}
+            The exporter's alerts file has a mistake
+            {{- with printf "quorate_alerts_file_mistake_line{cluster=%q} > 0" $cluster | query }} in line {{ . | first | value }}{{ end }},
+            so the last good one stays in effect.
+            First step: Open the exporter's status page or its log, which say what is wrong, and correct the file.
+            {{- else -}}
             {{ $failed := printf "quorate_source_node_failed{cluster=%q, source=%q}" $cluster $labels.source -}}
             {{ $down := printf "quorate_source_up{cluster=%q, source=%q} == 0" $cluster $labels.source -}}
             {{ $nodes := printf "group by (node) (%s or quorate_node_info{cluster=%q} and on (job, instance) %s)" $failed $cluster $down -}}
@@ -994,12 +1027,13 @@ groups:
             {{- range $i, $n := query $nodes | sortByLabel "node" }}{{ if $i }},{{ else }} of{{ end }} {{ $n.Labels.node }}{{ end }},
             so alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the exporter.
             First step: Run `quorate check` as root on the exporter's machine, or read the exporter's log.
+            {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
       # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
       # A node that shuts down does not count.
       - alert: NodeStatusUnknown
-        expr: max by (cluster, node) (last_over_time(quorate_node_status_unknown[90s])) == 1
+        expr: max by (cluster, node) (last_over_time(quorate_alert_value{alert="NodeStatusUnknown"}[90s])) == 1
         for: 2m
         labels: {severity: warning, subject: exporter}
         annotations:
@@ -1021,7 +1055,9 @@ groups:
 
       # The API token of the exporter expires within a week.
       - alert: QuorateTokenExpires
-        expr: min by (cluster) (last_over_time(quorate_pve_token_expiry_timestamp_seconds[3m])) - time() < 7 * 86400
+        expr: |
+          min by (cluster) (last_over_time(quorate_alert_value{alert="QuorateTokenExpires"}[3m]) - time()
+            < last_over_time(quorate_alert_limit{alert="QuorateTokenExpires"}[3m]))
         for: 0s
         labels: {severity: warning, subject: exporter}
         annotations:
@@ -1035,7 +1071,7 @@ groups:
 
       # The exporter cannot write to its state directory. One with only a token has no label node.
       - alert: QuorateFaultsNotSaved
-        expr: max by (cluster, node) (max_over_time(quorate_faults_unsaved[90s])) == 1
+        expr: max by (cluster, node) (max_over_time(quorate_alert_value{alert="QuorateFaultsNotSaved"}[90s])) == 1
         for: 30m
         labels: {severity: warning, subject: exporter}
         annotations:
@@ -1054,6 +1090,7 @@ groups:
           last_over_time((count by (cluster) (group by (cluster, id) (pve_cluster_info and on (job) quorate_source_up)
             or (pve_cluster_quorum == 1 unless on (cluster, instance) (quorate_source_up{source="corosync"} or pve_cluster_info))) > 1
           or count by (cluster) (pve_cluster_quorum) > max by (cluster) (count by (cluster, instance) (corosync_member_up)))[80s:15s])
+          unless on (cluster) quorate_alert_excused{alert="QuorateClustersMixed"}
         for: 5m
         labels: {severity: warning, subject: exporter}
         annotations:

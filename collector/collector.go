@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
@@ -82,9 +83,12 @@ type Sources struct {
 	NodeTime      func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
 	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
 
-	// These two continue what an earlier exporter has seen. NewExporter replaces nil with an empty one.
+	Normal func() normal.Settings // of the user's alerts file; nil means the defaults
+
+	// These three continue what an earlier exporter has seen. NewExporter replaces nil with an empty one.
 	Open       *faults.Open
 	Selections *watch.Selections
+	Owners     *Owners
 
 	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
 	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)

@@ -26,8 +26,8 @@ var (
 	cephPoolUsed = NewGauge("quorate_ceph_pool_used_ratio",
 		"ceph_pool_percent_used with the name of the pool. Absent for a pool whose storage is in quorate_storage_used_ratio.", "pool")
 	guestsNotBackedUp = NewGauge("quorate_guests_not_backed_up",
-		"Number of running guests that no enabled backup job saves, without those with the tag no-backup. A guest counts if its job is "+
-			"disabled, if it has run for a day, or if it has been without a job for a day. "+
+		"Number of running guests that no enabled backup job saves, without those that the tag no-backup or the alerts file excuses. "+
+			"A guest counts if its job is disabled, if it has run for a day, or if it has been without a job for a day. "+
 			"Absent in place of 0 if the status of a guest without a job is unknown.")
 	guestNotBackedUp = NewGauge("quorate_guest_not_backed_up_info",
 		"1 for each guest that quorate_guests_not_backed_up counts.", "node", "id", "name")
@@ -64,7 +64,7 @@ func (m *Metrics) addHeadroom(state cluster.State) {
 
 // addGuestsNotBackedUp adds the running guests of the whole cluster that no backup job saves.
 func (m *Metrics) addGuestsNotBackedUp(state cluster.State) {
-	guests, isComplete := state.GuestsNotBackedUp()
+	guests, isComplete := state.UnexcusedGuestsNotBackedUp()
 	if isComplete || guests != nil {
 		m.Add(guestsNotBackedUp, float64(len(guests)))
 	}

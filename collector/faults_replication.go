@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -21,6 +22,7 @@ func (s *Scrape) addFailedReplications(m *Metrics, state cluster.State) {
 		nodes = state.NodeNames()
 	}
 
+	maxFailures, _ := state.Normal.Threshold(string(cluster.ReplicationFailed), normal.Object{})
 	byNode := map[string]map[jobKey]watch.Judgement{}
 	for node, jobs := range s.metrics.replications {
 		nodeTime := state.At
@@ -29,7 +31,7 @@ func (s *Scrape) addFailedReplications(m *Metrics, state cluster.State) {
 		}
 
 		byNode[node] = map[jobKey]watch.Judgement{}
-		for id, judgement := range watch.JudgeReplications(jobs, nodes, nodeTime) {
+		for id, judgement := range watch.JudgeReplications(jobs, nodes, nodeTime, maxFailures) {
 			byNode[node][jobKey{id: id}] = judgement
 		}
 	}

@@ -16,8 +16,28 @@ import (
 type decisionLog struct {
 	log *slog.Logger
 
-	mu   sync.Mutex
-	last faults.Decisions
+	mu      sync.Mutex
+	last    faults.Decisions
+	excuses map[string]bool // whether each statement of the alerts file has matched nothing
+}
+
+// reportExcuses logs each new statement of the alerts file, and warns once of one that matches nothing.
+func (l *decisionLog) reportExcuses(state cluster.State) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	current := map[string]bool{}
+	for _, e := range state.ListExcuses() {
+		wasReported, isKnown := l.excuses[e.Text]
+		switch {
+		case e.MatchesNothing && !wasReported:
+			l.log.Warn("an entry of the alerts file matches nothing", "file", state.Normal.Path, "line", e.Line, "entry", e.Text)
+		case !isKnown:
+			l.log.Debug("an entry of the alerts file is in effect", "line", e.Line, "entry", e.Text)
+		}
+		current[e.Text] = wasReported || e.MatchesNothing
+	}
+	l.excuses = current
 }
 
 // report logs what has changed since the last call. It reads the decisions only at the level debug.

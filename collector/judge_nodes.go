@@ -10,7 +10,7 @@ import (
 var (
 	nodeDown = NewGauge("quorate_node_down",
 		"Only for core.yaml; own rules read quorate_node_failed. "+
-			"For a node that is not in the cluster: 0 if it was shut down, else 1 plus the number of guests that are known to have run there. "+
+			"For a node that is not in the cluster: 0 if it was shut down or is in quorate_spare_node_off, else 1 plus the number of guests that are known to have run there. "+
 			"Label departure is failure or shutdown, or empty if this exporter did not see which.", "node", "departure")
 	nodeCorosyncDown = NewGauge("quorate_node_corosync_down",
 		"1 if this node has no quorum because its corosync does not answer. Else absent.", "node")
@@ -58,9 +58,10 @@ func (m *Metrics) addNodesDown(f Facts) {
 		}
 	}
 
+	spares := f.By(spareNodeOff.Name, "node")
 	for node, isOffline := range f.offlineNodes() {
 		if _, isExplained := departed[node]; isOffline && !isExplained {
-			m.Add(nodeDown, 1, node, "")
+			m.Add(nodeDown, 1-spares[node], node, "")
 		}
 	}
 

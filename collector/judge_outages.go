@@ -193,12 +193,13 @@ func (f Facts) knowsGuests() bool {
 }
 
 // hasReadAllNodes reports whether an exporter with only a token has the current tasks and statuses of each node. It has none of an
-// offline node.
+// offline node, and needs none of a spare that is shut down.
 func (f Facts) hasReadAllNodes() bool {
 	nodes := f.By(remoteNodeUp.Name, "node")
 	tasks, silent := f.By(tasksRunning.Name, "node"), f.By(nodeStatusUnknown.Name, "node")
+	spares := f.By(spareNodeOff.Name, "node")
 	for node := range nodes {
-		if _, hasTasks := tasks[node]; !hasTasks || silent[node] == 1 {
+		if _, hasTasks := tasks[node]; spares[node] == 0 && (!hasTasks || silent[node] == 1) {
 			return false
 		}
 	}
@@ -209,9 +210,11 @@ func (f Facts) hasReadAllNodes() bool {
 // token reads it in the background.
 func (f Facts) hasReadStoppedGuests() bool {
 	up, onBoot := f.By(pveUp.Name, "id"), f.By(pveOnBoot.Name, "id")
+	spares := f.By(spareNodeOff.Name, "node")
 	for g := range f.Each(pveGuestInfo.Name) {
 		id := g.Label("id")
-		if _, isRead := onBoot[id]; up[id] != 1 && !isRead && g.Label("template") != "1" {
+		cannotRun := g.Label("template") == "1" || spares[g.Label("node")] == 1
+		if _, isRead := onBoot[id]; up[id] != 1 && !isRead && !cannotRun {
 			return false
 		}
 	}

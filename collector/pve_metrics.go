@@ -36,6 +36,8 @@ var (
 		"Time when the API token of the exporter, or its user, expires. Absent if neither does.")
 	pveGuestInfo = NewGauge(metricname.PVEGuestInfo,
 		"Node, name, type and tags of the guest, as labels.", "id", "node", "name", "type", "template", "tags")
+	guestPool = NewGauge("quorate_guest_resource_pool_info",
+		"1 for each guest in a resource pool.", "id", "resource_pool")
 	guestStatus = NewGauge("quorate_guest_status",
 		"1 for a VM whose status in Proxmox VE is neither running nor stopped, such as paused, prelaunch or io-error.", "id", "node", "status")
 	pveStorageInfo = NewGauge(metricname.PVEStorageInfo,
@@ -115,7 +117,8 @@ var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 func pveClusterFamilies() []*Family {
 	return slices.Concat([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
-		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
+		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestPool, guestStatus,
+		pveStorageInfo, pveStorageShared, pveLockState,
 		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes, sourceNodeFailed, trustedCAExpires,
 	}, pveNumbers.families, logFamilies())
 }
@@ -259,6 +262,9 @@ func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
 	switch {
 	case isGuest(r):
 		m.Add(pveGuestInfo, 1, r.ID, r.Node, string(r.Name), r.Type, flagText(r.Template), string(r.Tags))
+		if r.Pool != "" && !d.haStates { // prometheus-pve-exporter has no such metric
+			m.Add(guestPool, 1, r.ID, string(r.Pool))
+		}
 		if d.allLocks {
 			m.addStates(pveLockState, r.ID, r.Lock, pveLocks)
 		}

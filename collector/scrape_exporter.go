@@ -45,18 +45,19 @@ type Options struct {
 
 // An Exporter runs collectors. It is safe for concurrent use.
 type Exporter struct {
-	opts       Options
-	runners    []*runner
-	sources    Sources
-	droppedLog *source.ChangeLog
-	ceph       atomic.Pointer[seenCeph]           // from the last scrape that included Ceph
-	cephAnswer atomic.Pointer[seenCeph]           // from the last scrape in which Ceph answered
-	failover   atomic.Pointer[pve.Failover]       // from the last scrape that had it, which needs quorum
-	guests     atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
-	ring       atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
-	states     seenStates
-	judge      *Judge
-	decisions  decisionLog
+	opts        Options
+	runners     []*runner
+	sources     Sources
+	droppedLog  *source.ChangeLog
+	ceph        atomic.Pointer[seenCeph]           // from the last scrape that included Ceph
+	cephAnswer  atomic.Pointer[seenCeph]           // from the last scrape in which Ceph answered
+	failover    atomic.Pointer[pve.Failover]       // from the last scrape that had it, which needs quorum
+	guests      atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
+	ring        atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
+	clusterName atomic.Pointer[string]             // from the last scrape that had it
+	states      seenStates
+	judge       *Judge
+	decisions   decisionLog
 
 	replicationFaults, backupFaults *recentFaults
 }
@@ -75,6 +76,9 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	}
 	if src.Selections == nil {
 		src.Selections = &watch.Selections{}
+	}
+	if src.Owners == nil {
+		src.Owners = &Owners{}
 	}
 
 	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewJudge(o.Now())}
@@ -284,12 +288,13 @@ func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 		s.observeFaults(&m, f, state)
 		m.addProcesses(corrected, s.faults.Guests)
 		state = s.withLastSeen(state)
+		withSpares := s.addSpareNodes(&m, f, state)
 		s.addAffectedGuests(&m, state)
 		m.addStorageFaults(state, s.metrics.silent)
 		s.addFailedReplications(&m, state)
 		s.addOverdueBackups(&m, state)
 		m.addHeadroom(state)
-		m.addGuestsNotBackedUp(state)
+		m.addGuestsNotBackedUp(withSpares)
 		e.guests.Store(new(s.faults.Guests))
 	}
 
@@ -416,7 +421,7 @@ var (
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
 	own := []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
-	return append(own, judgedFamilies()...)
+	return slices.Concat(own, judgedFamilies(), []*Family{alertValue, alertLimit, alertExcused, alertsFileMistake})
 }
 
 // addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because

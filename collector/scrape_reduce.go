@@ -110,6 +110,8 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 	families := s.gather(d)
 	facts := NewFacts(families)
 	facts.omitOldStatuses()
+	e := s.exporter
+	forCore := NewAlertScrape(e.opts.Now(), facts, e.settings(facts), e.sources.Owners)
 
 	if r.Copies > 0 {
 		var mark Metrics
@@ -117,6 +119,12 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 		more, _ := mark.Gather() // cannot fail for one sample without labels
 		families = append(families, more...)
 	}
+
+	var values Metrics
+	forCore.AddTo(&values, facts)
+	more, _ := values.Gather() // its labels are from series that were checked
+	families = append(families, more...)
+
 	if r.SeenStates {
 		s.exporter.states.omitUnseen(facts)
 	}

@@ -30,6 +30,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	}
 
 	state.Reader = cmp.Or(e.sources.Node, state.Reader)
+	state.SetNormal(e.settings(f))
 	state.Failover = s.Failover()
 	state.Agents = s.haLRMs()
 	corrected = s.applyProcesses(&state)
@@ -48,6 +49,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	}
 
 	s.faults.AddTo(&state)
+	omitRareFlaps(state, f)
 	if state.Remote {
 		s.addRemoteErrors(&state, f)
 	}

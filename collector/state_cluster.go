@@ -29,7 +29,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
 	r.Blind = f.unreadHardware(r.Reader)
-	r.FailedServices = f.failedServices()
+	r.FailedServices = f.ClusterFailedServices()
 	r.FailedRoots = f.failedRoots()
 	r.RootUse = f.By(metricname.RootUsedRatio, "node")
 	r.BadPorts = f.ClusterBadPorts()
@@ -291,6 +291,7 @@ func (r *stateReader) readGuests() {
 		others[g.Label("id")] = pve.GuestStatus(g.Label("status"))
 	}
 
+	pools := r.resourcePools()
 	all := make([]pve.Guest, 0, len(r.up))
 	for g := range r.Each(metricname.PVEGuestInfo) {
 		id := g.Label("id")
@@ -306,6 +307,7 @@ func (r *stateReader) readGuests() {
 			Template:   g.Label("template") == "1",
 			Lock:       pve.GuestLock(locks[id]),
 			Tags:       g.Label("tags"),
+			Pool:       pools[id],
 		}
 
 		_, reports := r.uptime[id]
@@ -322,6 +324,15 @@ func (r *stateReader) readGuests() {
 		all = append(all, guest)
 	}
 	r.SetGuests(all)
+}
+
+// resourcePools returns the resource pool of each guest that has one, by its ID.
+func (f Facts) resourcePools() map[string]string {
+	pools := map[string]string{}
+	for s := range f.Each(guestPool.Name) {
+		pools[s.Label("id")] = s.Label("resource_pool")
+	}
+	return pools
 }
 
 // forgottenNodes returns the offline nodes whose last values Proxmox VE has dropped. pve_up is 0 for all guests of such a node, although

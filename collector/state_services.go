@@ -12,8 +12,8 @@ type LocalServices interface {
 	Services(members []nodefacts.Node) map[string]map[string]pve.ServiceState
 }
 
-// failedServices returns the services that have failed and have not started since.
-func (f Facts) failedServices() (all []cluster.FailedService) {
+// ClusterFailedServices returns the services that have failed and have not started since.
+func (f Facts) ClusterFailedServices() (all []cluster.FailedService) {
 	for s, failed := range f.Each(serviceFailed.Name) {
 		if failed == 1 {
 			all = append(all, cluster.FailedService{Node: s.Label("node"), Unit: s.Label("daemon")})

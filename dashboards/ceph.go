@@ -39,9 +39,9 @@ func ceph() Dashboard {
 				).runbooks("CephPGsDegraded", "CephObjectsUnfound"),
 			)},
 			{Title: "Pools", Panels: []Panel{
-				graph("Pool usage", "How full each pool is. An alert fires above the line.", "percentunit",
+				graph("Pool usage", "How full each pool is. A pool with a storage has the limits of that storage."+aboutDefaultLine, "percentunit",
 					line(byPool(`ceph_pool_percent_used{CLUSTER}`), "{{name}}")).
-					size(24, 7).withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")).runbooks("CephPoolGrowth", "CephPoolFull"),
+					size(24, 7).withDecimals(1).steps(from(defaultLimit("CephPoolNearFull"), orange, "CephPoolNearFull")).runbooks("CephPoolGrowth", "CephPoolFull"),
 			}},
 			{Title: "Monitors and managers", Collapsed: true, Panels: []Panel{
 				timeline("Monitors", "Shows whether the monitor is in quorum. A gap means that the monitors had no quorum.",
@@ -262,9 +262,9 @@ func osdSizeTable() Panel {
 }
 
 func poolTable() Panel {
-	return table("Pools", "All pools. The free space depends on the fullest OSD.",
+	return table("Pools", "All pools. The free space depends on the fullest OSD. A pool with a storage has no limit here, but that of its storage.",
 		[]Key{{Label: "name", Title: "Pool"}},
-		Column{Title: "Used", Expr: byPool(`ceph_pool_percent_used{CLUSTER}`), Unit: "percentunit", Bar: true, Steps: []Step{from(0.85, orange, "CephPoolNearFull")}},
+		Column{Title: "Used", Expr: byPool(`ceph_pool_percent_used{CLUSTER}`), Unit: "percentunit", Bar: true},
 		Column{Title: "Stored", Expr: byPool(`ceph_pool_stored{CLUSTER}`), Unit: "bytes"},
 		Column{Title: "Free", Expr: byPool(`ceph_pool_max_avail{CLUSTER}`), Unit: "bytes"},
 		Column{Title: "Quota", Expr: byPool(`ceph_pool_quota_bytes{CLUSTER}`), Unit: "bytes", Words: []Word{{0, "none", grey, ""}}, Plain: true},
@@ -273,7 +273,15 @@ func poolTable() Panel {
 		Column{Title: "Inactive", Expr: byPool(inactivePGs), Steps: []Step{fromOne(red, "CephPGsInactive")}},
 		Column{Title: "Undersized", Expr: byPool(`ceph_pg_undersized{CLUSTER}`), Steps: []Step{fromOne(orange, "CephPGsUndersized")}},
 		Column{Title: "Recovery", Expr: byPool(`ceph_pool_recovering_bytes_per_sec{CLUSTER}`), Unit: "Bps"},
+		limitColumn(ofPools(pastLimit("CephPoolNearFull")), ofPools(`quorate_ceph_pool_used_ratio{CLUSTER}`),
+			Word{1, "near", orange, "CephPoolNearFull"}),
 	).none("no Ceph data")
+}
+
+// ofPools replaces the label pool with the label name, and keeps only the pools that the user has chosen in the menu.
+func ofPools(expr string) string {
+	return `group by (cluster, name) (ceph_pool_metadata{CLUSTER, name=~"$pool"}
+  and on (cluster, name) label_replace(` + expr + `, "name", "$1", "pool", "(.+)"))`
 }
 
 // byPool replaces the label pool_id with the label name, and keeps only the pools that the user has chosen in the menu.

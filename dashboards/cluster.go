@@ -119,10 +119,11 @@ func fullestStoragesTable() Panel {
 	const cephSpace = `label_replace(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes),
   "storage", "Ceph, all OSDs", "", "")`
 	least := func(expr string) string { return `min by (cluster, storage) (` + storageFromID(expr) + `)` }
+	byName := func(faults string) string { return `group by (cluster, storage) (` + faults + `)` }
 
 	return table("Fullest storages", about, []Key{{Label: "storage", Title: "Storage"}},
-		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true, Steps: storageSteps(), pixels: 68},
-		Column{Title: "Free", Expr: least(storageFree(".+")), Unit: "bytes", pixels: 76},
+		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true, pixels: 68},
+		storageLimitColumn(byName, storageUse(".+")),
 		daysLeftColumn(least(storageDaysLeft(".+"))),
 	).none("unknown").descending("Used").detail(uidGuests)
 }

@@ -50,12 +50,9 @@ const (
 	noForecast        = 368 // sorts last
 )
 
-// fullShare is the used share above which a storage is full: the default limit of the alert StorageFull. The table needs it because that
-// alert leaves out the storages for backups, and a full storage does not grow, so it has no forecast.
-const fullShare = 0.98
-
-// nearlyFullShare is the default limit of the alert StorageNearFull.
-const nearlyFullShare = 0.9
+// fullShare returns the used share above which a storage is full: the default limit of the alert StorageFull. The table needs it because
+// that alert leaves out the storages for backups, and a full storage does not grow, so it has no forecast.
+func fullShare() float64 { return defaultLimit("StorageFull") }
 
 // fullFirstTable lists the storages, root file systems and Ceph pools in the order in which they become full.
 func fullFirstTable() Panel {
@@ -75,8 +72,8 @@ or min without (alertname) (
 or 0 * ((%[1]s or %[2]s) > %[9]g) + %[10]d
 or 0 * (%[1]s or %[2]s) + %[3]d
 or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTER, node!=""}) + %[5]d`,
-		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare, rulegen.PoolFullSeconds(),
-		forecastLimit, nearlyFullShare, nearlyFull)
+		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare(), rulegen.PoolFullSeconds(),
+		forecastLimit, defaultLimit("StorageNearFull"), nearlyFull)
 
 	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
 		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, pixels: 92, Words: []Word{

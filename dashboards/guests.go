@@ -35,7 +35,7 @@ func guestsAndNodes() Dashboard {
 			}},
 			{Title: "Storages and backups", Panels: []Panel{
 				storageTable(),
-				graph("Use of storages", "The used share of each storage, on the node where it is the highest.", "percentunit",
+				graph("Use of storages", "The used share of each storage, on the node where it is the highest."+aboutDefaultLine, "percentunit",
 					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).atMostPoints(fewPoints).runbooks("StorageGrowth"),
 				withoutBackupTable().size(12, 8),
 			}},

@@ -9,7 +9,13 @@ func diskTable() Panel {
 	}
 	failing := disk(`failing{CLUSTER, node=~"$node"}`)
 	ioErrors := `4 * clamp_max(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0, 1)`
-	states := failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + ` or ` + failing + ` or ` + state("3", "no_data")
+	withAlert := func(faults string) string {
+		return disk(`info{CLUSTER, node=~"$node"} and on (cluster, node, model, serial) (` + faults + `)`)
+	}
+	excused := `6 * ` + withAlert(`quorate_disk_failing == 1 and on (cluster, node, model, serial) quorate_alert_value{alert="DiskFailing"} == 0`)
+	wornOut := `5 * ` + withAlert(pastLimit("DiskWearOut"))
+	states := excused + "\nor " + failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + "\nor " + wornOut +
+		"\nor " + failing + ` or ` + state("3", "no_data")
 
 	return table("Disks", "Disks of each node, also those that are lost or have no health data. With only a token, it has the state and the wear.",
 		[]Key{
@@ -18,9 +24,9 @@ func diskTable() Panel {
 		},
 		Column{Title: "State", Expr: states, Words: []Word{
 			{0, "OK", green, ""}, {1, "failing", orange, "DiskFailing"}, {2, "lost", orange, "DiskLost"}, {3, "no health data", orange, "DiskHealthUnknown"},
-			{4, "I/O errors", orange, "DiskErrors"},
+			{4, "I/O errors", orange, "DiskErrors"}, {5, "worn out", orange, "DiskWearOut"}, {6, "fails, as usual", transparent, ""},
 		}},
-		Column{Title: "Wear", Expr: disk(`wear_ratio{CLUSTER, node=~"$node"}`), Unit: "percentunit", Steps: []Step{from(0.99, orange, "DiskWearOut")}},
+		Column{Title: "Wear", Expr: disk(`wear_ratio{CLUSTER, node=~"$node"}`), Unit: "percentunit"},
 		Column{Title: "Errors", Expr: disk(`errors{CLUSTER, node=~"$node", type="media"}`), Steps: []Step{from(50, orange, "DiskDamaged")}},
 		Column{Title: "Temperature", Expr: disk(`temperature_celsius{CLUSTER, node=~"$node"}`), Unit: "celsius"},
 		Column{Expr: `max by (cluster, node, device, serial, use, model) (quorate_disk_state{CLUSTER, node=~"$node"} or quorate_disk_info{CLUSTER, node=~"$node"})`},
@@ -72,12 +78,15 @@ func thinPoolTable() Panel {
 	pool := func(metric string) string {
 		return `max by (cluster, node, pool) (quorate_thin_pool_` + metric + `{CLUSTER, node=~"$node"})`
 	}
+	past := func(alert string) string {
+		return `group by (cluster, node, pool) (` + pastLimit(alert) + ` and on (cluster, node, pool) ` + pool("metadata_ratio") + `)`
+	}
 	return table("Thin pools", "LVM thin pools of each node. Their metadata can be full while there is space for data. With only a token, it has the metadata.",
 		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
 		Column{Title: "State", Expr: pool("failed"), Words: []Word{{0, "OK", green, ""}, {1, "failed", red, "ThinPoolMetadataFull"}}},
 		poolSpaceColumn("quorate_thin_pool_failed"),
-		Column{Title: "Metadata", Expr: pool("metadata_ratio"), Unit: "percentunit", Steps: []Step{
-			from(0.8, orange, "ThinPoolMetadataNearFull"), from(0.95, red, "ThinPoolMetadataFull"),
-		}},
+		Column{Title: "Metadata", Expr: pool("metadata_ratio"), Unit: "percentunit"},
+		limitColumn(`2 * `+past("ThinPoolMetadataFull")+"\nor "+past("ThinPoolMetadataNearFull"), pool("metadata_ratio"),
+			Word{1, "near", orange, "ThinPoolMetadataNearFull"}, Word{2, "full", red, "ThinPoolMetadataFull"}),
 	).size(12, 6).shows(WithHardware)
 }

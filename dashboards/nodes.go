@@ -11,7 +11,7 @@ const nodeUp = `min by (cluster, node) (avg by (cluster, node, id) (
 const nodeCount = `count by (cluster) (` + nodeUp + `)`
 
 // offOnPurpose has the nodes that were shut down (0), or were switched off in maintenance mode while they had no guests (2).
-const offOnPurpose = `max by (cluster, node) (quorate_node_failed` + withQuorum + `
+const offOnPurpose = `max by (cluster, node) ((quorate_node_failed or 0 * quorate_spare_node_off)` + withQuorum + `
 or 2 * label_replace(pve_ha_state{state="maintenance"} == 1, "node", "$1", "id", "node/(.+)")
 and on (cluster, instance) corosync_quorate == 1 and on (cluster, node) quorate_node_down unless on (cluster, node) quorate_guest_lost_info) != 1`
 
@@ -19,7 +19,8 @@ and on (cluster, instance) corosync_quorate == 1 and on (cluster, node) quorate_
 // the node wins. The last one is for a cluster without quorum.
 func nodeStates(nodes string) string {
 	members := `(corosync_member_up{CLUSTER, node=~"` + nodes + `"} or ` + nodeFromID(`pve_up{CLUSTER, id=~"node/`+nodes+`"}`) + `)`
-	return `2 + max by (cluster, node) (quorate_node_failed{CLUSTER, node=~"` + nodes + `"}` + withQuorum + `) == 2
+	return `2 + max by (cluster, node) ((quorate_node_failed{CLUSTER, node=~"` + nodes + `"}
+  or 0 * quorate_spare_node_off{CLUSTER, node=~"` + nodes + `"})` + withQuorum + `) == 2
 or min by (cluster, node) (` + members + withQuorum + `)
 or 3 + max by (cluster, node) (` + members + unlessDown + `)`
 }

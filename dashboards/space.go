@@ -30,7 +30,7 @@ func daysLeft(free, share, selector string) string {
 	return fmt.Sprintf(`%d * (%s > bool %g > 0)
   or clamp_max(floor(%s / %s), %d)
   or %d + 0 * %s offset 2d
-  or %d + 0 * %[8]s`, isFull, share, fullShare, ago(""), dailyLoss, overAYear, noTrend, selector, tooFewDays)
+  or %d + 0 * %[8]s`, isFull, share, fullShare(), ago(""), dailyLoss, overAYear, noTrend, selector, tooFewDays)
 }
 
 func daysLeftWords(colour string) []Word {
@@ -70,22 +70,40 @@ func storageUse(nodes string) string {
 }
 
 func storageSteps() []Step {
-	return []Step{from(nearlyFullShare, orange, "StorageNearFull"), from(fullShare, red, "StorageFull")}
+	return []Step{from(defaultLimit("StorageNearFull"), orange, "StorageNearFull"), from(fullShare(), red, "StorageFull")}
+}
+
+// storageLimitColumn shows the limit that each storage has passed. rows gives the series of an alert the labels of the table.
+func storageLimitColumn(rows func(string) string, measured string) Column {
+	return limitColumn(`2 * `+rows(pastLimit("StorageFull"))+"\nor "+rows(pastLimit("StorageNearFull")), measured,
+		Word{1, "near", orange, "StorageNearFull"}, Word{2, "full", red, "StorageFull"})
 }
 
 func storageTable() Panel {
 	const storages = `pve_storage_info{CLUSTER, node=~"$node"}`
+	used := `max by (cluster, id) (` + storageUsed + ` / ` + storageSize("$node") + `)`
+	// A shared storage has no node in the series of an alert.
+	rowsOf := func(faults string) string {
+		return `group by (cluster, id) (` + storages + ` and on (cluster, storage, node) label_replace(` + faults + `, "node", "$1", "storage_node", "(.*)")
+  or ` + storages + ` and on (cluster, storage, storage_node) (` + faults + `))`
+	}
+	// A storage that is not available, but has no series for its alert, is excused.
+	const hasNoAlert = `quorate_storage_unavailable == 1 unless on (cluster, node, storage) quorate_alert_value{alert="StorageUnavailable"}`
+
 	return table("Storages", "All storages of each node. "+aboutDaysLeft,
 		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 70}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 80}},
 		Column{
-			Title: "State", Words: append(upWords("available", "offline", orange, ""), unknownWord()),
-			Expr: `min by (cluster, id) (pve_up{id=~"storage/.+"} and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
+			Title: "State", Words: append(upWords("available", "offline", orange, ""), unknownWord(), Word{2, "off as usual", transparent, ""}),
+			Expr: `2 * group by (cluster, id) (` + storages + ` and on (cluster, node, storage) (` + hasNoAlert + `)
+  and on (cluster) quorate_core_metrics_version >= 3)
+or min by (cluster, id) (pve_up{id=~"storage/.+"} and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
 or -group by (cluster, id) (` + storages + `)`,
 		},
-		Column{Title: "Used", Expr: `max by (cluster, id) (` + storageUsed + ` / ` + storageSize("$node") + `)`, Unit: "percentunit", Bar: true, Steps: storageSteps()},
+		Column{Title: "Used", Expr: used, Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: `max by (cluster, id) ` + storageSize("$node"), Unit: "bytes"},
 		Column{Title: "Free", Expr: `min by (cluster, id) (` + storageFree("$node") + `)`, Unit: "bytes"},
 		daysLeftColumn(`min by (cluster, id) (`+storageDaysLeft("$node")+`)`),
+		storageLimitColumn(rowsOf, used),
 		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
 	).size(24, 10).none("unknown").ascending("State").thenDescending("Used").runbooks("StorageUnavailable")
 }
@@ -102,7 +120,7 @@ func cephSpaceTiles() []Panel {
 		tile("Space used", "Used share of the total disk space.",
 			`max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER} / ceph_cluster_total_bytes)`).unit("percentunit").withDecimals(1).size(3, 3),
 		tile("Fullest pool", "How full the fullest pool is.", `max by (cluster) (ceph_pool_percent_used{CLUSTER}`+withCeph+`)`).
-			unit("percentunit").withDecimals(1).steps(from(0.85, orange, "CephPoolNearFull")).size(3, 3),
+			unit("percentunit").withDecimals(1).runbooks("CephPoolNearFull").size(3, 3),
 		tile("Free for guests", aboutFree, `min by (cluster) (ceph_pool_max_avail{CLUSTER}`+withCeph+`)
 or min by (cluster) (`+ofStorages+withCeph+`)`).unit("bytes").size(4, 3),
 		tile("Full in", "When the first pool is full, without its quota. "+aboutDaysLeft,

@@ -40,14 +40,29 @@ func TestAStorageHasDaysLeftOnlyWithAClearTrend(t *testing.T) {
 	daily(t, inputs, columnTest(storageTable(), 4, onNodes...), columnTest(fullestStoragesTable(), 2, byName...))
 }
 
-func TestTheOverviewHasTheLeastFreeSpaceOfAStorage(t *testing.T) {
+func TestTheTableOfStoragesHasTheFreeSpaceOfEach(t *testing.T) {
 	inputs := constant(map[string]string{
 		`pve_disk_usage_bytes{cluster="a",id="storage/pve1/local"}`: "10", `pve_disk_size_bytes{cluster="a",id="storage/pve1/local"}`: "100",
 		`pve_disk_usage_bytes{cluster="a",id="storage/pve2/local"}`: "70", `pve_disk_size_bytes{cluster="a",id="storage/pve2/local"}`: "100",
 		`pve_disk_usage_bytes{cluster="a",id="storage/pve3/local"}`: "0", `pve_disk_size_bytes{cluster="a",id="storage/pve3/local"}`: "0",
 	})
-	withoutRules(t, inputs, columnTest(fullestStoragesTable(), 1, sample{`{storage="local"}`, 30}),
-		columnTest(storageTable(), 3, sample{`{id="storage/pve1/local"}`, 90}, sample{`{id="storage/pve2/local"}`, 30}))
+	withoutRules(t, inputs, columnTest(storageTable(), 3, sample{`{id="storage/pve1/local"}`, 90}, sample{`{id="storage/pve2/local"}`, 30}))
+}
+
+func TestTablesShowTheLimitThatTheExporterHasForEachStorage(t *testing.T) {
+	series := map[string]string{}
+	for storage, limit := range map[string]string{"local": "0.9", "cache": "0.97"} {
+		id := `cluster="a",id="storage/pve1/` + storage + `"`
+		series[`pve_disk_usage_bytes{`+id+`}`] = "92"
+		series[`pve_disk_size_bytes{`+id+`}`] = "100"
+		series[`pve_storage_info{`+id+`,node="pve1",storage="`+storage+`"}`] = "1"
+
+		judged := `{cluster="a",alert="StorageNearFull",storage="` + storage + `",storage_node="pve1"}`
+		series[`quorate_alert_value`+judged] = "0.92"
+		series[`quorate_alert_limit`+judged] = limit
+	}
+	withoutRules(t, constant(series), columnTest(fullestStoragesTable(), 1, sample{`{storage="local"}`, 1}, sample{`{storage="cache"}`, 0}),
+		columnTest(storageTable(), 5, sample{`{id="storage/pve1/local"}`, 1}, sample{`{id="storage/pve1/cache"}`, 0}))
 }
 
 // Proxmox VE gives each storage on one ZFS pool or Ceph its own used space plus the common free space as its size.

@@ -53,7 +53,7 @@ func TestMakeInstallKeepsTheTokenFromOtherUsers(t *testing.T) {
 		"/usr/local/bin/quorate": 0o755,
 		tokenUnit:                0o644,
 		mailTemplate:             0o644,
-		"/etc/quorate/pve":       0o700,
+		"/etc/quorate/pve":       0o711,
 		"/etc/quorate/pve/flags": 0o600,
 		"/etc/quorate/pve/token": 0o600,
 	} {

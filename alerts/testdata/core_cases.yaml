@@ -262,10 +262,10 @@ cases:
       - 2 qemu_migration_converging{vmid="103"} = 0+0x10 1 0+0x240
     fires:
       GuestStorageLost: 3m
-      VMStoppedByError{vmid="100", status="io-error"}: 30s
-      VMStoppedByError{vmid="101"}: 10m30s
-      VMPausedAfterMigration{vmid="102"}: 45s
-      MigrationNotConverging{vmid="103"}: 3m
+      VMStoppedByError{id="qemu/100", vmid="100", status="io-error"}: 30s
+      VMStoppedByError{id="qemu/101", vmid="101"}: 10m30s
+      VMPausedAfterMigration{id="qemu/102", vmid="102"}: 45s
+      MigrationNotConverging{id="qemu/103", vmid="103"}: 3m
 
   - name: no exporter answers
     gone: [1, 2, 3]
@@ -325,8 +325,8 @@ cases:
       - 123 ceph_pg_stale{pool_id="1"} = 1x87 stale _x3 1x10
       - 123 ceph_pg_undersized{pool_id="1"} = 1x87 stale _x3 1x10
     fires:
-      VMPausedAfterMigration{vmid="101"}: 0s
-      VMStoppedByError{vmid="100", status="io-error"}: 30s
+      VMPausedAfterMigration{id="qemu/101", vmid="101"}: 0s
+      VMStoppedByError{id="qemu/100", vmid="100", status="io-error"}: 30s
       NodeClusterServiceDown{node="pve1"}: 30s
       CephPGsInactive: 1m
       GuestDown{id="qemu/103", name="web"}: 3m
@@ -375,8 +375,8 @@ cases:
       - 3 qemu_migration_converging{vmid="202"} = _x3 0 0 0 0 1 0 0 1 1 1 0 0 1 0 0 0 1 1 0 stale
       - 3 qemu_migration_longest_pause_seconds{vmid="202"} = _x23 21.2x40 stale
     fires:
-      MigrationNotConverging{vmid="202"}: 3m45s
-      MigrationLongPause{vmid="202"}: 6m15s
+      MigrationNotConverging{id="qemu/202", vmid="202"}: 3m45s
+      MigrationLongPause{id="qemu/202", vmid="202"}: 6m15s
 
   - name: migrations and a backup fail, one pause is normal, one is long, and one VM was paused before
     series:
@@ -393,7 +393,7 @@ cases:
       HAMigrationFailed{node="pve1", id="qemu/100", target="pve2"}: 0s
       HAMigrationFailed{node="pve1", id="lxc/101"}: 0s
       BackupFailed{node="pve2"}: 0s
-      MigrationLongPause{vmid="104"}: 30s
+      MigrationLongPause{id="qemu/104", vmid="104"}: 30s
 
   - name: a local and a shared storage fill up, and thick LVM is fully assigned
     series:
@@ -575,8 +575,8 @@ cases:
       - 1 quorate_migration_duration_seconds{vmid="204", task="c", result="completed"} = 335
       - 1 quorate_migration_downtime_seconds{vmid="204", task="c", result="completed"} = 12.8
     fires:
-      MigrationNotConverging{vmid="202"}: 3m45s
-      MigrationLongPause{vmid="202"}: 6m15s
+      MigrationNotConverging{id="qemu/202", vmid="202"}: 3m45s
+      MigrationLongPause{id="qemu/202", vmid="202"}: 6m15s
     ends: 18m
 
   - name: with only a token, no URL has ever worked
@@ -639,7 +639,7 @@ cases:
       - 1 quorate_guest_status{id="qemu/101", node="pve1", status="paused"} = 1
     fires:
       NodeRebootedUnexpectedly{node="pve1", reason="unknown", boot="7"}: 0s
-      VMStoppedByError{vmid="100", status="io-error"}: 30s
+      VMStoppedByError{id="qemu/100", vmid="100", status="io-error"}: 30s
 
   - name: with only a token, a node is shut down and stays off
     remote: true
@@ -882,7 +882,7 @@ cases:
       - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/100", vmid="100"} = 0+15x240
       - 1 quorate_migration_paused_seconds{node="pve2", id="qemu/101", vmid="101"} = 0 15 30 stale
     fires:
-      VMPausedAfterMigration{vmid="100"}: 45s
+      VMPausedAfterMigration{id="qemu/100", vmid="100"}: 45s
 
   - name: the exporter with only a token stops, and is started again without its flags
     remote: true

@@ -14,6 +14,7 @@ import (
 	toolkit "github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
@@ -35,6 +36,10 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. "+
 		"The systemd units set it. On a machine that is not a node, the default is a directory below ~/.local/state/quorate-exporter.").
 		Envar(exporter.StateVariable).PlaceHolder("DIR").IsSetByUser(&p.StateDirGiven).StringVar(&p.Sources.StateDir)
+	c.Flag("alerts", "Read from this file what is normal in the cluster: thresholds, exceptions and spare nodes. A change needs no restart. "+
+		"The default is "+alertconfig.Path+" on a node, and otherwise alerts.yaml beside the @FILE with the flags.").
+		Envar(exporter.AlertsVariable).PlaceHolder("FILE").StringVar(&p.Sources.AlertsFile)
+	p.Sources.FlagsFile = firstFlagsFile(os.Args)
 
 	p.Web = toolkit.AddFlags(c, ":"+exporter.DefaultPort)
 	c.GetFlag("web.listen-address").
@@ -71,6 +76,16 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		}
 		return 0, err
 	}}, p
+}
+
+// firstFlagsFile returns the path of the first @FILE in a command line, or "".
+func firstFlagsFile(args []string) string {
+	for _, arg := range args {
+		if path, isFile := strings.CutPrefix(arg, "@"); isFile {
+			return path
+		}
+	}
+	return ""
 }
 
 // addCollectorFlags adds the flags that say which collectors run.

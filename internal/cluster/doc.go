@@ -11,8 +11,8 @@
 //
 // So `quorate status`, the status page, the metrics and the checks of all commands agree.
 //
-// The alert rules are a second judge. They find most of the same faults from the metrics, with their own copy of each
-// limit, because each judge must work without the other. They also decide when a fault has lasted long enough for a
+// The alert rules are a second judge. They find most of the same faults from the metrics, with the same limits
+// (State.Normal), because each judge must work without the other. They also decide when a fault has lasted long enough for a
 // message, and find what only Prometheus sees, such as a dead exporter.
 //
 // The package does no I/O and starts no goroutines.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -41,8 +42,8 @@ type LocalPool struct {
 	ArrayState string // as in the metric quorate_md_array_state; "" for other pools
 }
 
-// ThinMetadataLimit is the used fraction of a thin pool's metadata above which it is a risk, as in the alert ThinPoolMetadataNearFull.
-const ThinMetadataLimit = 0.8
+// ThinMetadataLimit is the default limit of the alert ThinPoolMetadataNearFull, as a fraction.
+const ThinMetadataLimit = normal.ThinMetadataPercent / 100.0
 
 // IsZFSUnavailable reports whether a ZFS pool in this state cannot be read or written.
 func IsZFSUnavailable(state string) bool {

@@ -59,6 +59,7 @@ type Problem struct {
 	Check         string   `json:"-"` // the code of the Ceph health check, if the problem only repeats that check
 	OnlyAlert     bool     `json:"-"` // only an alert reports it; the state does not show it
 	IsPast        bool     `json:"-"` // only an alert reports it, and it may be over
+	Used          float64  `json:"-"` // the share that has passed its limit, from 0 to 1
 	Network       string   `json:"-"` // the Ceph network that is down
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
 )
@@ -21,6 +22,8 @@ type State struct {
 	Guests   []pve.Guest // ordered by VMID; empty, not nil, in a cluster without guests
 	Ceph     *Ceph
 	Failover *pve.Failover // for the forecast: what each guest needs to start, and what each node provides
+
+	Normal normal.Settings // see SetNormal; the checks of operations have none, and so excuse nothing
 
 	// SetPager sets the next two fields. Read Pager only to attach or show its alerts: its facts are merged into the state.
 	Pager    *Pager // also nil if the cluster has no pager

@@ -71,6 +71,7 @@ const (
 	readBackupSetup                               // watch.BackupSetup
 	openBackups0                                  // *os.File, one of the two files in which 0.13.0 and older saved the failed backups
 	openBackups1                                  // *os.File, the other one
+	readAlerts                                    // alertsText
 )
 
 // A machine describes what the root process has found on this machine. The web process opens its sources accordingly.
@@ -137,6 +138,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readWeb:        handler("the web configuration", config.read),
 		readPagerLogin: handler("the login of the pager", func() (Login, error) { return ReadLogin(web, f.Probe.Authkey) }),
 		readOperations: f.PVE.operationsHandler(m),
+		readAlerts:     f.alertsHandler(m),
 		openFaults0:    f.stateFile("faults.0"),
 		openFaults1:    f.stateFile("faults.1"),
 		openBackups0:   f.oldStateFile("backups.0"),

@@ -39,6 +39,9 @@ type Config struct {
 	PVE PVEConfig
 	// StateDir stores the faults, the failed backups, the list of disks and the reason for the last boot. With "", a restart loses them.
 	StateDir string
+	// AlertsFile says what is normal in the cluster. With "", that is the file in /etc/pve on a node, and else alerts.yaml beside FlagsFile.
+	AlertsFile string
+	FlagsFile  string // the first @FILE of the command line, or ""
 	// SkipsNodeFacts is for a process beside the exporter. It sends no request that can block a worker of pvedaemon, because the exporter
 	// may have blocked two already.
 	SkipsNodeFacts bool
@@ -152,6 +155,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	}
 
 	kept := f.openStore(ctx, s, root, log.With("component", "faults"))
+	s.openAlertsFile(ctx, kept, root, log.With("component", "alerts"))
 	if s.Tasks != nil {
 		if err := f.openBackups(ctx, s, kept, root, log.With("component", "backups")); err != nil {
 			return s, err

@@ -18,6 +18,7 @@ type Guest struct {
 	Lock     GuestLock
 	Template bool
 	Tags     string
+	Pool     string // its resource pool, or ""
 
 	MemoryUsed int64 // bytes; 0 if that is unknown
 	Balloon    int64 // bytes to which its node shrinks a VM if memory is short; 0 without ballooning, or if that is unknown
@@ -66,6 +67,7 @@ func (r *Resource) Guest() Guest {
 		Lock:       GuestLock(r.Lock),
 		Template:   r.Template.V,
 		Tags:       string(r.Tags),
+		Pool:       string(r.Pool),
 	}
 }
 

@@ -79,7 +79,7 @@ func guestCondition(s cluster.State, g pve.Guest, p cluster.Problem) Condition {
 		return Condition{cluster.Unknown, "unknown"}
 	case p.Code == cluster.HAServiceError, slices.Contains(p.OtherAlerts, cluster.HAServiceError):
 		return Condition{cluster.Critical, "HA error"}
-	case s.IsOffline(g.Node) && g.IsOff() && p.Code == "":
+	case s.IsOffline(g.Node) && g.IsOff() && p.Code == "", s.IsOffAsUsual(g.Node) && p.Code == "":
 		return Condition{Text: "stopped"}
 	case s.IsOffline(g.Node):
 		return Condition{cluster.Critical, "node is offline"}
@@ -104,6 +104,8 @@ func NodeCondition(s cluster.State, n cluster.Node) Condition {
 		return Condition{cluster.Unknown, "no quorum"}
 	case lacksClusterService(s, n):
 		return Condition{cluster.Critical, "no pve-cluster"}
+	case s.IsOffAsUsual(n.Name):
+		return Condition{cluster.Info, "shut down"}
 	case !n.Online:
 		return Condition{cluster.Critical, "offline"}
 	case n.HA == pve.HANodeMaintenance:
@@ -117,6 +119,8 @@ func NodeCondition(s cluster.State, n cluster.Node) Condition {
 // OSDCondition returns the state of an OSD.
 func OSDCondition(s cluster.State, o pve.OSD) Condition {
 	switch {
+	case !o.Up && s.IsOffAsSpare(o.Node):
+		return Condition{cluster.Info, "down with its spare node"}
 	case !o.Up && !o.In:
 		return Condition{cluster.Warning, "down and out"}
 	case !o.Up:
@@ -175,6 +179,9 @@ func daemonCondition(s cluster.State, daemon, node, text string) Condition {
 // LinkCondition returns the state of a corosync link that Reader has to a peer.
 func LinkCondition(s cluster.State, l cluster.Link) Condition {
 	if slices.Contains(s.Links, l) {
+		if s.IsOffAsSpare(l.Peer) {
+			return Condition{cluster.Info, "down"}
+		}
 		if peer, _ := s.Node(l.Peer); !peer.Online {
 			return Condition{cluster.Critical, "down"}
 		}

@@ -4,7 +4,19 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
 )
+
+// ContainerDiskSeverity rates the root disk of a running container. It returns "" if its use is normal.
+func ContainerDiskSeverity(s cluster.State, g pve.Guest, disk cluster.ContainerDisk) cluster.Severity {
+	switch o := cluster.GuestObject(g); {
+	case disk.IsFull() && !s.Excuses(cluster.ContainerDiskFull, o):
+		return cluster.Critical
+	case s.IsAboveLimit(cluster.ContainerDiskNearFull, o, disk.Used):
+		return cluster.Warning
+	}
+	return ""
+}
 
 // containerProblems returns a problem for each running container whose root disk is full.
 func containerProblems(s cluster.State) (all []cluster.Problem) {

@@ -3,13 +3,20 @@ package verdict
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// thinFull is the limit for the used fraction of a thin pool's metadata, as in the alert ThinPoolMetadataFull.
-const thinFull = 0.95
+func poolObject(p cluster.LocalPool) normal.Object { return normal.Object{Node: p.Node, Pool: p.Name} }
 
-func hasBadMetadata(p cluster.LocalPool) bool { return p.ThinFailed || p.ThinMetadata > thinFull }
+// hasBadMetadata is false if the user has excused that, so that the warning still shows the pool.
+func hasBadMetadata(s cluster.State, p cluster.LocalPool) bool {
+	used := p.ThinMetadata
+	if p.ThinFailed {
+		used = 1
+	}
+	return s.IsAboveLimit(cluster.ThinPoolMetadataFull, poolObject(p), used)
+}
 
 func isPoolUnavailable(p cluster.LocalPool) bool { return cluster.IsZFSUnavailable(p.ZFSState) }
 
@@ -39,10 +46,10 @@ func poolStateProblem(s cluster.State, pool cluster.LocalPool) (cluster.Problem,
 	p.Text = fmt.Sprintf("ZFS pool %s on %s is %s", pool.Name, pool.Node, pool.ZFSState)
 
 	switch {
-	case hasBadMetadata(pool):
+	case hasBadMetadata(s, pool):
 		p.Code = cluster.ThinPoolMetadataFull
 		p.Text = fmt.Sprintf("thin pool %s on %s has failed, or its metadata is full", pool.Name, pool.Node)
-	case isPoolUnavailable(pool):
+	case isPoolUnavailable(pool) && !s.Excuses(cluster.ZFSPoolUnavailable, poolObject(pool)):
 		p.Code = cluster.ZFSPoolUnavailable
 		p.OtherAlerts = []cluster.Code{cluster.ZFSPoolDegraded}
 	case pool.ZFSState != "" && pool.ZFSState != "online":

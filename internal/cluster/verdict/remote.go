@@ -3,15 +3,13 @@ package verdict
 import (
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// These are the limits of the alerts QuorateTokenExpires and NodeRebootedUnexpectedly.
-const (
-	tokenExpiryWarning = 7 * 24 * time.Hour
-	recentBoot         = time.Hour
-)
+// recentBoot is the limit of the alert NodeRebootedUnexpectedly.
+const recentBoot = time.Hour
 
 // urlProblems returns a problem for each URL of an online node that a remote exporter cannot use.
 func urlProblems(s cluster.State) (all []cluster.Problem) {
@@ -33,7 +31,8 @@ func remoteRisks(s cluster.State) (all []cluster.Problem) {
 		return nil
 	}
 
-	if left := s.TokenExpiry.Sub(s.At); !s.TokenExpiry.IsZero() && left < tokenExpiryWarning {
+	left := s.TokenExpiry.Sub(s.At)
+	if !s.TokenExpiry.IsZero() && s.Normal.IsPassed(string(cluster.QuorateTokenExpires), normal.Object{}, left.Seconds()) {
 		all = append(all, cluster.Problem{
 			Code:     cluster.QuorateTokenExpires,
 			Severity: cluster.Warning,

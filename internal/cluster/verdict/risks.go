@@ -6,15 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Limits from which a disk is a risk.
-const (
-	wearOutLimit     = 0.85 // used fraction of the rated endurance
-	mediumErrorLimit = 50   // as in the alert DiskDamaged
-)
+// mediumErrorLimit is the number of errors from which a disk is a risk, as in the alert DiskDamaged.
+const mediumErrorLimit = 50
 
 func diskName(d cluster.Disk) string {
 	name := cmp.Or(d.Path, d.Device) + " on " + d.Node
@@ -25,7 +23,7 @@ func diskName(d cluster.Disk) string {
 }
 
 // DiskRisks returns what is wrong with a disk.
-func DiskRisks(d cluster.Disk) (all []cluster.Problem) {
+func DiskRisks(s cluster.State, d cluster.Disk) (all []cluster.Problem) {
 	add := func(code cluster.Code, what string) {
 		all = append(all, cluster.Problem{
 			Code:     code,
@@ -44,13 +42,14 @@ func DiskRisks(d cluster.Disk) (all []cluster.Problem) {
 	if d.SpareLow {
 		add(cluster.DiskSpareLow, "has too few spare blocks")
 	}
-	if d.Wear.V >= wearOutLimit {
+	if d.Wear.Known && s.IsAboveLimit(cluster.DiskWearOut, normal.Object{Node: d.Node, Serial: d.Serial}, d.Wear.V) {
 		add(cluster.DiskWearOut, fmt.Sprintf("is nearly worn out: %.0f %% of its life is left", max(100*(1-d.Wear.V), 0)))
+		all[len(all)-1].Used = d.Wear.V
 	}
 	if d.Celsius.Known && d.Limit.Known && d.Celsius.V > d.Limit.V {
 		add(cluster.DiskHot, fmt.Sprintf("is too hot: %.0f °C", d.Celsius.V))
 	}
-	return all
+	return withoutExcused(s, all)
 }
 
 // ownRisks returns the risks that need no forecast: those of guests, storages, pools, disks and the delivery of alerts. A risk with the
@@ -72,10 +71,10 @@ func ownRisks(s cluster.State) (all []cluster.Problem) {
 	all = append(all, serviceRisks(s)...)
 
 	for _, d := range s.Disks {
-		all = append(all, DiskRisks(d)...)
+		all = append(all, DiskRisks(s, d)...)
 	}
 	for _, p := range s.LocalPools {
-		if p.ThinMetadata > cluster.ThinMetadataLimit && !hasBadMetadata(p) {
+		if s.IsAboveLimit(cluster.ThinPoolMetadataNearFull, poolObject(p), p.ThinMetadata) && !hasBadMetadata(s, p) {
 			text := fmt.Sprintf("the metadata of thin pool %s on %s is %.0f %% full", p.Name, p.Node, 100*p.ThinMetadata)
 			all = append(all, cluster.Problem{
 				Code:     cluster.ThinPoolMetadataNearFull,
@@ -83,6 +82,7 @@ func ownRisks(s cluster.State) (all []cluster.Problem) {
 				Subject:  p.Node,
 				Text:     text,
 				Object:   p.Name,
+				Used:     p.ThinMetadata,
 			})
 		}
 	}

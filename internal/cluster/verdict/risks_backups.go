@@ -45,6 +45,12 @@ func overdueBackupRisks(s cluster.State) (all []cluster.Problem) {
 	guests := map[string][]cluster.Guest{} // by storage
 	for _, b := range s.OverdueBackups {
 		g, _ := s.Guest(b.Guest.VMID)
+		o := cluster.GuestObject(g)
+		o.VMID = b.Guest.VMID
+		o.Storage = b.Storage
+		if s.Excuses(cluster.GuestBackupOld, o) {
+			continue
+		}
 		guests[b.Storage] = append(guests[b.Storage], cluster.Guest{ID: b.Guest.String(), Name: g.Name})
 	}
 

@@ -3,17 +3,10 @@ package verdict
 import (
 	"fmt"
 	"slices"
-	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
-)
-
-// These are the default limits of the alerts NodeMemoryLow, ContainerMemoryLow and NodeCertificateExpires.
-const (
-	nodeMemoryLimit      = 0.9
-	containerMemoryLimit = 0.95
-	certificateWarning   = 14 * 24 * time.Hour
 )
 
 // headroomRisks returns the risks of what is about to run out, or has no protection.
@@ -41,13 +34,14 @@ func agentRisks(s cluster.State) (all []cluster.Problem) {
 
 func memoryRisks(s cluster.State) (all []cluster.Problem) {
 	for _, n := range s.Nodes {
-		if use, known := s.MemoryUse(n); known && use > nodeMemoryLimit {
+		if use, known := s.MemoryUse(n); known && s.IsAboveLimit(cluster.NodeMemoryLow, normal.Object{Node: n.Name}, use) {
 			all = append(all, cluster.Problem{
 				Code:     cluster.NodeMemoryLow,
 				Severity: cluster.Warning,
 				Subject:  n.Name,
 				Text:     fmt.Sprintf("%s is short of memory: %.0f %% of %s are used", n.Name, 100*use, human.Size(n.Memory)),
 				Next:     "the kernel kills a guest when no memory is left",
+				Used:     use,
 			})
 		}
 	}
@@ -57,20 +51,22 @@ func memoryRisks(s cluster.State) (all []cluster.Problem) {
 func containerRisks(s cluster.State) (all []cluster.Problem) {
 	for _, use := range s.ContainerUses() {
 		g := use.Guest
-		if use.Memory > containerMemoryLimit {
+		if s.IsAboveLimit(cluster.ContainerMemoryLow, cluster.GuestObject(g), use.Memory) {
 			all = append(all, cluster.Problem{
 				Code:     cluster.ContainerMemoryLow,
 				Severity: cluster.Warning,
 				Subject:  g.SID(),
 				Text:     fmt.Sprintf("%s on %s is short of memory: %.0f %% of %s are used", g, g.Node, 100*use.Memory, human.Size(g.Memory)),
+				Used:     use.Memory,
 			})
 		}
-		if IsNearlyFull(use.Disk.Used) && !use.Disk.IsFull() {
+		if ContainerDiskSeverity(s, g, use.Disk) == cluster.Warning {
 			all = append(all, cluster.Problem{
 				Code:     cluster.ContainerDiskNearFull,
 				Severity: cluster.Warning,
 				Subject:  g.SID(),
 				Text:     fmt.Sprintf("the root disk of %s on %s is %.0f %% full", g, g.Node, 100*use.Disk.Used),
+				Used:     use.Disk.Used,
 			})
 		}
 	}
@@ -80,13 +76,14 @@ func containerRisks(s cluster.State) (all []cluster.Problem) {
 // poolSpaceRisks leaves the pools of storages to storageFindings, so that each has one line.
 func poolSpaceRisks(s cluster.State) (all []cluster.Problem) {
 	for _, pool := range s.PoolsWithoutStorage() {
-		if pool.UsedShare.V > cephNearFull {
+		if s.IsAboveLimit(cluster.CephPoolNearFull, normal.Object{Pool: pool.Name}, pool.UsedShare.V) {
 			all = append(all, cluster.Problem{
 				Code:     cluster.CephPoolNearFull,
 				Severity: cluster.Warning,
 				Subject:  "pool " + pool.Name,
 				Object:   pool.Name,
 				Text:     fmt.Sprintf("Ceph pool %s is %.0f %% full", pool.Name, 100*pool.UsedShare.V),
+				Used:     pool.UsedShare.V,
 			})
 		}
 	}
@@ -97,7 +94,7 @@ func certificateRisks(s cluster.State) (all []cluster.Problem) {
 	for _, n := range s.Nodes {
 		end, known := s.Headroom.CertificateEnds[n.Name]
 		left := end.Sub(s.At)
-		if !known || left >= certificateWarning {
+		if !known || !s.Normal.IsPassed(string(cluster.NodeCertificateExpires), normal.Object{Node: n.Name}, left.Seconds()) {
 			continue
 		}
 
@@ -117,7 +114,7 @@ func certificateRisks(s cluster.State) (all []cluster.Problem) {
 }
 
 func backupJobRisks(s cluster.State) []cluster.Problem {
-	guests, _ := s.GuestsNotBackedUp()
+	guests, _ := s.UnexcusedGuestsNotBackedUp()
 	if guests == nil {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
@@ -37,7 +38,7 @@ func Sections(s cluster.State) []Section {
 	default:
 		all = append(all, Section{Title: "Nodes, HA", Severity: cluster.Unknown, Text: "unknown without quorum"})
 	}
-	all = append(all, cephSection(s), lossSection(forecast.Losses(s)), alertSection(s))
+	all = append(all, cephSection(s), lossSection(forecast.Losses(s)), alertSection(s), excuseSection(s))
 	return slices.DeleteFunc(all, func(c Section) bool { return c.Text == "" })
 }
 
@@ -53,7 +54,7 @@ func quorumSection(s cluster.State) Section {
 	}
 	if v := s.Votes; v != nil && s.Quorate != nil {
 		c.Text += fmt.Sprintf(", %d of %d votes; %d are needed", v.Present, v.Expected, v.Majority)
-		c.Severity = cluster.Worst(c.Severity, countSeverity(v.Present, v.Expected))
+		c.Severity = cluster.Worst(c.Severity, countSeverity(v.Present+votesOfSpares(s), v.Expected))
 	}
 
 	for _, a := range s.Answers {
@@ -62,9 +63,24 @@ func quorumSection(s cluster.State) Section {
 		}
 	}
 	for _, l := range s.Links {
-		c.Lines = append(c.Lines, Line{cluster.Warning, l.Peer, "not reached on corosync link " + l.Number})
+		if !s.IsOffAsSpare(l.Peer) {
+			c.Lines = append(c.Lines, Line{cluster.Warning, l.Peer, "not reached on corosync link " + l.Number})
+		}
 	}
 	return c
+}
+
+// votesOfSpares returns the votes of the spare nodes that are off. It is 0 if one more failure can end the quorum without them.
+func votesOfSpares(s cluster.State) (votes int) {
+	for _, n := range s.Nodes {
+		if s.IsOffAsSpare(n.Name) {
+			votes += cmp.Or(s.Votes.Of[n.Name], 1)
+		}
+	}
+	if votes > 0 && s.Votes.AtRisk() && !s.Excuses(cluster.ClusterQuorumAtRisk, normal.Object{}) {
+		return 0
+	}
+	return votes
 }
 
 func answerText(a cluster.Answer) string {
@@ -111,6 +127,8 @@ func nodeSection(s cluster.State) Section {
 func nodeLine(s cluster.State, n cluster.Node) Line {
 	l := Line{Severity: cluster.OK, Name: n.Name}
 	switch {
+	case s.IsOffAsUsual(n.Name):
+		return Line{Severity: cluster.Info, Name: n.Name, Text: "shut down, as the alerts file allows"}
 	case !n.Online, lacksClusterService(s, n):
 		l.Severity = cluster.Critical
 	case !n.Usable(), n.Silent:

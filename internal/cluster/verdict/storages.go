@@ -6,18 +6,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// Limits from which a storage is a problem or a risk. The first two are those of the alerts StorageFull and StorageNearFull.
+// Limits from which the growth of a storage is a risk.
 const (
-	storageFull     = 0.98
-	storageNearFull = 0.9
-	cephNearFull    = 0.85                // the nearfull ratio of Ceph
-	growthHorizon   = 90 * 24 * time.Hour // a storage that is nearly full within this time is a risk
-	minHistory      = 7 * 24 * time.Hour  // a shorter history does not show how fast a storage grows
+	cephNearFull  = 0.85                // the nearfull ratio of Ceph
+	growthHorizon = 90 * 24 * time.Hour // a storage that is nearly full within this time is a risk
+	minHistory    = 7 * 24 * time.Hour  // a shorter history does not show how fast a storage grows
 )
 
 // A StorageCondition is the state of a storage. A shared storage has one condition for the whole cluster, whose Node is "".
@@ -83,8 +82,15 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		}
 	}
 
-	c.guests = guestsWithDisks(s, c.Storage, c.missing)
+	c.guests = guestsWithDisks(s, c.Storage, unexcusedNodes(s, cluster.GuestStorageLost, c))
 	c.addHang(s, reports)
+	if c.guests == nil { // no excuse of a storage covers the guests that need it
+		c.missing = unexcusedNodes(s, cluster.StorageUnavailable, c)
+	}
+	object := normal.Object{Storage: first.Name}
+	if !first.Shared {
+		object.Node = first.Node
+	}
 	pool, poolIsBroken := brokenPoolOf(s, first)
 	pgsAreUnknown := s.Ceph == nil || s.Ceph.NoPGs
 	isLossWorse := c.guests != nil && c.HasFreeSpace() // some guests have lost the storage, and the others can still write
@@ -100,12 +106,14 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		c.Condition = Condition{cluster.Critical, "writes are blocked"}
 	case !s.HasQuorum():
 		c.Condition = Condition{cluster.Unknown, "unknown"}
+	case !c.Shared && s.IsOffAsUsual(first.Node):
+		c.Condition = Condition{cluster.Info, "node is shut down"}
 	case !c.Shared && s.IsOffline(first.Node):
 		c.Condition = Condition{cluster.Warning, "node is offline"}
 	case c.hangsOn != nil:
 		c.code = cluster.GuestStorageLost
 		c.Condition = Condition{cluster.Critical, "probably hangs"}
-	case c.UsedFraction() > storageFull && c.HasGuestDisks() && !isLossWorse:
+	case s.IsAboveLimit(cluster.StorageFull, object, c.UsedFraction()) && c.HasGuestDisks() && !isLossWorse:
 		c.code = cluster.StorageFull
 		c.Condition = Condition{cluster.Critical, "full"}
 	case c.missing != nil:
@@ -122,9 +130,11 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		c.Condition = Condition{cluster.Critical, "full"}
 	case c.InCeph() && s.Ceph.HasCheck(cephhealth.PoolFull): // the health check does not name the pool
 		c.Condition = Condition{cluster.Warning, "a pool in Ceph is full"}
+	case !c.Available && s.Excuses(cluster.StorageUnavailable, object):
+		c.Condition = Condition{cluster.Info, "not available, as usual"}
 	case !c.Available, c.InCeph() && pgsAreUnknown:
 		c.Condition = Condition{cluster.Unknown, "unknown"}
-	case c.UsedFraction() > storageNearFull && c.CanFillUp():
+	case s.IsAboveLimit(cluster.StorageNearFull, object, c.UsedFraction()) && c.CanFillUp():
 		c.code = cluster.StorageNearFull
 		c.Condition = Condition{cluster.Warning, "nearly full"}
 	case c.UsageUnknown:
@@ -133,6 +143,16 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		c.Condition = Condition{cluster.OK, "available"}
 	}
 	return c
+}
+
+// unexcusedNodes returns the nodes in c.missing for which an alert is not excused.
+func unexcusedNodes(s cluster.State, code cluster.Code, c StorageCondition) (nodes []string) {
+	for _, node := range c.missing {
+		if !s.Excuses(code, normal.Object{Storage: c.Name, Node: node}) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
 }
 
 // storageProblems returns the problems of storages and root file systems that are full or not available.
@@ -155,6 +175,7 @@ func storageFindings(s cluster.State) (all []cluster.Problem) {
 			Subject:       c.title(),
 			OtherSubjects: slices.Concat(c.missing, c.hangsOn, []string{c.Node}),
 			Object:        c.Name,
+			Used:          c.UsedFraction(),
 		}
 
 		switch {
@@ -194,15 +215,17 @@ func storageFindings(s cluster.State) (all []cluster.Problem) {
 func rootFindings(s cluster.State) (all []cluster.Problem) {
 	for _, n := range s.Nodes {
 		use := s.RootOf(n).UsedFraction()
-		p := cluster.Problem{Code: cluster.StorageNearFull, Severity: cluster.Warning, Subject: n.Name, Object: cluster.RootStorage}
+		p := cluster.Problem{Code: cluster.StorageNearFull, Severity: cluster.Warning, Subject: n.Name, Object: cluster.RootStorage, Used: use}
+		object := normal.Object{Storage: cluster.RootStorage, Node: n.Name}
+		isFull := s.IsAboveLimit(cluster.StorageFull, object, use)
 		word := "nearly full"
-		if use > storageFull {
+		if isFull {
 			p.Code = cluster.StorageFull
 			p.Severity = cluster.Critical
 			word = "full"
 		}
 		p.Text = fmt.Sprintf("the root file system of %s is %s: %.0f %% of %s are used", n.Name, word, 100*use, human.Size(n.RootSize))
-		if n.Online && use > storageNearFull {
+		if n.Online && (isFull || s.IsAboveLimit(cluster.StorageNearFull, object, use)) {
 			all = append(all, p)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
@@ -82,6 +83,7 @@ func guestsInPool(s cluster.State, p cluster.LocalPool) (all []cluster.Guest) {
 // criticalStorages returns the storages that guests cannot use on at least one node. A storage above the limit of StorageFull is
 // critical too, but works until its space is used up.
 func criticalStorages(s cluster.State) []StorageCondition {
+	s.Normal = normal.Settings{} // no excuse of a storage covers the guests that hang on it
 	return slices.DeleteFunc(StorageConditions(s), func(c StorageCondition) bool {
 		stillWorks := c.code == cluster.StorageFull && c.HasFreeSpace()
 		return c.Severity != cluster.Critical || stillWorks
@@ -134,6 +136,7 @@ func onlyReaderMayLackCeph(s cluster.State) bool {
 // NodesWithoutStorage returns, by the name of a storage, the online nodes on which it is not available. It leaves out a storage whose loss
 // a fault of Ceph or of a local pool explains.
 func NodesWithoutStorage(s cluster.State) map[string][]string {
+	s.Normal = normal.Settings{} // the fact is also true of a storage that may sleep
 	all := map[string][]string{}
 	for _, c := range StorageConditions(s) {
 		if c.code != "" {

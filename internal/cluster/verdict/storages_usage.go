@@ -1,6 +1,12 @@
 package verdict
 
-import "github.com/quorate/quorate/internal/cluster"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/alertconfig/normal"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
 
 // A StorageUsage is how full a storage or a root file system is.
 type StorageUsage struct {
@@ -27,40 +33,44 @@ func StorageUsages(s cluster.State) (all []StorageUsage) {
 	for _, c := range StorageConditions(s) {
 		n, _ := s.Node(c.Node)
 		if c.CanFillUp() && !c.IsOnRoot(n.RootSize) && !s.IsOffline(c.Node) {
-			all = append(all, usageOf(c.Storage))
+			all = append(all, usageOf(s, c.Storage))
 		}
 	}
 
 	for _, n := range s.Nodes {
 		if n.Online {
-			all = append(all, usageOf(s.RootOf(n)))
+			all = append(all, usageOf(s, s.RootOf(n)))
 		}
 	}
 	return all
 }
 
-// PoolUsage rates the used share of a Ceph pool like that of a storage with disks of guests.
-func PoolUsage(name string, used float64) StorageUsage {
-	return StorageUsage{Name: name, Known: true, Used: used, InCeph: true}.rated(true)
+// PoolUsage rates the used share of a Ceph pool as the core does. It leaves the warning for a pool with a storage to that storage.
+func PoolUsage(s cluster.State, name string, used float64) StorageUsage {
+	u := StorageUsage{Name: name, Known: true, Used: used, InCeph: true, Severity: cluster.Info}
+	hasNoStorage := slices.ContainsFunc(s.PoolsWithoutStorage(), func(p pve.Pool) bool { return p.Name == name })
+	u.IsFull = s.IsAboveLimit(cluster.StorageFull, normal.Object{}, used)
+
+	switch {
+	case u.IsFull:
+		u.Severity = cluster.Critical
+	case hasNoStorage && s.IsAboveLimit(cluster.CephPoolNearFull, normal.Object{Pool: name}, used):
+		u.Severity = cluster.Warning
+	}
+	return u
 }
 
-// IsNearlyFull reports whether a used share, from 0 to 1, is above the default limit of the alert StorageNearFull.
-func IsNearlyFull(used float64) bool { return used > storageNearFull }
-
-func usageOf(v cluster.Storage) StorageUsage {
+func usageOf(s cluster.State, v cluster.Storage) StorageUsage {
 	u := StorageUsage{Name: v.Name, Node: v.Node, Known: v.Size > 0, Used: v.UsedFraction(), InCeph: v.InCeph()}
-	return u.rated(v.HasGuestDisks() || u.IsRoot())
-}
-
-// rated returns u with IsFull and Severity. stopsWork says whether guests or services stop if the storage is full.
-func (u StorageUsage) rated(stopsWork bool) StorageUsage {
-	u.IsFull = u.Used > storageFull
+	stopsWork := v.HasGuestDisks() || u.IsRoot()
+	object := normal.Object{Storage: u.Name, Node: u.Node}
+	u.IsFull = s.IsAboveLimit(cluster.StorageFull, object, u.Used)
 	u.Severity = cluster.Info
 
 	switch {
 	case u.IsFull && stopsWork:
 		u.Severity = cluster.Critical
-	case IsNearlyFull(u.Used):
+	case s.IsAboveLimit(cluster.StorageNearFull, object, u.Used):
 		u.Severity = cluster.Warning
 	}
 	return u

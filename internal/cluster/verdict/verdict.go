@@ -27,7 +27,8 @@ func Problems(s cluster.State) []cluster.Problem { return Of(s).Problems }
 // Of judges a state, and adds the alerts of the pager.
 func Of(s cluster.State) Verdict {
 	s = s.WithLostGuests()
-	v := Verdict{Problems: ownProblems(s)}
+	v := Verdict{Problems: withoutExcused(s, ownProblems(s))}
+	v.Problems = append(v.Problems, mistakeProblems(s)...)
 
 	losses := forecast.Losses(s)
 	for _, p := range forecast.LossRisks(s, losses) {
@@ -51,7 +52,7 @@ func Of(s cluster.State) Verdict {
 	risks := slices.Concat(endRisks(s), forecast.FailoverRisks(s, losses), ownRisks(s), forecast.RebuildRisks(s), forecast.SharedHostRisks(s),
 		remoteRisks(s), replicationRisks(s), overdueBackupRisks(s), headroomRisks(s))
 	markAccepted(s, risks)
-	v.Risks = append(v.Risks, risks...)
+	v.Risks = append(v.Risks, withoutExcused(s, risks)...)
 
 	v = withAlerts(s, v)
 	addGuestReasons(s, v.Problems)

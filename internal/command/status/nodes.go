@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -21,25 +22,27 @@ import (
 
 // A nodeReport is what the exporter and the pager of one node report.
 type nodeReport struct {
-	halted      []cluster.HaltedVM
-	migrations  []migration.Sample
-	disks       []cluster.Disk
-	pools       []cluster.LocalPool
-	failedRoots []string
-	rootUse     float64 // 0 if unknown
-	zfsCache    map[string]int64
-	boots       []cluster.Boot
-	failures    []cluster.GuestFailure
-	networks    []cluster.Network
-	badPorts    []cluster.BadPort
-	undelivered []cluster.Undelivered
-	pager       *cluster.Pager
-	pagerErr    error // why the pager could not be read, if the node has or may have one
-	notRead     []string
-	unchecked   []string // see cluster.State.Unchecked
-	blind       []cluster.BlindExporter
-	exporter    *nodes.Exporter // nil if none runs
-	noExporter  bool            // no exporter is installed
+	halted         []cluster.HaltedVM
+	migrations     []migration.Sample
+	disks          []cluster.Disk
+	pools          []cluster.LocalPool
+	failedServices []cluster.FailedService
+	normal         *normal.Settings // nil unless the alerts file was read on this node
+	failedRoots    []string
+	rootUse        float64 // 0 if unknown
+	zfsCache       map[string]int64
+	boots          []cluster.Boot
+	failures       []cluster.GuestFailure
+	networks       []cluster.Network
+	badPorts       []cluster.BadPort
+	undelivered    []cluster.Undelivered
+	pager          *cluster.Pager
+	pagerErr       error // why the pager could not be read, if the node has or may have one
+	notRead        []string
+	unchecked      []string // see cluster.State.Unchecked
+	blind          []cluster.BlindExporter
+	exporter       *nodes.Exporter // nil if none runs
+	noExporter     bool            // no exporter is installed
 }
 
 // readFromNodes reads the exporter and the pager of each node over SSH. It skips the nodes that did not answer in askNode.
@@ -62,6 +65,9 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
 		if sshWorks := report.readPager(ctx, c, node); sshWorks {
 			report.readExporter(ctx, c.Nodes.Shell(node), node)
+			if node == r.Reader {
+				report.readAlertsFile(ctx, c.Nodes.Shell(node))
+			}
 		}
 		return report, nil // the errors are in the report
 	})
@@ -100,6 +106,9 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 		if report.blind == nil {
 			r.exporters[names[i]] = report.exporter
 		}
+		if report.normal != nil {
+			s.SetNormal(*report.normal)
+		}
 		if report.noExporter {
 			withoutExporter = append(withoutExporter, names[i])
 		}
@@ -109,6 +118,7 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 		r.Migrations = migration.WithSamples(r.Migrations, report.migrations, s)
 		s.Disks = append(s.Disks, report.disks...)
 		s.LocalPools = append(s.LocalPools, report.pools...)
+		s.FailedServices = append(s.FailedServices, report.failedServices...)
 		s.FailedRoots = append(s.FailedRoots, report.failedRoots...)
 		s.RootUse[names[i]] = report.rootUse
 		maps.Copy(s.Headroom.ZFSCache, report.zfsCache)

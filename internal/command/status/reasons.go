@@ -80,6 +80,7 @@ func (n *nodeReport) readReasons(ctx context.Context, exporter nodes.Exporter) {
 	facts, _ := parseCollector(out.Stdout, err)
 	n.boots = facts.ClusterBoots()
 	n.failures = facts.ClusterGuestFailures()
+	n.failedServices = facts.ClusterFailedServices()
 }
 
 // readEnded adds the guests that have gone off without a task of Proxmox VE, for example in a crash. The exporter needs a full scrape

@@ -174,6 +174,7 @@ function arrangeHeader(page) {
     }
     line.hidden = !isOpen;
   }
+  for (const fold of page.querySelectorAll("header details")) fold.open = folds.get(fold.id) ?? fold.open;
   if (document.body.classList.contains("stale")) page.querySelector("h1").textContent = page.querySelector("#old").dataset.headline;
 }
 
@@ -296,11 +297,13 @@ document.addEventListener("click", event => {
     folds.set(id, !folds.get(id));
     return draw();
   }
-  const choice = choiceOf(target.closest(".list").id);
   if (target.matches("summary")) {
     event.preventDefault();
     folds.set(target.parentNode.id, !target.parentNode.open);
-  } else if (target.matches("th")) {
+    return draw();
+  }
+  const choice = choiceOf(target.closest(".list").id);
+  if (target.matches("th")) {
     choice.descending = choice.column === target.textContent ? !choice.descending : target.hasAttribute("data-descending");
     choice.column = target.textContent;
   } else {

@@ -165,9 +165,9 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 				disk.Note = human.Size(used) + " used"
 			}
 		}
-		if used := load.containerRootUse(g); verdict.IsNearlyFull(used) {
+		if root := load.containerRoot(g); verdict.ContainerDiskSeverity(s, g.Guest, root) != "" {
 			disk.Severity = cluster.Warning
-			disk.Note = fmt.Sprintf("%.0f %% used", 100*used)
+			disk.Note = fmt.Sprintf("%.0f %% used", 100*root.Used)
 		}
 
 		t.Rows = append(t.Rows, []cell{

@@ -28,7 +28,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		t.Rows = append(t.Rows, []cell{
 			plain(device),
 			plain("disk"),
-			condition(diskCondition(d)),
+			condition(diskCondition(s, d)),
 			plain(d.Use),
 			temperature,
 			wear,
@@ -57,7 +57,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 
 func celsius(v float64) cell { return number(fmt.Sprintf("%.0f °C", v), v) }
 
-func diskCondition(d cluster.Disk) verdict.Condition {
+func diskCondition(s cluster.State, d cluster.Disk) verdict.Condition {
 	if d.Lost {
 		return verdict.Condition{Severity: cluster.Warning, Text: "missing or not readable"}
 	}
@@ -65,7 +65,7 @@ func diskCondition(d cluster.Disk) verdict.Condition {
 	if d.NoHealth {
 		c = verdict.Condition{Severity: cluster.Unknown, Text: "no health data"}
 	}
-	for _, risk := range verdict.DiskRisks(d) {
+	for _, risk := range verdict.DiskRisks(s, d) {
 		c = verdict.Condition{Severity: cluster.Worst(c.Severity, risk.Severity), Text: "at risk"}
 	}
 	if d.IOErrors > 0 {

@@ -13,17 +13,18 @@ import (
 
 // A containerSpace is the root disk of a container.
 type containerSpace struct {
-	name string
+	name     string
+	severity cluster.Severity
 	cluster.ContainerDisk
 }
 
 // nearlyFullContainers returns the running containers whose root disk is nearly full, the fullest first. Proxmox VE
 // reports no usage for their other mount points, or for the disks of VMs.
-func nearlyFullContainers(guests []verdict.GuestCondition, load loads) (all []containerSpace) {
+func nearlyFullContainers(s cluster.State, guests []verdict.GuestCondition, load loads) (all []containerSpace) {
 	for _, g := range guests {
-		if used := load.containerRootUse(g); verdict.IsNearlyFull(used) {
-			disk := cluster.ContainerDisk{Size: int64(load.diskSize[g.ID().Label()]), Used: used}
-			all = append(all, containerSpace{g.Guest.String(), disk})
+		disk := load.containerRoot(g)
+		if severity := verdict.ContainerDiskSeverity(s, g.Guest, disk); severity != "" {
+			all = append(all, containerSpace{g.Guest.String(), severity, disk})
 		}
 	}
 
@@ -31,13 +32,13 @@ func nearlyFullContainers(guests []verdict.GuestCondition, load loads) (all []co
 	return all
 }
 
-// containerRootUse returns the used share of the root disk of a running container, or 0 if that is unknown.
-func (l loads) containerRootUse(g verdict.GuestCondition) float64 {
+// containerRoot returns the root disk of a running container, or zero if that is unknown.
+func (l loads) containerRoot(g verdict.GuestCondition) cluster.ContainerDisk {
 	id := g.ID().Label()
 	if g.Kind != pve.KindContainer || !g.IsOn() || !l.areCurrent(id, g.Condition) || l.diskSize[id] <= 0 {
-		return 0
+		return cluster.ContainerDisk{}
 	}
-	return l.disk[id] / l.diskSize[id]
+	return cluster.ContainerDisk{Size: int64(l.diskSize[id]), Used: l.disk[id] / l.diskSize[id]}
 }
 
 // addContainers adds the result of nearlyFullContainers to the card of storages. The containers share one line that
@@ -53,8 +54,8 @@ func (c *card) addContainers(containers []containerSpace) {
 	}
 	text := fmt.Sprintf("%s %.0f %% used", human.Plural(len(names), "root disk", "root disks up to"), 100*containers[0].Used)
 	line := verdict.Line{Severity: cluster.Warning, Name: human.ShortList(names), Text: text}
-	if slices.ContainsFunc(containers, containerSpace.IsFull) {
-		line.Severity = cluster.Critical
+	for _, v := range containers {
+		line.Severity = cluster.Worst(line.Severity, v.severity)
 	}
 
 	c.lines = slices.Insert(c.lines, min(len(c.lines), maxCardLines-1), line)

@@ -90,7 +90,7 @@ func spaces(s cluster.State, latest history.Latest) (all []space, unknown []stri
 		unknown = append(unknown, "all except the root disks")
 	}
 	for _, n := range s.Nodes {
-		if !n.Online {
+		if !n.Online && !s.IsOffAsUsual(n.Name) {
 			unknown = append(unknown, "storages of "+n.Name)
 		}
 	}
@@ -140,7 +140,7 @@ func poolOf(s cluster.State, storage string) string {
 func poolSpaces(s cluster.State, latest history.Latest) map[string]space {
 	pools := map[string]space{}
 	for name, used := range latest.PoolUsed {
-		u := verdict.PoolUsage(name, used)
+		u := verdict.PoolUsage(s, name, used)
 		v := newSpace("Ceph pool "+name, u, latest.PoolFull[name])
 
 		growsFast := latest.GrowingPools[name] > 0

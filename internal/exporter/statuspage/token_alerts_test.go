@@ -251,6 +251,7 @@ func tokenTileWarnings() map[string][]tileWarning {
 
 		"Exporter":  nil, // it is at most "unknown"; QuorateSourceDown reports its sources
 		"Alerts":    nil, // it needs a pager
+		"Normal":    nil, // a section of `quorate status`, which has no warning
 		"Nodes, HA": nil, // a section of `quorate status`, which is always "unknown"
 	}
 }

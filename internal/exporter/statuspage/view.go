@@ -28,6 +28,7 @@ type view struct {
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
 	Affected      []verdict.Line    // guests that do not work, by their state
+	Normal        normalView
 	Unjudged      *unjudgedGuests
 	UnknownDisks  []string // the nodes whose pools or disks are not read yet
 	Tiles         []verdict.Tile
@@ -111,6 +112,7 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	v.Affected = affectedGuests(v.Problems, guests)
 	v.Unjudged = newUnjudgedGuests(s, v.Problems)
 	v.UnknownDisks = s.UnknownDisks
+	v.Normal = newNormalView(s)
 	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
 
@@ -133,7 +135,7 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	)
 	v.addHistory(day, dayErr)
 
-	space := spaceCard(s, latest, nearlyFullContainers(guests, load))
+	space := spaceCard(s, latest, nearlyFullContainers(s, guests, load))
 	if s.Remote {
 		v.Cards = remoteCards(s, saved, space)
 		return v

@@ -22,6 +22,8 @@ const (
 	quorumDevice = "quorumDevice"
 	ofCluster    = "cluster"
 	nodeFacts    = "nodeFacts"
+	guestOwners  = "owners"
+	alertsFile   = "alertsFile"
 )
 
 // A restorable is a part that exists before its state is read. After an error of Restore, it must work without that state.
@@ -35,7 +37,8 @@ type restorable interface {
 func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 	src.Open = faults.NewOpen(now)
 	src.Selections = &watch.Selections{}
-	errs := []error{s.keep(openFaults, src.Open), s.keep(selections, src.Selections)}
+	src.Owners = &collector.Owners{}
+	errs := []error{s.keep(openFaults, src.Open), s.keep(selections, src.Selections), s.keep(guestOwners, src.Owners)}
 
 	if local, isLocal := src.Services.(*nodefacts.Local); isLocal {
 		errs = append(errs, local.Keep(s.Record(nodeFacts)))
@@ -104,6 +107,9 @@ type Record struct {
 
 // Record returns the Record of a name.
 func (s *Store) Record(name string) Record { return Record{store: s, section: s.section(name)} }
+
+// AlertsFile returns the Record of the last good alerts file.
+func (s *Store) AlertsFile() Record { return s.Record(alertsFile) }
 
 // IsLasting reports whether the record survives a restart. It does not without a state directory.
 func (r Record) IsLasting() bool { return r.store.write != nil }

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -22,7 +23,8 @@ const (
 //
 // The values are those of job_status in PVE::ReplicationState. After a failure, a job is not tried again while its target is offline. So
 // a node that is off causes one failed run, and no fault. A job whose target was removed from the cluster would wait forever.
-func JudgeReplications(jobs []pve.ReplicationJob, nodes []string, now time.Time) map[string]Judgement {
+// maxFailures replaces replicationFailures unless it is 0.
+func JudgeReplications(jobs []pve.ReplicationJob, nodes []string, now time.Time, maxFailures float64) map[string]Judgement {
 	// A node runs one job at a time, so all its jobs wait for a first run.
 	copiesWholeDisks := slices.ContainsFunc(jobs, func(j pve.ReplicationJob) bool {
 		isUnfinished := j.LastSync.V == 0 && j.FailCount.V == 0 && !j.Disable.V
@@ -38,7 +40,7 @@ func JudgeReplications(jobs []pve.ReplicationJob, nodes []string, now time.Time)
 		switch {
 		case j.Disable.V, isBeingRemoved:
 			all[j.ID] = Works
-		case j.FailCount.V >= replicationFailures, hasLostTarget, isLate && !copiesWholeDisks:
+		case float64(j.FailCount.V) >= cmp.Or(maxFailures, replicationFailures), hasLostTarget, isLate && !copiesWholeDisks:
 			all[j.ID] = Fails
 		case j.FailCount.V > 0, isLate, !j.FailCount.Known, !j.NextSync.Known:
 			all[j.ID] = Undecided

@@ -40,7 +40,7 @@ func TestAReplicationFailsAfterTwoFailedRunsOrAnHourOfDelay(t *testing.T) {
 		"it waits for another's first run":  {[]pve.ReplicationJob{late, job("101-0", 0, 0, now-2*hour, now-hour)}, Undecided},
 		"its state is missing in an answer": {[]pve.ReplicationJob{{ID: "100-0"}}, Undecided},
 	} {
-		if got := JudgeReplications(tt.jobs, nil, time.Unix(now, 0))["100-0"]; got != tt.want {
+		if got := JudgeReplications(tt.jobs, nil, time.Unix(now, 0), 0)["100-0"]; got != tt.want {
 			t.Errorf("%s: got judgement %d, want %d", name, got, tt.want)
 		}
 	}
@@ -74,5 +74,14 @@ func TestANodeWithoutAReplicationJobIsKnownToHaveNone(t *testing.T) {
 	s.scrape()
 	if _, isKnown := s.watch.ReplicationJobs(s.view, resources)["pve1"]; isKnown {
 		t.Error("the jobs of an offline node are known")
+	}
+}
+
+func TestTheUserChoosesTheFailuresOfAReplication(t *testing.T) {
+	jobs := []pve.ReplicationJob{{ID: "100-0", FailCount: pve.Int{V: 3, Known: true}}}
+	for threshold, want := range map[float64]Judgement{3: Fails, 4: Undecided} {
+		if got := JudgeReplications(jobs, nil, time.Unix(0, 0), threshold)["100-0"]; got != want {
+			t.Errorf("with the threshold %g: got %v, want %v", threshold, got, want)
+		}
 	}
 }

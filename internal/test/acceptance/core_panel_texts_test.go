@@ -71,7 +71,7 @@ func healthyPanels() paneltext.Texts {
 		"ceph: Space used":                        "+",
 		"ceph: Free for guests":                   "+",
 		"ceph: Full in":                           "too little data (transparent)",
-		"ceph: Fullest pool":                      "# (green)",
+		"ceph: Fullest pool":                      "#",
 		"ceph: PGs with problems":                 "degraded = 0; inactive = 0; remapped = 0; undersized = 0",
 		"ceph: Health checks":                     "health = OK (green)",
 		"ceph: Missing and misplaced copies":      "misplaced = 0; missing = 0; unfound = 0",

@@ -13,7 +13,7 @@ const (
 	nodeIsNotBack    = "NodeNotBack pve2"
 	quorumIsAtRisk   = "ClusterQuorumAtRisk"
 	exporterIsDown   = "QuorateDown"
-	vmStaysPaused    = "VMPausedAfterMigration 101"
+	vmStaysPaused    = "VMPausedAfterMigration qemu/101 101"
 )
 
 // The reasons why the two ways may fire different alerts.
@@ -198,7 +198,7 @@ func TestARestartOfATokenEndsNoAlertAboutAPausedVM(t *testing.T) {
 			return
 		}
 
-		if !slices.ContainsFunc(r.firing(), func(a *tokenAlert) bool { return a.subject() == vmStaysPaused }) {
+		if !slices.ContainsFunc(r.firing(), isAlert(vmStaysPaused)) {
 			r.t.Error("VMPausedAfterMigration has ended")
 		}
 		if _, head := r.page(); !strings.Contains(head, "vm:101 (srv-ab) has been paused since its migration") {
@@ -207,5 +207,6 @@ func TestARestartOfATokenEndsNoAlertAboutAPausedVM(t *testing.T) {
 	}
 
 	begin := func(r *tokenRun) { r.migrateWithoutResume(r.plainGuest()) }
-	playTokenCases(t, []tokenCase{{name: "its resume has failed", begin: begin, look: look, want: []string{notMoved, vmStaysPaused}}})
+	want := []string{notMoved, "VMPausedAfterMigration qemu/101 srv-ab 101"}
+	playTokenCases(t, []tokenCase{{name: "its resume has failed", begin: begin, look: look, want: want}})
 }

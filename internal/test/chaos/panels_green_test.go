@@ -73,7 +73,7 @@ func TestNoPanelIsGreenForADeadNodeOrWithoutData(t *testing.T) {
 	t.Parallel()
 	// The nodes with quorum know these facts of the whole cluster. Each other summary needs the dead node.
 	knownWithQuorum := []string{
-		"Quorum", "Quorum of the cluster", "Split brain", "Manager", "Fullest pool", "Guests in error", "HA armed", "PGs inactive", "Failed failovers",
+		"Quorum", "Quorum of the cluster", "Split brain", "Manager", "Guests in error", "HA armed", "PGs inactive", "Failed failovers",
 	}
 	b := testBundle(t)
 	for _, si := range situations() {

@@ -14,6 +14,14 @@ import (
 // checkTexts compares what the panels show at the last point of graphs with this step.
 func (r panelReader) checkTexts(t *testing.T, step time.Duration, want paneltext.Texts) {
 	t.Helper()
+	for _, difference := range r.texts(t, step, "cluster", "quorum", "ceph", "ha", "migration", "self").Differences(want) {
+		t.Error(difference)
+	}
+}
+
+// texts returns what the panels of some dashboards show.
+func (r panelReader) texts(t *testing.T, step time.Duration, pages ...string) paneltext.Texts {
+	t.Helper()
 	steps := strings.NewReplacer("$__interval", step.String(), "$__rate_interval", max(step+usualInterval, 4*usualInterval).String())
 	query := func(expr string) (vector model.Vector, err error) {
 		result, err := r.engine.instant(t.Context(), r.fill(steps.Replace(expr)), r.now)
@@ -27,13 +35,11 @@ func (r panelReader) checkTexts(t *testing.T, step time.Duration, want paneltext
 		return vector, err
 	}
 
-	have, err := paneltext.Read(query, "cluster", "quorum", "ceph", "ha", "migration", "self")
+	have, err := paneltext.Read(query, pages...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, difference := range have.Differences(want) {
-		t.Error(difference)
-	}
+	return have
 }
 
 // wantedTexts has the panels that show each of the situations.

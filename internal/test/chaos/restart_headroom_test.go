@@ -24,6 +24,8 @@ type headroom struct {
 	hasFullContainers  bool      // with isUsedUp: their disks have no space at all
 	isNearlyFull       bool      // the local storages and the metadata of the thin pools
 	hasDegradedPools   bool      // those of ZFS that are online
+
+	tags, resourcePool string // of all guests
 }
 
 const (
@@ -34,6 +36,10 @@ const (
 
 func (h *headroom) useUp(all []pve.Resource) {
 	for i, r := range all {
+		if r.VMID.Known && h.tags != "" {
+			all[i].Tags = pve.Text(h.tags)
+			all[i].Pool = pve.Text(h.resourcePool)
+		}
 		if h.isNearlyFull && r.Storage == "local" {
 			all[i].Disk.V = max(r.Disk.V, r.MaxDisk.V*nearlyFullPercent/100)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/test/sites"
 )
 
@@ -107,6 +108,9 @@ type restartRun struct {
 	isUnscraped bool
 	nextScrape  time.Duration // until then, the rules are evaluated on the last scrape
 
+	settings normal.Settings // of the alerts file on the nodes
+	fullSet  *prometheus     // evaluates the full set on the same scrapes; it can be nil
+
 	lost     lostAnswers
 	headroom headroom
 	saveErr  error // of each write to the state directory
@@ -167,6 +171,11 @@ func (r *restartRun) playUntil(limit time.Duration, isDone func() bool) bool {
 			r.alerts.evaluate()
 			if isDone() {
 				return true
+			}
+		}
+		if r.fullSet != nil && !r.isUnscraped {
+			if err := r.fullSet.evaluateGroups(r.t.Context(), now); err != nil {
+				r.t.Fatal(err)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	statestore "github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -144,6 +145,7 @@ func (e *nodeExporters) equip(one *exporter, all *collector.Sources) error {
 
 	r.headroom.equip(one, all)
 	r.lost.equip(one, all)
+	all.Normal = func() normal.Settings { return r.settings }
 	all.PVE.Facts = collector.NewPVEFacts(all.PVE.API, nil)
 	all.PVE.Facts.Refresh(r.t.Context(), time.Now)
 	e.facts[one.self] = all.PVE.Facts

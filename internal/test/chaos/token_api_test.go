@@ -246,6 +246,12 @@ func (a *tokenAPI) resources(v viewpoint) (_ []object, err error) {
 
 		row := resourceRow(r)
 		row["template"] = r.Template.V
+		if r.Tags != "" {
+			row["tags"] = r.Tags
+		}
+		if r.Pool != "" {
+			row["pool"] = r.Pool
+		}
 		if a.addLoad != nil && r.CPU.Known {
 			row["cpu"] = r.CPU.V
 		}

@@ -68,7 +68,7 @@ const (
 	guestIsDown  = "GuestDown qemu/101 srv-ab"
 	nodeWasReset = "NodeRebootedUnexpectedly pve2 unknown"
 	backupFailed = "BackupFailed pve2"
-	notMoved     = "HAMigrationFailed qemu/101 pve2"
+	notMoved     = "HAMigrationFailed qemu/101 srv-ab pve2"
 )
 
 // floodTasks pushes all ended tasks of the faulty node out of /cluster/tasks before the next scrape.

@@ -38,7 +38,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"ceph: Can write":                  "yes (transparent)",
 			"ceph: Free for guests":            "+",
 			"ceph: Full in":                    "too little data (transparent)",
-			"cluster: Fullest storages":        "Free … = +; …Full in … = too little data (text); …",
+			"cluster: Fullest storages":        "Full in … = too little data (text); …Limit … = OK (green); …",
 			"ceph: Throughput now":             "+",
 			"ceph: Guest IOPS":                 "read = +; write = +",
 		})

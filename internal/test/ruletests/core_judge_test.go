@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	tracker "github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
@@ -72,16 +73,18 @@ func trackedTags(f collector.Facts) *tracker.Facts {
 
 // addJudgements adds the series that the real exporter derives from those of the case. The exporter has run for an hour when the case
 // begins. After each failed scrape, it starts again without any memory.
-func (e caseExporter) addJudgements(t *testing.T) {
+func (e caseExporter) addJudgements(t *testing.T, settings normal.Settings) {
 	t.Helper()
 	all := e.parse(t)
 	judge := collector.NewJudge(time.Unix(-3600, 0))
+	owners := &collector.Owners{}
 	judged := map[string][]string{}
 	for step := range coreSamples + 1 {
 		now := time.Unix(0, 0).Add(time.Duration(step) * coreStep)
 		f := scrapeAt(all, step)
 		if f.Is("up", 0) {
 			judge = collector.NewJudge(now)
+			owners = &collector.Owners{}
 		}
 		if delete(f, "up"); len(f) == 0 {
 			continue
@@ -89,10 +92,14 @@ func (e caseExporter) addJudgements(t *testing.T) {
 
 		var m collector.Metrics
 		judge.Observe(&m, now, f, trackedTags(f))
-		families, err := m.Gather()
-		if err != nil {
-			t.Fatal(err)
+		families := gatherAll(t, &m)
+		for _, family := range families {
+			f[family.GetName()] = withGiven(family, f[family.GetName()], e)
 		}
+
+		var forCore collector.Metrics
+		collector.NewAlertScrape(now, f, settings, owners).AddTo(&forCore, f)
+		families = append(families, gatherAll(t, &forCore)...)
 
 		for _, family := range families {
 			for _, sample := range family.Metric {
@@ -110,6 +117,21 @@ func (e caseExporter) addJudgements(t *testing.T) {
 		e[series] = strings.Join(values, " ")
 	}
 	maps.Copy(e, given)
+}
+
+func gatherAll(t *testing.T, m *collector.Metrics) []*dto.MetricFamily {
+	t.Helper()
+	families, err := m.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return families
+}
+
+// withGiven returns the series of a judgement, in which those of the case replace the exporter's. given can be nil.
+func withGiven(judged, given *dto.MetricFamily, e caseExporter) *dto.MetricFamily {
+	all := slices.DeleteFunc(slices.Clone(judged.Metric), func(m *dto.Metric) bool { return e[seriesText(judged.GetName(), m.Label)] != "" })
+	return &dto.MetricFamily{Metric: append(all, given.GetMetric()...)}
 }
 
 func seriesText(name string, pairs []*dto.LabelPair) string {

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -46,7 +47,8 @@ type coreCase struct {
 	Alone  bool
 	Remote bool
 
-	gaps []time.Duration // after each of these times, all scrapes fail for gapLength
+	settings normal.Settings // of the exporters
+	gaps     []time.Duration // after each of these times, all scrapes fail for gapLength
 }
 
 // A coreTest is a test for promtool that compares the list of all firing alerts.
@@ -233,7 +235,7 @@ func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
 func (c coreCase) input(t *testing.T, common coreCases, job coreJob) (all []inputSeries) {
 	values := map[string]string{}
 	for node, exporter := range c.exporters(t, common) {
-		exporter.addJudgements(t)
+		exporter.addJudgements(t, c.settings)
 		for series, v := range exporter {
 			name, own := parseCoreSeries(t, series)
 			values[name+job.stored(own.Labels(), fmt.Sprint("pve", node)).String()] = v

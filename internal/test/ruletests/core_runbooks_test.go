@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/docs/runbooks"
 	tracker "github.com/quorate/quorate/internal/cluster/faults"
 )
@@ -68,11 +69,11 @@ func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 		wait += time.Duration(steps) * coreStep
 	}
 	// The best value in a range delays an alert. The worst one only delays its end.
-	if m := regexp.MustCompile(`max_over_time\(quorate_source_up[^\[]+\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
+	if m := regexp.MustCompile(`max_over_time\(quorate_alert_value\{alert="CephMonitorsUnreachable"\}\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
 		wait += parseWait(t, m[1]).Truncate(coreStep)
 	}
 	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": tracker.OSDDownDelay, "quorate_guest_down": tracker.GuestDownDelay} {
-		if strings.Contains(r.Expr, metric) {
+		if slices.Contains(collector.AlertSources()[r.Alert], metric) {
 			wait += inExporter
 		}
 	}

@@ -51,8 +51,11 @@ func TestEachCoreRuleIsAnAlertWithTextsAndAComment(t *testing.T) {
 func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 	const limit = 300
 	exceptions := map[string]string{
-		"ClusterUnreachable":   "only Prometheus sees that no exporter answers, or that its targets have vanished",
-		"QuorateClustersMixed": "only Prometheus sees which exporters have the same label cluster",
+		"ClusterUnreachable":     "only Prometheus sees that no exporter answers, or that its targets have vanished",
+		"QuorateClustersMixed":   "only Prometheus sees which exporters have the same label cluster",
+		"GuestDown":              "it holds its alert without quorum, and repeats the labels of its guest for that",
+		"HAFailoverFailed":       "it holds its alert without HA's state, and repeats the labels of its guest for that",
+		"MigrationNotConverging": "it judges a trend, and takes the labels of its guest from another series",
 	}
 
 	for _, r := range coreAlerts(t) {

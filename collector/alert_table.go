@@ -1,0 +1,113 @@
+package collector
+
+import (
+	"math"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/hawatch"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/text/metricname"
+)
+
+// An alertInput says from which metric a core alert gets its series of quorate_alert_value.
+type alertInput struct {
+	alert  string
+	metric string
+	labels string                     // those that the series keep, separated by spaces
+	where  func(Series, float64) bool // selects the series; nil means all
+
+	healthy float64 // the value without a fault, which an excused object gets. An alert with a limit has none.
+	// keepsHealth is for a rule that bridges long gaps, or reads the last value. Other rules get only the series with a fault.
+	keepsHealth bool
+	ofGuest     bool // the alert is about one guest, so its series get the labels of that guest
+}
+
+// alertInputs returns the inputs of all core alerts that the exporter can excuse. If several series have the same labels, the highest
+// value counts.
+func alertInputs() []alertInput {
+	is := func(label string, values ...string) func(Series, float64) bool {
+		return func(s Series, _ float64) bool { return slices.Contains(values, s.Label(label)) }
+	}
+	isHalted := func(s Series, v float64) bool { return !is("status", "paused", "suspended", "debug")(s, v) }
+	isFaulted := func(s Series, _ float64) bool { return pve.GuestStatus(s.Label("status")).Activity() == pve.Faulted }
+	isSilent := func(_ Series, seconds float64) bool { return seconds > verdict.MaxQEMUSilence.Seconds() }
+	fullOSDs := is("name", cephhealth.OSDNearFull, cephhealth.OSDBackfillFull, cephhealth.OSDFull)
+	never := math.Inf(1)
+
+	return []alertInput{
+		{alert: "ClusterQuorumAtRisk", metric: quorumAtRisk.Name, keepsHealth: true},
+		{alert: "CorosyncQdeviceLost", metric: qdeviceLost.Name},
+		{alert: "CorosyncLinkDown", metric: metricname.CorosyncLinkConnected, labels: "peer link", healthy: 1},
+		{alert: "NodeClusterServiceDown", metric: nodePmxcfsDown.Name, labels: "node"},
+		{alert: "NodeNotBack", metric: nodeFailed.Name, labels: "node", healthy: 1, keepsHealth: true},
+		{alert: "NodeRebootedUnexpectedly", metric: unexpectedBoot.Name, labels: "node reason boot", healthy: never, keepsHealth: true},
+
+		{alert: "CephMonitorsUnreachable", metric: sourceUp.Name, where: is("source", "ceph"), healthy: 1, keepsHealth: true},
+		{alert: "CephMonDown", metric: cephMonQuorum.Name, labels: "ceph_daemon", healthy: 1, keepsHealth: true},
+		{alert: "CephOSDDown", metric: osdDown.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
+		{alert: "CephOSDFlapping", metric: osdFlapping.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
+		{alert: "CephPGsInactive", metric: pgsUnavailable.Name},
+		{alert: "CephPGsDegraded", metric: metricname.CephPGDegraded, labels: "pool_id", keepsHealth: true},
+		{alert: "CephPGsDegraded", metric: metricname.CephPGUndersized, labels: "pool_id", keepsHealth: true},
+		{alert: "CephOSDNearFull", metric: metricname.CephHealthDetail, where: fullOSDs},
+		{alert: "CephPoolNearFull", metric: cephPoolUsed.Name, labels: "pool"},
+		{alert: "CephPoolFull", metric: cephCheckRaised.Name, where: is("name", cephhealth.PoolFull)},
+		{alert: "CephObjectsUnfound", metric: cephCheckRaised.Name, where: is("name", cephhealth.ObjectUnfound)},
+		{alert: "CephNoActiveMgr", metric: cephCheckRaised.Name, where: is("name", "MGR_DOWN")},
+		{alert: "CephHealthError", metric: cephCheckRaised.Name, labels: "name", where: is("level", "error")},
+		{alert: "CephHealthWarning", metric: cephCheckRaised.Name, labels: "name", where: is("level", "warning")},
+
+		{alert: "HAManagerDead", metric: haCondition.Name, labels: "condition", where: is("condition", "manager", "no_master"), keepsHealth: true},
+		{alert: "HALRMDead", metric: haCondition.Name, labels: "node", where: is("condition", string(hawatch.KindAgent)), keepsHealth: true},
+		{alert: "HAFailoverFailed", metric: failoverFailed.Name, labels: "node", ofGuest: true, keepsHealth: true},
+		{alert: "GuestDown", metric: guestDown.Name, labels: "node", ofGuest: true, keepsHealth: true},
+		{alert: "GuestStorageLost", metric: guestAffected.Name, labels: "id", where: is("effect", "storage")},
+		{alert: "ContainerMemoryLow", metric: containerMemoryUsed.Name, labels: "node", ofGuest: true},
+		{alert: "ContainerDiskNearFull", metric: containerDiskUsed.Name, labels: "node", ofGuest: true},
+		{alert: "ContainerDiskFull", metric: containerDiskFull.Name, labels: "node", ofGuest: true},
+
+		{alert: "VMStoppedByError", metric: vmHalted.Name, labels: "vmid status", where: isHalted, ofGuest: true},
+		{alert: "VMStoppedByError", metric: vmSilent.Name, labels: "vmid", where: isSilent, ofGuest: true},
+		{alert: "VMStoppedByError", metric: guestStatus.Name, labels: "vmid status", where: isFaulted, ofGuest: true},
+		{alert: "VMPausedAfterMigration", metric: migrationPaused.Name, labels: "vmid", ofGuest: true},
+		{alert: "VMPausedAfterMigration", metric: migrationStopped.Name, labels: "vmid", ofGuest: true},
+		{alert: "MigrationNotConverging", metric: vmConverging.Name, labels: "vmid", healthy: never, ofGuest: true},
+		{alert: "MigrationLongPause", metric: vmPause.Name, labels: "vmid", ofGuest: true},
+		{alert: "HAMigrationFailed", metric: "quorate_guest_migration_failed_target_info", labels: "node target", ofGuest: true},
+		{alert: "HAMigrationFailed", metric: "quorate_guest_migration_failed_timestamp_seconds", labels: "node", ofGuest: true},
+
+		{alert: "StorageNearFull", metric: storageUsed.Name, labels: "storage storage_node"},
+		{alert: "StorageFull", metric: storageUsed.Name, labels: "storage storage_node", where: is("holds", "guests")},
+		{alert: "StorageUnavailable", metric: storageUnavailable.Name, labels: "node storage"},
+		{alert: "BackupFailed", metric: "quorate_node_backup_failed", labels: "node"},
+		{alert: "GuestBackupOld", metric: guestBackupOverdue.Name, labels: "storage", ofGuest: true, keepsHealth: true},
+		{alert: "ReplicationFailed", metric: replicationFailed.Name, ofGuest: true, keepsHealth: true},
+
+		{alert: "NodeMemoryLow", metric: nodeMemoryUsed.Name, labels: "node"},
+		{alert: "NodeCertificateExpires", metric: certificateExpiry.Name, labels: "node", keepsHealth: true},
+		{alert: "NodeServiceDown", metric: serviceFailed.Name, labels: "node daemon", keepsHealth: true},
+		{alert: "NodeStatusUnknown", metric: nodeStatusUnknown.Name, labels: "node", keepsHealth: true},
+		{alert: "DiskFailing", metric: diskFailing.Name, labels: "node model serial", keepsHealth: true},
+		{alert: "DiskWearOut", metric: diskWear.Name, labels: "node model serial", keepsHealth: true},
+		{alert: "ZFSPoolDegraded", metric: zfsPoolFault.Name, labels: "node pool", keepsHealth: true},
+		{alert: "ZFSPoolUnavailable", metric: zfsPoolFault.Name, labels: "node pool", keepsHealth: true},
+		{alert: "ThinPoolMetadataNearFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true},
+		{alert: "ThinPoolMetadataFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true},
+		{alert: "ThinPoolMetadataFull", metric: thinPoolFailed.Name, labels: "node pool", keepsHealth: true},
+
+		{alert: "QuorateSourceDown", metric: sourceUp.Name, labels: "source", healthy: 1},
+		{alert: "QuorateTokenExpires", metric: pveTokenExpiry.Name, keepsHealth: true},
+		{alert: "QuorateFaultsNotSaved", metric: faultsUnsaved.Name, labels: "node"},
+	}
+}
+
+// AlertSources returns the metrics from which each core alert gets quorate_alert_value, by the name of the alert.
+func AlertSources() map[string][]string {
+	all := map[string][]string{}
+	for _, in := range alertInputs() {
+		all[in.alert] = append(all[in.alert], in.metric)
+	}
+	return all
+}

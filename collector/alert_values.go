@@ -1,0 +1,280 @@
+package collector
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/quorate/quorate/internal/alertconfig/normal"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+var (
+	alertValue = NewGauge("quorate_alert_value",
+		"Only for core.yaml and the dashboards. What the rule of an alert reads: [the value of another metric](exporter.md#what-the-core-reads), "+
+			"or that of health if the alerts file excuses the object. A series has only the labels that its alert needs.",
+		"alert", "boot", "ceph_daemon", "condition", "daemon", "id", "link", "model", "name", "node", "osd_host", "peer", "pool", "pool_id",
+		"reason", "resource_pool", "serial", "source", "status", "storage", "storage_node", "tags", "target", "vmid")
+	alertLimit = NewGauge("quorate_alert_limit",
+		"The limit for the series of quorate_alert_value with the same labels, as a ratio or in seconds. Infinite for an excused object.",
+		"alert", "id", "model", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
+	alertExcused = NewGauge("quorate_alert_excused",
+		"1 if the alerts file excuses QuorateDown for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
+		"alert", "node")
+	alertsFileMistake = NewGauge("quorate_alerts_file_mistake_line",
+		"The line of the alerts file that has a mistake, or 0 if the whole file cannot be read. Absent if the file is good.")
+	spareNodeOff = NewGauge("quorate_spare_node_off",
+		"1 for a node of spareNodes in the alerts file while it is shut down. Else absent, also after a crash.", "node")
+)
+
+// An AlertScrape has what one scrape needs to turn its metrics into the series that the core reads.
+type AlertScrape struct {
+	now      time.Time
+	settings normal.Settings
+	owners   *Owners
+	self     string // the node of the exporter, or ""
+	nodes    []string
+	spares   map[string]float64
+}
+
+// NewAlertScrape reads the guests and nodes in the whole metrics of a scrape, which a Reduction may then remove.
+func NewAlertScrape(now time.Time, f Facts, settings normal.Settings, owners *Owners) AlertScrape {
+	a := AlertScrape{now: now, settings: settings, owners: owners, spares: f.By(spareNodeOff.Name, "node")}
+	for s := range f.Each(ownNode.Name) {
+		a.self = s.Label("node")
+	}
+	a.nodes = slices.Collect(maps.Keys(f.By(corosyncMemberUp.Name, "node")))
+	owners.observe(now, f)
+	return a
+}
+
+// An alertSeries is a series of quorate_alert_value.
+type alertSeries struct {
+	labels       []*dto.LabelPair
+	value, limit float64
+	hasLimit     bool
+}
+
+// AddTo adds to m the series that the core reads, for the metrics in f.
+func (a AlertScrape) AddTo(m *Metrics, f Facts) {
+	all := map[string]alertSeries{}
+	for _, in := range alertInputs() {
+		for s, v := range f.Each(in.metric) {
+			one, isExported := a.seriesOf(in, s, v)
+			if !isExported {
+				continue
+			}
+			key := labelKey(one.labels)
+			if other, exists := all[key]; !exists || one.value > other.value {
+				all[key] = one
+			}
+		}
+	}
+
+	for _, one := range all {
+		m.add(alertValue, one.value, one.labels)
+		if one.hasLimit {
+			m.add(alertLimit, one.limit, one.labels)
+		}
+	}
+	a.addExcusesForPrometheus(m)
+	if mistake := a.settings.Mistake; mistake.Text != "" {
+		m.Add(alertsFileMistake, float64(mistake.Line))
+	}
+}
+
+// seriesOf returns the series of an alert for one series of its metric, and whether the rule needs it.
+func (a AlertScrape) seriesOf(in alertInput, s Series, v float64) (one alertSeries, isExported bool) {
+	if in.where != nil && !in.where(s, v) {
+		return one, false
+	}
+	limit, hasLimit := normal.LimitOf(in.alert)
+	if !hasLimit && !in.keepsHealth && v == in.healthy {
+		return one, false
+	}
+
+	o := a.objectOf(in, s)
+	one = alertSeries{value: v, hasLimit: hasLimit}
+	var isFault bool
+	if hasLimit {
+		if limit.Unit == normal.DaysLeft { // the value is a time
+			v -= float64(a.now.Unix())
+		}
+		one.limit = a.settings.Limit(in.alert, o)
+		isFault = limit.IsPassed(v, one.limit)
+		isExported = isFault || limit.IsPassed(v, limit.Base()) // so that a higher limit ends the alert at once
+	} else {
+		if a.excuses(in.alert, o, v) {
+			one.value = in.healthy
+		}
+		isFault = one.value != in.healthy
+		isExported = isFault
+	}
+	if !isExported && !in.keepsHealth {
+		return one, false
+	}
+
+	one.labels = a.labelsOf(in, s, o, isFault)
+	return one, true
+}
+
+// objectOf returns what a series is about, as the alerts file names it.
+func (a AlertScrape) objectOf(in alertInput, s Series) normal.Object {
+	var o normal.Object
+	if in.ofGuest {
+		o = a.owners.object(vmidOf(s))
+	}
+	o.Storage = s.Label("storage")
+	o.Pool = s.Label("pool")
+	o.Serial = s.Label("serial")
+
+	host, _, _ := strings.Cut(s.Label("osd_host"), ".")
+	o.Node = cmp.Or(s.Label("node"), s.Label("storage_node"), s.Label("peer"), host)
+	switch in.alert {
+	case string(cluster.CephMonDown): // Proxmox VE names a monitor after its node
+		o.Node = strings.TrimPrefix(s.Label("ceph_daemon"), "mon.")
+	case string(cluster.QuorateSourceDown):
+		o.Node = a.self
+	}
+	return o
+}
+
+// vmidOf returns the VMID in the label vmid or id of a series, or 0. The ID of a replication job begins with it.
+func vmidOf(s Series) int {
+	if id, ok := pve.ParseGuestID(s.Label("id")); ok {
+		return id.VMID
+	}
+	number, _, _ := strings.Cut(cmp.Or(s.Label("vmid"), s.Label("id")), "-")
+	vmid, _ := strconv.Atoi(number)
+	return vmid
+}
+
+// excuses reports whether the alerts file says that the value of an object is normal.
+func (a AlertScrape) excuses(alert string, o normal.Object, v float64) bool {
+	if a.settings.Excuses(alert, o) {
+		return true
+	}
+
+	switch cluster.Code(alert) {
+	case cluster.NodeNotBack, cluster.CephMonDown, cluster.CephOSDDown:
+		return a.spares[o.Node] == 1
+	case cluster.CorosyncLinkDown: // a link has two ends
+		return a.settings.Excuses(alert, normal.Object{Node: a.self})
+	case cluster.CephOSDFlapping:
+		return flapsTooSeldom(a.settings, v)
+	}
+	return false
+}
+
+// flapsTooSeldom reports whether the failures of an OSD are below the user's threshold, which counts the changes between up and down.
+func flapsTooSeldom(settings normal.Settings, failures float64) bool {
+	changes, isSet := settings.Threshold(string(cluster.CephOSDFlapping), normal.Object{})
+	return isSet && 2*failures < changes
+}
+
+// omitRareFlaps does for the verdict what flapsTooSeldom does for the alert.
+func omitRareFlaps(state cluster.State, f Facts) {
+	if !state.Ceph.Runs() {
+		return
+	}
+	failures := f.By(osdFlapping.Name, "ceph_daemon")
+	state.Ceph.Flapping = slices.DeleteFunc(state.Ceph.Flapping, func(id int) bool {
+		return flapsTooSeldom(state.Normal, failures[pve.OSDID(id).String()])
+	})
+}
+
+// labelsOf returns the labels of an alert's series, sorted by name. It leaves out empty ones.
+func (a AlertScrape) labelsOf(in alertInput, s Series, o normal.Object, isFault bool) (pairs []*dto.LabelPair) {
+	values := map[string]string{"alert": in.alert}
+	for name := range strings.FieldsSeq(in.labels) {
+		values[name] = s.Label(name)
+	}
+
+	if in.ofGuest {
+		vmid := strconv.Itoa(o.VMID)
+		if _, needsVMID := values["vmid"]; needsVMID {
+			values["vmid"] = vmid
+		}
+		owner := a.owners.labels(in.alert, o.VMID, s.Label("name"), isFault, a.now)
+		values["id"] = cmp.Or(s.Label("id"), pve.GuestIDOfKind(pve.KindVM, vmid).Label())
+		values["name"] = owner.Name
+		values["tags"] = owner.Tags
+		values["resource_pool"] = owner.Pool
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] != "" {
+			pairs = append(pairs, &dto.LabelPair{Name: new(name), Value: new(values[name])})
+		}
+	}
+	return pairs
+}
+
+func labelKey(pairs []*dto.LabelPair) string {
+	var key strings.Builder
+	for _, p := range pairs {
+		key.WriteString(p.GetName() + "\x00" + p.GetValue() + "\x00")
+	}
+	return key.String()
+}
+
+// addExcusesForPrometheus adds the excuses of the faults that no exporter can see.
+func (a AlertScrape) addExcusesForPrometheus(m *Metrics) {
+	for _, node := range a.nodes {
+		if a.spares[node] == 1 || a.settings.Excuses("QuorateDown", normal.Object{Node: node}) {
+			m.Add(alertExcused, 1, "QuorateDown", node)
+		}
+	}
+	if a.settings.Excuses("QuorateClustersMixed", normal.Object{}) {
+		m.Add(alertExcused, 1, "QuorateClustersMixed", "")
+	}
+}
+
+// settings returns those of the alerts file, for the cluster that the exporter has read last.
+func (e *Exporter) settings(f Facts) (s normal.Settings) {
+	if e.sources.Normal == nil {
+		return s
+	}
+	for c := range f.Each(pveClusterInfo.Name) {
+		e.clusterName.Store(new(strings.TrimPrefix(c.Label("id"), "cluster/")))
+	}
+
+	s = e.sources.Normal()
+	if name := e.clusterName.Load(); name != nil {
+		s.Cluster = *name
+	}
+	return s
+}
+
+// addSpareNodes adds the spare nodes that are off, and logs the entries of the alerts file that match nothing. It returns the state
+// with what the tracker knows about these nodes.
+func (s *Scrape) addSpareNodes(m *Metrics, f Facts, state cluster.State) cluster.State {
+	if state.Normal.Alerts == nil && state.Normal.SpareNodes == nil {
+		return state
+	}
+
+	state.Absences = s.faults.Absences
+	state.LastSeen = s.faults.Guests
+	for _, n := range state.Nodes {
+		if state.IsOffAsSpare(n.Name) {
+			m.Add(spareNodeOff, 1, n.Name)
+		}
+	}
+	s.exporter.decisions.reportExcuses(s.withDisks(f, state))
+	return state
+}
+
+// withDisks adds to a state for the metrics what only the list of excuses needs.
+func (s *Scrape) withDisks(f Facts, state cluster.State) cluster.State {
+	if remote := s.metrics.remote; remote != nil {
+		state.Disks = f.reportedDisks()
+		state.UnknownDisks = remote.unknownDisks
+	}
+	return state
+}
