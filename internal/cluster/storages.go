@@ -99,7 +99,7 @@ type Growth struct {
 	Storage string
 	Times   []float64 // Unix times
 	Used    []float64 // bytes at these times
-	Size    float64
+	Sizes   []float64 // the used bytes plus the free ones, which other pools can take too
 }
 
 // RootStorage is the name of a root file system in alerts.

@@ -235,7 +235,7 @@ func rootFindings(s cluster.State) (all []cluster.Problem) {
 // growthRisks returns a risk if the storage is nearly full, or will be within growthHorizon at its past rate of growth.
 func growthRisks(g cluster.Growth) []cluster.Problem {
 	p := cluster.Problem{Code: cluster.StorageGrowth, Severity: cluster.Warning, Subject: "storage " + g.Storage, Object: g.Storage}
-	switch left, ok := fullIn(g.Times, g.Used, g.Size*cephNearFull); {
+	switch left, ok := nearFullIn(g); {
 	case !ok || left > growthHorizon:
 		return nil
 	case left <= 0:
@@ -245,6 +245,25 @@ func growthRisks(g cluster.Growth) []cluster.Problem {
 			g.Storage, cephNearFull*100, human.Duration(left))
 	}
 	return []cluster.Problem{p}
+}
+
+// nearFullIn returns the time until a storage on Ceph is nearly full. It follows the space that is left below the limit, which other pools
+// take too. A new OSD hides that trend, so the storage's own growth counts if it leaves less time.
+func nearFullIn(g cluster.Growth) (left time.Duration, ok bool) {
+	if len(g.Sizes) == 0 {
+		return 0, false
+	}
+
+	excess := make([]float64, len(g.Used))
+	for i, used := range g.Used {
+		excess[i] = used - g.Sizes[i]*cephNearFull
+	}
+	byAll, isByAll := fullIn(g.Times, excess, 0)
+	byOwn, isByOwn := fullIn(g.Times, g.Used, g.Sizes[len(g.Sizes)-1]*cephNearFull)
+	if isByOwn && (!isByAll || byOwn < byAll) {
+		return byOwn, true
+	}
+	return byAll, isByAll
 }
 
 // fullIn returns the time until the used bytes reach a limit, at the rate of their regression line. ok is false if the history is too

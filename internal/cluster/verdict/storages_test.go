@@ -1,8 +1,11 @@
 package verdict
 
 import (
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
 )
 
 func TestFullIn(t *testing.T) {
@@ -29,6 +32,38 @@ func TestFullIn(t *testing.T) {
 		got, ok := fullIn(times, used, 800)
 		if days := got.Seconds() / day; ok != (tt.want >= 0) || ok && (days < tt.want-.1 || days > tt.want+.1) {
 			t.Errorf("%s: %.1f days, known: %v, want %.0f", name, days, ok, tt.want)
+		}
+	}
+}
+
+func TestTheGrowthOfOtherPoolsCountsForAStorageOnCeph(t *testing.T) {
+	for name, tt := range map[string]struct {
+		own, others float64 // bytes a day
+		newOSD      float64 // bytes, on day 14
+		want        string
+	}{
+		"no pool grows":                 {},
+		"the storage grows":             {own: 9, want: "in 55d"},
+		"another pool grows":            {others: 20, want: "in 16d"},
+		"it grows, and an OSD is added": {own: 9, newOSD: 200, want: "in 74d"},
+	} {
+		g := cluster.Growth{Storage: "vms"}
+		for day := range 29 {
+			size := 1000 - float64(day)*tt.others
+			if day >= 14 {
+				size += tt.newOSD
+			}
+			g.Times = append(g.Times, float64(day)*(24*time.Hour).Seconds())
+			g.Used = append(g.Used, 100+float64(day)*tt.own)
+			g.Sizes = append(g.Sizes, size)
+		}
+
+		got := ""
+		for _, risk := range growthRisks(g) {
+			got = risk.Text
+		}
+		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
 }

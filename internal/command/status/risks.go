@@ -76,7 +76,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 		if p.Total > 0 && p.Used.Known() { // the total is 0 for a time without data
 			g.Times = append(g.Times, float64(p.Time.V))
 			g.Used = append(g.Used, float64(p.Used))
-			g.Size = float64(p.Total)
+			g.Sizes = append(g.Sizes, float64(p.Total))
 		}
 	}
 	s.Growth = g
