@@ -41,7 +41,7 @@ func TestTheAdviceOfTheChecksOfMachinesWorks(t *testing.T) {
 	testkit.Slow(t)
 	t.Run("a cloned machine ID", func(t *testing.T) {
 		const file, fileOfDBus = "/etc/machine-id", "/var/lib/dbus/machine-id"
-		w := twoMachines(t, pvesim.V92, "")
+		w := twoMachines(t, pvesim.V93, "")
 		fresh := copyToSecond(w, file)
 		w.Fake.SetFile(2, fileOfDBus, output(t, w, 2, "cat "+file)) // Debian's package dbus makes this copy
 
@@ -58,7 +58,7 @@ func TestTheAdviceOfTheChecksOfMachinesWorks(t *testing.T) {
 	})
 	t.Run("a cloned host key", func(t *testing.T) {
 		const file = "/etc/ssh/ssh_host_ed25519_key.pub"
-		w := twoMachines(t, pvesim.V92, "")
+		w := twoMachines(t, pvesim.V93, "")
 		fresh := copyToSecond(w, file)
 		advice.Follow(t, "dpkg-reconfigure openssh-server", checkedApply(t, w), func(r advice.Reason) {
 			r.Command("rm /etc/ssh/ssh_host_* && dpkg-reconfigure")
@@ -66,14 +66,14 @@ func TestTheAdviceOfTheChecksOfMachinesWorks(t *testing.T) {
 		})
 	})
 	t.Run("the key of an earlier cluster", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 		expect(t, w, applyYes("--target network,cluster-create,join"), operation.ExitOK)
 		output(t, w, 1, "pvesh delete /cluster/config/nodes/pve3")
 		w.Fake.Advance(time.Minute)
 		advice.Follow(t, "rm /etc/corosync/authkey", checkedApply(t, w), func(r advice.Reason) { removeAsAdvised(t, w, 3, r) })
 	})
 	t.Run("a wrong clock", func(t *testing.T) {
-		w := twoMachines(t, pvesim.V92, "")
+		w := twoMachines(t, pvesim.V93, "")
 		w.Fake.SetClockSkew(2, time.Minute)
 		advice.Follow(t, "on both nodes, and wait", checkedApply(t, w), func(r advice.Reason) {
 			r.Command("systemctl enable --now chrony")
@@ -81,7 +81,7 @@ func TestTheAdviceOfTheChecksOfMachinesWorks(t *testing.T) {
 		})
 	})
 	t.Run("a program that does not fit", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter), pvesim.V93)
 		w.Program = func() (steps.Program, error) { return steps.Program{OS: "darwin", Arch: "arm64"}, nil }
 		advice.Follow(t, "build the package with", checkedApply(t, w), func(r advice.Reason) {
 			r.Command("make deb")
@@ -110,7 +110,7 @@ func TestTheAdviceOfTheChecksOfStoragesWorks(t *testing.T) {
 
 	// begin returns two machines with these storages. A guest on the second is to have a disk on the storage tank.
 	begin := func(t *testing.T, storages ...string) *World {
-		w := twoMachines(t, pvesim.V92, "{vmid: 100, name: web, node: pve2, disks: [{bus: scsi0, storage: tank, size: 8G}]}")
+		w := twoMachines(t, pvesim.V93, "{vmid: 100, name: web, node: pve2, disks: [{bus: scsi0, storage: tank, size: 8G}]}")
 		for i, storage := range storages {
 			if storage != "" {
 				defineStorage(t, w, i+1, storage)

@@ -21,7 +21,7 @@ import (
 func TestTheAdviceAfterAFailedCheckWorks(t *testing.T) {
 	testkit.Slow(t)
 	t.Run("preflight", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 		w.Spec.Spec.Ceph.Pools[0].MinSize = 1
 		var ignored []string
 		var run command = func(ctx context.Context, s *provision.Session) (int, error) {
@@ -31,7 +31,7 @@ func TestTheAdviceAfterAFailedCheckWorks(t *testing.T) {
 		advice.Follow(t, "or ignore them with", attempt(t, w, &run), func(r advice.Reason) { ignored = strings.Split(r.Value("--ignore-preflight"), ",") })
 	})
 	t.Run("a cluster in use that cannot be read", func(t *testing.T) {
-		w := busyWorld(t, pvesim.V92)
+		w := busyWorld(t, pvesim.V93)
 		w.Spec = busyFile(t, "all: true", "all: true, prune: {daily: 7}")
 		w.Fake.Inject(pvesim.Rule{Path: "/nodes/*/storage/nas/*", Status: 500, Reason: "got timeout"})
 		var run command = applyYes("--accept backups-deleted")
@@ -69,23 +69,23 @@ func TestTheAdviceAgainstTheNetworkOfANewNodeWorks(t *testing.T) {
 	}
 
 	t.Run("the address of a member", func(t *testing.T) {
-		w := busyCluster(t, pvesim.V92, 3, 4, "")
+		w := busyCluster(t, pvesim.V93, 3, 4, "")
 		run := addNode(4, 3, "", spec.NIC{Address: netip.MustParseAddr("10.0.20.12")})
 		advice.Follow(t, "choose another with --nic", attempt(t, w, &run), choose(&run, free))
 	})
 	t.Run("the address of another machine", func(t *testing.T) {
-		w := busyCluster(t, pvesim.V92, 3, 4, "")
+		w := busyCluster(t, pvesim.V93, 3, 4, "")
 		w.Fake.AnswerPings(netip.MustParsePrefix("10.0.20.14/24"))
 		run := addNode(4, 3, "")
 		advice.Follow(t, "but another machine answers", attempt(t, w, &run), choose(&run, free))
 	})
 	t.Run("members without a numbering", func(t *testing.T) {
 		file := func(count int) *spec.Cluster {
-			c := smallFile(t, pvesim.V92, count, oneOSD, "")
+			c := smallFile(t, pvesim.V93, count, oneOSD, "")
 			c.Spec.Nodes[0].NICs["storage"] = spec.NIC{Address: netip.MustParseAddr("10.0.20.77"), Port: "eno2"}
 			return c
 		}
-		w := machinesFor(t, file(4), pvesim.V92)
+		w := machinesFor(t, file(4), pvesim.V93)
 		w.Spec = file(3)
 		apply(t, w)
 		w.Spec = file(4)
@@ -93,7 +93,7 @@ func TestTheAdviceAgainstTheNetworkOfANewNodeWorks(t *testing.T) {
 		advice.Follow(t, "choose one with --nic", attempt(t, w, &run), choose(&run, free))
 	})
 	t.Run("a port that the machine lacks", func(t *testing.T) {
-		w := busyCluster(t, pvesim.V92, 3, 4, "")
+		w := busyCluster(t, pvesim.V93, 3, 4, "")
 		run := addNode(4, 3, "", spec.NIC{Address: free.Address, Port: "bond0"})
 		port := w.Spec.Spec.Nodes[3].NICs["storage"].Port
 		advice.Follow(t, "is not known: name one of", attempt(t, w, &run), choose(&run, spec.NIC{Address: free.Address, Port: port}))
@@ -105,7 +105,7 @@ func TestTheAdviceForAnOfflineMemberWorks(t *testing.T) {
 	run := addNode(4, 3, "")
 
 	t.Run("start it", func(t *testing.T) {
-		w := busyCluster(t, pvesim.V92, 3, 4, "")
+		w := busyCluster(t, pvesim.V93, 3, 4, "")
 		powerOff(t, w, 2)
 		advice.Follow(t, "online: start it, or run", attempt(t, w, &run), func(advice.Reason) {
 			must(t, w.Fake.SetNodeDown(2, false))
@@ -113,7 +113,7 @@ func TestTheAdviceForAnOfflineMemberWorks(t *testing.T) {
 		})
 	})
 	t.Run("remove it", func(t *testing.T) {
-		w := busyCluster(t, pvesim.V92, 3, 4, "")
+		w := busyCluster(t, pvesim.V93, 3, 4, "")
 		powerOff(t, w, 2)
 		advice.Follow(t, "a node can only join while all members are online", attempt(t, w, &run), func(r advice.Reason) {
 			node := r.Value("quorate node remove")
@@ -179,7 +179,7 @@ func TestTheAdviceForAnOSDThatCannotBeReadWorks(t *testing.T) {
 func TestTheAdviceAboutFilesOfThisMachineWorks(t *testing.T) {
 	testkit.Slow(t)
 	t.Run("no room for the record", func(t *testing.T) {
-		w := twoMachines(t, pvesim.V92, "")
+		w := twoMachines(t, pvesim.V93, "")
 		broken := t.TempDir()
 		dir := broken
 		run := applyWith(func(s *provision.Session) {
@@ -192,7 +192,7 @@ func TestTheAdviceAboutFilesOfThisMachineWorks(t *testing.T) {
 		})
 	})
 	t.Run("a damaged record of a token", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 		apply(t, w)
 		pending := w.Spec.Spec.Monitoring.Token.SecretOut + ".pending"
 		must(t, w.Files.Write(pending, []byte(`{"version":`), 0o600))
@@ -205,7 +205,7 @@ func TestTheAdviceAboutFilesOfThisMachineWorks(t *testing.T) {
 }
 
 func TestTheAdviceForANewSecretWithoutItsStepWorks(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter), pvesim.V93)
 	apply(t, w)
 	target := "exporter"
 	run := applyWith(func(s *provision.Session) {
@@ -217,7 +217,7 @@ func TestTheAdviceForANewSecretWithoutItsStepWorks(t *testing.T) {
 
 func TestTheAdviceForAPrometheusThatIsSetTwiceWorks(t *testing.T) {
 	const url = "http://127.0.0.1:9090"
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter), pvesim.V93)
 	apply(t, w)
 	setByHand := func() { w.Fake.SetFile(2, packaging.FlagsFile, "ARGS=--web.prometheus-url="+url+"\n") }
 

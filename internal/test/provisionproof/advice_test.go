@@ -104,7 +104,7 @@ func TestTheAdviceAgainstReplacingAnOSDWorks(t *testing.T) {
 func TestTheAdviceAgainstChangingANodeWorks(t *testing.T) {
 	testkit.Slow(t)
 	t.Run("a node that may come back", func(t *testing.T) {
-		w := busyCluster(t, pvesim.V92, 4, 4, "")
+		w := busyCluster(t, pvesim.V93, 4, 4, "")
 		powerOff(t, w, 3)
 		change := provision.NodeChange{Node: "pve3"}
 		var run command = func(ctx context.Context, s *provision.Session) (int, error) {
@@ -114,7 +114,7 @@ func TestTheAdviceAgainstChangingANodeWorks(t *testing.T) {
 		advice.Follow(t, "confirm this with --stays-off", attempt(t, w, &run), func(r advice.Reason) { change.StaysOff = r.Value("--stays-off") })
 	})
 	t.Run("a guest in the HA state error", func(t *testing.T) {
-		w := withUnmovedGuests(t, pvesim.V92)
+		w := withUnmovedGuests(t, pvesim.V93)
 		w.Fake.SetConfig(106, "usb0", "")
 		run := removeNode("pve3", "")
 		advice.Follow(t, "--state disabled`, which also stops it", attempt(t, w, &run), func(r advice.Reason) {
@@ -152,7 +152,7 @@ func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
 	var run command = applyChecked
 
 	t.Run("no login to a new quorum device", func(t *testing.T) {
-		w := twoMachines(t, pvesim.V92, "")
+		w := twoMachines(t, pvesim.V93, "")
 		w.Fake.AuthorizeAtQDevice(2)
 		advice.Follow(t, "cannot log in there without a password", attempt(t, w, &run), func(r advice.Reason) {
 			r.Command("ssh-copy-id")
@@ -170,14 +170,14 @@ func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
 			}
 		}
 
-		w := pairWithHA(t, pvesim.V92, 1, "")
+		w := pairWithHA(t, pvesim.V93, 1, "")
 		advice.Follow(t, "`systemctl stop pve-ha-lrm`, and after that", attempt(t, w, &run), stopHA(w))
 
-		w = pairWithHA(t, pvesim.V92, 1, "")
+		w = pairWithHA(t, pvesim.V93, 1, "")
 		output(t, w, 1, "systemctl stop pve-ha-crm")
 		advice.Follow(t, "--job-mode=ignore-dependencies pve-ha-crm", attempt(t, w, &run), stopHA(w))
 
-		w = pairWithHA(t, pvesim.V92, 1, "")
+		w = pairWithHA(t, pvesim.V93, 1, "")
 		var afterJoin string
 		advice.Follow(t, "`systemctl start pve-ha-crm pve-ha-lrm`", attempt(t, w, &run), func(r advice.Reason) {
 			stopHA(w)(r)
@@ -206,7 +206,7 @@ func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
 		advice.Follow(t, "Create this OSD by hand", attempt(t, w, &run), func(advice.Reason) { followAdvice(t, w) })
 	})
 	t.Run("a disk on another storage", func(t *testing.T) {
-		w := twoMachines(t, pvesim.V92, "{vmid: 100, name: web, node: pve1, disks: [{bus: scsi0, storage: local, size: 8G}]}")
+		w := twoMachines(t, pvesim.V93, "{vmid: 100, name: web, node: pve1, disks: [{bus: scsi0, storage: local, size: 8G}]}")
 		apply(t, w)
 		disk := &w.Spec.Spec.Guests[0].Disks[0]
 		disk.Storage = "local-lvm"
@@ -214,7 +214,7 @@ func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
 		advice.Follow(t, "apply does not move disks", attempt(t, w, &run), func(advice.Reason) { disk.Storage = "local" })
 	})
 	t.Run("another quorum device", func(t *testing.T) {
-		w := twoMachines(t, pvesim.V92, "")
+		w := twoMachines(t, pvesim.V93, "")
 		apply(t, w)
 		w.Fake.SetQDevice("10.0.10.6")
 		advice.Follow(t, "; first remove it with", attempt(t, w, &run), runAdvised(t, w, 1, "pvecm"))
@@ -224,7 +224,7 @@ func TestTheAdviceAgainstAnApplyWorks(t *testing.T) {
 func TestTheAdviceAgainstASetupWorks(t *testing.T) {
 	testkit.Slow(t)
 	begin := func(t *testing.T) *World {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 		w.Spec.Spec.Monitoring.Exporter.Secure = new(false)
 		apply(t, w)
 		w.Spec.Spec.Monitoring.Exporter.Secure = nil
@@ -242,11 +242,11 @@ func TestTheAdviceAgainstASetupWorks(t *testing.T) {
 		advice.Follow(t, "all nodes need the new one", attempt(t, w, &run), func(advice.Reason) { run = rotate })
 	})
 	t.Run("a node that the CA does not cover", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, monitored), pvesim.V92)
-		w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, monitored), pvesim.V93)
+		w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, monitored)
 		apply(t, w)
 		expect(t, w, secure, operation.ExitOK)
-		w.Spec = smallFile(t, pvesim.V92, 4, oneOSD, monitored)
+		w.Spec = smallFile(t, pvesim.V93, 4, oneOSD, monitored)
 		var run command = plainApply
 		advice.Follow(t, "the CA of the exporters is limited", attempt(t, w, &run), func(r advice.Reason) {
 			run = applyWith(func(s *provision.Session) { s.RotateCA = r.Names("--rotate-ca") })
@@ -288,19 +288,19 @@ func TestTheAdviceAgainstChangingAClusterInUseWorks(t *testing.T) {
 	}
 
 	t.Run("a part of the plan", func(t *testing.T) {
-		w := busyWorld(t, pvesim.V92)
+		w := busyWorld(t, pvesim.V93)
 		w.Spec = busyFile(t, inRacks()...)
 		var run command = applyYes("--nodes pve1")
 		advice.Follow(t, "run without --target and --nodes", attempt(t, w, &run), func(advice.Reason) { run = applyYes("") })
 	})
 	t.Run("the end of backups", func(t *testing.T) {
-		w := busyWorld(t, pvesim.V92)
+		w := busyWorld(t, pvesim.V93)
 		w.Spec = busyFile(t, "all: true", "vmids: [100]")
 		var run command = applyYes("")
 		advice.Follow(t, "it ends the backups of", attempt(t, w, &run), accept(&run))
 	})
 	t.Run("fewer backups", func(t *testing.T) {
-		w := busyWorld(t, pvesim.V92)
+		w := busyWorld(t, pvesim.V93)
 		w.Fake.AddBackups("nas", 100, 10)
 		w.Spec = busyFile(t, "all: true", "all: true, prune: {daily: 7}")
 		var run command = applyYes("")
@@ -309,7 +309,7 @@ func TestTheAdviceAgainstChangingAClusterInUseWorks(t *testing.T) {
 	t.Run("data that moves", func(t *testing.T) {
 		w := smallCluster(t, 3, oneOSD)
 		w.Fake.SlowBackfill(5 * time.Hour)
-		w.Spec = smallFile(t, pvesim.V92, 3, twoOSDs, "")
+		w.Spec = smallFile(t, pvesim.V93, 3, twoOSDs, "")
 		expect(t, w, applyYes(""), operation.ExitOK)
 		run := inMaintenance("pve2", maintenance.Enable)
 		advice.Follow(t, "--accept recovery", attempt(t, w, &run), func(r advice.Reason) {
@@ -320,7 +320,7 @@ func TestTheAdviceAgainstChangingAClusterInUseWorks(t *testing.T) {
 		})
 	})
 	t.Run("a full node", func(t *testing.T) {
-		w := busyWorld(t, pvesim.V92, "memory: 2048", "memory: 63488")
+		w := busyWorld(t, pvesim.V93, "memory: 2048", "memory: 63488")
 		w.Spec = busyFile(t, "memory: 2048", "memory: 63488", "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
 		var run command = applyYes("")
 		advice.Follow(t, "has too little free memory for", attempt(t, w, &run), accept(&run))
@@ -338,7 +338,7 @@ func TestTheAdviceAgainstFinishingWithApplyWorks(t *testing.T) {
 		})
 	})
 	t.Run("a key of backups", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 		w.Fake.RunCommand(3, "tee /etc/pve/priv/storage/pbs.enc", "secret\n")
 		var run command = applyYes("")
 		advice.Follow(t, "cannot be restored without their key", attempt(t, w, &run), func(r advice.Reason) {
@@ -354,7 +354,7 @@ func TestTheAdviceAgainstFinishingWithApplyWorks(t *testing.T) {
 		})
 	})
 	t.Run("a join that has ended", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 		expect(t, w, applyYes("--target network,cluster-create,join"), operation.ExitOK)
 		powerOff(t, w, 3)
 		must(t, w.Fake.Reinstall(3))

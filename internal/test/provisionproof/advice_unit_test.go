@@ -36,9 +36,9 @@ func (u withUnits) Run(ctx context.Context, c nodes.Command) (nodes.Output, erro
 }
 
 func TestTheAdviceForANodeThatCannotRunAUnitWorks(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
-	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter)
+	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter)
 	fleet, err := w.Fleet()
 	must(t, err)
 	defer fleet.Close()

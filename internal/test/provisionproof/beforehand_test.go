@@ -80,7 +80,7 @@ func TestAMistakeOfABeginnerIsToldBeforeAnythingIsChanged(t *testing.T) {
 			if !strings.Contains(string(text), tt.old) {
 				t.Fatalf("the example has no %q", tt.old)
 			}
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			c, err := spec.Parse("homelab.yaml", []byte(strings.Replace(string(text), tt.old, tt.new, 1)))
 			if err != nil {
 				t.Fatal(err)
@@ -105,7 +105,7 @@ func TestAMistakeOfABeginnerIsToldBeforeAnythingIsChanged(t *testing.T) {
 
 // TestAnHAGroupOn9BecomesARule is what a beginner would get wrong by hand: it needs no change of the file.
 func TestAnHAGroupOn9BecomesARule(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	rules := 0
 	for _, c := range w.Fake.Calls() {
@@ -161,7 +161,7 @@ func TestMachinesThatDoNotFitStopARunBeforeAnythingIsChanged(t *testing.T) {
 		}, nil, "UniqueMachineID", "pve2"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c, err := Homelab("../../..", pvesim.V92)
+			c, err := Homelab("../../..", pvesim.V93)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -170,7 +170,7 @@ func TestMachinesThatDoNotFitStopARunBeforeAnythingIsChanged(t *testing.T) {
 			if tt.more != nil {
 				more = append(more, tt.more)
 			}
-			w, err := NewWorld(c, pvesim.V92, more...)
+			w, err := NewWorld(c, pvesim.V93, more...)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -170,7 +170,7 @@ func (p places) files(t *testing.T, dir string) {
 
 // TestNoSecretIsOnACommandLineOfPvesh is the same of the other transport, where parameters are arguments.
 func TestNoSecretIsOnACommandLineOfPvesh(t *testing.T) {
-	w, log := watched(t, pvesim.V92)
+	w, log := watched(t, pvesim.V93)
 	w.BySSH = true
 	s, out, stderr := newSession(t, w, provision.FormatText)
 	s.BySSH = true

@@ -19,7 +19,7 @@ const oldKey, newKey = "AQ", "Ag"
 // updatedWorld has exporters with a key of the old type. Then the monitors and some nodes got Ceph 19.2.6.
 func updatedWorld(t *testing.T, nodes ...int) *World {
 	t.Helper()
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	w.Target = []string{"exporter"}
 	if err := w.Fake.UpdateCephMonitors(); err != nil {

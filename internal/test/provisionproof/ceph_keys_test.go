@@ -7,7 +7,7 @@ import (
 )
 
 func TestVerifyPassesWithChecksAboutKeyTypes(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	if err := w.Fake.UpdateCephMonitors(); err != nil {
 		t.Fatal(err)

@@ -31,7 +31,7 @@ func threeOfFour(t *testing.T, release, fourthHas string) *World {
       nics: {mgmt: {address: 10.0.10.14, port: eno1}, storage: {address: 10.0.100.14, port: eno2}}
       osds: *disks
 `)
-	w, err := NewWorld(four, pvesim.V92, func(o *pvesim.Options) { o.Machines[3].Ceph = fourthHas })
+	w, err := NewWorld(four, pvesim.V93, func(o *pvesim.Options) { o.Machines[3].Ceph = fourthHas })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestCephReleasesAreNotMixed(t *testing.T) {
 }
 
 func TestTheManagersNeedNotIncludeTheFirstMonitor(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	w.Spec.Spec.Ceph.Managers = []string{"pve2", "pve3"}
 	apply(t, w)
 }

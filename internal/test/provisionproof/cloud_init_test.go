@@ -54,8 +54,8 @@ func TestAVMFromACloudImageGetsItsLoginAndAddress(t *testing.T) {
 }
 
 func TestCloudInitOfAnExistingVMFollowsTheFile(t *testing.T) {
-	w := twoMachines(t, pvesim.V92, cloudGuest("agent: true"))
-	write := func(settings string) { w.Spec = twoNodeFile(t, pvesim.V92, cloudGuest("cloudInit: {"+settings+"}")) }
+	w := twoMachines(t, pvesim.V93, cloudGuest("agent: true"))
+	write := func(settings string) { w.Spec = twoNodeFile(t, pvesim.V93, cloudGuest("cloudInit: {"+settings+"}")) }
 	expect(t, w, applyChecked, operation.ExitOK, "vm:100 (web) has no cloudInit")
 
 	write("sshKeys: [" + laptopKey + "]")
@@ -87,9 +87,9 @@ func TestCloudInitOfAnExistingVMFollowsTheFile(t *testing.T) {
 // builtCloudGuest returns a cluster whose VM has one key and a fixed address, and a function that writes other settings into its file.
 func builtCloudGuest(t *testing.T) (w *World, write func(settings string)) {
 	t.Helper()
-	w = twoMachines(t, pvesim.V92, cloudGuest("cloudInit: {sshKeys: ["+laptopKey+"], address: 10.0.10.50/24, gateway: 10.0.10.1}"))
+	w = twoMachines(t, pvesim.V93, cloudGuest("cloudInit: {sshKeys: ["+laptopKey+"], address: 10.0.10.50/24, gateway: 10.0.10.1}"))
 	apply(t, w)
-	return w, func(settings string) { w.Spec = twoNodeFile(t, pvesim.V92, cloudGuest("cloudInit: {"+settings+"}")) }
+	return w, func(settings string) { w.Spec = twoNodeFile(t, pvesim.V93, cloudGuest("cloudInit: {"+settings+"}")) }
 }
 
 func TestAGatewayThatTheFileOmitsStaysWhileItFitsTheAddress(t *testing.T) {

@@ -12,7 +12,7 @@ func TestTheFileHasTheHASettingsOfAContainer(t *testing.T) {
 	containers := func(list string) []string { return []string{"  backup:", "  containers: [" + list + "]\n  backup:"} }
 	const dns = "{vmid: 201, ha: {group: web, maxRestart: 3}}"
 
-	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
 		t.Run(string(v), func(t *testing.T) {
 			major := []string{"major: 9", "major: " + string(v[0])}
 			w := busyWorld(t, v, major...)

@@ -15,7 +15,7 @@ const twoTiers = "{dev: /dev/sdb}, {dev: /dev/sdd}"
 // withPool gives the file of a World another entry for its pool.
 func withPool(t *testing.T, w *World, fields string) {
 	t.Helper()
-	text, err := spec.Marshal(smallFile(t, pvesim.V92, 3, twoTiers, ""))
+	text, err := spec.Marshal(smallFile(t, pvesim.V93, 3, twoTiers, ""))
 	must(t, err)
 	before, rest, _ := strings.Cut(string(text), "    pools:\n")
 	_, after, _ := strings.Cut(rest, "  # Storages")

@@ -37,7 +37,7 @@ func mixedDisks() []pvesim.Disk {
 // withDisks returns new machines for a file, each with the same disks.
 func withDisks(t *testing.T, c *spec.Cluster, disks []pvesim.Disk) *World {
 	t.Helper()
-	w, err := NewWorld(c, pvesim.V92, func(o *pvesim.Options) {
+	w, err := NewWorld(c, pvesim.V93, func(o *pvesim.Options) {
 		o.Real = 0
 		for i := range o.Machines {
 			o.Machines[i].Disks = disks
@@ -51,7 +51,7 @@ func withDisks(t *testing.T, c *spec.Cluster, disks []pvesim.Disk) *World {
 // mixedWorld returns new machines with mixedDisks, and a file that gives each node the same OSDs.
 func mixedWorld(t *testing.T, osds string) *World {
 	t.Helper()
-	return withDisks(t, smallFile(t, pvesim.V92, 3, osds, ""), mixedDisks())
+	return withDisks(t, smallFile(t, pvesim.V93, 3, osds, ""), mixedDisks())
 }
 
 // showPlan and applyChecked run the preflight checks first, as the commands do.

@@ -33,9 +33,9 @@ func wantSecure(t *testing.T, w *World, want bool) {
 // withoutExporters returns a cluster whose file has exporters that are not installed yet.
 func withoutExporters(t *testing.T) *World {
 	t.Helper()
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
-	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter)
+	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter)
 	return w
 }
 
@@ -150,9 +150,9 @@ func TestAPackageThatOthersCanReadIsNotClosedWithoutAnAnswer(t *testing.T) {
 
 func TestAMachineThatJoinsWithTLSDoesNotCloseTheOthers(t *testing.T) {
 	testkit.Slow(t)
-	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, onlyExporter), pvesim.V93)
 	all := w.Spec
-	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter)
+	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter)
 	expect(t, w, applyWith(func(s *provision.Session) { s.Secure = new(false) }), operation.ExitOK)
 	forgetAccessAnswer(t, w)
 

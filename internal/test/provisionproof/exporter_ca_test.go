@@ -120,7 +120,7 @@ func runInterrupted(t *testing.T, w *World, run command) {
 
 func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 	testkit.Slow(t)
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	expect(t, w, applyEdited(func(s *provision.Session) { s.Secure = new(false) }), operation.ExitOK)
 	setup := monitoringWith(steps.Flags{})
 	refused(t, w, monitoringWith(steps.Flags{RotateCA: true}), "the cluster has none")
@@ -168,9 +168,9 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 
 func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
 	testkit.Slow(t)
-	all := smallFile(t, pvesim.V92, 4, oneOSD, monitored)
-	w := machinesFor(t, all, pvesim.V92)
-	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)
+	all := smallFile(t, pvesim.V93, 4, oneOSD, monitored)
+	w := machinesFor(t, all, pvesim.V93)
+	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, monitored)
 	apply(t, w)
 	expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), operation.ExitOK)
 

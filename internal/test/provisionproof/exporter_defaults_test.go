@@ -82,7 +82,7 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 		"another workstation adds pve4": {withPager, []command{applyEdited(omitLastNode), applyEdited(rotateCA)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, tt.monitoring), pvesim.V92)
+			w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, tt.monitoring), pvesim.V93)
 			for _, run := range tt.runs {
 				expect(t, w, run, operation.ExitOK)
 				expect(t, w, run, operation.ExitOK, "Nothing to change")

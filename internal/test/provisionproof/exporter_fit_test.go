@@ -16,7 +16,7 @@ import (
 
 // Each command that installs exporters refuses before its first change, with the same advice.
 func TestWhatDoesNotFitTheNodesChangesNothing(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter), pvesim.V93)
 	expect(t, w, applyEdited(func(s *provision.Session) { s.Spec.Spec.Monitoring = spec.Monitoring{} }), operation.ExitOK)
 	writes := len(w.Writes())
 

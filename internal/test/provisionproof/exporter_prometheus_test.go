@@ -12,7 +12,7 @@ import (
 
 func TestTheURLOfPrometheusStaysUntilItIsRemoved(t *testing.T) {
 	const url = "http://127.0.0.1:9090/prom"
-	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, onlyExporter), pvesim.V93)
 	withURL := func(s *provision.Session) { s.Flags = steps.Flags{Prometheus: url, Secure: new(false)} }
 	expect(t, w, applyEdited(omitLastNode, withURL), operation.ExitOK, url)
 

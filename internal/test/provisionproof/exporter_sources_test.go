@@ -29,7 +29,7 @@ func sourcesAre(t *testing.T, w *World, result ui.Result, found string) {
 }
 
 func TestVerifyReadsEachSourceOfEachExporter(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, onlyExporter), pvesim.V93)
 	w.Spec.Spec.Monitoring.Exporter.Port = 9930
 	apply(t, w)
 

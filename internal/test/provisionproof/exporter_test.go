@@ -59,7 +59,7 @@ func everywhere(t *testing.T, w *World, what, want string) {
 }
 
 func TestTheExporterOnTheNodesIsTheQuorateThatRuns(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Program = built("the first")
 	applied(t, w, "first apply", -1)
 	everywhere(t, w, "first apply", "the first")
@@ -96,7 +96,7 @@ func TestTheExporterOnTheNodesIsTheQuorateThatRuns(t *testing.T) {
 
 func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Program = built("0")
 	applied(t, w, "first apply", -1)
 	w.Target = []string{"exporter"}
@@ -125,7 +125,7 @@ func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T
 
 func TestTheExporterFromAPackage(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	put := func(version string) {
 		if err := w.Files.Write("./quorate.deb", pvesim.Deb("quorate", version), 0o644); err != nil {
 			t.Fatal(err)
@@ -168,7 +168,7 @@ func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
 	_, deb, err := program.Package()
 	must(t, err)
 
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Program = func() (steps.Program, error) { return program, nil }
 	installByHand := func(node int, deb, program []byte) {
 		for _, c := range []struct{ command, input string }{
@@ -200,7 +200,7 @@ func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
 }
 
 func TestAProgramThatDoesNotRunOnTheNodeReplacesNone(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Program = built("good")
 	applied(t, w, "first apply", -1)
 	w.Program = built("bad")
@@ -214,7 +214,7 @@ func TestAProgramThatDoesNotRunOnTheNodeReplacesNone(t *testing.T) {
 
 func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	applied(t, w, "first apply", -1)
 	look := func() ui.Check {
 		e, closer, err := w.Env()
@@ -242,7 +242,7 @@ func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
 
 func TestThePagerIsPutOnNodesOnceAndChangedWithItsFile(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	names := w.Spec.NodeNames()
 	w.Spec.Spec.Monitoring.Pager.Nodes = names[:2]
 	w.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}

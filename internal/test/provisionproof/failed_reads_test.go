@@ -41,7 +41,7 @@ func TestAFailedReadIsNeverAnEmptyValue(t *testing.T) {
 		version pvesim.Version
 		stages  []stage // one after the other, on the same machines
 	}{
-		{pvesim.V92, []stage{
+		{pvesim.V93, []stage{
 			{name: "new machines", steps: steps.All, edit: withEveryStep, writes: true},
 			{name: "finished cluster", steps: steps.All},
 			{name: "repair of a healthy cluster", steps: only("join"), flags: steps.Flags{RepairJoin: true}},
@@ -86,7 +86,7 @@ func TestAFailedReadIsNeverAnEmptyValue(t *testing.T) {
 
 // withEveryStep gives each step something to do.
 func withEveryStep(_ *testing.T, w *World) {
-	enrich(w.Spec, pvesim.V92)
+	enrich(w.Spec, pvesim.V93)
 	s := &w.Spec.Spec
 	s.Corosync.QDevice = "10.0.10.5"
 	s.Guests[0].Template.Import = "local:import/debian.qcow2"
@@ -322,7 +322,7 @@ func describe(changes []engine.Change) []string {
 // The steps of an undo skip what they cannot read. That must not end with success, also if it happens after the plan.
 func TestUndoReportsWhatALostConnectionLeftBehind(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Spec.Spec.Monitoring.Pager.Nodes = []string{"pve1"}
 	w.Spec.Spec.Monitoring.Pager.Notify = []string{"me@example.com"}
 	for nth := 1; nth <= 5; nth++ {

@@ -129,7 +129,7 @@ func faults() []fault {
 
 func TestFaultsAreToldAndTheNextApplyGoesOn(t *testing.T) {
 	testkit.Slow(t)
-	calm := newWorld(t, pvesim.V92)
+	calm := newWorld(t, pvesim.V93)
 	apply(t, calm)
 	want, err := calm.end(t.Context())
 	if err != nil {
@@ -137,7 +137,7 @@ func TestFaultsAreToldAndTheNextApplyGoesOn(t *testing.T) {
 	}
 	for _, f := range testkit.Sample(t, faults(), 4) {
 		t.Run(f.name, func(t *testing.T) {
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			run, err := f.strike(t, w)
 			if len(f.says) == 0 && err != nil {
 				t.Fatalf("the run did not get over it: %v", err)

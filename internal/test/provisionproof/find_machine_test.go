@@ -12,7 +12,7 @@ import (
 )
 
 func TestFindMachineWithoutConfirmRefusesTheHostKey(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
 	s, _, _ := newSession(t, w, provision.FormatText)
 	s.Spec.Spec.Access = spec.Access{SSH: spec.SSHAccess{User: "root"}}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAJobThatCouldNoLongerBackUpAGuestIsRefused(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, `schedule: "02:00"`, `schedule: "2020-01-01"`)
 	refused(t, w, applyYes(""), "vm:200 (mail) is no longer backed up to nas by job nightly, because its schedule has no next run")
 
@@ -27,7 +27,7 @@ func TestAJobThatCouldNoLongerBackUpAGuestIsRefused(t *testing.T) {
 }
 
 func TestAFurtherNodeForTheStorageOfBackupsNeedsNoFlag(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "content: [backup]", "content: [backup], prune: {last: 3}, nodes: [pve1, pve2]")
+	w := busyWorld(t, pvesim.V93, "content: [backup]", "content: [backup], prune: {last: 3}, nodes: [pve1, pve2]")
 	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {last: 3}, nodes: [pve1, pve2, pve3]")
 	expect(t, w, showPlan, operation.ExitOK, "1 to change")
 
@@ -37,7 +37,7 @@ func TestAFurtherNodeForTheStorageOfBackupsNeedsNoFlag(t *testing.T) {
 }
 
 func TestAShorterRetentionIsRefusedAlsoIfTheBackupsCannotBeListed(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
+	w := busyWorld(t, pvesim.V93, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
 	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {last: 3}")
 	o := start(t.Context(), t, w, applyYes("--accept NotRead"), failing("content=backup"))
 	o.must(t, operation.ExitError, "it keeps fewer backups than today", "--accept backups-deleted")
@@ -47,7 +47,7 @@ func TestAShorterRetentionIsRefusedAlsoIfTheBackupsCannotBeListed(t *testing.T) 
 }
 
 func TestANewJobNeedsAnIDThatProxmoxVEAccepts(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	for _, id := range []string{"n", "2am"} {
 		w.Spec = busyFile(t, "id: nightly", "id: "+id)
 		refused(t, w, applyYes(""), "cannot create backup job "+id, "begin with a letter")

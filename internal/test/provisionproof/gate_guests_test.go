@@ -23,7 +23,7 @@ func failing(text string) func(string, bool) error {
 }
 
 func TestAGuestWithoutAStatusCountsAsRunning(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	output(t, w, 1, "systemctl stop pvestatd")
 	w.Fake.Advance(10 * time.Minute)
 
@@ -41,7 +41,7 @@ func TestAGuestWithoutAStatusCountsAsRunning(t *testing.T) {
 func TestHADoesNotMoveARunningVMToACPUThatLacksItsInstructions(t *testing.T) {
 	testkit.Slow(t)
 	hostCPU := []string{"memory: 2048", "memory: 2048, cpu: {type: host}"}
-	w, err := NewWorld(busyFile(t, hostCPU...), pvesim.V92, func(o *pvesim.Options) {
+	w, err := NewWorld(busyFile(t, hostCPU...), pvesim.V93, func(o *pvesim.Options) {
 		o.Real = 0
 		for i := range o.Machines {
 			o.Machines[i].CPUFlags = "sse4_2 avx avx2"
@@ -67,7 +67,7 @@ func TestThePlanNamesAGuestThatMovesToANodeThatJoins(t *testing.T) {
 	testkit.Slow(t)
 	grown := busyFile(t, "pve3: 1}", "pve3: 1, pve4: 3}", "  ceph: {", "    - {name: pve4, management: 10.0.10.14, "+
 		"nics: {mgmt: {address: 10.0.10.14, port: eno1}, storage: {address: 10.0.20.14, port: eno2}}, osds: [{byId: ata-FAKE_SSD_S00401}]}\n  ceph: {")
-	w := machinesFor(t, grown, pvesim.V92)
+	w := machinesFor(t, grown, pvesim.V93)
 	w.Spec = busyFile(t)
 	apply(t, w)
 	w.Fake.Advance(time.Minute)
@@ -77,7 +77,7 @@ func TestThePlanNamesAGuestThatMovesToANodeThatJoins(t *testing.T) {
 }
 
 func TestRacksThatOnlyChangeInTheWrongOrderGetAdviceThatWorks(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, inRacks()...)
+	w := busyWorld(t, pvesim.V93, inRacks()...)
 	w.Fake.WatchOutages()
 	racks := func(of1, of2 string) {
 		edits := inRacks()

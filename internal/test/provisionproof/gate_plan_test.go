@@ -25,7 +25,7 @@ func planToApply(t *testing.T, w *World) (string, func(context.Context, *provisi
 }
 
 func TestASavedPlanIsJudgedByTheClusterOfToday(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
 	byHand(t, w, "POST /cluster/ha/resources sid=ct:201")
 	text, applySaved := planToApply(t, w)
@@ -44,7 +44,7 @@ func TestASavedPlanIsJudgedByTheClusterOfToday(t *testing.T) {
 }
 
 func TestASavedPlanDeletesOnlyTheBackupsThatItNames(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "all: true", "all: true, prune: {daily: 7}")
 	s, _, _ := newSession(t, w, provision.FormatJSON)
 	setFlags(s, "--accept backups-deleted")
@@ -61,7 +61,7 @@ func TestASavedPlanDeletesOnlyTheBackupsThatItNames(t *testing.T) {
 }
 
 func TestAPlanWithATokenSaysThatItNamesNoGuests(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	token := auditorToken(t, w)
 	w.Spec = busyFile(t, "all: true", "vmids: [100]")
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
@@ -72,7 +72,7 @@ func TestAPlanWithATokenSaysThatItNamesNoGuests(t *testing.T) {
 }
 
 func TestAnUnknownNameInNodesIsRefused(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
 	expect(t, w, applyYes("--nodes pve1,pv2"), operation.ExitUsage, "--nodes: the cluster has no node pv2; its nodes are pve1, pve2, pve3")
 }

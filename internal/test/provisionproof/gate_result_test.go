@@ -20,7 +20,7 @@ func TestAMoreFrequentJobDoesNotDeleteItsHistory(t *testing.T) {
 	last14 := func(edits ...string) []string {
 		return append([]string{"content: [backup]", "content: [backup], prune: {last: 14}"}, edits...)
 	}
-	w := busyWorld(t, pvesim.V92, last14()...)
+	w := busyWorld(t, pvesim.V93, last14()...)
 	w.Fake.AddBackups("nas", 100, 14)
 
 	const shorter = "vm:100 (db) keeps fewer backups on nas: 14 over 13 hours instead of 14 over 13 days"
@@ -38,7 +38,7 @@ func TestAMoreFrequentJobDoesNotDeleteItsHistory(t *testing.T) {
 }
 
 func TestTheDefaultRetentionOfANodeCounts(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "all: true", "all: true, prune: {last: 30}")
+	w := busyWorld(t, pvesim.V93, "all: true", "all: true, prune: {last: 30}")
 	w.Fake.AddBackups("nas", 100, 10)
 	w.Fake.SetFile(1, "/etc/vzdump.conf", "#prune-backups: keep-all=1\nprune-backups: keep-last=2\n")
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
@@ -46,7 +46,7 @@ func TestTheDefaultRetentionOfANodeCounts(t *testing.T) {
 }
 
 func TestANewJobThatCanNeverSaveItsGuestIsRefused(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "all: true", "all: true, exclude: [100]")
+	w := busyWorld(t, pvesim.V93, "all: true", "all: true, exclude: [100]")
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: cold, schedule: "12:00", storage: nas, vmids: [100], mode: stop}`)
 	w.Spec.Spec.Backup.Jobs[0].Exclude = []int{100}
 	refused(t, w, applyYes(""), "vm:100 (db) is not backed up by job cold, because the mode stop fails", "--accept no-backup")
@@ -55,7 +55,7 @@ func TestANewJobThatCanNeverSaveItsGuestIsRefused(t *testing.T) {
 }
 
 func TestAMoveDoesNotEndTheBackupsOfAGuest(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "all: true", "vmids: [100], node: pve1, prune: {last: 14}")
+	w := busyWorld(t, pvesim.V93, "all: true", "vmids: [100], node: pve1, prune: {last: 14}")
 	w.Fake.AddBackups("nas", 100, 14)
 	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve1, prune: {last: 14}", "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
 	refused(t, w, applyYes(""), "cannot change HA rule web", "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve2")
@@ -68,7 +68,7 @@ func TestAMoveDoesNotEndTheBackupsOfAGuest(t *testing.T) {
 
 func TestAnEditDoesNotStrandAGuest(t *testing.T) {
 	testkit.Slow(t)
-	w, err := NewWorld(busyFile(t), pvesim.V92, func(o *pvesim.Options) {
+	w, err := NewWorld(busyFile(t), pvesim.V93, func(o *pvesim.Options) {
 		o.Real = 0
 		for i := range o.Machines {
 			o.Machines[i].OwnMemoryBytes = 6 << 30
@@ -119,7 +119,7 @@ func planWith(flags string) command {
 }
 
 func TestAFaultThatThePlanDoesNotCauseIsOnlyLogged(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Fake.SetConfig(100, "cores", "24")
 	w.Fake.LoseStorage("nas", true)
 	w.Fake.Advance(time.Minute)
@@ -136,7 +136,7 @@ func TestAFaultThatThePlanDoesNotCauseIsOnlyLogged(t *testing.T) {
 }
 
 func TestAChangeOfAVMWaitsForItsBackup(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Fake.SetLock(100, "backup")
 	ends := w.Now().Add(5 * time.Minute)
 	w.Spec = busyFile(t, "memory: 2048", "memory: 4096")
@@ -154,7 +154,7 @@ func TestAChangeOfAVMWaitsForItsBackup(t *testing.T) {
 }
 
 func TestHardDisksGetNoDataOfAPoolOnSSDs(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	for node := 1; node <= 3; node++ {
 		w.Fake.AddDisk(node, pvesim.Disk{Dev: "/dev/sde", Bytes: 12e12, Type: "hdd"})
 	}
@@ -179,7 +179,7 @@ func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
 	pbs := func(fields string) []string {
 		return []string{"type: nfs, server: 10.0.10.50, export: /backup", "type: pbs, server: 10.0.10.50, datastore: main, prune: {last: 14}, " + fields}
 	}
-	w := busyWorld(t, pvesim.V92, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: a")...)
+	w := busyWorld(t, pvesim.V93, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: a")...)
 
 	w.Spec = busyFile(t, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: b")...)
 	refused(t, w, applyYes(""), "vm:100 (db) is no longer backed up to nas (namespace a), but to nas (namespace b)",
@@ -197,7 +197,7 @@ func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
 }
 
 func TestAVMKeepsAtLeastTheMemoryOfItsBalloon(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Fake.SetConfig(100, "balloon", "1024")
 	w.Spec = busyFile(t, "memory: 2048", "memory: 512")
 	refused(t, w, applyYes(""), "its minimum memory (balloon) is 1024 MiB")

@@ -99,7 +99,7 @@ func wantNoOutage(t *testing.T, w *World) {
 }
 
 func TestAPoolGetsARuleOnlyIfCephHasItsRacks(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Fake.WatchOutages()
 	w.Spec = busyFile(t, inRacks()...)
 	const hangs = "vm:200 (mail) can hang, because it has a disk in pool vms"
@@ -114,7 +114,7 @@ func TestAPoolGetsARuleOnlyIfCephHasItsRacks(t *testing.T) {
 }
 
 func TestAnUnchangedFileDoesNotUndoALowerMinSize(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	must(t, w.Fake.CrashOSD(1, false))
 	must(t, w.Fake.CrashOSD(2, false))
 	byHand(t, w, "PUT /nodes/pve1/ceph/pool/vms min_size=1")
@@ -129,7 +129,7 @@ func TestAnUnchangedFileDoesNotUndoALowerMinSize(t *testing.T) {
 
 func TestAPoolWithDataIsInUseWithoutAGuest(t *testing.T) {
 	testkit.Slow(t)
-	w := machinesFor(t, busyFile(t, "state: started", "state: stopped"), pvesim.V92)
+	w := machinesFor(t, busyFile(t, "state: started", "state: stopped"), pvesim.V93)
 	apply(t, w)
 	w.Fake.FillCeph(0.2)
 	must(t, w.Fake.CrashOSD(2, false))
@@ -144,7 +144,7 @@ func TestAPoolWithDataIsInUseWithoutAGuest(t *testing.T) {
 }
 
 func TestAFurtherCopyNeedsRoomAndComesBeforeAHigherMinSize(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "size: 3", "size: 2")
+	w := busyWorld(t, pvesim.V93, "size: 3", "size: 2")
 	w.Fake.FillCeph(0.7)
 	w.Spec = busyFile(t)
 	refused(t, w, applyYes(""), "an OSD would be 104 % full", "--accept OSDsWouldBeFull")
@@ -157,7 +157,7 @@ func TestAFurtherCopyNeedsRoomAndComesBeforeAHigherMinSize(t *testing.T) {
 }
 
 func TestAStorageIsNotTakenFromItsGuests(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "content: [images, rootdir]", "content: [images], nodes: [pve1, pve2]")
 	refused(t, w, applyYes("--prune"), "vm:200 (mail) cannot start again: storage vms (scsi0) is not enabled on pve3",
 		"ct:201 (dns) cannot start again: storage vms (rootfs) does not allow the content type rootdir")
@@ -207,13 +207,13 @@ func TestThePlanNamesTheGuestsThatHAMovesStopsOrStarts(t *testing.T) {
 }
 
 func TestHADoesNotMoveAGuestToANodeWithoutItsStorage(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2", "content: [images, rootdir]", "content: [images, rootdir], nodes: [pve1, pve3]")
 	refused(t, w, applyYes("--prune"), "vm:100 (db) could not run on pve2: storage vms (scsi0) is not enabled on pve2")
 }
 
 func TestYesAloneLosesNoBackup(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	byHand(t, w, "PUT /storage/nas prune-backups=keep-all=1")
 	w.Fake.AddBackups("nas", 100, 10)
 
@@ -239,14 +239,14 @@ func TestYesAloneLosesNoBackup(t *testing.T) {
 }
 
 func TestAPartialRunDoesNotEnableTheRepositoryOfAnotherCeph(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "squid", "tentacle")
 	refused(t, w, applyYes("--target repositories"), "it relies on step ceph-install", "apply does not upgrade Ceph")
 	expect(t, w, applyYes("--target repositories --accept partial"), operation.ExitOK, "3 changes made")
 }
 
 func TestAChangeThatNobodyConfirmedIsNotMade(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "memory: 2048", "memory: 4096", "pve2: 1, pve3: 1", "pve2: 1, pve3: 0")
 	o := start(t.Context(), t, w, applyYes(""), func(what string, reads bool) error {
 		if !reads && strings.Contains(what, "/qemu/100/config") {
@@ -261,7 +261,7 @@ func TestAChangeThatNobodyConfirmedIsNotMade(t *testing.T) {
 }
 
 func TestHarmlessChangesNeedNoFlagAndNameNoGuest(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "minSize: 2}", "minSize: 2}, {name: more, pgNum: 32}", "S00101}", "S00101}, {byId: ata-FAKE_SSD_S00102}",
 		"all: true}", `all: true, exclude: [101]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`,
 		"  guests:\n", "  guests:\n    - {vmid: 101, name: web, node: pve2, memory: 1024, net: [{bridge: vmbr0}], ha: {state: started, group: web}}\n")
@@ -271,7 +271,7 @@ func TestHarmlessChangesNeedNoFlagAndNameNoGuest(t *testing.T) {
 }
 
 func TestAFailedReadLetsNoHarmfulChangePass(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	for flags, edits := range map[string][]string{
 		"--target ceph-pools --accept partial": inRacks(),
 		"--target storages --prune":            {"content: [images, rootdir]", "content: [images]"},
@@ -301,7 +301,7 @@ func TestAFailedReadLetsNoHarmfulChangePass(t *testing.T) {
 }
 
 func TestACardGetsOnlyABridgeThatItsNodeHas(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]")
 	refused(t, w, applyYes(""), "pve1 has no such active bridge", "vm:100 (db) cannot start again: the bridge vmbr1 (net0) does not exist on pve1")
 
@@ -311,7 +311,7 @@ func TestACardGetsOnlyABridgeThatItsNodeHas(t *testing.T) {
 }
 
 func TestANodeIsNotCutOffWhileCephNeedsIt(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
 	expect(t, w, showPlan, operation.ExitOK, "vm:200 (mail) can hang or lose its network")
 
@@ -333,7 +333,7 @@ func TestANodeIsNotCutOffWhileCephNeedsIt(t *testing.T) {
 }
 
 func TestTheNetworkOfANodeInMaintenanceChangesWithoutAFlag(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
 	expect(t, w, showPlan, operation.ExitOK, "run `quorate maintenance enable pve1`, and apply with --nodes pve1 --target network")
 
@@ -344,7 +344,7 @@ func TestTheNetworkOfANodeInMaintenanceChangesWithoutAFlag(t *testing.T) {
 }
 
 func TestAPartialRunChangesNoNetworkWhileCorosyncLacksALinkOfTheFile(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "corosyncLink: 1, ", "")
+	w := busyWorld(t, pvesim.V93, "corosyncLink: 1, ", "")
 	w.Spec = busyFile(t, "port: eno2}}", "port: bond1}}, bonds: {bond1: {ports: [eno2], mode: 802.3ad}}")
 	refused(t, w, applyYes("--target network"), "it relies on step join")
 }

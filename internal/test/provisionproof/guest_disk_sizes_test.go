@@ -9,7 +9,7 @@ import (
 )
 
 func TestADiskGetsASizeThatIsNoWholeGiB(t *testing.T) {
-	w := twoMachines(t, pvesim.V92, `{vmid: 100, name: router, node: pve1, disks: [
+	w := twoMachines(t, pvesim.V93, `{vmid: 100, name: router, node: pve1, disks: [
       {bus: scsi0, storage: local, size: 512M}, {bus: scsi1, storage: local, size: 1.5G}, {bus: scsi2, storage: local, size: 1M}]}`)
 	expect(t, w, applyChecked, operation.ExitOK)
 

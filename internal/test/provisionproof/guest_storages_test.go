@@ -35,7 +35,7 @@ spec:
 }
 
 func TestAnHAGuestOnZFSIsBuiltAndItsReplicationIsNamedFirst(t *testing.T) {
-	w := twoMachines(t, pvesim.V92, "{vmid: 100, name: firewall, node: pve1, disks: [{bus: scsi0, storage: local-zfs, size: 32G}], ha: {}}")
+	w := twoMachines(t, pvesim.V93, "{vmid: 100, name: firewall, node: pve1, disks: [{bus: scsi0, storage: local-zfs, size: 32G}], ha: {}}")
 	defineStorage(t, w, 1, installedOnZFS)
 	defineStorage(t, w, 2, installedOnZFS)
 
@@ -75,7 +75,7 @@ func TestPreflightKnowsTheStoragesOfAMachineAfterItsJoin(t *testing.T) {
 		{name: "one pool with two IDs", first: "pool --type zfspool --pool tank", second: tankStorage, refusal: "(use storage pool)"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w := twoMachines(t, pvesim.V92, "{vmid: 100, name: web, node: pve2, disks: [{bus: scsi0, storage: tank, size: 8G}]}")
+			w := twoMachines(t, pvesim.V93, "{vmid: 100, name: web, node: pve2, disks: [{bus: scsi0, storage: tank, size: 8G}]}")
 			for i, storage := range []string{test.first, test.second} {
 				if storage != "" {
 					defineStorage(t, w, i+1, storage)
@@ -104,10 +104,10 @@ func TestANewDiskOnAStorageOfOtherNodesIsRefusedByPreflight(t *testing.T) {
 	file := func(disk string) string {
 		return "{vmid: 100, name: web, node: pve2, disks: [" + disk + "]}"
 	}
-	w := twoMachines(t, pvesim.V92, file(""))
+	w := twoMachines(t, pvesim.V93, file(""))
 	apply(t, w)
 
-	w.Spec = twoNodeFile(t, pvesim.V92, file("{bus: scsi0, storage: data, size: 8G}"))
+	w.Spec = twoNodeFile(t, pvesim.V93, file("{bus: scsi0, storage: data, size: 8G}"))
 	w.Spec.Spec.Storage = []spec.Storage{{ID: "data", Type: spec.StorageDir, Path: "/srv/data", Content: []string{"images"}, Nodes: []string{"pve1"}}}
 	if said := start(t.Context(), t, w, applyChecked, nil).said; !strings.Contains(said, "storage data is only for pve1, not for pve2") {
 		t.Error(said)

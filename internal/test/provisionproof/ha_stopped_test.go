@@ -9,7 +9,7 @@ import (
 )
 
 func TestApplyWaitsForTheHAManagerIfNoGuestIsToRun(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	guests := w.Spec.Spec.Guests
 	for i := range guests {
 		guests[i].HA = nil

@@ -24,11 +24,11 @@ import (
 // fourPorts are the home lab's machines with four network cards.
 func fourPorts(t *testing.T) *World {
 	t.Helper()
-	c, err := Homelab("../../..", pvesim.V92)
+	c, err := Homelab("../../..", pvesim.V93)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := NewWorld(c, pvesim.V92, func(o *pvesim.Options) {
+	w, err := NewWorld(c, pvesim.V93, func(o *pvesim.Options) {
 		for i := range o.Machines {
 			o.Machines[i].NICs = []pvesim.NIC{{Name: "eno1"}, {Name: "eno2"}, {Name: "eno3"}, {Name: "eno4"}}
 		}

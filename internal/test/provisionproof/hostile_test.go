@@ -53,7 +53,7 @@ func (w wordsShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, err
 // The fields that take any text are those of Ceph's configuration, and those for this machine. What the others refuse
 // is tested beside them.
 func TestNoValueOfTheFileIsACommandForANode(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s := &w.Spec.Spec
 	s.Ceph.Config = map[string]map[string]spec.Value{"client": {"rbd_default_features": meta}, "osd": {"osd_class_dir": spec.Value(meta)}}
 	s.Monitoring.Targets, s.Monitoring.Token.SecretOut = meta+".json", meta+".token"

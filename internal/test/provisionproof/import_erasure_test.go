@@ -15,7 +15,7 @@ import (
 
 // The codes 3+1 and 2+2 both give a pool with size 4 and min_size 3.
 func TestImportReadsErasureCodesAndDoesNotGuessThem(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
 	s, _, _ := newSession(t, w, provision.FormatText)
 	for name, code := range map[string]string{"a": "k=3,m=1", "b": "k=2,m=2", "c": "k=2,m=1"} {

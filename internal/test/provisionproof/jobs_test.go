@@ -72,7 +72,7 @@ func machinesFor(t *testing.T, c *spec.Cluster, v pvesim.Version) *World {
 // smallCluster is a running cluster. The OSDs of pve1 have the lowest IDs.
 func smallCluster(t *testing.T, count int, osds string) *World {
 	t.Helper()
-	w := machinesFor(t, smallFile(t, pvesim.V92, count, osds, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, count, osds, ""), pvesim.V93)
 	apply(t, w)
 	return w
 }

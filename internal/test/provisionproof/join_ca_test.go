@@ -22,7 +22,7 @@ func wantCertificatesOfTheCA(t *testing.T, w *World) {
 }
 
 func TestAllMembersGetCertificatesOfACAThatAJoinHasReplaced(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	if w.Fake.EtcPVE(1)["pve-root-ca.pem"] == string(w.Fake.CAPEM()) {
 		t.Fatal("no join has replaced the CA")
@@ -31,7 +31,7 @@ func TestAllMembersGetCertificatesOfACAThatAJoinHasReplaced(t *testing.T) {
 }
 
 func TestAMachineThatNeverKnewTheOldCAReachesTheMembers(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
 	w.Fake.ReplaceCA()
 	w.Certificates = &nodes.Certificates{}

@@ -29,10 +29,10 @@ const (
 // machinesWithStorages has a single machine for each storage, and a file without Ceph.
 func machinesWithStorages(t *testing.T, storages ...string) *World {
 	t.Helper()
-	c := smallFile(t, pvesim.V92, len(storages), "", "")
+	c := smallFile(t, pvesim.V93, len(storages), "", "")
 	c.Spec.Ceph = spec.Ceph{}
 	c.Spec.Storage = nil
-	w := machinesFor(t, c, pvesim.V92)
+	w := machinesFor(t, c, pvesim.V93)
 	for i, s := range storages {
 		defineStorage(t, w, i+1, s)
 	}

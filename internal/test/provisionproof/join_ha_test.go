@@ -52,7 +52,7 @@ func TestApplyDoesNotJoinASingleNodeWithActiveHA(t *testing.T) {
 // Only a CRM freezes the guests. Until then, an LRM that has to stop keeps its watchdog.
 func TestApplyDoesNotJoinWhileTheLRMWaitsForAStoppedCRM(t *testing.T) {
 	const startCRM = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
-	w := pairWithHA(t, pvesim.V92, 1, "")
+	w := pairWithHA(t, pvesim.V93, 1, "")
 	output(t, w, 1, "systemctl stop pve-ha-crm")
 	refused(t, w, plainApply, joinWouldReset, startCRM, stopHA)
 	w.Fake.Inject(pvesim.Rule{Command: "is-active pve-ha-lrm", Status: 3, Body: "deactivating\n"})
@@ -73,7 +73,7 @@ func TestAReinstalledNodeOfTwoDoesNotJoinWithActiveHA(t *testing.T) {
 }
 
 func TestASingleNodeWithDisarmedHATakesAJoin(t *testing.T) {
-	w := pairWithHA(t, pvesim.V92, 1, "")
+	w := pairWithHA(t, pvesim.V93, 1, "")
 	output(t, w, 1, "pvesh create /cluster/ha/status/disarm-ha --resource-mode freeze")
 	w.Fake.Advance(time.Minute)
 	expect(t, w, addNode(2, 1, ""), operation.ExitOK, "join the cluster")

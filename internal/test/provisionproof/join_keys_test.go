@@ -12,9 +12,9 @@ import (
 func TestAJoinDeletesTheKeyOfBackupsOnlyIfThatIsAccepted(t *testing.T) {
 	const key = "/etc/pve/priv/storage/pbs.enc"
 	withKey := func(t *testing.T) *World {
-		all := smallFile(t, pvesim.V92, 4, oneOSD, "")
-		w := machinesFor(t, all, pvesim.V92)
-		w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, "")
+		all := smallFile(t, pvesim.V93, 4, oneOSD, "")
+		w := machinesFor(t, all, pvesim.V93)
+		w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, "")
 		apply(t, w)
 		w.Spec = all
 		w.Fake.RunCommand(4, "tee "+key, "secret\n")

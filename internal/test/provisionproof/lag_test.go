@@ -14,7 +14,7 @@ import (
 
 // `quorate status` and the web interface show what pvestatd has sent, which is up to ten seconds old.
 func TestANewStorageIsAvailableWhenApplyEnds(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
 	resources := output(t, w, 1, "pvesh get /cluster/resources --type storage")
 	if !strings.Contains(resources, "storage/pve3/vms") || strings.Contains(resources, "unknown") {
@@ -24,7 +24,7 @@ func TestANewStorageIsAvailableWhenApplyEnds(t *testing.T) {
 
 // HA recovers the guests of a node while the user installs it again.
 func TestAGuestThatLeavesDoesNotStopTheAdditionOfItsNode(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	w := busyCluster(t, pvesim.V93, 3, 3, "")
 	powerOff(t, w, 3)
 	must(t, w.Fake.Reinstall(3))
 	moved := false
@@ -64,7 +64,7 @@ func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
 		"remove, in the run":  {removeNode("pve3", "pve3"), false, "mv -f /etc/pve/nodes/pve3/qemu-server/101.conf"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := busyCluster(t, pvesim.V92, 4, 4, "")
+			w := busyCluster(t, pvesim.V93, 4, 4, "")
 			powerOff(t, w, 3)
 			w.Fake.Advance(5 * time.Minute)
 			if tt.reinstall {
@@ -83,7 +83,7 @@ func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
 }
 
 func TestNodeAddStartsTheGuestsThatAnInterruptedRemovalHasMoved(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	powerOff(t, w, 3)
 	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
 		if strings.Contains(what, "startall") {
@@ -100,7 +100,7 @@ func TestNodeAddStartsTheGuestsThatAnInterruptedRemovalHasMoved(t *testing.T) {
 }
 
 func TestNodeAddNamesAGuestThatHAHasNotRecoveredYet(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	w := busyCluster(t, pvesim.V93, 3, 3, "")
 	powerOff(t, w, 3)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(50 * time.Second)

@@ -24,7 +24,7 @@ import (
 func fromJSON(text string, out any) error { return json.Unmarshal([]byte(text), out) }
 
 func TestALockedGuestIsToldAndChangedOnceItIsFree(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	w.Spec.Spec.Guests[0].Memory = 4096
 	w.Fake.SetLock(100, "migrate")
@@ -46,7 +46,7 @@ func TestALockedGuestIsToldAndChangedOnceItIsFree(t *testing.T) {
 }
 
 func TestAGuestThatDoesNotStartIsToldWithTheReason(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Fake.FailStart("vm:100", true) // as on machines whose BIOS has virtualisation off
 	run, err := w.Apply(t.Context(), nil)
 	var step *engine.StepError
@@ -61,7 +61,7 @@ func TestAGuestThatDoesNotStartIsToldWithTheReason(t *testing.T) {
 
 func TestALostTokenSecretIsToldAndMadeAnewOnDemandOnly(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	out := w.Spec.Spec.Monitoring.Token.SecretOut
 	old, err := w.Files.Read(out)
@@ -103,7 +103,7 @@ func TestATokenExpiresAsThePolicyOfTheClusterRequires(t *testing.T) {
 	const day = 24 * 60 * 60
 	for policy, limit := range map[string]int64{"max-lifetime=7776000": 90 * day, "require-expiry=1": 366 * day} {
 		t.Run(policy, func(t *testing.T) {
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			w.Fake.SetTokenPolicy(policy)
 			apply(t, w)
 			user, out := w.Spec.Spec.Monitoring.User, w.Spec.Spec.Monitoring.Token.SecretOut
@@ -146,7 +146,7 @@ func TestATokenExpiresAsThePolicyOfTheClusterRequires(t *testing.T) {
 }
 
 func TestATokenThatThePolicyForbidsStopsThePlan(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Fake.SetTokenPolicy("require-privilege-separation=1")
 	w.Spec.Spec.Monitoring.Token.PrivSep = false
 	run, err := w.Apply(t.Context(), nil)
@@ -157,7 +157,7 @@ func TestATokenThatThePolicyForbidsStopsThePlan(t *testing.T) {
 
 func TestAReplyThatIsTooSlowIsLookedForNotSentAgain(t *testing.T) {
 	testkit.Slow(t)
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Timeout = 3 * time.Second
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/backup", Slow: 6 * time.Second, Times: 1})
 	retried := ""
@@ -185,7 +185,7 @@ func TestAReplyThatIsTooSlowIsLookedForNotSentAgain(t *testing.T) {
 
 // TestAHalfCutNetworkIsNotTakenForHealthy: one node sees itself alone, the others see it as well.
 func TestAHalfCutNetworkIsNotTakenForHealthy(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	if err := w.Fake.SetMembership(3, []int{3}, false); err != nil {
 		t.Fatal(err)

@@ -33,11 +33,11 @@ func (a movingAPI) Do(ctx context.Context, method, path string, p pve.Params, ou
 }
 
 func TestPlanFindsAVMWhoseMigrationEndsMeanwhile(t *testing.T) {
-	file, err := Homelab("../../..", pvesim.V92)
+	file, err := Homelab("../../..", pvesim.V93)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := NewWorld(file, pvesim.V92, func(o *pvesim.Options) { o.Real = 0 })
+	w, err := NewWorld(file, pvesim.V93, func(o *pvesim.Options) { o.Real = 0 })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestADangerousOptionOfCephNeedsAFlag(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	set := func(config string) { w.Spec = busyFile(t, "release: squid,", "release: squid, config: {"+config+"},") }
 
 	for config, why := range map[string]string{
@@ -32,14 +32,14 @@ func TestADangerousOptionOfCephNeedsAFlag(t *testing.T) {
 }
 
 func TestASmallerMTUNamesTheGuestsOfItsBridge(t *testing.T) {
-	w := busyWorld(t, pvesim.V92, "bridge: vmbr0, corosyncLink", "bridge: vmbr0, mtu: 9000, corosyncLink")
+	w := busyWorld(t, pvesim.V93, "bridge: vmbr0, corosyncLink", "bridge: vmbr0, mtu: 9000, corosyncLink")
 	w.Spec = busyFile(t, "bridge: vmbr0, corosyncLink", "bridge: vmbr0, mtu: 1500, corosyncLink")
 	expect(t, w, planText, operation.ExitChanges, "vm:100 (db) can lose its network: vmbr0 gets the smaller MTU 1500")
 }
 
 func TestTheRemovalOfANodeNamesItsBackupJobBeforehand(t *testing.T) {
 	const job = "  backup: {jobs: [{id: local, schedule: \"02:00\", storage: local, node: pve4, all: true}]}\n"
-	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, job), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, job), pvesim.V93)
 	apply(t, w)
 
 	o := expect(t, w, removeNode("pve4", "pve4"), operation.ExitOK, "backup job local: write another node")
@@ -49,7 +49,7 @@ func TestTheRemovalOfANodeNamesItsBackupJobBeforehand(t *testing.T) {
 }
 
 func TestTheEnterpriseRepositoryNeedsASubscription(t *testing.T) {
-	w := machinesFor(t, busyFile(t, "repository: no-subscription", "repository: enterprise"), pvesim.V92)
+	w := machinesFor(t, busyFile(t, "repository: no-subscription", "repository: enterprise"), pvesim.V93)
 	refused(t, w, applyYes(""), "the node has no active subscription", "write repository: no-subscription")
 
 	w.Spec = busyFile(t, "repository: no-subscription", "repository: leave")

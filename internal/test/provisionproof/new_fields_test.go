@@ -22,9 +22,9 @@ import (
 
 func TestNewFieldsChangeNeitherImportNorPlan(t *testing.T) {
 	testkit.Slow(t)
-	c, err := Homelab("../../..", pvesim.V92)
+	c, err := Homelab("../../..", pvesim.V93)
 	must(t, err)
-	w, err := NewWorld(c, pvesim.V92)
+	w, err := NewWorld(c, pvesim.V93)
 	must(t, err)
 	t.Cleanup(w.Fake.Close)
 	apply(t, w)
@@ -99,7 +99,7 @@ func scrapeOf(t *testing.T, w *World, api *pve.Client) map[string]bool {
 }
 
 func TestNewFieldsChangeNoScrape(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 4, 4, "  corosync: {qdevice: 10.0.10.5}\n")
+	w := busyCluster(t, pvesim.V93, 4, 4, "  corosync: {qdevice: 10.0.10.5}\n")
 	w.Fake.SetMaintenance(4, true)
 	w.Fake.Advance(time.Minute)
 

@@ -19,7 +19,7 @@ import (
 func TestALivingNodeLeavesInOneRunIfCephNeverAnswers(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel() // the limit is in real time
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	w.Fake.Inject(pvesim.Rule{Command: "ceph mon remove", NeverEnd: true})
 	expect(t, w, removeNode("pve3", ""), operation.ExitOK, "`ceph mon remove pve3`: no answer in 15s")
 	inThisOrder(t, w.Writes(), "mon remove pve3", "disable --now ceph-mon@pve3", "poweroff")
@@ -87,7 +87,7 @@ func TestTheStateDecidesWhetherAChangeOfANodeCommandWasMade(t *testing.T) {
 
 func TestANodeLeavesWhileStoragesHaveAbsurdSizes(t *testing.T) {
 	testkit.Slow(t)
-	w, err := NewWorld(smallFile(t, pvesim.V92, 4, oneOSD, ""), pvesim.V92, func(o *pvesim.Options) { o.Real = pvesim.RealAbsurdSizes })
+	w, err := NewWorld(smallFile(t, pvesim.V93, 4, oneOSD, ""), pvesim.V93, func(o *pvesim.Options) { o.Real = pvesim.RealAbsurdSizes })
 	must(t, err)
 	t.Cleanup(w.Fake.Close)
 	apply(t, w)

@@ -17,7 +17,7 @@ import (
 // The guests and the last signs of life of a node that counts as dead.
 
 func TestANodeThatAnswersOnlyInANetworkOfCephIsNotDead(t *testing.T) {
-	file := smallFile(t, pvesim.V92, 4, oneOSD, "")
+	file := smallFile(t, pvesim.V93, 4, oneOSD, "")
 	storage := file.Spec.Networks["storage"]
 	storage.CorosyncLink, storage.Ceph = nil, "public"
 	file.Spec.Networks["storage"] = storage
@@ -26,7 +26,7 @@ func TestANodeThatAnswersOnlyInANetworkOfCephIsNotDead(t *testing.T) {
 	for i, n := range file.Spec.Nodes[1:] {
 		n.NICs["back"] = spec.NIC{Address: netip.MustParseAddr(fmt.Sprint("10.0.30.1", i+2)), Port: "eno2"}
 	}
-	w := machinesFor(t, file, pvesim.V92)
+	w := machinesFor(t, file, pvesim.V93)
 	apply(t, w)
 	powerOff(t, w, 4) // it has an OSD, but no monitor
 	for _, address := range []string{"10.0.20.14", "10.0.30.14"} {
@@ -91,7 +91,7 @@ func TestGuestsThatHALeavesOnADeadNodeAreMoved(t *testing.T) {
 
 // neverBack is a cluster whose pve3 has not returned from a reboot.
 func neverBack(t *testing.T) *World {
-	w := withUnmovedGuests(t, pvesim.V92)
+	w := withUnmovedGuests(t, pvesim.V93)
 	w.Fake.FreezeAndPowerOff(3)
 	w.Fake.Advance(5 * time.Minute)
 	return w
@@ -125,7 +125,7 @@ func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
 
 func TestALivingNodeWithAGuestInTheHAStateErrorIsNotRemoved(t *testing.T) {
 	testkit.Slow(t)
-	w := withUnmovedGuests(t, pvesim.V92)
+	w := withUnmovedGuests(t, pvesim.V93)
 	w.Fake.SetConfig(106, "usb0", "")
 	refused(t, w, removeNode("pve3", ""), "`ha-manager set vm:105 --state disabled`")
 	must(t, w.Fake.SetHAState("vm:105", "disabled"))
@@ -137,7 +137,7 @@ func TestALivingNodeWithAGuestInTheHAStateErrorIsNotRemoved(t *testing.T) {
 }
 
 func TestTheOldCopyOfAGuestInAnotherClusterIsNeitherAwaitedNorStarted(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	w.Fake.KillGuest(101)
 	w.Fake.SetLock(101, "migrate")
 	w.Fake.Advance(time.Minute)
@@ -168,7 +168,7 @@ func TestAGuestWithADeviceOfTheDeadNodeStaysOff(t *testing.T) {
 		{"add", "is still what vm:10", addNode(3, 4, "pve3")},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := busyCluster(t, pvesim.V92, 4, 4, "")
+			w := busyCluster(t, pvesim.V93, 4, 4, "")
 			addGuestsWithDevices(t, w)
 			powerOff(t, w, 3)
 			if tt.name == "add" {
@@ -187,7 +187,7 @@ func TestADeadNodeThatComesBackKeepsItsDaemonsAndOSDs(t *testing.T) {
 	testkit.Slow(t)
 	for _, tt := range []struct{ backAt, never string }{{"auth rm mgr.pve3", "mon remove"}, {"osd out", "osd purge"}} {
 		t.Run(tt.never, func(t *testing.T) {
-			w := busyCluster(t, pvesim.V92, 4, 4, "")
+			w := busyCluster(t, pvesim.V93, 4, 4, "")
 			powerOff(t, w, 3)
 			start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
 				if strings.Contains(what, tt.backAt) {
@@ -217,7 +217,7 @@ func TestTheCommandsWaitUntilCorosyncHasDroppedTheMember(t *testing.T) {
 
 func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
 	testkit.Slow(t)
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	w.Fake.Inject(pvesim.Rule{Path: "/nodes/pve[12]/status", Method: "GET", Status: 200, Body: `{"data":{"current-kernel":{"machine":"aarch64"}}}`})
 	w.Fake.SetConfig(103, "onboot", "1")
 	w.Fake.SetConfig(101, "cores", "64")
@@ -231,7 +231,7 @@ func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
 
 func TestAFailedReadLeavesNoGuestOfADeadNodeOff(t *testing.T) {
 	testkit.Slow(t)
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	w.Fake.SetConfig(103, "onboot", "1")
 	powerOff(t, w, 3)
 

@@ -40,7 +40,7 @@ func TestALostAnswerAboutTheQuorumDeviceDoesNotStopNodeAdd(t *testing.T) {
 }
 
 func TestACertificateThatTheAPIDoesNotLoadIsAFailure(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 4, "")
+	w := busyCluster(t, pvesim.V93, 3, 4, "")
 	w.Fake.ReplaceCA()
 	w.Fake.Inject(pvesim.Rule{Command: "reload-or-restart", Node: 2, Status: 1, Reason: "Job for pveproxy.service failed"})
 	expect(t, w, addNode(4, 3, ""), operation.ExitPartial, "failed: join", "`systemctl restart pvedaemon pveproxy`")

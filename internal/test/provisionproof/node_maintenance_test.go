@@ -41,7 +41,7 @@ func wantStartedByHA(t *testing.T, w *World, sid string) {
 
 func TestNodeRemoveLeavesNothingOfAMaintenance(t *testing.T) {
 	inMaintenanceWith := func(t *testing.T, leave ...int) *World {
-		w := busyCluster(t, pvesim.V92, 4, 4, "")
+		w := busyCluster(t, pvesim.V93, 4, 4, "")
 		expect(t, w, enableAndLeave("pve3", leave...), operation.ExitOK)
 		return w
 	}
@@ -77,7 +77,7 @@ func TestNodeRemoveLeavesNothingOfAMaintenance(t *testing.T) {
 }
 
 func TestNodeAddNamesTheMaintenanceOfAReinstalledNode(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	w := busyCluster(t, pvesim.V93, 3, 3, "")
 	expect(t, w, enableAndLeave("pve3", 100), operation.ExitOK)
 	powerOff(t, w, 3)
 	must(t, w.Fake.Reinstall(3))
@@ -91,12 +91,12 @@ func TestNodeAddNamesTheMaintenanceOfAReinstalledNode(t *testing.T) {
 
 func TestApplyDoesNotReturnALeftGuestToHA(t *testing.T) {
 	const guest = "  guests: [{vmid: 200, name: mail, node: pve3, ha: {maxRestart: 1"
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, guest+"}}, {vmid: 201, name: web, node: pve1, ha: {state: started}}]\n"), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, guest+"}}, {vmid: 201, name: web, node: pve1, ha: {state: started}}]\n"), pvesim.V93)
 	apply(t, w)
 	expect(t, w, enableAndLeave("pve3", 200), operation.ExitOK)
 	expect(t, w, plainApply, operation.ExitOK, "Nothing to change")
 
-	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, guest+", state: started}}]\n")
+	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, guest+", state: started}}]\n")
 	var run command = applyYes("")
 	advice.Follow(t, "so HA would move", attempt(t, w, &run), disableAsAdvised(t, w, false))
 	wantStartedByHA(t, w, "vm:200")

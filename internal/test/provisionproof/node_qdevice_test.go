@@ -44,14 +44,14 @@ func TestTheQuorumDeviceReturnsAlsoIfTheOSDsDoNot(t *testing.T) {
 }
 
 func TestANodeWithTheQuorumDeviceIsNotRemoved(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 4, 4, withQDevice)
+	w := busyCluster(t, pvesim.V93, 4, 4, withQDevice)
 	w.Fake.SetQDevice("10.0.10.13")
 	powerOff(t, w, 4) // pve1 and pve2 have 2 of 5 votes
 	refused(t, w, removeNode("pve3", ""), "the quorum device runs on pve3; run corosync-qnetd outside the cluster")
 }
 
 func TestTheLoginToANewQuorumDeviceIsTriedBeforeTheFirstChange(t *testing.T) {
-	w := twoMachines(t, pvesim.V92, "")
+	w := twoMachines(t, pvesim.V93, "")
 	w.Fake.AuthorizeAtQDevice(2)
 	refused(t, w, applyChecked, "run `ssh-copy-id -i /root/.ssh/id_rsa root@10.0.10.5` on pve1")
 

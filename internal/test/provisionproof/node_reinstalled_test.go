@@ -50,7 +50,7 @@ func TestApplyRefusesAReinstalledNodeAndNamesNodeAdd(t *testing.T) {
 }
 
 func TestApplyDoesNotWaitForAJoinThatHasEnded(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	w.Target = []string{"network", "cluster-create", "join"}
 	apply(t, w)
 
@@ -123,14 +123,14 @@ func TestNodeAddReplacesTheKnownHostKey(t *testing.T) {
 }
 
 func TestApplyJoinsAFourthNodeAfterAReinstallation(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 4, "")
+	w := busyCluster(t, pvesim.V93, 3, 4, "")
 	four := w.Spec
 	powerOff(t, w, 3)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(5 * time.Minute)
 
 	before := len(w.Writes())
-	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)
+	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, monitored)
 	expect(t, w, addNode(3, 3, "pve3"), operation.ExitOK)
 	expect(t, w, applyChecked, operation.ExitOK, "Nothing to change")
 

@@ -36,7 +36,7 @@ func replicate(w *World, node int, at int64, disks ...int) {
 // withTwoJobs is a cluster in which 105-0 replicates to pve2, and 105-1 to pve4. Neither has sent anything.
 func withTwoJobs(t *testing.T, members int) *World {
 	t.Helper()
-	w := busyCluster(t, pvesim.V92, members, members, "")
+	w := busyCluster(t, pvesim.V93, members, members, "")
 	addZFSGuest(t, w)
 	w.Fake.AddReplication(105, 2, 0)
 	w.Fake.AddReplication(105, 4, 0)
@@ -200,7 +200,7 @@ func TestTheRefusalNamesAWayOnIfAReplicaIsLostAfterItsJobWasRemoved(t *testing.T
 func TestAJobToARemovedNodeLeavesNoSnapshots(t *testing.T) {
 	testkit.Slow(t)
 	for _, dead := range []bool{true, false} {
-		w := busyCluster(t, pvesim.V92, 4, 4, "")
+		w := busyCluster(t, pvesim.V93, 4, 4, "")
 		output(t, w, 1, "pvesh create /storage --storage tank --type zfspool --pool tank/vm --content images")
 		must(t, w.Fake.AddVM(pvesim.Guest{VMID: 105, Node: 2, Storage: "tank", DiskBytes: 1 << 30}))
 		w.Fake.AddReplication(105, 3, noon)

@@ -171,7 +171,7 @@ func TestNothingIsLeftOfADeadNode(t *testing.T) {
 
 func TestALivingNodeLeavesWithoutALossOfRedundancy(t *testing.T) {
 	testkit.Slow(t)
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	before := len(w.Writes())
 	expect(t, w, removeNode("pve3", ""), operation.ExitOK, "erase the disks of pve3")
 	inThisOrder(t, w.Writes()[before:], "PUT /cluster/ha/rules/prefer3", "/101/migrate", "POST /nodes/pve4/ceph/mon", "mon remove pve3", "osd out 2",
@@ -183,7 +183,7 @@ func TestALivingNodeLeavesWithoutALossOfRedundancy(t *testing.T) {
 }
 
 func TestANodeIsNotRemovedWhileThatCouldDoHarm(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	w := busyCluster(t, pvesim.V93, 3, 3, "")
 	refused(t, w, removeNode("pve3", "pve3"), "the data of its OSDs cannot move", "first add a node")
 	expect(t, w, removeNode("../priv", ""), operation.ExitUsage, "is not the name of a node")
 
@@ -225,7 +225,7 @@ func TestANodeIsNotRemovedWhileThatCouldDoHarm(t *testing.T) {
 }
 
 func TestASecondFaultStopsTheRemovalOfANode(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w := busyCluster(t, pvesim.V93, 4, 4, "")
 	died := false
 	start(t.Context(), t, w, removeNode("pve3", ""), func(what string, _ bool) error {
 		if died || !strings.Contains(what, "stop ceph-osd@2") {
@@ -265,7 +265,7 @@ func TestANewMachineGetsWhatTheOthersHave(t *testing.T) {
 
 // reinstalled is a cluster whose pve3 has got a new boot disk.
 func reinstalled(t *testing.T, members int, more string) *World {
-	w := busyCluster(t, pvesim.V92, members, members, more)
+	w := busyCluster(t, pvesim.V93, members, members, more)
 	powerOff(t, w, 3)
 	output(t, w, 1, "ceph osd set-group noout pve3")
 	w.Fake.Advance(10 * time.Minute)
@@ -297,7 +297,7 @@ func TestAReinstalledNodeKeepsItsOSDs(t *testing.T) {
 
 // The machine is the last node in the file of `node add`. Another order in the files of the pagers would restart them all.
 func TestAReinstalledNodeLeavesTheOtherPagersAlone(t *testing.T) {
-	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	w := busyCluster(t, pvesim.V93, 3, 3, "")
 	powerOff(t, w, 2)
 	must(t, w.Fake.Reinstall(2))
 	w.Fake.Advance(5 * time.Minute)
@@ -310,7 +310,7 @@ func TestAReinstalledNodeLeavesTheOtherPagersAlone(t *testing.T) {
 
 func nodeScenarios() []scenario {
 	four := func(t *testing.T) *World {
-		return busyCluster(t, pvesim.V92, 4, 4, "  corosync: {qdevice: 10.0.10.5}\n")
+		return busyCluster(t, pvesim.V93, 4, 4, "  corosync: {qdevice: 10.0.10.5}\n")
 	}
 	dead := func(t *testing.T) *World {
 		w := four(t)
@@ -324,7 +324,7 @@ func nodeScenarios() []scenario {
 		{"remove a node with frozen guests", neverBack, removeNode("pve3", "pve3"), func(t *testing.T, w *World) string {
 			return removed(t, w) + haStates(w, 100, 104, 105, 106)
 		}},
-		{"add a node", func(t *testing.T) *World { return busyCluster(t, pvesim.V92, 3, 4, "") }, addNode(4, 3, ""), nodeEnd},
+		{"add a node", func(t *testing.T) *World { return busyCluster(t, pvesim.V93, 3, 4, "") }, addNode(4, 3, ""), nodeEnd},
 		{"add a reinstalled node", func(t *testing.T) *World { return reinstalled(t, 3, "") }, addNode(3, 3, "pve3"), nodeEnd},
 	}
 }

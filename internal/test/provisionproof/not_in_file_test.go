@@ -33,7 +33,7 @@ func TestAStrictCheckFailsForSettingsThatTheFileOmits(t *testing.T) {
 	type byHand struct{ do, undo, says string }
 
 	for version, changes := range map[pvesim.Version][]byHand{
-		pvesim.V92: {
+		pvesim.V93: {
 			{"pvesh set /storage/vms --nodes pve1", "pvesh set /storage/vms --delete nodes", "storage vms: nodes pve1"},
 			{"pvesh set /storage/vms --disable 1", "pvesh set /storage/vms --disable 0", "storage vms: disabled"},
 			{job + "--prune-backups keep-last=1", job + "--prune-backups keep-all=1", "nightly: prune-backups keep-last=1"},
@@ -59,7 +59,7 @@ func TestAStrictCheckFailsForSettingsThatTheFileOmits(t *testing.T) {
 }
 
 func TestADisabledHARuleIsADifference(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, sparseObjects), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, sparseObjects), pvesim.V93)
 	apply(t, w)
 	output(t, w, 1, "pvesh set /cluster/ha/rules/home --type node-affinity --disable 1")
 	if code, r := verifyAs(t, w, ""); code != operation.ExitVerify || !anyContains(r.Differences, "HA rule home is disabled") {
@@ -102,7 +102,7 @@ func TestAPartThatCannotBeReadHidesNothingElseThatTheFileLacks(t *testing.T) {
 }
 
 func TestATokenNeedsNoFileWithTheAddressesForAlerts(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	apply(t, w)
 	w.Spec.Spec.Monitoring.Pager.Notify = []string{"./only-on-another-machine.txt"}
 	if code, r := verifyAs(t, w, auditorToken(t, w)); code != operation.ExitOK || !anyContains(r.NotRead, "pager: all settings") {

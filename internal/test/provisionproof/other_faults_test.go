@@ -71,7 +71,7 @@ func TestAFaultOfAnotherObjectDoesNotDelayAChange(t *testing.T) {
 		{"a pool and a VM while a node is off", nodeOff, slices.Concat(newPool, newVM), "3 changes made"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := busyWorld(t, pvesim.V92)
+			w := busyWorld(t, pvesim.V93)
 			tt.fault(t, w)
 			w.Fake.Advance(8 * time.Minute)
 			w.Spec = busyFile(t, tt.edits...)
@@ -86,7 +86,7 @@ func TestAFaultOfAnotherObjectDoesNotDelayAChange(t *testing.T) {
 }
 
 func TestAMissingDiskIsAnErrorUnlessItsOSDIsDown(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	must(t, w.Fake.CrashOSD(2, true))
 	w.Fake.Advance(time.Minute)
 	expect(t, w, withPreflight(planText), operation.ExitOK, "Ceph has no disk for osd.2", "1 difference that apply does not change")
@@ -98,7 +98,7 @@ func TestAMissingDiskIsAnErrorUnlessItsOSDIsDown(t *testing.T) {
 
 func TestWithANodeOffOnlyItsChangesAreRefused(t *testing.T) {
 	onThird := withNewVM("pve3", "")
-	w := busyWorld(t, pvesim.V92, onThird...)
+	w := busyWorld(t, pvesim.V93, onThird...)
 	loseNode(t, w, 3)
 
 	began := w.Now()
@@ -122,7 +122,7 @@ func TestWithANodeOffOnlyItsChangesAreRefused(t *testing.T) {
 }
 
 func TestAMachineWithoutPowerDoesNotDelayThePlan(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Fake.Partition([]int{1}, []int{2, 3})
 	w.Fake.Advance(30 * time.Second)
 	expect(t, w, planText, operation.ExitOK, "pve1 is offline") // it answers, but has no quorum
@@ -136,7 +136,7 @@ func TestAMachineWithoutPowerDoesNotDelayThePlan(t *testing.T) {
 
 func TestTheRuleOfAGuestOnADeadNodeCanBeRepaired(t *testing.T) {
 	const all = "nodes: {pve1: 2, pve2: 1, pve3: 1}"
-	w := busyWorld(t, pvesim.V92, all, "restricted: true, nodes: {pve1: 2}")
+	w := busyWorld(t, pvesim.V93, all, "restricted: true, nodes: {pve1: 2}")
 	loseNode(t, w, 1)
 
 	w.Spec = busyFile(t, all, "restricted: true, nodes: {pve1: 2, pve2: 1}")
@@ -150,7 +150,7 @@ func TestTheExportersAreNotChangedWhileANodeIsOff(t *testing.T) {
 	monitoring := func(more string) []string {
 		return []string{"  backup:", "  monitoring: {exporter: {install: true" + more + "}, pager: {nodes: [pve1, pve2, pve3], notify: [ntfy://ntfy.example/t]}}\n  backup:"}
 	}
-	w := busyWorld(t, pvesim.V92, monitoring("")...)
+	w := busyWorld(t, pvesim.V93, monitoring("")...)
 	loseNode(t, w, 3)
 
 	w.Spec = busyFile(t, slices.Concat(monitoring(""), withNewVM("pve2", ""))...)
@@ -166,7 +166,7 @@ func TestTheExportersAreNotChangedWhileANodeIsOff(t *testing.T) {
 
 func TestVerifyJudgesTheNodesThatAnswer(t *testing.T) {
 	const spare = "    - {name: pve4, management: 10.0.10.14, nics: {mgmt: {address: 10.0.10.14, port: eno1}, storage: {address: 10.0.20.14, port: eno2}}}\n"
-	w := busyWorld(t, pvesim.V92, "  ceph: {release", spare+"  ceph: {release")
+	w := busyWorld(t, pvesim.V93, "  ceph: {release", spare+"  ceph: {release")
 	loseNode(t, w, 4)
 	verify := func(isStrict bool, accept ...string) command {
 		return func(ctx context.Context, s *provision.Session) (int, error) {
@@ -184,7 +184,7 @@ func TestVerifyJudgesTheNodesThatAnswer(t *testing.T) {
 }
 
 func TestTheFirstInterruptEndsARead(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Timeout = time.Hour
 	w.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/storage", Hang: true})
 

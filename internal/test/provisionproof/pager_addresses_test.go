@@ -17,7 +17,7 @@ import (
 
 // One SSH connection is lost while `pager install --heartbeat URL` reads the installed addresses.
 func TestPagerKeepsAddressesAfterALostConnection(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	want := &w.Spec.Spec.Monitoring.Pager
 	want.Nodes = w.Spec.NodeNames()
 	want.Notify = []string{"me@example.com"}
@@ -45,7 +45,7 @@ func TestPagerKeepsAddressesAfterALostConnection(t *testing.T) {
 
 func TestThePagersLoseOnlyTheAddressesThatThePlanNames(t *testing.T) {
 	testkit.Slow(t)
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	const beat = "heartbeat https://hc.example/SECRET\n"
 	two, all := []string{"pve1", "pve2"}, w.Spec.NodeNames()
 	w.Spec.Spec.Monitoring.Pager = spec.Pager{Nodes: two, Notify: []string{"me@example.com", "ntfy://ntfy.sh/SECRET"}, Heartbeat: "https://hc.example/SECRET"}

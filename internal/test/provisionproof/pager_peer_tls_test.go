@@ -31,7 +31,7 @@ func peerKey(t *testing.T, w *World) string {
 
 func TestTheAlertmanagersFollowTheExportersTogether(t *testing.T) {
 	testkit.Slow(t)
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	apply(t, w)
 	setup := monitoringWith(steps.Flags{})
 	expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), operation.ExitOK)

@@ -24,7 +24,7 @@ func applyWith(change func(*provision.Session)) command {
 func plainApply(ctx context.Context, s *provision.Session) (int, error) { return s.Apply(ctx, nil) }
 
 func TestTheOSDsOfAFormerClusterAreNotTakenForNewOnes(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, "{dev: /dev/sdb}", ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, "{dev: /dev/sdb}", ""), pvesim.V93)
 	for i := range 3 {
 		w.Fake.SetForeignOSD(i+1, "/dev/sdb", i)
 	}
@@ -32,7 +32,7 @@ func TestTheOSDsOfAFormerClusterAreNotTakenForNewOnes(t *testing.T) {
 	expect(t, w, checked, operation.ExitPreflight, "disk /dev/sdb of pve2 is not empty (osd.1 of another Ceph cluster)")
 	refused(t, w, plainApply, "the disk is not empty (osd.0 of another Ceph cluster)")
 
-	w.Spec = smallFile(t, pvesim.V92, 3, "{dev: /dev/sdb, wipe: true}", "")
+	w.Spec = smallFile(t, pvesim.V93, 3, "{dev: /dev/sdb, wipe: true}", "")
 	wipe := applyWith(func(s *provision.Session) { s.AllowWipe = true })
 	expect(t, w, wipe, operation.ExitOK, "erase /dev/sdb (1000 GB FAKE SSD) and create an OSD on it", "3 OSDs, 3 up, 3 in")
 	inThisOrder(t, w.Writes(), "zap", "udevadm trigger --settle /dev/sdb", "POST /nodes/pve1/ceph/osd")
@@ -42,12 +42,12 @@ func TestTheOSDsOfAFormerClusterAreNotTakenForNewOnes(t *testing.T) {
 	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sdc", Serial: "USED"})
 	w.Fake.SetForeignOSD(1, "/dev/sdc", 0)
 	expect(t, w, wipe, operation.ExitOK, "Nothing to change")
-	w.Spec = smallFile(t, pvesim.V92, 3, "{dev: /dev/sdb, wipe: true}, {dev: /dev/sdc}", "")
+	w.Spec = smallFile(t, pvesim.V93, 3, "{dev: /dev/sdb, wipe: true}, {dev: /dev/sdc}", "")
 	refused(t, w, wipe, "pve1: cannot create an OSD on /dev/sdc", "osd.0 of another Ceph cluster")
 }
 
 func TestAWriteAfterAJoinSurvivesWorkersWithTheOldCSRFSecret(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve3/ceph/mon/*", Status: 401, Reason: "Permission denied - invalid csrf token", Times: 8})
 	expect(t, w, plainApply, operation.ExitOK, "in quorum: pve1, pve2, pve3")
 }
@@ -55,7 +55,7 @@ func TestAWriteAfterAJoinSurvivesWorkersWithTheOldCSRFSecret(t *testing.T) {
 func TestDataThatMovesAfterApplyIsNoFailure(t *testing.T) {
 	w := smallCluster(t, 3, oneOSD)
 	w.Fake.SlowBackfill(5 * time.Hour)
-	w.Spec = smallFile(t, pvesim.V92, 3, twoOSDs, "")
+	w.Spec = smallFile(t, pvesim.V93, 3, twoOSDs, "")
 	expect(t, w, plainApply, operation.ExitOK, "all 33 are active, and data still moves: 33 active+remapped+backfilling")
 	w.Spec.Spec.Ceph.Pools[0].PGNum = 64
 	refused(t, w, plainApply, "cannot change pg_num of pool vms", "--accept recovery")
@@ -93,7 +93,7 @@ func TestRepositoryLeaveChangesNoRepository(t *testing.T) {
 }
 
 func TestAPoolGetsTheFailureDomainRackOnlyWithRacks(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	w.Spec.Spec.Ceph.Pools[0].FailureDomain = "rack"
 	refused(t, w, plainApply, "it needs 3 racks with OSDs, but there are 0")
 	for i := range w.Spec.Spec.Nodes {

@@ -54,7 +54,7 @@ func (n noting) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) 
 }
 
 func TestEveryCommandOfPreflightIsKnownAsARead(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s, _, _ := newSession(t, w, provision.FormatText)
 	var refused []string
 	s.Nodes = allReads{s.Nodes, &refused}

@@ -11,7 +11,7 @@ import (
 
 func TestThePreflightPingsOnlyAddressesThatTheNodesHave(t *testing.T) {
 	const management, storage = "10.0.10.", "10.0.20."
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	pings := func(network string) (count int) {
 		check := func(ctx context.Context, s *provision.Session) (int, error) {
 			_, err := s.Check(ctx)
@@ -40,7 +40,7 @@ func TestThePreflightPingsOnlyAddressesThatTheNodesHave(t *testing.T) {
 }
 
 func TestApplySaysThatItChecksTheNodes(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	s, _, progress := newSession(t, w, provision.FormatText)
 	s.Preflight = true
 	s.Options.Target = []string{"hosts"}

@@ -17,7 +17,7 @@ import (
 
 // These passwords are also keys, parts of the time, names of XML elements, and words in the plan.
 func TestOutputForProgramsStaysValidWithAnyPassword(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	session := func(format string) (*provision.Session, *bytes.Buffer) {
 		s, out, _ := newSession(t, w, format)
 		for _, password := range []string{"2026", "node", "path", "seconds", "testcase", "vm-storage"} {

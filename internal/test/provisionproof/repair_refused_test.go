@@ -9,7 +9,7 @@ import (
 )
 
 func TestRepairJoinKeepsAMemberThatRefusesARead(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	for _, times := range []int{1, 100} {
 		remove := w.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/status", Node: 3, Status: 403, Reason: "Permission check failed", Times: times})

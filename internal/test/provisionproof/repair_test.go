@@ -38,7 +38,7 @@ func (h healingShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, e
 func TestRepairJoinTakesTheNodeOutAndJoinsItAgain(t *testing.T) {
 	for joiner, alone := range map[int]bool{2: true, 3: false} {
 		t.Run(fmt.Sprintf("pve%d", joiner), func(t *testing.T) {
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			repairJoin(t, w, joiner)
 			expected := slices.Index(commands(w), "1 pvecm expected 1")
 			if (expected >= 0) != alone {
@@ -63,7 +63,7 @@ func commands(w *World) []string {
 }
 
 func TestRepairJoinForcesNoQuorumWhileOthersMayHaveIt(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	if err := w.Fake.SilenceJoiner(3, true); err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func applyUntil(t *testing.T, w *World, flags, suffix string, end func()) outcom
 }
 
 func TestAChangeOfALockedVMWaitsForItsBackup(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Fake.SetLock(100, "backup")
 	w.Fake.AddTask(1, "vzdump", "", "root@pam", "", time.Minute, 0)
 
@@ -50,7 +50,7 @@ func TestAChangeOfANetworkWaitsForTasks(t *testing.T) {
 		{"qmigrate", 3, "/nodes/pve1/network/eno2"},
 	} {
 		t.Run(tt.task, func(t *testing.T) {
-			w := busyWorld(t, pvesim.V92)
+			w := busyWorld(t, pvesim.V93)
 			upid := w.Fake.AddTask(tt.node, tt.task, "200", "root@pam", "", time.Minute, 0)
 			w.Spec = busyFile(t, "ceph: public+cluster", "mtu: 9000, ceph: public+cluster")
 
@@ -62,7 +62,7 @@ func TestAChangeOfANetworkWaitsForTasks(t *testing.T) {
 
 func TestASavedChangeOfAVMFollowsItsMigration(t *testing.T) {
 	const mail = "  guests:\n    - {vmid: 200, name: mail, node: pve3, memory: 3072}\n"
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "  guests:\n", mail)
 	s, _, _ := newSession(t, w, provision.FormatText)
 	_, text, err := savedPlan(t, s)
@@ -77,7 +77,7 @@ func TestASavedChangeOfAVMFollowsItsMigration(t *testing.T) {
 }
 
 func TestAPlanThatChangesBeforeTheLockIsNotApplied(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, withNewVM("pve2", "")...)
 
 	isTaken := false
@@ -105,7 +105,7 @@ func TestAPlanThatChangesBeforeTheLockIsNotApplied(t *testing.T) {
 }
 
 func TestAStepWithoutChangesIsPlannedTwice(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, withNewVM("pve2", "")...)
 
 	reads := 0

@@ -17,7 +17,7 @@ import (
 func TestPlansOfReleasedVersionsAreAppliedOnlyIfTheyMatch(t *testing.T) {
 	for _, format := range []string{"format1", "format2"} {
 		t.Run(format, func(t *testing.T) {
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			applyPlan := func(name string) error {
 				saved, err := engine.ReadPlan(strings.NewReader(planFile(t, format+"-"+name)))
 				if err != nil {

@@ -19,7 +19,7 @@ import (
 // big gives the home lab more nodes and disks.
 func big(t *testing.T, nodes, disks int) *spec.Cluster {
 	t.Helper()
-	c, err := Homelab("../../..", pvesim.V92)
+	c, err := Homelab("../../..", pvesim.V93)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestALargeClusterIsBuilt(t *testing.T) {
 	if testkit.InReleaseCheck() {
 		count, disks = 20, 10
 	}
-	w, err := NewWorld(big(t, count, disks), pvesim.V92)
+	w, err := NewWorld(big(t, count, disks), pvesim.V93)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -81,7 +81,7 @@ type seededShape struct {
 
 func drawSeededShape(r *rand.Rand) seededShape {
 	return seededShape{
-		Version:   []pvesim.Version{pvesim.V92, pvesim.V92, pvesim.V84}[r.IntN(3)],
+		Version:   []pvesim.Version{pvesim.V93, pvesim.V93, pvesim.V84}[r.IntN(3)],
 		Nodes:     []int{3, 3, 4}[r.IntN(3)],
 		Links:     1 + r.IntN(2),
 		HA:        r.IntN(4) > 0,

@@ -172,7 +172,7 @@ func TestTheJudgeOfASeedFindsHarmThatNobodyHasAgreedTo(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := &seededPlay{t: t, plan: tt.plan, accepted: tt.accepted}
-			p.shape = seededShape{Version: pvesim.V92, Nodes: 3, Links: 2, HA: true, Container: true}
+			p.shape = seededShape{Version: pvesim.V93, Nodes: 3, Links: 2, HA: true, Container: true}
 			p.w = p.shape.build(t, p.shape.file())
 			p.backupsAt = p.w.Now()
 			p.watch()

@@ -123,7 +123,7 @@ func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {
 		}, operation.ExitVerify, "some checks failed"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			s, out, _ := newSession(t, w, provision.FormatText)
 			code, err := tt.do(t, w, s)
 			if code != tt.want || tt.says != "" && (err == nil || !strings.Contains(err.Error(), tt.says)) {
@@ -134,7 +134,7 @@ func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {
 }
 
 func TestARunThatStopsAfterAJoinHasBegunSaysHowToGoOn(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s, _, progress := newSession(t, w, provision.FormatText)
 	w.Fake.Inject(pvesim.Rule{TaskType: "clusterjoin", TaskStatus: "Check if node may join a cluster failed!", Times: 1})
 	code, err := s.Apply(t.Context(), nil)
@@ -150,7 +150,7 @@ func TestARunThatStopsAfterAJoinHasBegunSaysHowToGoOn(t *testing.T) {
 
 // A join may lose the certificate that it has made. While it is missing no other node can join.
 func TestACertificateThatAJoinHasLostIsMadeAgain(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s, _, progress := newSession(t, w, provision.FormatText)
 	works := w.Fake.Inject(pvesim.Rule{Command: "pvecm updatecerts", Status: 255, Reason: "no quorum - unable to update files"})
 	if code, err := s.Apply(t.Context(), nil); code != operation.ExitPartial || !strings.Contains(progress.String(), "the certificate of pve2") {
@@ -166,7 +166,7 @@ func TestACertificateThatAJoinHasLostIsMadeAgain(t *testing.T) {
 }
 
 func TestAppliesAPlanThatStillHoldsAndNoOther(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s, _, _ := newSession(t, w, provision.FormatText)
 	code, text, err := savedPlan(t, s)
 	if code != operation.ExitChanges {
@@ -191,7 +191,7 @@ func TestAppliesAPlanThatStillHoldsAndNoOther(t *testing.T) {
 }
 
 func TestAPlanIsMadeAfterANetworkOnTrialIsBack(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s, _, progress := newSession(t, w, provision.FormatText)
 	if code, err := s.Apply(t.Context(), nil); code != 0 {
 		t.Fatal(code, err)
@@ -222,7 +222,7 @@ func TestAPlanIsMadeAfterANetworkOnTrialIsBack(t *testing.T) {
 }
 
 func TestOutputIsOfTheFormatAskedFor(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	s, out, _ := newSession(t, w, provision.FormatJSON)
 	if code, err := s.Plan(t.Context(), "", false); code != 0 {
 		t.Fatal(code, err)
@@ -266,7 +266,7 @@ func TestOutputIsOfTheFormatAskedFor(t *testing.T) {
 
 func TestWhoeverIsAskedSeesThePlan(t *testing.T) {
 	for _, format := range []string{provision.FormatText, provision.FormatJSON, provision.FormatJSONL} {
-		s, out, err := newSession(t, newWorld(t, pvesim.V92), format)
+		s, out, err := newSession(t, newWorld(t, pvesim.V93), format)
 		seen := ""
 		s.Confirm = func(string) (bool, error) { seen = out.String() + err.String(); return false, nil }
 		if _, err := s.Apply(t.Context(), nil); err == nil || !strings.Contains(seen, "create the cluster homelab-cluster") {

@@ -16,7 +16,7 @@ import (
 )
 
 func TestASecondApplyOfTheSameUserEndsLikeAnyLockedRun(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	failsPreflight(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		first, err := engine.OpenRunDir(s.StateDir, "small", w.Now(), nil)
 		must(t, err)
@@ -28,7 +28,7 @@ func TestASecondApplyOfTheSameUserEndsLikeAnyLockedRun(t *testing.T) {
 func TestApplyChangesNothingOfWhichItCannotSaveACopy(t *testing.T) {
 	const why = "cannot save the record of the run on this machine"
 	t.Run("the plan", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 		refused(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 			s.Confirm = func(string) (bool, error) { return true, os.RemoveAll(s.StateDir) }
 			return s.Apply(ctx, nil)
@@ -37,7 +37,7 @@ func TestApplyChangesNothingOfWhichItCannotSaveACopy(t *testing.T) {
 
 	for _, step := range []string{"hosts", "network"} {
 		t.Run(step, func(t *testing.T) {
-			w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+			w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 			stateDir := ""
 			o := start(t.Context(), t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 				stateDir = s.StateDir
@@ -57,7 +57,7 @@ func TestApplyChangesNothingOfWhichItCannotSaveACopy(t *testing.T) {
 }
 
 func TestCertificatesThatCannotBeSavedAreNoFaultOfANode(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 1, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 1, oneOSD, ""), pvesim.V93)
 	dir := filepath.Join(t.TempDir(), "state")
 	var err error
 	w.Certificates, err = nodes.OpenCertificates(filepath.Join(dir, "certificates.pem"))

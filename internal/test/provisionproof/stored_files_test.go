@@ -13,7 +13,7 @@ import (
 )
 
 func TestAStoredPlanThatStopsAGuestIsApplied(t *testing.T) {
-	w := machinesFor(t, busyFile(t), pvesim.V92)
+	w := machinesFor(t, busyFile(t), pvesim.V93)
 	apply(t, w)
 	w.Fake.Advance(2 * time.Minute)
 	w.Spec = busyFile(t, "state: started", "state: stopped")
@@ -28,7 +28,7 @@ func TestAStoredPlanThatStopsAGuestIsApplied(t *testing.T) {
 
 // Without the stored answer, the run would refuse until the user chooses again.
 func TestAStoredNoSecureStillCounts(t *testing.T) {
-	w := newQuickWorld(t, pvesim.V92)
+	w := newQuickWorld(t, pvesim.V93)
 	w.Spec.Spec.Monitoring.Exporter.Secure = new(false)
 	apply(t, w)
 

@@ -88,7 +88,7 @@ func objectKinds() []objectKind {
 		interfaceKind("vlan", "store50", func(net *spec.Network, nic *spec.NIC) { net.VLAN, nic.Port = 50, "eno2" }, map[string]string{"vlan-id": "50", "vlan-raw-device": "eno2"}),
 		interfaceKind("OVSBridge", "vmbr8", bridge("vmbr8"), map[string]string{"ovs_ports": "eno3 eno4"}),
 		interfaceKind("OVSIntPort", "mgmt0", port("mgmt0"), map[string]string{"ovs_bridge": "vmbr8"}),
-		{name: "HA rule", only: pvesim.V92, list: "/cluster/ha/rules", key: [2]string{"rule", "critical_services"}, put: "/cluster/ha/rules/critical_services", method: "/cluster/ha/rules/{rule}",
+		{name: "HA rule", only: pvesim.V93, list: "/cluster/ha/rules", key: [2]string{"rule", "critical_services"}, put: "/cluster/ha/rules/critical_services", method: "/cluster/ha/rules/{rule}",
 			typ: "node-affinity", fields: map[string]string{"resources": "ct:300,vm:100", "nodes": "pve1:2,pve2:1,pve3:1,pve4"}, target: "ha", want: "strict",
 			change: func(s *spec.Spec) { s.HA.Groups[0].Restricted = true }},
 		{name: "HA group", only: pvesim.V84, list: "/cluster/ha/groups", key: [2]string{"group", "critical_services"}, put: "/cluster/ha/groups/critical_services", method: "/cluster/ha/groups/{group}",

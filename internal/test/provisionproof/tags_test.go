@@ -9,7 +9,7 @@ import (
 )
 
 func TestTagsAreAddedAndNeverRemoved(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	g := &w.Spec.Spec.Guests[0]
 	g.Tags = []string{"no-alert"}
 	if plan := planned(t, w); !strings.Contains(plan, "tags no-alert") {

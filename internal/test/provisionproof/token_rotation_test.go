@@ -20,7 +20,7 @@ import (
 )
 
 func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	apply(t, w)
 	fleet, err := w.Fleet()
 	must(t, err)
@@ -74,7 +74,7 @@ func TestAnInterruptedRotationKeepsTheRightsAndSettingsOfTheToken(t *testing.T) 
 
 func TestARunForSomeNodesKeepsTheTokenOfTheOthersValid(t *testing.T) {
 	const day = 24 * 60 * 60
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	w.Fake.SetTokenPolicy("max-lifetime=7776000")
 	apply(t, w)
 	onlyPVE1 := func(flags steps.Flags) command {
@@ -106,7 +106,7 @@ func TestARunForSomeNodesKeepsTheTokenOfTheOthersValid(t *testing.T) {
 }
 
 func TestATokenIsReplacedOnlyIfAllExportersGetTheNewOne(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, onlyExporter), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, onlyExporter), pvesim.V93)
 	w.Fake.SetTokenPolicy("max-lifetime=7776000")
 	apply(t, w)
 	const path = "/access/users/quorate@pve/token/exporter"

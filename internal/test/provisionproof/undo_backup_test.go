@@ -13,7 +13,7 @@ import (
 
 func TestUndoRemovesTheBackupTimer(t *testing.T) {
 	const archive = "/var/backups/quorate/small.tar.gz.age"
-	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	w := busyCluster(t, pvesim.V93, 3, 3, "")
 	files := []string{nodes.BackupServiceFile, nodes.BackupTimerFile, archive}
 	for _, file := range files {
 		output(t, w, 2, "install -D -m 0644 /dev/stdin "+file)
@@ -33,7 +33,7 @@ func TestUndoRemovesTheBackupTimer(t *testing.T) {
 
 func TestUndoKeepsABackupTimerWhoseProgramStays(t *testing.T) {
 	const program = "/usr/local/bin/quorate"
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
 	w.Fake.SetFile(2, program, "copied by the user")
 	for _, node := range []int{2, 3} {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestUndoKeepsACephUserWithFurtherRights(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	apply(t, w)
 	output(t, w, 1, "ceph auth get-or-create client.quorate mon 'allow r' mgr 'allow r' osd 'allow rw'")
 	expect(t, w, undoSetup, operation.ExitOK, "the Ceph user client.quorate is kept")
@@ -21,7 +21,7 @@ func TestUndoKeepsACephUserWithFurtherRights(t *testing.T) {
 
 func TestUndoKeepsTheRunningProgram(t *testing.T) {
 	const program = "/usr/local/bin/quorate"
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
 	apply(t, w)
 	this, err := w.Program()
 	must(t, err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestUndoOnOneNodeKeepsWhatTheOthersNeed(t *testing.T) {
-	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, ""), pvesim.V93)
 	w.Spec.Spec.Monitoring = provision.Exporters("token", true)
 	apply(t, w)
 	w.Fake.SetFile(1, install.SettingsFile, "{}\n")

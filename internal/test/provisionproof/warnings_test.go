@@ -83,7 +83,7 @@ func TestWarningsAreShownInEveryFormat(t *testing.T) {
 	}
 	for _, format := range testkit.Sample(t, slices.Sorted(maps.Keys(says)), 1) {
 		t.Run(format, func(t *testing.T) {
-			w := newWorld(t, pvesim.V92)
+			w := newWorld(t, pvesim.V93)
 			w.Fake.Inject(pvesim.Rule{TaskType: "cephcreatepool", TaskStatus: "WARNINGS: 1", Times: 1})
 			s, out, stderr := newSession(t, w, format)
 			s.Verbose = false // a warning is not of the things that one has to ask for

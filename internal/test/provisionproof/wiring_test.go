@@ -54,7 +54,7 @@ func cabledMachines(t *testing.T, c *spec.Cluster, more ...func(*pvesim.Options)
 		}
 	}
 
-	w, err := NewWorld(c, pvesim.V92, append(more, cable)...)
+	w, err := NewWorld(c, pvesim.V93, append(more, cable)...)
 	must(t, err)
 	t.Cleanup(w.Fake.Close)
 	return w
@@ -193,7 +193,7 @@ const (
 // the network of the installer.
 func wiredWorld(t *testing.T, interfaces, networks, node string) *World {
 	t.Helper()
-	w, err := NewWorld(wiredFile(t, networks, node), pvesim.V92, func(o *pvesim.Options) {
+	w, err := NewWorld(wiredFile(t, networks, node), pvesim.V93, func(o *pvesim.Options) {
 		o.Real = 0
 		for i := range o.Machines {
 			o.Machines[i].NICs = []pvesim.NIC{{Name: "eno1"}, {Name: "eno2"}, {Name: "eno3"}, {Name: "eno4"}}

@@ -43,7 +43,7 @@ func nameDisks(c *spec.Cluster) {
 	}
 }
 
-var versions = []pvesim.Version{pvesim.V84, pvesim.V92}
+var versions = []pvesim.Version{pvesim.V84, pvesim.V93}
 
 func apply(t *testing.T, w *World) Run {
 	t.Helper()
@@ -57,7 +57,7 @@ func apply(t *testing.T, w *World) Run {
 }
 
 func TestAnImportedImageGetsTheSizeInTheFile(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	w.Spec.Spec.Guests[0].Template.Import = "local:import/debian.qcow2"
 	apply(t, w)
 	if _, config, _ := w.Fake.RunCommand(1, "cat /etc/pve/nodes/pve1/qemu-server/100.conf", ""); !strings.Contains(config, "size=8G") {
@@ -152,7 +152,7 @@ func report(t *testing.T, w *World) provision.Report {
 }
 
 func TestVerifyTellsWhatIsWrong(t *testing.T) {
-	w := newWorld(t, pvesim.V92)
+	w := newWorld(t, pvesim.V93)
 	apply(t, w)
 	for _, tt := range []struct {
 		name string
