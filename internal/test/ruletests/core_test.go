@@ -102,8 +102,8 @@ HAFailoverFailed critical ha id node
 HALRMDead warning ha node
 HAManagerDead critical ha
 HAMigrationFailed warning migration id node target
-MigrationLongPause warning migration vmid
-MigrationNotConverging warning migration vmid
+MigrationLongPause warning migration id vmid
+MigrationNotConverging warning migration id vmid
 NodeCertificateExpires warning exporter node
 NodeClusterServiceDown critical quorum node
 NodeDown critical quorum node
@@ -125,8 +125,8 @@ StorageNearFull warning backups node storage
 StorageUnavailable warning backups storage
 ThinPoolMetadataFull critical hardware node pool
 ThinPoolMetadataNearFull warning hardware node pool
-VMPausedAfterMigration critical migration vmid
-VMStoppedByError critical migration status vmid
+VMPausedAfterMigration critical migration id vmid
+VMStoppedByError critical migration id status vmid
 ZFSPoolDegraded warning hardware node pool
 ZFSPoolUnavailable critical hardware node pool`
 
