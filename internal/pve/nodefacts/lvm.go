@@ -43,13 +43,16 @@ func (r *Reader) maySANHang(n Node) bool {
 }
 
 // findsLVMInactive asks a node with a SAN for the current status of a storage, because its reports repeat the last one for five minutes.
+//
+// For that answer, the node tests each of its storages for guests, and waits without a limit for a mount that hangs. So a node with such
+// a storage on another server is not asked.
 func (r *Reader) findsLVMInactive(ctx context.Context, api pve.API, n Node) bool {
 	storage := n.activeLVM()
-	if !n.hasSAN() || storage == "" {
+	if !n.hasSAN() || n.HasOtherServer || storage == "" {
 		return false
 	}
 
-	// The node tests each storage that has one of these content types. Without them, it would also wait for backup servers that are off.
+	// Without these content types, the node would also wait for backup servers that are off.
 	query := url.Values{"storage": {storage}, "content": {pve.VMDisks + "," + pve.ContainerDisks}}
 	rows, err := pve.Read[[]struct{ Active pve.Bool }](ctx, api, pve.NodePath(n.Name, "storage?"+query.Encode()))
 	if err != nil || len(rows) != 1 || !rows[0].Active.Known || rows[0].Active.V {

@@ -21,11 +21,12 @@ func siteWithSAN(t *testing.T) *site {
 }
 
 // reportLVM sets the statuses that the scrapes see.
-func (s *site) reportLVM(san, thin string) {
+func (s *site) reportLVM(san, thin string, others ...pve.Resource) {
 	rows := []pve.Resource{
 		{Type: "storage", Node: "pve2", Storage: "san", PluginType: "lvm", Shared: pve.Bool{V: true, Known: true}, Status: san},
 		{Type: "storage", Node: "pve2", Storage: "thin", PluginType: "lvmthin", Status: thin},
 	}
+	rows = append(rows, others...)
 	uptime := s.node.Uptime
 	s.node = nodefacts.Nodes(pve.Members{Nodes: []pve.Member{{Name: "pve2", Online: pve.Bool{V: true, Known: true}}}}, rows, nil)[0]
 	s.node.Uptime = uptime
@@ -86,4 +87,29 @@ func TestANodeThatLacksThePoolOfLocalLVMStillGivesItsDisks(t *testing.T) {
 	s.node.LVM = []nodefacts.LVMStorage{{Name: "local-lvm"}}
 	s.play(2 * time.Minute)
 	want(t, "disks", len(s.Disks.Recent()), 1)
+}
+
+// For the status of one storage, Proxmox VE tests all with the same content types.
+func TestTheStatusOfLVMIsNotAskedIfThatWaitsForAnotherServer(t *testing.T) {
+	for _, tt := range []struct {
+		kind, content string
+		isAsked       bool
+	}{
+		{"nfs", "images,backup", false},
+		{"cifs", "ct-vol", false},
+		{"rbd", "images", false},
+		{"nfs", "backup,iso", true},
+		{"iscsi", "images", true},
+	} {
+		s := siteWithSAN(t)
+		s.reportLVM("available", "available", pve.Resource{
+			Type: "storage", Node: "pve2", Storage: "other", PluginType: tt.kind, Content: pve.Text(tt.content),
+			Shared: pve.Bool{V: true, Known: true}, Status: "available",
+		})
+		before := s.requests("storage")
+		s.play(16 * time.Minute)
+
+		want(t, "asked beside "+tt.kind+" with "+tt.content, s.requests("storage") > before, tt.isAsked)
+		want(t, "thin pools are read", len(s.ThinPools.Recent()), 1)
+	}
 }

@@ -19,6 +19,8 @@ type Node struct {
 	// Storages has the types of its storages, such as lvmthin. A value is true if a storage of that type is available.
 	Storages map[string]bool
 	LVM      []LVMStorage
+	// HasOtherServer is set if it has a shared storage for guests that is not on a SAN, such as NFS or RBD.
+	HasOtherServer bool
 
 	client       *pve.Client // for its own URL; nil if none works
 	listedAt     time.Time   // the time of that scrape
@@ -48,6 +50,8 @@ func Nodes(members pve.Members, resources []pve.Resource, silent map[string]bool
 			n.Storages[r.PluginType] = n.Storages[r.PluginType] || r.Status == "available"
 			if pve.IsLVM(r.PluginType) {
 				n.LVM = append(n.LVM, LVMStorage{Name: string(r.Storage), Shared: r.Shared.V, Available: r.Status == "available"})
+			} else if r.Shared.V && r.PluginType != "iscsi" && pve.ParseContent(string(r.Content)).MayHoldGuests() {
+				n.HasOtherServer = true
 			}
 		case r.Type == "node" && n.Online:
 			n.Uptime = r.Uptime.V
