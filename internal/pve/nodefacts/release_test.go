@@ -26,3 +26,18 @@ func TestProxmoxVE93GivesATokenItsUpdatesAndItsNotifyWorker(t *testing.T) {
 	s.play(31 * time.Minute)
 	want(t, "updates after their installation", fmt.Sprint(s.Updates.Recent()), "map[pve2:0]")
 }
+
+func TestAnOlderNodeThatRefusesToForwardTheListOfUpdatesIsNoFailure(t *testing.T) {
+	s := newSite(t, pvesim.Options{Version: pvesim.V93})
+	upgrade := s.sim.Inject(pvesim.Rule{
+		Node: 1, Path: "/nodes/*/apt/update", Status: 403, Reason: "Permission check failed (/nodes/pve2, Sys.Modify)",
+	})
+	s.play(10 * time.Minute)
+	want(t, "the source", s.source(nodefacts.OfSystemd), "up")
+	want(t, "requests", s.requests("apt/update"), 1)
+	want(t, "nodes with updates", len(s.Updates.Recent()), 0)
+
+	upgrade()
+	s.play(30 * time.Minute)
+	want(t, "nodes with updates after the upgrade", len(s.Updates.Recent()), 1)
+}
