@@ -89,12 +89,15 @@ func (w *Watch) viewDaemons(b boot) (all []Daemon) {
 	return all
 }
 
-// isClockLeftAlone reports whether chrony has been stopped for longer than a restart takes, although it is enabled. Who replaces it by
-// another time service also disables it, or removes its package.
+// isClockLeftAlone reports whether chrony has been stopped for longer than a restart takes, although it is enabled. A person who
+// replaces it by another time service also disables or masks it, or removes its package.
 func (w *Watch) isClockLeftAlone(stoppedAt time.Time) bool {
 	const maxRestart = 2 * time.Minute
 	if w.config.Now().Sub(stoppedAt) < maxRestart {
 		return false
+	}
+	if unit, err := fs.Stat(w.config.Root, "etc/systemd/system/chrony.service"); err == nil && unit.Size() == 0 {
+		return false // it is masked: the unit is empty, or a link to /dev/null
 	}
 	_, err := fs.Stat(w.config.Root, "etc/systemd/system/multi-user.target.wants/chrony.service") // a link to the unit
 	return err == nil

@@ -95,3 +95,24 @@ func TestTheNotifyWorkerIsWatched(t *testing.T) {
 		t.Errorf("got %+v and error %v", v.Daemons, err)
 	}
 }
+
+// withMaskedChrony is a node after `systemctl mask chrony`, which leaves the link that enables the unit.
+type withMaskedChrony struct{ withChrony }
+
+func (n withMaskedChrony) Open(name string) (fs.File, error) {
+	if name == "etc/systemd/system/chrony.service" {
+		return fstest.MapFS{name: {Mode: fs.ModeDevice | fs.ModeCharDevice}}.Open(name) // a link to /dev/null
+	}
+	return n.withChrony.Open(name)
+}
+
+func TestAMaskedChronyIsNotDead(t *testing.T) {
+	n := newNode(t)
+	n.config.Root = withMaskedChrony{withChrony{n}}
+	n.Stop(n.now, "chrony.service")
+	n.now = n.now.Add(10 * time.Minute)
+
+	if v, err := update(t, New(n.config)); err != nil || len(v.Daemons) != 1 || v.Daemons[0].Dead {
+		t.Errorf("got %+v and error %v", v.Daemons, err)
+	}
+}
