@@ -25,6 +25,8 @@ type Report struct {
 	// could not be read. They do not change OK.
 	Problems []string `json:"criticalProblems,omitempty"`
 
+	unchecked []string // the nodes of the cluster that the user has not selected
+
 	refreshed  bool  // in a plan: the package lists of the online nodes were just refreshed
 	refreshErr error // in a plan: why the refresh of the package lists has failed
 }
@@ -65,6 +67,19 @@ func (r *Report) isUnchanged() bool {
 	return !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return !n.Skipped })
 }
 
+// upToDateText says which part of the cluster is up to date after a finished update.
+func (r *Report) upToDateText() string {
+	if len(r.unchecked) == 0 {
+		return r.Cluster + " is up to date"
+	}
+
+	var names []string
+	for _, n := range r.Nodes {
+		names = append(names, n.Node)
+	}
+	return fmt.Sprintf("%s is up to date on %s (not checked: %s)", r.Cluster, strings.Join(names, ", "), strings.Join(r.unchecked, ", "))
+}
+
 // shownPackages is how many updates of a node the text of the report lists. The JSON output lists all.
 const shownPackages = 8
 
@@ -77,9 +92,9 @@ func (r *Report) Text() string {
 	case r.Duration == nil:
 		fmt.Fprintf(&b, "%s: the update is not finished\n", r.Cluster)
 	case r.isUnchanged():
-		fmt.Fprintf(&b, "%s is up to date; nothing was changed\n", r.Cluster)
+		fmt.Fprintf(&b, "%s; nothing was changed\n", r.upToDateText())
 	default:
-		fmt.Fprintf(&b, "%s is up to date; the update took %s\n", r.Cluster, r.Duration)
+		fmt.Fprintf(&b, "%s; the update took %s\n", r.upToDateText(), r.Duration)
 	}
 	for _, t := range slices.Concat(r.NotRunning, r.Warnings) {
 		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(t))

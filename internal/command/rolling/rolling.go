@@ -170,6 +170,7 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 	defer unlock()
 
 	r := &rollingRun{c: c, update: u, left: left, nodeCount: len(left), report: &Report{Cluster: c.Name}}
+	r.report.unchecked = slices.DeleteFunc(slices.Clone(c.Names), func(n string) bool { return slices.Contains(left, n) })
 	if r.saved, r.sameJob, err = readSavedUpdate(ctx, c); err != nil {
 		return nil, err
 	}

@@ -338,6 +338,7 @@ func TestRollingUpdateFlags(t *testing.T) {
 	if notes := strings.Join(r.Nodes[0].Notes, "\n"); !strings.Contains(notes, "kernel 6.14.8-2-pve runs until you reboot the node into "+newKernel) {
 		t.Errorf("notes %q", notes)
 	}
+	operatelab.WantWords(t, r.Text(), "lab1 is up to date on pve1 (not checked: pve2, pve3); the update took ")
 	_, err = Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve7"}})
 	if operation.ExitCode(err, nil) != 64 {
 		t.Errorf("an unknown node: %v", err)
