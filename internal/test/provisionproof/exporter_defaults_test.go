@@ -94,3 +94,11 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 		})
 	}
 }
+
+func TestSetupKeepsTheAccountThatTheClusterFileNames(t *testing.T) {
+	const own = "  monitoring:\n    user: monitoring@pve\n    cephx: {name: client.watch}\n    exporter: {install: true, port: 9922}\n"
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, own), pvesim.V93)
+	expect(t, w, applyEdited(), operation.ExitOK)
+
+	expect(t, w, setupWith(steps.Flags{}), operation.ExitOK, "Nothing to change")
+}
