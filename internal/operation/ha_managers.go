@@ -41,10 +41,21 @@ func (c *Cluster) masterReasons(ctx context.Context, s cluster.State, node strin
 	s.Nodes = slices.DeleteFunc(slices.Clone(s.Nodes), func(n cluster.Node) bool { return n.Name == node })
 
 	switch why, isCertain := forecast.WhyNoNewMaster(s); {
+	case why != "" && c.isManagerStopped(ctx, s, node):
+		// The status keeps the name of the last master. No manager is lost with this node.
 	case isCertain:
 		return UnlessAccepted(accept, cluster.AcceptHA, cluster.HAWouldNotRestart, "%s; run `systemctl start pve-ha-crm` there", why)
 	case why != "":
 		return UnlessAccepted(accept, cluster.AcceptHA, LossUnknown, "it is unknown %s", why)
 	}
 	return nil
+}
+
+// isManagerStopped reports whether the HA manager of a node is known not to run.
+func (c *Cluster) isManagerStopped(ctx context.Context, s cluster.State, node string) bool {
+	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
+	defer cancel()
+
+	state, err := pve.ReadServiceState(ctx, c.Nodes.API(s.Reader), node, pve.UnitHAManager)
+	return err == nil && state != "" && state != pve.ServiceRunning
 }
