@@ -71,6 +71,9 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		checkPrometheusExample(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md")+example)
 	case key == "    discord_configs": // a part of a receiver
 		checkAlertmanagerExample(t, "route: {receiver: a}\nreceivers:\n  - name: a\n"+example)
+	case key == "    - matchers": // routes
+		const receivers = "receivers: [{name: a}, {name: web-team}]\n"
+		checkAlertmanagerExample(t, receivers+"route:\n  receiver: a\n  routes:\n"+example)
 	case strings.HasPrefix(key, "  "): // a section of spec
 		validateExample(t, cluster+example)
 	case key == "networks":
@@ -79,7 +82,7 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		validateExample(t, withExampleNICs(cluster, example))
 	case key == "nodes", key == "bonds", key == "osds":
 		validateExample(t, withExampleNode(t, cluster, example))
-	case key == "guests":
+	case key == "guests", key == "containers":
 		const wholeKey = "AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
 		validateExample(t, cluster+"  "+strings.NewReplacer("\n", "\n  ", "AAAA…", wholeKey).Replace(example))
 	case key == "alerts", key == "groups", key == "subjects":
