@@ -56,8 +56,12 @@ func openAsOfAnEarlierRelease(t *testing.T) *World {
 	return w
 }
 
+// installPackageByHand also gives the workstation a program from which a package can be built, because a packaged exporter stays one.
 func installPackageByHand(t *testing.T, w *World, node int) {
 	t.Helper()
+	program := packableProgram(t, "/root/quorate")
+	w.Program = func() (steps.Program, error) { return program, nil }
+
 	w.Fake.SetFile(node, "/root/quorate.deb", string(pvesim.Deb("quorate", "1.0")))
 	output(t, w, node, "apt-get -y install /root/quorate.deb")
 }
@@ -71,6 +75,7 @@ func onlyOn(node string, run command) command {
 
 func TestANewInstallationHasTLSAndALogin(t *testing.T) {
 	t.Run("beside a package that was never set up", func(t *testing.T) {
+		testkit.Slow(t)
 		w := withoutExporters(t)
 		installPackageByHand(t, w, 1)
 		expect(t, w, plainApply, operation.ExitOK, "create a CA")

@@ -157,14 +157,20 @@ func TestTheExporterFromAPackage(t *testing.T) {
 	everywhere(t, w, "the program again", "copied")
 }
 
-func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
-	testkit.Slow(t)
-	// A package needs a Go program for Linux that was built with purego. The real one is too large to pack quickly, so gofmt gets that
-	// dependency in place of two lines of the same length.
+// packableProgram returns a program from which a package can be built: a Go program for Linux with purego. The real one is too large to
+// pack quickly, so gofmt gets that dependency in place of two lines of the same length.
+func packableProgram(t *testing.T, path string) steps.Program {
+	t.Helper()
 	data, err := os.ReadFile(testkit.Program(t, "gofmt", "golang-go"))
 	must(t, err)
 	data = bytes.ReplaceAll(data, []byte("build\t-buildmode=exe\nbuild\t-compiler=gc\n"), []byte("dep\tgithub.com/ebitengine/purego\tv0.0.0\n"))
-	program := steps.Program{Path: packaging.PackagedProgram, OS: "linux", Arch: "amd64", Cgo: true, Data: data}
+	return steps.Program{Path: path, OS: "linux", Arch: "amd64", Cgo: true, Data: data}
+}
+
+func TestAnInstalledPackageIsNotInstalledAgain(t *testing.T) {
+	testkit.Slow(t)
+	program := packableProgram(t, packaging.PackagedProgram)
+	data := program.Data
 	_, deb, err := program.Package()
 	must(t, err)
 
