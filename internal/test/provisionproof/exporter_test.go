@@ -153,8 +153,13 @@ func TestTheExporterFromAPackage(t *testing.T) {
 	}
 	applied(t, w, "with a unit of the user's own", 0)
 	w.Spec.Spec.Monitoring.Exporter.Package = ""
-	applied(t, w, "the program again", -1)
-	everywhere(t, w, "the program again", "copied")
+	program := packableProgram(t, "/root/quorate")
+	w.Program = func() (steps.Program, error) { return program, nil }
+	expect(t, w, plainApply, operation.ExitOK, "pve1: install quorate_", "pve3: install quorate_")
+	if to, mode, _ := w.Fake.FileOf(1, theProgram); mode != "link" || to != "/usr/bin/quorate" {
+		t.Errorf("without a package in the file, a copy hides the installed one: %s %q", mode, to)
+	}
+	applied(t, w, "the program as a package", 0)
 }
 
 // packableProgram returns a program from which a package can be built: a Go program for Linux with purego. The real one is too large to
