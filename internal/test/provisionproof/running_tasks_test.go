@@ -40,6 +40,36 @@ func TestAChangeOfALockedVMWaitsForItsBackup(t *testing.T) {
 	o.must(t, operation.ExitOK, "apply waits until the lock backup of the VM ends", "vzdump on pve1 has locked vm:100 (db)", "1 change made")
 }
 
+func TestALockThatBeginsDuringTheRunIsAwaited(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Spec = busyFile(t, "  guests:\n", "  guests:\n    - {vmid: 200, name: mail, node: pve3, memory: 3072}\n", "memory: 2048", "memory: 3072")
+
+	var ends time.Time
+	start(t.Context(), t, w, applyYes(""), func(what string, reads bool) error {
+		switch {
+		case ends.IsZero() && !reads && strings.HasSuffix(what, "/200/config"):
+			ends = w.Now().Add(30 * time.Minute)
+			w.Fake.SetLock(100, "backup")
+			w.Fake.AddTask(1, "vzdump", "100", "root@pam", "", 0, 0)
+		case !ends.IsZero() && w.Now().After(ends):
+			w.Fake.SetLock(100, "")
+		}
+		return nil
+	}).must(t, operation.ExitOK, "has locked vm:100 (db)", "2 changes made")
+}
+
+func TestALockWithoutATaskIsNotAwaited(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	w.Fake.SetLock(100, "backup")
+	w.Spec = busyFile(t, "memory: 2048", "memory: 3072")
+
+	began := w.Now()
+	refused(t, w, applyYes(""), "the VM is locked (backup), but no task runs", "`qm unlock 100` on pve1")
+	if took := w.Now().Sub(began); took > 3*time.Minute {
+		t.Errorf("apply has waited %s", took)
+	}
+}
+
 func TestAChangeOfANetworkWaitsForTasks(t *testing.T) {
 	for _, tt := range []struct {
 		task    string

@@ -117,7 +117,7 @@ func (g *gate) running() []pve.Guest {
 // judgeWay adds to v what a change does while it is made, and the reasons against that. Each function looks at its own part of the effect.
 func (g *gate) judgeWay(c engine.Change, v *engine.Verdict) error {
 	for _, judge := range []func(engine.Change, *engine.Verdict) error{
-		g.judgeCutOff, g.judgeCeph, g.judgeClasses, g.judgeCards, g.judgeLock, g.judgeDiskSize,
+		g.judgeCutOff, g.judgeCeph, g.judgeClasses, g.judgeCards, g.judgeDiskSize,
 	} {
 		if err := g.unlessUnreadAccepted(judge(c, v)); err != nil {
 			return err

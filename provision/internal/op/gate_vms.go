@@ -2,7 +2,6 @@ package op
 
 import (
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -18,29 +17,6 @@ func (g *gate) judgeCards(c engine.Change, v *engine.Verdict) error {
 		if guest.IsOn() && vm.Now.Rest[card] != "" {
 			v.Impacts = append(v.Impacts, impact(engine.LosesNetwork, guest, "can lose its connections, because %s changes at once", card))
 		}
-	}
-	return nil
-}
-
-// judgeLock lets the change of a VM wait for a task that has locked it, such as a backup. Proxmox VE would refuse the change.
-func (g *gate) judgeLock(c engine.Change, v *engine.Verdict) error {
-	var vmid int
-	switch e := c.Effect; {
-	case e.Guest != nil && e.Guest.Now.Rest != nil:
-		vmid = e.Guest.VMID
-	case e.Disk != nil:
-		vmid = e.Disk.VMID
-	default:
-		return nil
-	}
-
-	switch guest, _ := g.state.Guest(vmid); {
-	case !guest.Lock.EndsWithTask():
-	case g.Confirmed == nil:
-		v.Advice = "apply waits until the lock " + string(guest.Lock) + " of the VM ends"
-	default:
-		v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, operation.AcceptTasks, operation.GuestLocked,
-			"%s has the lock %s; apply again when its task has ended", guest, guest.Lock)...)
 	}
 	return nil
 }
