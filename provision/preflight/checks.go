@@ -35,7 +35,7 @@ func Checks() []Check {
 		{Name: "RBDCache", Level: Info, Help: "Reports an `rbd_cache` option that has no effect on guests.", run: rbdCache},
 		{Name: "RBDNoBackupContent", Level: Error, Help: "No storage of type rbd is used for backups.", run: rbdNoBackup},
 		{Name: "BackupSchedule", Level: Error, Help: "Schedules of backups are calendar events, not cron lines.", run: backupSchedule},
-		{Name: "HASharedStorage", Level: Error, Help: "The disks of HA guests are on a shared storage, or on ZFS with replication jobs.", run: haSharedStorage},
+		{Name: "HASharedStorage", Level: Error, Help: "The disks that the file gives HA guests are on a shared storage, or on ZFS with replication jobs.", run: haSharedStorage},
 		{Name: "HAGroupOn9", Level: Warning, Help: "On Proxmox VE 9, HA groups are converted to rules.", run: haGroupOn9},
 		{Name: "ShutdownPolicy", Level: Info, Help: "Reports what happens to HA guests when a node shuts down.", run: shutdownPolicy},
 		{Name: "WatchdogPresent", Level: Warning, Help: "The nodes use a hardware watchdog.", run: watchdogPresent},

@@ -3,8 +3,10 @@ package provisionproof
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -35,4 +37,25 @@ func TestTheFileHasTheHASettingsOfAContainer(t *testing.T) {
 			expect(t, w, planText, operation.ExitOK, "ct:200 does not exist", "ct:300 does not exist")
 		})
 	}
+}
+
+func TestAGuestWithALocalDiskIsNotPutUnderHA(t *testing.T) {
+	w := busyWorld(t, pvesim.V92)
+	output(t, w, 1, "pvesh create /storage --storage own --type dir --path /mnt/own --content images,rootdir")
+	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 202, Node: 2, Name: "wiki", Storage: "own", DiskBytes: 1 << 30, Container: true}))
+	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 203, Node: 2, Name: "old", Storage: "own", DiskBytes: 1 << 30}))
+	w.Fake.Advance(time.Minute)
+
+	w.Spec = busyFile(t, "  guests:\n", "  guests:\n    - {vmid: 203, name: old, node: pve2, ha: {state: started}}\n")
+	refused(t, w, applyYes(""), "cannot create HA resource vm:203 (old)", "--accept failover")
+
+	w.Spec = busyFile(t, "  backup:", "  containers: [{vmid: 202, ha: {state: started}}]\n  backup:")
+	refused(t, w, applyYes(""), "cannot create HA resource ct:202 (wiki)", "ct:202 (wiki) gets no failover", "its local disk")
+	expect(t, w, planWith("--accept failover"), operation.ExitOK)
+
+	var run command = applyYes("")
+	advice.Follow(t, "HA would move guests to nodes without their disks", attempt(t, w, &run), func(advice.Reason) {
+		w.Spec = busyFile(t, "groups: [", "groups: [{name: own, nodes: {pve2: 1}, restricted: true}, ",
+			"  backup:", "  containers: [{vmid: 202, ha: {state: started, group: own}}]\n  backup:")
+	})
 }

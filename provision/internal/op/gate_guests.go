@@ -252,7 +252,13 @@ func (c *comparison) compareFailovers(pairs []guestPair) (unread error) {
 		guest := p.after
 		before, wasProtected := c.before.FailoverOf(p.before)
 		after, isProtected := c.after.FailoverOf(guest)
-		if !wasProtected || !guest.IsOn() || c.isNew[guest.SID()] {
+		if !guest.IsOn() || c.isNew[guest.SID()] {
+			continue
+		}
+		if !wasProtected {
+			if isProtected && !c.live.ha.manages(guest) {
+				c.judgeNewResource(guest, after)
+			}
 			continue
 		}
 		if !isProtected {
@@ -296,6 +302,20 @@ func (c *comparison) compareFailovers(pairs []guestPair) (unread error) {
 		}
 	}
 	return unread
+}
+
+// judgeNewResource refuses to put a guest under HA whose disks no other node has. Without HA it starts again with its node. With HA, its
+// configuration moves to another node, where it fails until a person moves it back.
+func (c *comparison) judgeNewResource(guest pve.Guest, after forecast.Guest) {
+	i := slices.IndexFunc(after.Reasons, func(i forecast.Issue) bool { return i.Code == cluster.LocalDisk || i.Code == cluster.StorageMissing })
+	if i < 0 || after.Outcome != forecast.StaysOff {
+		return
+	}
+
+	v := c.verdictFor(cause{guestResource, guest.SID()})
+	c.name(v, engine.NoFailover, guest, "gets no failover: if %s fails, it %s: %s", guest.Node, after.Outcome.Words(), after.Reasons[i].Text)
+	v.Refusal = append(v.Refusal, operation.UnlessAccepted(c.Accept, cluster.AcceptFailover, cluster.HAFailoverImpossible,
+		"HA would move guests to nodes without their disks; use a shared storage or replication, or a restricted group")...)
 }
 
 func lacksOnlyMemory(g forecast.Guest) bool {

@@ -46,6 +46,12 @@ func (h haConfig) writeTo(f *pve.Failover) {
 	}
 }
 
+// manages returns whether a guest has a resource that HA does not ignore.
+func (h haConfig) manages(guest pve.Guest) bool {
+	r, exists := h.resources[guest.SID()]
+	return exists && r.Request() != pve.HARequestIgnored
+}
+
 // keepsStarted returns whether the requested state of a guest is started.
 func (h haConfig) keepsStarted(guest pve.Guest) bool {
 	r, isManaged := h.resources[guest.SID()]
