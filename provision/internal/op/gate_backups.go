@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -142,11 +143,11 @@ func (c *comparison) compareBackups() error {
 		before := b.runsOf(p.before, jobsBefore, c.live.ha)
 		for _, node := range c.after.NodesOf(p.after) {
 			p.after.Node = node
-			after := b.runsOf(p.after, jobsAfter, c.planned.ha)
-			if b.compareRuns(p, before, after) {
-				break // one of the nodes that HA can choose is enough
-			}
+			b.compareRuns(p, before, b.runsOf(p.after, jobsAfter, c.planned.ha))
 		}
+	}
+	for i := range c.verdicts {
+		c.verdicts[i].Impacts = distinct(c.verdicts[i].Impacts)
 	}
 
 	for v, guests := range b.ended {
@@ -154,6 +155,18 @@ func (c *comparison) compareBackups() error {
 			"it ends the backups of %s; correct the file, or let another job back them up to the same storage", human.Count(len(guests), "guest"))...)
 	}
 	return b.unread
+}
+
+// distinct drops repeated impacts. The nodes that HA can choose for a guest often give the same answer.
+func distinct(all []engine.Impact) (impacts []engine.Impact) {
+	seen := map[string]bool{}
+	for _, i := range all {
+		if key := i.Text + strings.Join(i.Backups, " "); !seen[key] {
+			seen[key] = true
+			impacts = append(impacts, i)
+		}
+	}
+	return impacts
 }
 
 func (b *backupComparison) readPools() error {
@@ -217,8 +230,8 @@ func (b *backupComparison) verdictOfRuns(p guestPair, runs ...backupRun) *engine
 	return b.verdictFor(append(causes, cause{guestResource, p.after.SID()})...)
 }
 
-// compareRuns compares the runs of one guest, and returns whether it loses something.
-func (b *backupComparison) compareRuns(p guestPair, before, after backupRuns) (loses bool) {
+// compareRuns compares the runs of one guest.
+func (b *backupComparison) compareRuns(p guestPair, before, after backupRuns) {
 	for _, r := range after {
 		b.compareModes(p, before, after, r)
 	}
@@ -227,13 +240,11 @@ func (b *backupComparison) compareRuns(p guestPair, before, after backupRuns) (l
 	for _, target := range before.targets() {
 		if after.to(target) == nil {
 			b.judgeEnd(p, before.to(target)[0], after, newTargets)
-			loses = true
 		}
 	}
 	for _, target := range after.targets() {
-		loses = b.compareHistories(p, before.to(target), after.to(target)) || loses
+		b.compareHistories(p, before.to(target), after.to(target))
 	}
-	return loses
 }
 
 // compareModes names a running guest that the run r begins to shut down or to suspend. It refuses a new run that can never succeed.

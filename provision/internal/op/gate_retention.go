@@ -14,17 +14,11 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// compareHistories compares the runs of a guest on one target, and returns whether it loses backups there: stored ones at the next run of a
-// job, or later ones because its history gets shorter. before can be empty.
-func (b *backupComparison) compareHistories(p guestPair, before, after backupRuns) (loses bool) {
-	if before.key() == after.key() {
-		return false
-	}
-	if b.judgeNextRuns(p, before, after) {
-		return true
-	}
-	if before == nil {
-		return false
+// compareHistories compares the runs of a guest on one target. It can lose stored backups there at the next run of a job, or later ones
+// because its history gets shorter. before can be empty.
+func (b *backupComparison) compareHistories(p guestPair, before, after backupRuns) {
+	if before.key() == after.key() || b.judgeNextRuns(p, before, after) || before == nil {
+		return
 	}
 
 	old, now := b.historyOf(before), b.historyOf(after)
@@ -39,11 +33,9 @@ func (b *backupComparison) compareHistories(p guestPair, before, after backupRun
 		} else {
 			b.refuseDeletion(v)
 		}
-		return true
 	case now.IsRarerThan(old):
 		b.name(v, engine.RarerBackups, p.after, "has up to %s between two backups on %s, instead of %s", spanText(now.Gap), target, spanText(old.Gap))
 	}
-	return false
 }
 
 func (b *backupComparison) refuseDeletion(v *engine.Verdict) {
