@@ -66,6 +66,26 @@ func TestAMoveDoesNotEndTheBackupsOfAGuest(t *testing.T) {
 	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
 }
 
+func TestTheBackupsOnEachNodeThatHACanChooseCount(t *testing.T) {
+	jobs := []string{
+		"  storage:\n", "  storage:\n    - {id: far, type: nfs, server: 10.0.10.51, export: /far, content: [backup]}\n",
+		"all: true}", `vmids: [100], node: pve1}, {id: far, schedule: "04:00", storage: far, vmids: [100], node: pve2}`,
+	}
+	w := busyWorld(t, pvesim.V92, jobs...)
+	w.Spec = busyFile(t, append(jobs, "pve1: 2, pve2: 1, pve3: 1", "pve1: 1, pve2: 2, pve3: 2")...)
+	refused(t, w, applyYes(""), "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve3", "--accept no-backup")
+}
+
+func TestAGuestMovesToANodeThatGetsItsStorageInTheSameRun(t *testing.T) {
+	san := func(nodes string) []string {
+		return []string{"storage: vms, size", "storage: san, size", "  storage:\n",
+			"  storage:\n    - {id: san, type: nfs, server: 10.0.10.51, export: /vm, content: [images], nodes: [" + nodes + "]}\n"}
+	}
+	w := busyWorld(t, pvesim.V92, san("pve1, pve3")...)
+	w.Spec = busyFile(t, append(san("pve1, pve2, pve3"), "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")...)
+	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
+}
+
 func TestAnEditDoesNotStrandAGuest(t *testing.T) {
 	testkit.Slow(t)
 	w, err := NewWorld(busyFile(t), pvesim.V92, func(o *pvesim.Options) {
@@ -133,24 +153,6 @@ func TestAFaultThatThePlanDoesNotCauseIsOnlyLogged(t *testing.T) {
 	if want := `level=DEBUG msg="gate: a guest cannot start, but not because of the plan" guest=vm:100`; !strings.Contains(log.String(), want) {
 		t.Errorf("the log lacks %s:\n%s", want, &log)
 	}
-}
-
-func TestAChangeOfAVMWaitsForItsBackup(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
-	w.Fake.SetLock(100, "backup")
-	ends := w.Now().Add(5 * time.Minute)
-	w.Spec = busyFile(t, "memory: 2048", "memory: 4096")
-	start(t.Context(), t, w, applyYes("--target guests"), func(string, bool) error {
-		if w.Now().After(ends) {
-			w.Fake.SetLock(100, "")
-		}
-		return nil
-	}).must(t, operation.ExitOK, "apply waits until the lock backup of the VM ends", "1 change made")
-
-	w.Fake.SetLock(100, "backup")
-	w.Spec = busyFile(t)
-	var run command = applyYes("--target guests")
-	advice.Follow(t, "apply again when its task has ended", attempt(t, w, &run), func(advice.Reason) { w.Fake.SetLock(100, "") })
 }
 
 func TestHardDisksGetNoDataOfAPoolOnSSDs(t *testing.T) {

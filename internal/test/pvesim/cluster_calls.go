@@ -100,7 +100,7 @@ func (c *Cluster) sampleNode(n *node) {
 	hanging := n.view().find(storages, c.hangingStorage)
 	n.waitsForStorage = hanging != nil && n.enables(hanging)
 	for _, o := range n.view().objects[storages] {
-		if !c.lostStorages[o.id] && !n.waitsForStorage {
+		if n.enables(o) && !c.lostStorages[o.id] && !n.waitsForStorage {
 			s.spaces[o.id] = spaceSample{c.now, c.space(o)}
 		}
 	}

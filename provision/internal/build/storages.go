@@ -26,14 +26,21 @@ func Storages(e *op.Env) engine.Step {
 		Wait:   e.Do(func(o *op.Op) error { return waitForStorages(o, o.Want().Storage) }),
 
 		WaitInUse: e.DoAfter(func(o *op.Op, made []engine.Change) error {
-			var created []spec.Storage
-			for _, c := range engine.Of(made, engine.Create) {
-				st, _ := o.Spec.Storage(strings.TrimPrefix(c.Path, "storage/"))
-				created = append(created, st)
+			var gained []spec.Storage
+			for _, c := range made {
+				if s := c.Effect.Storage; gainsNode(*s, o.Names()) {
+					st, _ := o.Spec.Storage(s.To.ID)
+					gained = append(gained, st)
+				}
 			}
-			return waitForStorages(o, created)
+			return waitForStorages(o, gained)
 		}),
 	}
+}
+
+// gainsNode returns whether one of the nodes gets a storage that it did not have.
+func gainsNode(s engine.StorageChange, names []string) bool {
+	return s.Now.ID == "" || slices.ContainsFunc(names, func(node string) bool { return s.To.EnabledOn(node) && !s.Now.EnabledOn(node) })
 }
 
 // waitForStorages waits until these storages are active on their nodes, and pvestatd reports that.
