@@ -14,7 +14,7 @@ func TestTheFileHasTheHASettingsOfAContainer(t *testing.T) {
 	containers := func(list string) []string { return []string{"  backup:", "  containers: [" + list + "]\n  backup:"} }
 	const dns = "{vmid: 201, ha: {group: web, maxRestart: 3}}"
 
-	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V93} {
 		t.Run(string(v), func(t *testing.T) {
 			major := []string{"major: 9", "major: " + string(v[0])}
 			w := busyWorld(t, v, major...)
@@ -40,7 +40,7 @@ func TestTheFileHasTheHASettingsOfAContainer(t *testing.T) {
 }
 
 func TestAGuestWithALocalDiskIsNotPutUnderHA(t *testing.T) {
-	w := busyWorld(t, pvesim.V92)
+	w := busyWorld(t, pvesim.V93)
 	output(t, w, 1, "pvesh create /storage --storage own --type dir --path /mnt/own --content images,rootdir")
 	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 202, Node: 2, Name: "wiki", Storage: "own", DiskBytes: 1 << 30, Container: true}))
 	must(t, w.Fake.AddVM(pvesim.Guest{VMID: 203, Node: 2, Name: "old", Storage: "own", DiskBytes: 1 << 30}))

@@ -82,7 +82,7 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 		"another workstation adds pve4": {withPager, []command{applyEdited(omitLastNode), applyEdited(rotateCA)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := machinesFor(t, smallFile(t, pvesim.V92, 4, oneOSD, tt.monitoring), pvesim.V92)
+			w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, tt.monitoring), pvesim.V93)
 			for _, run := range tt.runs {
 				expect(t, w, run, operation.ExitOK)
 				expect(t, w, run, operation.ExitOK, "Nothing to change")
@@ -93,4 +93,12 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 			expect(t, w, setupWith(steps.Flags{}), operation.ExitOK, "Nothing to change")
 		})
 	}
+}
+
+func TestSetupKeepsTheAccountThatTheClusterFileNames(t *testing.T) {
+	const own = "  monitoring:\n    user: monitoring@pve\n    cephx: {name: client.watch}\n    exporter: {install: true, port: 9922}\n"
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, own), pvesim.V93)
+	expect(t, w, applyEdited(), operation.ExitOK)
+
+	expect(t, w, setupWith(steps.Flags{}), operation.ExitOK, "Nothing to change")
 }
