@@ -46,7 +46,7 @@ func (c *Cluster) masterReasons(ctx context.Context, s cluster.State, node strin
 	case isCertain:
 		return UnlessAccepted(accept, cluster.AcceptHA, cluster.HAWouldNotRestart, "%s; run `systemctl start pve-ha-crm` there", why)
 	case why != "":
-		return UnlessAccepted(accept, cluster.AcceptHA, LossUnknown, "it is unknown %s", why)
+		return UnlessAccepted(accept, cluster.AcceptHA, LossUnknown, "the HA master would go down, and it is unknown %s", why)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -79,6 +80,15 @@ func TestARequestedMigrationFromThePreferredNodeIsRefusedInWords(t *testing.T) {
 		_, err := migrate.Run(t.Context(), l.Cluster, migrate.Move{VMID: vmid, Target: "pve3"})
 		wantError(t, err, "nothing was changed", "an HA rule prefers another node", "`ha-manager set "+sid+" --failback 0`")
 	}
+
+	move := func() error {
+		_, err := migrate.Run(t.Context(), l.Cluster, migrate.Move{VMID: 100, Target: "pve3"})
+		return err
+	}
+	advice.Follow(t, "an HA rule prefers another node", move, func(r advice.Reason) {
+		l.mustRun(1, "pvesh set /cluster/ha/resources/"+r.Value("ha-manager set")+" --failback "+r.Value("--failback"))
+	})
+	l.WantGuestOn(100, "pve3")
 }
 
 func TestAGuestWithAnIdentityDoesNotMoveToNodesThatWouldLoseIt(t *testing.T) {
@@ -139,6 +149,37 @@ func TestTheMaintenanceOfTheHAMasterNeedsAnotherManager(t *testing.T) {
 	_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve1", NoWait: true})
 	wantError(t, err, "no other node can become HA master: pve-ha-crm does not run on pve2, pve3", "--accept ha")
 	l.mustEnable(Request{Node: "pve1", NoWait: true, Accept: []string{cluster.AcceptHA}})
+}
+
+func TestTheAdviceForAnHAMasterWithoutAStandbyWorks(t *testing.T) {
+	m := Request{Node: "pve1", NoWait: true}
+	enable := func(l *lab, m *Request) func() error {
+		return func() error {
+			_, err := Enable(l.T.Context(), l.Cluster, *m)
+			return err
+		}
+	}
+
+	t.Run("the others are stopped", func(t *testing.T) {
+		l := newLab(t, pvesim.V93)
+		l.mustRun(2, "systemctl stop pve-ha-crm")
+		l.mustRun(3, "systemctl stop pve-ha-crm")
+		advice.Follow(t, "; run `systemctl start pve-ha-crm` there", enable(l, &m), func(r advice.Reason) {
+			l.mustRun(2, r.Command("systemctl start"))
+		})
+	})
+	t.Run("their states cannot be read", func(t *testing.T) {
+		l := newLab(t, pvesim.V93)
+		l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/*/services/pve-ha-crm/state", Status: 500, Reason: "got timeout"})
+		advice.Follow(t, "the HA master would go down", enable(l, &m), func(r advice.Reason) { m.Accept = r.Accept() })
+	})
+}
+
+func (l *lab) mustRun(node int, command string) {
+	l.T.Helper()
+	if exit, _, errs := l.Fake.RunCommand(node, command, ""); exit != 0 {
+		l.T.Fatalf("%s: %s", command, errs)
+	}
 }
 
 func TestTheFirstHAGuestDoesNotEndAMaintenance(t *testing.T) {

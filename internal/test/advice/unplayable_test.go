@@ -7,6 +7,7 @@ var unplayable = []struct{ says, why string }{
 	{"create the new ones with --osds-per-device", "it replaces the command, which is not run again"},
 	{"an OSD with this ID runs on the node", "vgremove needs a real kernel"},
 	{"the partition has %s of another Ceph cluster", "vgremove needs a real kernel"},
+	{"/migrate` has the details", "it only shows a cause that a later release of Proxmox VE adds"},
 	{"a rule with this name does something else", "the simulator cannot rename a CRUSH rule"},
 }
 
