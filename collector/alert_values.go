@@ -41,6 +41,7 @@ type AlertScrape struct {
 	self     string // the node of the exporter, or ""
 	nodes    []string
 	spares   map[string]float64
+	failing  map[string][]string // by source: the nodes that keep it down, for an exporter that is not on a node
 }
 
 // NewAlertScrape reads the guests and nodes in the whole metrics of a scrape, which a Reduction may then remove.
@@ -50,6 +51,11 @@ func NewAlertScrape(now time.Time, f Facts, settings normal.Settings, owners *Ow
 		a.self = s.Label("node")
 	}
 	a.nodes = slices.Collect(maps.Keys(f.By(corosyncMemberUp.Name, "node")))
+
+	a.failing = map[string][]string{}
+	for s := range f.Each(sourceNodeFailed.Name) {
+		a.failing[s.Label("source")] = append(a.failing[s.Label("source")], s.Label("node"))
+	}
 	owners.observe(now, f)
 	return a
 }
@@ -110,7 +116,7 @@ func (a AlertScrape) seriesOf(in alertInput, s Series, v float64) (one alertSeri
 		isFault = limit.IsPassed(v, one.limit)
 		isExported = isFault || limit.IsPassed(v, limit.Base()) // so that a higher limit ends the alert at once
 	} else {
-		if a.excuses(in.alert, o, v) {
+		if a.excuses(in.alert, s, o, v) {
 			one.value = in.healthy
 		}
 		isFault = one.value != in.healthy
@@ -136,11 +142,8 @@ func (a AlertScrape) objectOf(in alertInput, s Series) normal.Object {
 
 	host, _, _ := strings.Cut(s.Label("osd_host"), ".")
 	o.Node = cmp.Or(s.Label("node"), s.Label("storage_node"), s.Label("peer"), host)
-	switch in.alert {
-	case string(cluster.CephMonDown): // Proxmox VE names a monitor after its node
+	if in.alert == string(cluster.CephMonDown) { // Proxmox VE names a monitor after its node
 		o.Node = strings.TrimPrefix(s.Label("ceph_daemon"), "mon.")
-	case string(cluster.QuorateSourceDown):
-		o.Node = a.self
 	}
 	return o
 }
@@ -156,7 +159,10 @@ func vmidOf(s Series) int {
 }
 
 // excuses reports whether the alerts file says that the value of an object is normal.
-func (a AlertScrape) excuses(alert string, o normal.Object, v float64) bool {
+func (a AlertScrape) excuses(alert string, s Series, o normal.Object, v float64) bool {
+	if alert == string(cluster.QuorateSourceDown) {
+		return a.excusesSource(s.Label("source"))
+	}
 	if a.settings.Excuses(alert, o) {
 		return true
 	}
@@ -168,8 +174,23 @@ func (a AlertScrape) excuses(alert string, o normal.Object, v float64) bool {
 		return a.settings.Excuses(alert, normal.Object{Node: a.self})
 	case cluster.CephOSDFlapping:
 		return flapsTooSeldom(a.settings, v)
+	case cluster.CephHealthWarning: // the page and the full set have an alert of its own for some checks
+		return a.settings.Excuses(cluster.Check{Code: s.Label("name")}.Definition().Alert, o)
 	}
 	return false
+}
+
+// excusesSource reports whether a source may be down: each node that keeps it down must be excused. A mistake in the alerts file has no
+// excuse, because the user could not otherwise tell that a change has no effect.
+func (a AlertScrape) excusesSource(source string) bool {
+	nodes := a.failing[source]
+	if nodes == nil {
+		nodes = []string{a.self}
+	}
+	isReported := func(node string) bool {
+		return !a.settings.Excuses(string(cluster.QuorateSourceDown), normal.Object{Node: node})
+	}
+	return source != normal.Source && !slices.ContainsFunc(nodes, isReported)
 }
 
 // flapsTooSeldom reports whether the failures of an OSD are below the user's threshold, which counts the changes between up and down.

@@ -1,0 +1,67 @@
+package collector
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/alertconfig/normal"
+)
+
+// faultsOf returns one label of each series that the core's rule of an alert reads.
+func faultsOf(t *testing.T, scrape *Metrics, settings map[string]normal.Alert, alert, label string) []string {
+	t.Helper()
+	var forCore Metrics
+	f := scrape.families
+	NewAlertScrape(time.Unix(1e9, 0), f, normal.Settings{Alerts: settings}, &Owners{}).AddTo(&forCore, f)
+
+	found := map[string]bool{}
+	for s := range forCore.families.Each(alertValue.Name) {
+		if s.Label("alert") == alert {
+			found[s.Label(label)] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
+}
+
+func TestNoExcuseHidesAMistakeInTheAlertsFile(t *testing.T) {
+	var m Metrics
+	m.Add(sourceUp, 0, normal.Source)
+	m.Add(sourceUp, 0, "ceph_mgr")
+
+	got := faultsOf(t, &m, map[string]normal.Alert{"QuorateSourceDown": {Off: true}}, "QuorateSourceDown", "source")
+	if want := []string{normal.Source}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWithATokenASourceIsExcusedIfEachNodeThatKeepsItDownIs(t *testing.T) {
+	var m Metrics
+	for _, source := range []string{"node_disks", "node_services", "pve"} {
+		m.Add(sourceUp, 0, source)
+	}
+	m.Add(sourceNodeFailed, 1, "node_disks", "pve3", "hang")
+	m.Add(sourceNodeFailed, 1, "node_services", "pve2", "hang")
+	m.Add(sourceNodeFailed, 1, "node_services", "pve3", "hang")
+
+	except := normal.Alert{Except: []normal.Selector{{Kind: normal.Nodes, Name: "pve3"}}}
+	got := faultsOf(t, &m, map[string]normal.Alert{"QuorateSourceDown": except}, "QuorateSourceDown", "source")
+	if want := []string{"node_services", "pve"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The page and the full set have an alert of its own for such a check, and the core has only the general one.
+func TestTheExcuseOfAHealthCheckAppliesToTheCore(t *testing.T) {
+	var m Metrics
+	for _, check := range []string{"OSDMAP_FLAGS", "AUTH_INSECURE_CLIENT_KEY_TYPE", "SLOW_OPS", "POOL_NO_REDUNDANCY"} {
+		m.Add(cephCheckRaised, 1, check, "warning")
+	}
+
+	off := map[string]normal.Alert{"CephFlagsLeftSet": {Off: true}, "CephKeysInsecure": {Off: true}}
+	got := faultsOf(t, &m, off, "CephHealthWarning", "name")
+	if want := []string{"POOL_NO_REDUNDANCY", "SLOW_OPS"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
