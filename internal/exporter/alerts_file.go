@@ -72,10 +72,11 @@ func readAlertsText(path string) alertsText {
 	}
 
 	_, err := os.Lstat(path)
-	if errors.Is(err, fs.ErrPermission) {
+	switch {
+	case errors.Is(err, fs.ErrPermission):
 		t.Hidden = fmt.Sprintf("let the exporter open the folder of its alerts file: `chmod 600 %[1]s/token; chmod 711 %[1]s`", filepath.Dir(path))
-	}
-	if err != nil {
+		return t
+	case errors.Is(err, fs.ErrNotExist):
 		return t
 	}
 
@@ -91,6 +92,7 @@ type alertsFile struct {
 	log      *slog.Logger
 	lastGood store.Record
 	last     alertsText
+	hasGood  bool // a file that is not empty is in effect
 	current  atomic.Pointer[normal.Settings]
 }
 
@@ -107,6 +109,7 @@ func newAlertsFile(lastGood store.Record, log *slog.Logger) *alertsFile {
 	if json.Unmarshal(lastGood.Load(), &saved) == nil {
 		settings, _ = alertconfig.ReadSettings("", saved.Text) // after an error, the defaults apply
 	}
+	a.hasGood = len(saved.Text) > 0
 	a.current.Store(&settings)
 	return a
 }
@@ -128,8 +131,11 @@ func (a *alertsFile) take(t alertsText) {
 	a.last = t
 
 	settings, err := alertconfig.ReadSettings(t.Path, t.Text)
-	if t.Failure != "" {
+	switch {
+	case t.Failure != "":
 		err = errors.New(t.Failure)
+	case t.Hidden != "" && t.Path != "" && a.hasGood: // the file is probably still there
+		err = errors.New("cannot read the alerts file any more: " + t.Hidden)
 	}
 	if err != nil {
 		a.log.Warn("the alerts file has a mistake; the last good settings stay in effect", "err", err)
@@ -148,9 +154,12 @@ func (a *alertsFile) take(t alertsText) {
 		a.log.Warn("no alerts file is read", "file", t.Path, "advice", t.Hidden)
 	case t.Exists:
 		a.log.Info("the alerts file is in effect", "file", t.Path)
+	case a.hasGood:
+		a.log.Info("the alerts file is gone; the default limits apply", "file", t.Path)
 	default:
 		a.log.Debug("there is no alerts file; the default limits apply", "file", t.Path)
 	}
+	a.hasGood = len(t.Text) > 0
 	a.save(t.Text)
 }
 

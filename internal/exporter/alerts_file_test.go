@@ -59,11 +59,24 @@ func TestTheLastGoodAlertsFileStaysInEffect(t *testing.T) {
 	write("spareNodes: [pve4]\n")
 	want("pve4", "")
 
+	file.take(readAlertsText(filepath.Join(path, "alerts.yaml"))) // an error that does not say that the file is gone
+	want("pve4", "cannot read the alerts file")
+	file.take(alertsText{Path: path, Hidden: "open the folder"})
+	want("pve4", "open the folder")
+
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
 	if file.take(readAlertsText(path)); file.Settings().SpareNodes != nil {
 		t.Error("a file that was deleted stays in effect")
+	}
+	if !strings.Contains(logged.String(), "the alerts file is gone") {
+		t.Errorf("the log does not tell of the deletion: %s", &logged)
+	}
+
+	// An installation of an earlier release has a closed folder, and no file.
+	if file.take(alertsText{Path: path, Hidden: "open the folder"}); file.Status().Configured {
+		t.Errorf("a closed folder alone is a mistake: %+v", file.Settings())
 	}
 }
 
