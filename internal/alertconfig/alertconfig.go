@@ -128,7 +128,7 @@ func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Nod
 	for i := 0; i < len(mapping.Content); i += 2 {
 		key, value := mapping.Content[i], mapping.Content[i+1]
 		if first, twice := lines[key.Value]; twice {
-			return errorAt(key.Line, "%.40q is already in line %d: remove one of them", key.Value, first)
+			return errorAt(key.Line, "%.40q is already in line %d: write it only once, with all its lines below it", key.Value, first)
 		}
 		lines[key.Value] = key.Line
 		if yamlfile.IsNull(value) && slices.Contains([]string{"alerts", "groups", "subjects", "spareNodes"}, key.Value) {

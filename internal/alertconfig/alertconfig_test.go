@@ -154,7 +154,7 @@ func TestMistakesAreNamedWithTheirLine(t *testing.T) {
 		"alerts:\n  StorageNearFull:\n    threshold: 0.95":       "line 2: the threshold of StorageNearFull is the used space, in percent: expected 10 to 99.9",
 		"alerts:\n  StorageNearFull:\n    threshold: 95 %":       "line 3: threshold: expected a number",
 		"alerts:\n  StorageNearFull:\n    for: 10":               "line 3: for: expected a duration",
-		"alerts:\n  NodeDown: {for: 1m}\n  NodeDown: {for: 2m}":  `line 3: "NodeDown" is already in line 2`,
+		"alerts:\n  NodeDown: {for: 1m}\n  NodeDown: {for: 2m}":  `line 3: "NodeDown" is already in line 2: write it only once`,
 		"groups:\n- name: a\n  rules:\n  - {alert: A, expr: up}": `line 4: the alert "A" needs the label severity`,
 		"alerts:\n---\ngroups: []":                               "line 3: a second YAML document",
 	} {
