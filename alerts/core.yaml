@@ -994,7 +994,7 @@ groups:
         annotations:
           summary: The exporter at {{ $labels.instance }} is too old for these alerts
           description: >-
-            The exporter at {{ $labels.instance }} is older than core.yaml. It lacks metrics that this file reads, so some alerts cannot fire.
+            The exporter at {{ $labels.instance }} is older than core.yaml. It lacks metrics that this file reads, so most alerts cannot fire.
             First step: Upgrade the exporter to the release of core.yaml. Until then, use the core.yaml of the exporter's release.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
 
