@@ -82,7 +82,7 @@ func Lines(alert string, o Object, value float64, otherGuests ...int) string {
 		}
 		return fmt.Sprintf("%s    except: {%s: [%s]}\n", head, kind, name)
 	}
-	return head + "    enabled: false\n"
+	return head + "    enabled: false    # for the whole cluster, also if it gets worse\n"
 }
 
 // nextThreshold returns a threshold a little above a used share. The second result is false if the alert cannot have that one.

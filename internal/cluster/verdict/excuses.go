@@ -67,11 +67,14 @@ func NormalLines(s cluster.State, p cluster.Problem) string {
 		return normal.Lines(string(cluster.NodeNotBack), normal.Object{Node: p.Subject}, 0)
 	case p.Severity != cluster.Warning, p.Code.Runbook() == "", p.IsEffect(), slices.Contains(normal.Causes(), string(p.Code)):
 		return ""
-	case p.Code == cluster.NodeAway, p.Code == cluster.QuorateSourceDown && p.Object == normal.Source:
+	case p.Code == cluster.NodeAway, p.Code == cluster.CephHealthWarning: // for the second, see MuteCommand
 		return ""
 	}
 
 	o := objectOf(s, p)
+	if p.Code == cluster.QuorateSourceDown && (p.Object == normal.Source || o.Node == "") { // the lines would excuse all sources
+		return ""
+	}
 	var vmids []int
 	for _, named := range p.Guests[:min(len(p.Guests), maxGuestsInLines)] {
 		id, _ := pve.ParseGuestID(named.ID) // the verdict has made it
@@ -82,6 +85,15 @@ func NormalLines(s cluster.State, p cluster.Problem) string {
 	}
 	o.VMID = vmids[0]
 	return normal.Lines(string(p.Code), o, p.Used, vmids[1:]...)
+}
+
+// MuteCommand returns the command that makes a general warning of Ceph normal, or "" for another problem. The alerts file could only
+// switch off all these warnings.
+func MuteCommand(p cluster.Problem) string {
+	if p.Code != cluster.CephHealthWarning || p.Check == "" {
+		return ""
+	}
+	return "ceph health mute " + p.Check
 }
 
 // mistakeProblems returns a problem if the alerts file has a mistake.

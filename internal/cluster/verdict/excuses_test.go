@@ -77,3 +77,14 @@ func TestAMistakeInTheAlertsFileIsAProblem(t *testing.T) {
 		t.Errorf("the problems are %+v", Problems(s))
 	}
 }
+
+func TestNoLinesSwitchOffOtherHealthChecksOrSources(t *testing.T) {
+	s := withSpareOff()
+	check := cluster.Problem{Code: cluster.CephHealthWarning, Severity: cluster.Warning, Subject: "Ceph", Check: "POOL_NO_REDUNDANCY"}
+	s.BadURLs = []string{"pve2:8006: it does not answer"}
+	for _, p := range append(urlProblems(s), check) {
+		if lines := NormalLines(s, p); lines != "" {
+			t.Errorf("%s has the lines\n%s", p.Code, lines)
+		}
+	}
+}

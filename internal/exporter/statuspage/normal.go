@@ -25,6 +25,7 @@ func (n normalView) Path() string { return n.state.Normal.Path }
 // A normalHint has the lines that make one warning normal.
 type normalHint struct {
 	ID, Lines string
+	Command   string // to run in place of adding Lines
 	Path      string
 	Hidden    string // see normal.Settings
 }
@@ -35,13 +36,13 @@ func (n normalView) Hint(l headerLine) *normalHint {
 	if settings.Path == "" && settings.Hidden == "" {
 		return nil
 	}
-	lines := verdict.NormalLines(n.state, l.Problem)
-	if lines == "" {
+	lines, command := verdict.NormalLines(n.state, l.Problem), verdict.MuteCommand(l.Problem)
+	if lines == "" && command == "" {
 		return nil
 	}
 
 	id := strings.Join(strings.Fields("normal "+string(l.Code)+" "+l.Subject+" "+l.Object), "-")
-	return &normalHint{ID: id, Lines: lines, Path: settings.Path, Hidden: settings.Hidden}
+	return &normalHint{ID: id, Lines: lines, Command: command, Path: settings.Path, Hidden: settings.Hidden}
 }
 
 // IsOpen reports whether the list of excuses is unfolded at first.

@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/alertconfig/normal"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
 const normalHeading = "\n### If this is normal here\n"
@@ -43,7 +45,11 @@ func warningsOfTheFullSet(t *testing.T) []string {
 func TestNormalLinesAreCurrent(t *testing.T) {
 	for _, alert := range warningsOfTheFullSet(t) {
 		lead := "Add this to [the alerts file](../guides/change-alerts.md#say-what-is-normal)"
+		lines := exampleLines(alert)
 		switch {
+		case alert == "CephHealthWarning":
+			lead = "Mute the check of the message, on a node. Ceph's other warnings are still reported"
+			lines = verdict.MuteCommand(cluster.Problem{Code: cluster.CephHealthWarning, Check: "CHECK"}) + "\n"
 		case alert == "QuorateNoTargets", alert == "QuorateExporterTooOld":
 			lead = "With the core, delete the alert from `core.yaml`. With the full set, a" + lead[1:]
 		case normal.KindsOf(alert) != nil:
@@ -52,7 +58,7 @@ func TestNormalLinesAreCurrent(t *testing.T) {
 
 		page := readRunbook(t, alert)
 		before, _, _ := strings.Cut(page, normalHeading)
-		want := before + normalHeading + lead + ":\n```\n" + exampleLines(alert) + "```\n"
+		want := before + normalHeading + lead + ":\n```\n" + lines + "```\n"
 		switch {
 		case *update:
 			if err := os.WriteFile(filepath.Join(runbooksDir, alert+".md"), []byte(want), 0o644); err != nil {
