@@ -3,9 +3,16 @@ package ruletests
 // missingDataCases returns the descriptions of the alerts about a source or a node that reports nothing.
 func missingDataCases() []namingCase {
 	const cannotFire = ", so alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the exporter."
+	const runCheck = "Run `quorate check` as root on the exporter's machine, or read the exporter's log."
 	disks := map[string]string{"source": "node_disks"}
 
 	return []namingCase{
+		{
+			name: "the alerts file has a mistake", alert: "QuorateSourceDown", labels: map[string]string{"source": "alerts_file"},
+			series: []string{`quorate_alerts_file_mistake_line{}`},
+			want:   "The exporter's alerts file has a mistake in line 1, so the last good one stays in effect.",
+			step:   "Open the exporter's status page or its log, which say what is wrong, and correct the file.",
+		},
 		{
 			name: "a source is down because of some nodes", alert: "QuorateSourceDown", labels: disks,
 			series: []string{
@@ -15,15 +22,18 @@ func missingDataCases() []namingCase {
 				`quorate_source_node_failed{source="tasks", node="pve3", reason="hang"}`,
 			},
 			want: "An exporter gets no data from the source node_disks of pve1, pve2" + cannotFire,
+			step: runCheck,
 		},
 		{
 			name: "a source is down on a node", alert: "QuorateSourceDown", labels: map[string]string{"source": "qemu"},
 			series: []string{`quorate_source_up{source="qemu"} 0`, `quorate_node_info{node="pve2"}`},
 			want:   "An exporter gets no data from the source qemu of pve2" + cannotFire,
+			step:   runCheck,
 		},
 		{
 			name: "a source is down without a node", alert: "QuorateSourceDown", labels: disks,
 			want: "An exporter gets no data from the source node_disks" + cannotFire,
+			step: runCheck,
 		},
 		{
 			name: "a silent node has guests that may hang", alert: "NodeStatusUnknown",
