@@ -461,7 +461,7 @@ func TestTheForecastCostsATokenFewRequests(t *testing.T) {
 		"/cluster/ha/groups":           0,
 		"/cluster/options":             24,
 		"/storage":                     24,
-		"/nodes/NODE/status":           3 * 6,
+		"/nodes/NODE/status":           3*6 + 3, // one of each node is for its version
 		"/nodes/NODE/network":          3 * 6,
 		"/nodes/NODE/hardware/pci":     0,
 		"/nodes/NODE/ceph/crush":       4,
