@@ -152,6 +152,7 @@ func TestTheExporterFromAPackage(t *testing.T) {
 		t.Fatal(errs)
 	}
 	applied(t, w, "with a unit of the user's own", 0)
+	output(t, w, 2, "rm -f "+theUnit)
 	w.Spec.Spec.Monitoring.Exporter.Package = ""
 	program := packableProgram(t, "/root/quorate")
 	w.Program = func() (steps.Program, error) { return program, nil }
