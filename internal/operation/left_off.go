@@ -13,13 +13,13 @@ import (
 )
 
 // leftOffFile lists the guests that an operation has stopped, and could not start again. The result of that operation names them, but
-// nobody may read it, for example after a power failure. So `quorate status` names them too.
+// it may stay unread, for example after a power failure. So `quorate status` names them too.
 const leftOffFile = "/etc/pve/priv/quorate-left-off.json"
 
 const leftOffVersion = 1
 
 // leftOffLimit is how long an entry of leftOffFile counts. Proxmox VE forgets old tasks, so it is later unknown whether a person has
-// started and stopped the guest meanwhile.
+// started and stopped the guest since then.
 const leftOffLimit = 7 * 24 * time.Hour
 
 // leftOff is the content of leftOffFile.

@@ -227,7 +227,7 @@ func (c *comparison) noteCause(change int, kind causeKind, name string) {
 }
 
 // verdictFor returns the verdict of the first of the causes that a change of the question edits. If only later changes edit them, it
-// returns a verdict that nobody reads, because the gate is asked again before these.
+// returns a verdict that is not used, because the gate is asked again before these.
 func (c *comparison) verdictFor(causes ...cause) *engine.Verdict {
 	isLater := false
 	for _, candidate := range causes {

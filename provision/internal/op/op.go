@@ -140,13 +140,13 @@ func (o *Op) ReportWait(line string) {
 // A ProblemFinder lists what is wrong with a part of the cluster. The waits of the steps and `provision verify` share these functions.
 type ProblemFinder func(*Op) ([]string, error)
 
-// WaitUntilNone returns the Wait function of a step, which waits until find reports no problem. Meanwhile it shows the problems after
+// WaitUntilNone returns the Wait function of a step, which waits until find reports no problem. It shows the problems after
 // prefix.
 func (e *Env) WaitUntilNone(what string, limit time.Duration, prefix string, find ProblemFinder) func(context.Context, operation.Reporter) error {
 	return e.Do(func(o *Op) error { return o.WaitForNone(what, limit, prefix, find) })
 }
 
-// WaitForNone waits until find reports no problem. Meanwhile it shows the problems after prefix.
+// WaitForNone waits until find reports no problem. It shows the problems after prefix.
 func (o *Op) WaitForNone(what string, limit time.Duration, prefix string, find ProblemFinder) error {
 	return o.Wait(what, limit, func(o *Op) (bool, string, error) {
 		problems, err := find(o)
