@@ -723,6 +723,7 @@ cases:
       - 3 ceph_osd_up{ceph_daemon="osd.2"} = 1 stale
       - 12 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1x87 stale
       - 123 ceph_pg_undersized{pool_id="1"} = 0 9x86 stale
+      - 123 ceph_pg_degraded{pool_id="1"} = 0x87 stale
       - 123 quorate_ha_condition_seconds{condition="manager"} = 0x87 stale
       - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = _ 15+15x86 stale
       - 2 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve2", cause="onboot"} = _ 1x86 stale
