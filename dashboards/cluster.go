@@ -67,7 +67,8 @@ func nodeOverviewTable() Panel {
 	asLabel := func(label, metric string) string {
 		return `count_values by (cluster, node) ("` + label + `",
   max by (cluster, node) (
-    (` + metric + `{CLUSTER, node!=""} or quorate_node_info{CLUSTER} * ignoring (node) group_left () ` + metric + `{node=""})` + unlessDown + `)
+    (quorate_node_info{CLUSTER} * ignoring (node) group_left () (` + metric + ` and on (cluster, instance) quorate_node_info)
+    or (` + metric + `{CLUSTER} unless on (cluster, instance) quorate_node_info))` + unlessDown + `)
   or ` + unknownNodes + `)`
 	}
 	keys := []Key{

@@ -218,7 +218,7 @@ func TestInTheMorningClusterListsTheFaultsOfTheNightInOrder(t *testing.T) {
 	want := []string{
 		"GuestDown qemu/101 srv-ab: ended",
 		"CephOSDDown osd.2: ended",
-		"VMStoppedByError qemu/101: ended",
+		"VMStoppedByError qemu/101 srv-ab: ended",
 		"BackupFailed pve2: ended",
 		"NodeStatusUnknown pve2: ended",
 		"GuestDown qemu/101 srv-ab: ended",
