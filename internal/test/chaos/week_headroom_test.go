@@ -72,8 +72,14 @@ func TestFullCachesAndDueCertificatesSendNothing(t *testing.T) {
 				if got := facts.By("quorate_node_memory_used_ratio", "node"); len(got) != len(site.Nodes) {
 					t.Errorf("the memory of some nodes is not judged: %v", got)
 				}
-				if !facts.Is("pve_not_backed_up_total", 1) || state.Headroom.CertificateEnds["pve1"].IsZero() {
-					t.Errorf("the new guest or the certificate of pve1 is not read: %+v", state.Headroom)
+				if !facts.Is("pve_not_backed_up_total", 1) {
+					t.Errorf("the new guest is not read: %+v", state.Headroom)
+				}
+				for i, n := range state.Nodes {
+					isDue := i < 2 // and not overdue, so that its end does not count
+					if end := state.Headroom.CertificateEnds[n.Name]; end.IsZero() != isDue {
+						t.Errorf("the certificate of %s ends at %v, and its renewal is due: %v", n.Name, end, isDue)
+					}
 				}
 			})
 		})
