@@ -17,6 +17,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -68,7 +69,8 @@ func (s *site) cluster(name string) bundle.Cluster {
 				fmt.Fprintln(w, "ceph_health_status 0")
 				return
 			}
-			fmt.Fprintf(w, "quorate_build_info 1\nquorate_core_metrics_version 99\ncorosync_quorate 1\nquorate_node_info{node=%q} 1\npve_cluster_info{id=%q} 1\n", node, "cluster/"+name)
+			fmt.Fprintln(w, "quorate_core_metrics_version", collector.CoreMetricsVersion)
+			fmt.Fprintf(w, "quorate_build_info 1\ncorosync_quorate 1\nquorate_node_info{node=%q} 1\npve_cluster_info{id=%q} 1\n", node, "cluster/"+name)
 			for _, member := range nodes {
 				fmt.Fprintf(w, "corosync_member_up{node=%q} 1\n", member)
 			}
@@ -79,7 +81,8 @@ func (s *site) cluster(name string) bundle.Cluster {
 
 func (s *site) remoteExporter() string {
 	return s.serve(false, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintln(w, "quorate_build_info 1\nquorate_core_metrics_version 99\nquorate_remote_up 1\n"+`pve_node_info{name="pve1"} 1`)
+		fmt.Fprintln(w, "quorate_core_metrics_version", collector.CoreMetricsVersion)
+		fmt.Fprintln(w, "quorate_build_info 1\nquorate_remote_up 1\n"+`pve_node_info{name="pve1"} 1`)
 	})
 }
 
