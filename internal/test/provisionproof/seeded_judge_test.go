@@ -271,7 +271,8 @@ func (p *seededPlay) checkWayOn(o outcome) map[string]string {
 	accept := map[string]string{}
 	var ignore []string
 	for {
-		lines := refusalLine.FindAllString(o.said, -1)
+		isOnlyUnread := func(line string) bool { return strings.HasPrefix(line, "  ? not read: ") } // it refuses nothing
+		lines := slices.DeleteFunc(refusalLine.FindAllString(o.said, -1), isOnlyUnread)
 		if len(lines) == 0 && o.code != 0 {
 			lines = []string{o.said[strings.LastIndex(strings.TrimSpace(o.said), "\n")+1:]}
 		}

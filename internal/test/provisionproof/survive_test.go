@@ -41,7 +41,8 @@ const noFields = " delete digest append force revert skiplock background_delay p
 func storageKind(typ string, change func(s *spec.Spec)) objectKind {
 	return objectKind{name: "storage of type " + typ, list: "/storage", key: [2]string{"storage", "by-hand"}, put: "/storage/by-hand", method: "/storage/{storage}",
 		typ: typ, target: "storages", change: change, want: "content",
-		fields: map[string]string{"content": "images,iso", "nodes": "pve1,pve2", "disable": "1", "prune-backups": "keep-hourly=5", "datastore": "by-hand", "export": "by-hand", "path": "by-hand"}}
+		fields: map[string]string{"content": "images,iso", "nodes": "pve1,pve2", "disable": "1", "prune-backups": "keep-hourly=5",
+			"server": "by-hand", "datastore": "by-hand", "export": "by-hand", "path": "by-hand"}}
 }
 
 // interfaceKind is an interface of pve1 that lacks one address of the file.
@@ -89,7 +90,8 @@ func objectKinds() []objectKind {
 		interfaceKind("OVSBridge", "vmbr8", bridge("vmbr8"), map[string]string{"ovs_ports": "eno3 eno4"}),
 		interfaceKind("OVSIntPort", "mgmt0", port("mgmt0"), map[string]string{"ovs_bridge": "vmbr8"}),
 		{name: "HA rule", only: pvesim.V93, list: "/cluster/ha/rules", key: [2]string{"rule", "critical_services"}, put: "/cluster/ha/rules/critical_services", method: "/cluster/ha/rules/{rule}",
-			typ: "node-affinity", fields: map[string]string{"resources": "ct:300,vm:100", "nodes": "pve1:2,pve2:1,pve3:1,pve4"}, target: "ha", want: "strict",
+			typ: "node-affinity", target: "ha", want: "strict",
+			fields: map[string]string{"resources": "ct:300,vm:100", "nodes": "pve1:2,pve2:1,pve3:1,pve4", "affinity": "positive"},
 			change: func(s *spec.Spec) { s.HA.Groups[0].Restricted = true }},
 		{name: "HA group", only: pvesim.V84, list: "/cluster/ha/groups", key: [2]string{"group", "critical_services"}, put: "/cluster/ha/groups/critical_services", method: "/cluster/ha/groups/{group}",
 			fields: map[string]string{"restricted": "0", "nofailback": "1"}, target: "ha", want: "restricted", change: func(s *spec.Spec) { s.HA.Groups[0].Restricted = true }},
@@ -136,8 +138,8 @@ func (a handMadeAPI) Do(ctx context.Context, method, path string, p pve.Params, 
 	case method == "PUT" && path == k.put:
 		*h.puts++
 		if k.whole {
-			// update_network in PVE::API2::Network keeps the last two, which a client cannot always send back.
-			kept := []string{k.key[0], "exists", "bridge_vids", "bond_xmit_hash_policy"}
+			// update_network in PVE::API2::Network keeps these. A client cannot always send the last two back.
+			kept := []string{k.key[0], "exists", "vrf", "ip-forward", "bridge_vids", "bond_xmit_hash_policy"}
 			maps.DeleteFunc(h.now, func(field, _ string) bool { return !slices.Contains(kept, field) })
 		}
 		for field, value := range p {
