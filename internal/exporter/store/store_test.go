@@ -39,7 +39,7 @@ func TestADamagedSectionCostsOnlyItself(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 
-	want := `{"version":1,"sections":{"ofALaterRelease":[1],"open":{"silentQEMU":{"100":{}}},"selections":[]}}`
+	want := `{"version":1,"sections":{"ofALaterRelease":[1],"open":{"silentQEMU":{"100":{}}},"owners":{"version":1},"selections":[]}}`
 	if got := textOf(t, s); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
