@@ -164,7 +164,7 @@ func TestVerifyTellsWhatIsWrong(t *testing.T) {
 			return w.Fake.SetCephHealth("HEALTH_WARN", map[string]string{"POOL_APP_NOT_ENABLED": "1 pool(s) do not have an application enabled"})
 		}, func() error { return w.Fake.SetCephHealth("", nil) }, []string{"ceph-health"}},
 		{"a node is down", func() error { return w.Fake.SetNodeDown(3, true) }, func() error { return w.Fake.SetNodeDown(3, false) },
-			[]string{"votes", "nodes-online", "ceph-health", "ceph-monitors", "ceph-osds", "storages"}},
+			[]string{"votes", "nodes-online", "ceph-health", "ceph-monitors", "ceph-osds", "not-read"}},
 		{"no quorum", func() error { w.Fake.Partition([]int{1}, []int{2}, []int{3}); return nil }, func() error { return nil },
 			[]string{"quorate", "votes", "nodes-online"}},
 	} {
