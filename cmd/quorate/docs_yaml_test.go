@@ -85,7 +85,7 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 	case key == "guests", key == "containers":
 		const wholeKey = "AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
 		validateExample(t, cluster+"  "+strings.NewReplacer("\n", "\n  ", "AAAA…", wholeKey).Replace(example))
-	case key == "alerts", key == "groups", key == "subjects":
+	case key == "alerts", key == "groups", key == "subjects", key == "spareNodes":
 		checkAlertsExample(t, example)
 	case key == "tls_server_config":
 		checkWebExample(t, example)
