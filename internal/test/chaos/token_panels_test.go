@@ -38,7 +38,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"ceph: Can write":                  "yes (transparent)",
 			"ceph: Free for guests":            "+",
 			"ceph: Full in":                    "too little data (transparent)",
-			"cluster: Fullest storages":        "Full in … = too little data (text); …Limit … = OK (green); …",
+			"cluster: Fullest storages":        "Full in … = too little data (text); …Limit … = below (transparent); …",
 			"ceph: Throughput now":             "+",
 			"ceph: Guest IOPS":                 "read = +; write = +",
 		})
