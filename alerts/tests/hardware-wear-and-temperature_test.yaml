@@ -16,6 +16,7 @@ tests:
         eval_time: 4d
         exp_samples: [{labels: '{serial="B"}', value: 1}]
     alert_rule_test:
+      - {eval_time: 0m, alertname: DiskWearOut}
       - eval_time: 12d
         alertname: DiskWearOut
         exp_alerts:
