@@ -16,7 +16,9 @@ import (
 func commandsOf(t *testing.T, args ...string) string {
 	t.Helper()
 	flags := []string{"-C", "..", "--no-print-directory", "--dry-run"}
-	out, err := exec.CommandContext(t.Context(), "make", append(flags, args...)...).CombinedOutput()
+	cmd := exec.CommandContext(t.Context(), "make", append(flags, args...)...)
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=") // it has the variables of the make that runs this test
+	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("make --dry-run %s: %v\n%s", args, err, out)
 	}
