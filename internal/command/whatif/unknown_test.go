@@ -10,7 +10,7 @@ import (
 func TestAnAcceptedReasonHidesNothingUnknown(t *testing.T) {
 	accepted := cluster.Problem{Code: cluster.HAWouldNotRestart, Text: "HA is disarmed", Accepted: true}
 	loss := forecast.Loss{Reasons: []cluster.Problem{accepted}, AlsoUnknown: "EAGAIN"}
-	r := &Report{Forecasts: []Forecast{newForecast(cluster.State{}, forecast.Failure{Nodes: []string{"pve1"}}, loss)}}
+	r := &Report{Forecasts: []forecast.Answer{forecast.AnswerOf(cluster.State{}, forecast.Failure{Nodes: []string{"pve1"}}, loss)}}
 	if r.OK() {
 		t.Error("the report is OK")
 	}

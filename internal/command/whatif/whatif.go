@@ -3,7 +3,6 @@
 package whatif
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,32 +19,15 @@ import (
 
 // A Report has the forecast for each failure that was asked for.
 type Report struct {
-	At        time.Time  `json:"at"`
-	Cluster   string     `json:"cluster"`
-	Forecasts []Forecast `json:"forecasts"`
-	NotRead   []string   `json:"notRead,omitempty"`
-}
-
-// A Forecast says what happens if some nodes and OSDs fail at the same time.
-type Forecast struct {
-	Nodes     []string          `json:"nodes,omitempty"`
-	OSDs      []int             `json:"osds,omitempty"` // single OSDs that fail, in addition to those on Nodes
-	Tolerated bool              `json:"tolerated"`      // false if the cluster does not survive, or if that is unknown
-	Unknown   string            `json:"unknown,omitempty"`
-	Reasons   []cluster.Problem `json:"reasons,omitempty"` // why the cluster does not survive
-	Guests    []forecast.Guest  `json:"guests"`
-	Ceph      *Ceph             `json:"ceph,omitempty"` // missing if no OSD is lost
-}
-
-// Ceph is what a failure does to the data in Ceph.
-type Ceph struct {
-	Available *bool             `json:"available,omitempty"` // whether all data stays available; nil if unknown
-	Rebuilds  []cluster.Rebuild `json:"rebuilds"`            // how Ceph would restore the lost copies; nil if unknown
+	At        time.Time         `json:"at"`
+	Cluster   string            `json:"cluster"`
+	Forecasts []forecast.Answer `json:"forecasts"`
+	NotRead   []string          `json:"notRead,omitempty"`
 }
 
 // OK reports whether the outcome of each failure is known, and the cluster either survives it or the user has accepted all its risks.
 func (r *Report) OK() bool {
-	return !slices.ContainsFunc(r.Forecasts, func(f Forecast) bool {
+	return !slices.ContainsFunc(r.Forecasts, func(f forecast.Answer) bool {
 		return f.Unknown != "" || slices.ContainsFunc(f.Reasons, func(p cluster.Problem) bool { return !p.Accepted })
 	})
 }
@@ -96,11 +78,11 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 	}
 
 	if len(names) > 0 {
-		r.Forecasts = []Forecast{newForecast(s, failure, forecast.Of(s, failure))}
+		r.Forecasts = []forecast.Answer{forecast.AnswerOf(s, failure, forecast.Of(s, failure))}
 		return r, ctx.Err()
 	}
 	for _, l := range forecast.Losses(s) {
-		r.Forecasts = append(r.Forecasts, newForecast(s, forecast.NodeFailure(s, l.Node), l))
+		r.Forecasts = append(r.Forecasts, forecast.AnswerOf(s, forecast.NodeFailure(s, l.Node), l))
 	}
 	return r, ctx.Err()
 }
@@ -144,30 +126,4 @@ func checkOSD(s cluster.State, id pve.OSDID) error {
 		return fmt.Errorf("%s is down already; `quorate status` shows what has happened", id)
 	}
 	return nil
-}
-
-func newForecast(s cluster.State, failure forecast.Failure, l forecast.Loss) Forecast {
-	f := Forecast{
-		Nodes:     failure.Nodes,
-		OSDs:      failure.OSDs,
-		Tolerated: len(l.Reasons) == 0 && l.Unknown == "",
-		Unknown:   cmp.Or(l.Unknown, l.AlsoUnknown),
-		Reasons:   l.Reasons,
-		Guests:    l.Guests,
-	}
-	if len(forecast.LostOSDs(s.Ceph, failure)) == 0 {
-		return f
-	}
-	f.Ceph = &Ceph{}
-	if s.Ceph.Layout != nil {
-		// Start from an empty slice, because nil means "unknown".
-		f.Ceph.Rebuilds = append([]cluster.Rebuild{}, forecast.RebuildsAfter(s.Ceph, failure)...)
-	}
-
-	// One reason is enough to say that data is unavailable. To say that all data stays available, there must be no reason and no
-	// unknown part. Otherwise Available stays nil.
-	if reasons, unknown := forecast.CephLoss(s, failure); len(reasons) > 0 || unknown == "" {
-		f.Ceph.Available = new(len(reasons) == 0)
-	}
-	return f
 }
