@@ -85,10 +85,11 @@ type Sources struct {
 
 	Normal func() normal.Settings // of the user's alerts file; nil means the defaults
 
-	// These three continue what an earlier exporter has seen. NewExporter replaces nil with an empty one.
-	Open       *faults.Open
-	Selections *watch.Selections
-	Owners     *Owners
+	// These continue what an earlier exporter has seen. NewExporter replaces nil with an empty one.
+	Open        *faults.Open
+	Selections  *watch.Selections
+	Owners      *Owners
+	LastAnswers *LastAnswers
 
 	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
 	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)

@@ -11,6 +11,7 @@
 //	state_*.go                read gathered metrics back, as Facts and as a cluster.State
 //	faults*.go, judge*.go     derive metrics from these: the faults, and the series that alerts/core.yaml reads
 //	scrape_*.go               run a scrape, and hold and reduce its metrics
+//	last_answer.go            what an exporter with only a token knew when a node last answered
 //	collector.go              lists the collectors and their sources
 //
 // # The four main subjects
@@ -27,8 +28,8 @@
 //
 // Exporter.Scrape runs the selected collectors at the same time and merges their metrics. When the Scrape is gathered, it converts
 // these metrics to a cluster.State and adds the derived metrics, which need several collectors: the faults and the forecast. A
-// Reduction then removes the series that Prometheus does not need from this node. Scrape.State returns the state itself, for the
-// status page.
+// Reduction then removes the series that Prometheus does not need from this node. Scrape.State returns the state itself, and
+// Exporter.RecentState that of the last scrape, for the status page.
 //
 // The goroutines of a scrape end before Exporter.Scrape returns. The only background work is PVEFacts.Run, which the caller starts.
 //

@@ -43,6 +43,7 @@ func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
 	answers := f.Is(remoteUp.Name, 1)
 	if !answers && apiErr != nil {
 		state.Unread[cluster.PartQuorum] = fmt.Errorf("no node answers: %w", apiErr)
+		s.addLastAnswer(state, apiErr)
 	}
 	if f.By(metricname.SourceUp, "source")["pve"] != 1 && apiErr != nil {
 		state.Guests = nil
@@ -58,6 +59,28 @@ func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
 		if answers {
 			state.Unread[cluster.PartCeph] = firstLine(err)
 		}
+	}
+}
+
+// A urlError is the failure of a URL of the API.
+type urlError interface {
+	error
+	IsSilent() bool
+}
+
+// addLastAnswer adds what is remembered to a state in which no node answers. A cluster that has answered before and is silent now gets no
+// advice about its URLs. One that refuses the token or has another certificate does.
+func (s *Scrape) addLastAnswer(state *cluster.State, apiErr error) {
+	if s.lastAnswer == nil {
+		return
+	}
+	state.LastAnswer = s.lastAnswer
+	state.Name = s.lastAnswer.Name
+	state.Unread[cluster.PartQuorum] = apiErr
+
+	urls, _ := errors.AsType[repairableError](s.Errors["pve"])
+	if first, ok := errors.AsType[urlError](urls); ok && first.IsSilent() {
+		state.Unread[cluster.PartQuorum] = firstLine(urls)
 	}
 }
 

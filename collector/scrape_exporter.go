@@ -55,6 +55,7 @@ type Exporter struct {
 	guests      atomic.Pointer[[]cluster.LastSeen] // the guests that the fault tracker knew after the last scrape
 	ring        atomic.Pointer[ring]               // the corosync membership from the last scrape that read it
 	clusterName atomic.Pointer[string]             // from the last scrape that had it
+	last        lastScrapes
 	states      seenStates
 	judge       *Judge
 	decisions   decisionLog
@@ -79,6 +80,9 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	}
 	if src.Owners == nil {
 		src.Owners = &Owners{}
+	}
+	if src.LastAnswers == nil {
+		src.LastAnswers = &LastAnswers{}
 	}
 
 	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewJudge(o.Now())}
@@ -148,7 +152,15 @@ type Scrape struct {
 	metrics  Metrics
 	exporter *Exporter
 	filter   Filter
-	faults   faults.Facts
+
+	wasCutShort bool // a collector has reached a time limit that was shorter than its own
+
+	// The next fields are set when the scrape is gathered.
+	gatheredAt  time.Time
+	faults      faults.Facts
+	conclusions Metrics             // the derived and the judged metrics
+	quorumAt    time.Time           // see cluster.State
+	lastAnswer  *cluster.LastAnswer // see cluster.State
 }
 
 // Scrape runs the selected collectors at the same time, and returns when all have ended.
@@ -176,6 +188,7 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 		if res.err != nil {
 			s.Errors[r.Name] = res.err
 		}
+		s.wasCutShort = s.wasCutShort || res.wasCutShort
 
 		s.metrics.merge(res.metrics)
 		if r.Name == "corosync" {
@@ -224,13 +237,18 @@ func (s *Scrape) Gather() ([]*dto.MetricFamily, error) {
 // gather returns the metrics of the collectors and the derived metrics. It logs the series that it has to drop.
 func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 	families, err := s.metrics.gather(d)
-	if derived := s.derived(NewFacts(families), d); len(derived.families) > 0 {
+	derived := s.derived(NewFacts(families), d)
+	if len(derived.families) > 0 {
 		more, _ := derived.Gather()
 		families = append(families, more...) // not sorted by name; the HTTP server sorts the families
 	}
 	judged := s.judged(NewFacts(families))
 	more, _ := judged.Gather() // its labels are from series that were checked
 	families = append(families, more...)
+
+	s.conclusions.merge(derived)
+	s.conclusions.merge(judged)
+	s.keep(NewFacts(families))
 
 	if err != nil {
 		err = droppedError{err}
@@ -359,6 +377,8 @@ type result struct {
 	err     error
 	ended   time.Time
 	took    time.Duration
+
+	wasCutShort bool // see Scrape
 }
 
 const (
@@ -386,15 +406,16 @@ func (r *runner) run(ctx context.Context) *result {
 	_, res.err = source.Protect(func() (any, error) { return nil, r.collect(limited, &res.metrics) })
 	res.ended = r.now()
 	res.took = res.ended.Sub(began)
-	if res.err == nil {
-		r.recent.Store(res)
-	}
 
 	// A timeout is logged only if the collector had its full time. If the client has set a shorter limit or has disconnected, the timeout
 	// does not show a fault of the daemon.
 	hadFullTime := timeout == r.timeout && ctx.Err() == nil
+	res.wasCutShort = res.err != nil && limited.Err() != nil && !hadFullTime
 	if source.Reason(res.err) != "timeout" || hadFullTime {
 		r.changes.Report(res.err)
+	}
+	if res.err == nil {
+		r.recent.Store(res)
 	}
 	return res
 }

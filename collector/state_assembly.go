@@ -49,6 +49,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	}
 
 	s.faults.AddTo(&state)
+	state.QuorumAt = s.quorumAt
 	omitRareFlaps(state, f)
 	if state.Remote {
 		s.addRemoteErrors(&state, f)
@@ -56,7 +57,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 	if remote := s.metrics.remote; remote != nil {
 		remote.addWarnings(&state, f)
 	}
-	e.noteCephAnswer(state.Ceph, e.opts.Now())
+	e.noteCephAnswer(state.Ceph, s.gatheredAt)
 	if meter := e.sources.Links; meter != nil {
 		state.Probes = meter.recent.summary(at)
 	}

@@ -3,6 +3,7 @@ package collector
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
@@ -60,6 +61,9 @@ func (f Facts) reportedDisks() (all []cluster.Disk) {
 		d.Wear = value(metricname.DiskWearRatio)
 		d.Celsius = value(metricname.DiskTemperatureCelsius)
 		d.Limit = value(metricname.DiskTemperatureLimitCelsius)
+		if at := value(diskReadAt.Name); at.V > 0 {
+			d.ReadAt = time.Unix(int64(at.V), 0)
+		}
 		all = append(all, d)
 	}
 	return all

@@ -28,6 +28,7 @@ const (
 	ClusterQuorumAtRisk       Code = "ClusterQuorumAtRisk"
 	ClusterQuorumLost         Code = "ClusterQuorumLost"
 	ClusterSplitView          Code = "ClusterSplitView"
+	ClusterUnreachable        Code = "ClusterUnreachable"
 	ContainerDiskFull         Code = "ContainerDiskFull"
 	CorosyncLinkDown          Code = "CorosyncLinkDown"
 	CorosyncQdeviceLost       Code = "CorosyncQdeviceLost"

@@ -12,14 +12,20 @@ import (
 // five minutes later.
 type LastSeen struct {
 	VMID int    `json:"vmid"`
-	Kind string `json:"kind,omitempty"` // qemu or lxc; only in Pager.Lost
+	Kind string `json:"kind,omitempty"` // qemu or lxc
 	Name string `json:"name"`
+	Node string `json:"-"`
 	Ran  bool   `json:"ran"`
 	// Stopped is when the exporter saw it stop. It is zero if the guest runs, or if that is unknown.
 	Stopped time.Time `json:"-"`
 	// LostWith is set if another node has taken the guest over from a lost node. It names the lost node, and is cleared when that node is
 	// back.
 	LostWith string `json:"-"`
+}
+
+// Guest returns the ID and the name of the guest.
+func (g LastSeen) Guest() Guest {
+	return Guest{ID: pve.GuestID{Kind: g.Kind, VMID: g.VMID}.String(), Name: g.Name}
 }
 
 // NotSeenRunning is the status of a guest on an offline node if no exporter remembers it as running. The guest may have been running

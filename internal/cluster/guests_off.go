@@ -72,7 +72,7 @@ func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time)
 const taskListDelay = 30 * time.Second
 
 // CrashedGuests returns Crashed, plus the crashed guests that only the tracker of faults knows. Crashed lacks these because their last task
-// was a stop, although they have run since.
+// was a stop, although they have run since. The result is ordered by VMID.
 func (s State) CrashedGuests() []pve.Guest {
 	all := slices.Clone(s.Crashed)
 	listed := map[int]bool{}
@@ -82,12 +82,17 @@ func (s State) CrashedGuests() []pve.Guest {
 
 	for _, end := range s.Missing {
 		g, _ := s.Guest(end.VMID)
-		if !listed[g.VMID] && s.IsOff(g) && s.At.Sub(end.At) > taskListDelay {
+		isOff := s.IsOff(g) && s.At.Sub(end.At) > taskListDelay
+		if end.IsInterrupted { // it waits neither for "Start all" nor for a stop task
+			isOff = g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g)
+		}
+		if isOff && !listed[g.VMID] {
 			listed[g.VMID] = true
 			all = append(all, g)
 		}
 	}
 
+	slices.SortFunc(all, func(a, b pve.Guest) int { return a.VMID - b.VMID })
 	return all
 }
 
@@ -110,6 +115,8 @@ func (s State) HasRunSinceBoot(g pve.Guest) bool {
 type GuestEnd struct {
 	VMID int       `json:"vmid"`
 	At   time.Time `json:"at"`
+	// IsInterrupted is set if the guest ran when its node failed, and the boot of that node does not start it.
+	IsInterrupted bool `json:"-"`
 }
 
 // EndedGuests returns when each guest in s.Ended has stopped, by VMID. It omits guests that run again or have the

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/pve"
@@ -25,6 +26,7 @@ type Disk struct {
 	Wear     pve.Float // used fraction of the rated endurance; can exceed 1
 	Celsius  pve.Float
 	Limit    pve.Float // the highest allowed temperature, in °C
+	ReadAt   time.Time // when SMART was read; zero if that is unknown
 }
 
 // A LocalPool is a ZFS pool, an LVM thin pool or an md array of a node.

@@ -156,12 +156,6 @@ func (p Problem) Note(now time.Time) string {
 	return strings.Join(parts, ", ")
 }
 
-// ShowsRunbook reports whether a view should link to the runbook. An effect gets the link only if an alert of its own fires.
-func (p Problem) ShowsRunbook() bool {
-	isEffectWithoutAlert := p.IsEffect() && p.Alerts == nil
-	return p.Runbook != "" && !isEffectWithoutAlert
-}
-
 // Sentences returns the sentence of each problem, in two lists: what is broken, and what is unknown.
 func Sentences(all []Problem) (problems, unknown []string) {
 	for _, p := range all {

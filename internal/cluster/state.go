@@ -65,7 +65,7 @@ type State struct {
 
 	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
 
-	Migrations []migration.Progress // filled only for `quorate status`, the status page and messages
+	Migrations []migration.Progress // filled by a remote exporter, and for `quorate status`, the status page and messages
 
 	// Only an exporter fills the next fields, for the nodes that it watches.
 	FailedReplications []FailedReplication
@@ -85,6 +85,9 @@ type State struct {
 	TokenExpiry  time.Time // zero if the API token does not expire
 	FailedTasks  []FailedTask
 	Undecided    []int // the VMIDs of guests that are off, and of which the tracker of faults cannot say that they may be
+
+	QuorumAt   time.Time   // when a node last answered with quorum; zero if that is unknown
+	LastAnswer *LastAnswer // set only while no node answers, and if one has before
 
 	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered

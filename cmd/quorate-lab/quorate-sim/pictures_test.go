@@ -1,22 +1,17 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"image"
-	"image/color"
-	"image/png"
-	"maps"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/test/smallpng"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -48,7 +43,7 @@ func TestPictures(t *testing.T) {
 
 	page := c.addressOf("status page of pve1", c.run(start("--port 0"), 0))
 	message := c.run("bin/quorate-lab messages --until 'pve3 is down'", 0, "CRITICAL")
-	draw(page, picture{"node-down", 1280, 695, false}, "alert NodeDown fires")
+	draw(page, picture{"node-down-package", 1280, 695, false}, "alert NodeDown fires")
 	draw(page, picture{"node-down-phone", 390, 1160, true}, "alert NodeDown fires")
 	c.writeMessageOfTheManual(strings.ReplaceAll(message, page, "http://127.0.0.1:19921/"))
 
@@ -99,39 +94,5 @@ func (p picture) draw(ctx context.Context, browser, url, file, profile string) e
 	if err != nil {
 		return err
 	}
-	drawn, err := png.Decode(bytes.NewReader(text))
-	if err != nil {
-		return err
-	}
-
-	var small bytes.Buffer
-	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, fewColours(drawn)); err != nil {
-		return err
-	}
-	return os.WriteFile(file, small.Bytes(), 0o644)
-}
-
-// fewColours keeps the 256 most frequent colours, which makes the file smaller.
-func fewColours(from image.Image) image.Image {
-	count := map[color.Color]int{}
-	for y := range from.Bounds().Dy() {
-		for x := range from.Bounds().Dx() {
-			count[from.At(x, y)]++
-		}
-	}
-
-	all := slices.SortedFunc(maps.Keys(count), func(a, b color.Color) int { return count[b] - count[a] })
-	palette := color.Palette(all[:min(len(all), 256)])
-	nearest := map[color.Color]uint8{}
-	for c := range count {
-		nearest[c] = uint8(palette.Index(c))
-	}
-
-	to := image.NewPaletted(from.Bounds(), palette)
-	for y := range from.Bounds().Dy() {
-		for x := range from.Bounds().Dx() {
-			to.SetColorIndex(x, y, nearest[from.At(x, y)])
-		}
-	}
-	return to
+	return smallpng.Write(file, text)
 }

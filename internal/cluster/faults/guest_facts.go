@@ -39,6 +39,7 @@ func (g OffGuest) AddTo(s *cluster.State) {
 	case g.Cause == StartsAtBoot, g.FailsOnNewNode:
 		s.Missing = append(s.Missing, end)
 	case g.Cause == Interrupted && s.Remote: // a remote state has no pager, whose alert would name the guest
+		end.IsInterrupted = true
 		s.Missing = append(s.Missing, end)
 	}
 }
@@ -49,7 +50,15 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 	f.ShouldRun = map[pve.GuestID]bool{}
 	for id, g := range t.memory.Guests {
 		if g.Name != "" { // a guest without a name was never listed with a status
-			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran, Stopped: g.Stopped, LostWith: g.LostWith})
+			f.Guests = append(f.Guests, cluster.LastSeen{
+				VMID:     id.VMID,
+				Kind:     id.Kind,
+				Name:     g.Name,
+				Node:     g.Node,
+				Ran:      g.Ran,
+				Stopped:  g.Stopped,
+				LostWith: g.LostWith,
+			})
 		}
 
 		if !s.HasQuorum() && !g.staysOn(s.Reader) { // without quorum, the data about HA guests and guests of other nodes can be outdated

@@ -14,8 +14,26 @@ import (
 // A Tile is the short form of a Section, for the status page. The page shows the problems too, so Lines has only what they do not say.
 type Tile struct {
 	Section
+	Kind  TileKind
 	Value string // one figure or state
 	Note  string
+}
+
+// A TileKind identifies a tile that the status page colors or links.
+type TileKind int
+
+// The kinds. Other tiles have none.
+const (
+	NodesTile TileKind = iota + 1
+	GuestsTile
+	HATile
+	CephTile
+	NodeLossTile
+)
+
+func (t Tile) as(kind TileKind) Tile {
+	t.Kind = kind
+	return t
 }
 
 func newTile(c Section) Tile {
@@ -32,7 +50,7 @@ func unknownTile(title, why string) Tile {
 func Tiles(s cluster.State, problems []cluster.Problem, guests []GuestCondition) []Tile {
 	all := []Tile{quorumTile(s)}
 	if s.HasQuorum() {
-		all = append(all, nodeTile(s), guestTile(s, guests), haTile(s, problems))
+		all = append(all, nodeTile(s).as(NodesTile), guestTile(s, guests).as(GuestsTile), haTile(s, problems).as(HATile))
 	} else {
 		why := "needs quorum"
 		if s.Quorate == nil {
@@ -42,7 +60,7 @@ func Tiles(s cluster.State, problems []cluster.Problem, guests []GuestCondition)
 			all = append(all, unknownTile(title, why))
 		}
 	}
-	all = append(all, cephTile(s, problems), lossTile(s), alertTile(s))
+	all = append(all, cephTile(s, problems).as(CephTile), lossTile(s).as(NodeLossTile), alertTile(s))
 	return slices.DeleteFunc(all, func(t Tile) bool { return t.Value == "" })
 }
 
@@ -216,7 +234,11 @@ func lossTile(s cluster.State) Tile {
 	case unknown != nil:
 		t.Value = "unknown"
 		if s.Remote { // no problem or risk has the reason
-			t.Lines = append(t.Lines, Line{cluster.Info, "if " + human.Either(unknown) + " fails", why})
+			nodes := human.Either(unknown)
+			if len(unknown) == len(losses) {
+				nodes = "any node"
+			}
+			t.Lines = append(t.Lines, Line{cluster.Info, "if " + nodes + " fails", why})
 		}
 		if forecast.OtherExportersCheck(losses) {
 			t.Lines = append(t.Lines, Line{cluster.Info, "other nodes", "`quorate what-if` also checks their files and devices"})
@@ -229,8 +251,33 @@ func lossTile(s cluster.State) Tile {
 		}
 	}
 
+	t.addGuestsThatStayOff(losses)
 	t.Lines = append(t.Lines, noteLines(losses)...)
 	return t
+}
+
+// addGuestsThatStayOff counts the guests of the worst loss. The cluster also "survives" if all guests without HA stay off.
+func (t *Tile) addGuestsThatStayOff(losses []forecast.Loss) {
+	worst, most := "", 0
+	for _, l := range losses {
+		if n := len(l.GuestsWith(forecast.StaysOff)); n > most {
+			worst = l.Node
+			most = n
+		}
+	}
+	if most == 0 {
+		return
+	}
+
+	stayOff := human.Count(most, "guest") + human.Plural(most, " stays off", " stay off")
+	if t.Severity != cluster.OK {
+		t.Note = strings.TrimPrefix(t.Note+"; without "+worst+", "+stayOff, "; ")
+		return
+	}
+
+	t.Severity = cluster.Info
+	t.Value = stayOff
+	t.Note = "at worst, if " + worst + " fails"
 }
 
 // maxNoteLines is the highest number of guests whose notes the tile "Node loss" shows.

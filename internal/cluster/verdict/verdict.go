@@ -66,10 +66,15 @@ func Of(s cluster.State) Verdict {
 
 // ownProblems returns the problems that the state shows, before the alerts of the pager are merged in.
 func ownProblems(s cluster.State) []cluster.Problem {
+	if s.LastAnswer != nil {
+		return append(unreachableProblems(s), hardwareProblems(s)...)
+	}
+
 	all := slices.Concat(serviceProblems(s), quorumProblems(s), shutdownProblems(s), haltProblems(s), hardwareProblems(s), networkProblems(s),
 		urlProblems(s))
 	if !s.HasQuorum() {
-		return slices.Concat(all, notJoinedProblems(s), resetProblems(s), unreachedProblems(s), answerProblems(s), cephProblems(s))
+		return slices.Concat(all, notJoinedProblems(s), resetProblems(s), stoppedWithoutQuorumProblems(s), unreachedProblems(s),
+			answerProblems(s), cephProblems(s))
 	}
 	return slices.Concat(all, nodeProblems(s), answerProblems(s), haProblems(s), guestProblems(s), statusProblems(s),
 		cephProblems(s), storageProblems(s), containerProblems(s), linkProblems(s))

@@ -26,6 +26,7 @@ type backups struct {
 	agesJudged  bool     // the pager supplied the backups of all nodes, and which of them are overdue
 	failedOn    []string // the nodes on which this exporter has seen a backup task fail
 	alerts      []cluster.Alert
+	unsaved     map[int]bool // the guests of the warning GuestNotBackedUp in the verdict, by VMID
 
 	withoutJob, failed, lastBackup     map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
 	overdue, recent, withoutEnabledJob map[string]float64            // by guest ID; see history.Latest
@@ -44,6 +45,7 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 		failed:            f.By(metricname.GuestBackupFailed, "id"),
 		lastBackup:        ownBackups(f, s),
 		overdue:           map[string]float64{},
+		unsaved:           map[int]bool{},
 		recent:            latest.BackupRecent,
 		withoutEnabledJob: latest.NoBackupJob,
 		replicas:          replicasByGuest(f, latest),
@@ -54,6 +56,10 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 	maps.Copy(b.overdue, latest.BackupOld)
 	for _, o := range s.OverdueBackups {
 		b.overdue[o.Guest.Label()] = 1
+	}
+	unsaved, _ := s.UnexcusedGuestsNotBackedUp()
+	for _, g := range unsaved {
+		b.unsaved[g.VMID] = true
 	}
 	for id, at := range latest.Backup {
 		b.lastBackup[id] = max(b.lastBackup[id], at)
@@ -195,6 +201,8 @@ func (b backups) job(g verdict.GuestCondition) cell {
 	switch {
 	case !b.jobsKnown:
 		return notKnown()
+	case b.unsaved[g.VMID]:
+		return cell{Text: "none", Severity: cluster.Warning}
 	case !b.hasJob(g):
 		return cell{Text: "none", Severity: b.alertSeverity(cluster.GuestNotBackedUp, g)}
 	}

@@ -32,7 +32,7 @@ const (
 type box struct {
 	Name        string
 	State       verdict.Condition
-	Severity    cluster.Severity // color of the frame: the worst of State and of the node's problems
+	Severity    cluster.Severity // color of the frame: the worst of State and of the node's problems and warnings
 	Place       place
 	HasPage     bool
 	IsLost      bool // the node is offline
@@ -41,6 +41,7 @@ type box struct {
 	IsMaster    bool // the node is the HA master
 	Links       []link
 	CPU, Memory cell
+	Faults      cell
 	Guests      marks
 	Ceph        marks
 	Lost        []lostGuest // of a lost node; shown in place of Guests
@@ -86,10 +87,12 @@ func (all marks) HTML() template.HTML {
 	return template.HTML(b.String())
 }
 
-func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, guests []verdict.GuestCondition, load loads) diagram {
+func newDiagram(
+	f collector.Facts, s cluster.State, problems []cluster.Problem, guests []verdict.GuestCondition, load loads, faulty faultIndex,
+) diagram {
 	boxes := map[string]*box{}
 	for _, n := range s.Nodes {
-		boxes[n.Name] = nodeBox(s, n, problems, load)
+		boxes[n.Name] = nodeBox(s, n, problems, load, faulty)
 	}
 	boxOf := func(name string) *box {
 		name = cmp.Or(name, "unknown host")
@@ -100,6 +103,9 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	}
 
 	for _, g := range guests {
+		if fault := faulty.cell(g.SID(), g.Condition); fault.Text != "" {
+			g.Condition = verdict.Condition{Severity: fault.Severity, Text: g.Text + ", " + fault.Text}
+		}
 		b := boxOf(g.Node)
 		b.Guests = append(b.Guests, guestMark(g))
 	}
@@ -130,14 +136,15 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	return d
 }
 
-func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load loads) *box {
+func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load loads, faulty faultIndex) *box {
 	b := &box{Name: n.Name, State: verdict.NodeCondition(s, n), IsNode: true, IsReader: n.Name == s.Reader}
 	b.IsMaster = n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
-	b.CPU, b.Memory = load.ofNode(n.Name, b.State)
+	b.CPU, b.Memory = load.ofNode(n.Name, b.State, faulty)
+	b.Faults = faulty.cell(n.Name, b.State)
 	b.Place = placeOfNode(s, n.Name, anyTab)
 	b.HasPage = !b.IsReader && mayHavePage(s, n)
 	b.IsLost = !n.Online
-	b.Severity = b.State.Severity
+	b.Severity = cluster.Worst(b.State.Severity, b.Faults.Severity)
 	for _, p := range problems {
 		if p.Subject == n.Name && isFault(p.Severity) {
 			b.Severity = cluster.Worst(b.Severity, p.Severity)

@@ -3,8 +3,9 @@
 //
 // # A request
 //
-// readState scrapes the collectors and adds what the pager reports. For the status page, newView turns that state and
-// the pager's history into a view, and the template writes the view as HTML. Style and script are inside the page.
+// readState scrapes the collectors and adds what the pager reports. The status page takes the last scrape instead, if that is recent.
+// newView turns the state and the pager's history into a view, and the template writes the view as HTML. Style and script are inside the
+// page.
 //
 // The package has no background work. A request waits for the goroutines that it starts.
 //

@@ -24,6 +24,21 @@ func (l headerLine) IsOnEachTab() bool {
 	return l.IsEffect() && l.Severity == cluster.Critical && (hasOwnAlert || l.Code == cluster.HAFailoverFailed)
 }
 
+// RunbookPath returns the link of the line.
+func (l headerLine) RunbookPath() string { return runbookOf(l.Problem) }
+
+// IsWarning reports whether the line of a risk has the color of a warning.
+func (l headerLine) IsWarning() bool { return isWarning(l.Problem) }
+
+// DiskNote returns the diskNote of the disk that a risk is about, or "".
+func (v view) DiskNote(l headerLine) string {
+	i := slices.IndexFunc(v.disks, func(d cluster.Disk) bool { return d.Node == l.Subject && d.Object() == l.Object })
+	if i < 0 {
+		return ""
+	}
+	return diskNote(v.disks[i], v.At)
+}
+
 // ProblemLines returns the lines of the problems.
 func (v view) ProblemLines() []headerLine { return foldAlike("problem", v.Problems) }
 
@@ -31,20 +46,26 @@ func (v view) ProblemLines() []headerLine { return foldAlike("problem", v.Proble
 func (v view) RiskLines() []headerLine { return foldAlike("risk", v.Risks) }
 
 // foldAlike folds the problems that differ from an earlier one only in their subject, together with their effects. In a large cluster,
-// they would push everything else off the screen. The ID of each fold begins with prefix.
+// they would push everything else off the screen.
+//
+// The ID of each fold begins with prefix. It names no subject, so that an open fold stays open when another problem becomes its first.
 func foldAlike(prefix string, problems []cluster.Problem) []headerLine {
 	lines := make([]headerLine, len(problems))
 	for i, p := range problems {
 		lines[i].Problem = p
 	}
 
+	folds := map[string]int{} // by kind
 	for i, first := range problems {
 		others := laterAlike(lines, i)
 		if lines[i].Fold != "" || len(others) < minAlike-1 {
 			continue
 		}
 
-		id := fmt.Sprint(prefix, " ", first.Code, " ", first.Subject)
+		kind := fmt.Sprint(prefix, " ", first.Code, " ", first.Severity, " ", first.Cause.Subject)
+		folds[kind]++
+		id := fmt.Sprint(kind, " ", folds[kind])
+
 		var folded []cluster.Problem
 		for _, j := range others {
 			folded = append(folded, problems[j])

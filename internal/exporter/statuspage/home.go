@@ -58,8 +58,8 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		var wg sync.WaitGroup
 		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
 		wg.Go(func() { running = h.readOperations(ctx) })
-		state, facts := h.cfg.readState(ctx)
-		migrations := h.migrations.read(ctx, state, facts)
+		state, facts := h.cfg.recentState(ctx)
+		migrations := h.readMigrations(ctx, state, facts)
 		state.Migrations = migrations.progress()
 		name := h.clusterName(ctx, state)
 		wg.Wait()
@@ -69,7 +69,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			v.Cluster = name
 			v.Version = h.cfg.Version
 			v.Operations = running
-			v.Migrations = migrations
+			v.Migrations = migrations.withoutFalseSuccesses(v.Problems)
 			h.write(w, v)
 		}))
 	}, nil

@@ -11,6 +11,9 @@ const collator = new Intl.Collator("en", {numeric: true});
 const choices = new Map(); // by the ID of a table
 const folds = new Map(); // whether a fold is open, by its ID
 const savedView = "quorate " + location.pathname; // the key in sessionStorage
+// The page can be behind a proxy with a path. This URL also lacks the user and password of the address bar, which fetch() refuses.
+const pageURL = location.origin + location.pathname.replace(/\/?$/, "/");
+let refusesLogin = false; // the last refresh got the status 401
 let answer = readAnswer(document.body.cloneNode(true), document.title);
 let refreshing = new AbortController(); // ends the current series of refreshes
 
@@ -94,7 +97,7 @@ function addFilters(list, heads, rows, choice) {
 }
 
 function matches(row, words, wanted) {
-  return words.every(word => row.text.includes(word)) && wanted.every((value, i) => !value || value === row.cells[i].text);
+  return words.every(word => word.test(row.text)) && wanted.every((value, i) => !value || value === row.cells[i].text);
 }
 
 // rowLimit returns the number of rows before the fold.
@@ -120,7 +123,7 @@ function arrangeTable(list, words, visible) {
   for (const row of shown) {
     const copy = body.appendChild(row.element.cloneNode(true));
     heads.forEach((head, i) => copy.cells[i].setAttribute("data-label", head.textContent));
-    for (const fold of copy.querySelectorAll("details")) fold.open = folds.get(fold.id) ?? (row.lasts || words.length > 0);
+    for (const fold of copy.querySelectorAll("details")) fold.open = folds.get(fold.id) ?? (fold.open || row.lasts || words.length > 0);
   }
   for (const head of heads) {
     const button = document.createElement("button");
@@ -135,13 +138,20 @@ function arrangeTable(list, words, visible) {
   return matching.length;
 }
 
-// searchWords returns the words of the search. The page has vm:100 where metrics have qemu/100.
+// searchWords returns a pattern for each word of the search. The page has vm:100 where metrics have qemu/100.
 function searchWords() {
   const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
-  return words.map(word => word.replace(/^qemu\//, "vm:").replace(/^lxc\//, "ct:"));
+  return words.map(word => patternOf(word.replace(/^qemu\//, "vm:").replace(/^lxc\//, "ct:")));
 }
 
-// arrange shows one tab. A search on the overview shows each table with a match.
+// patternOf lets pve1 find pve10 only if no row has pve1 itself.
+function patternOf(word) {
+  const escaped = word.replace(/\W/g, "\\$&"), whole = new RegExp(escaped + "(?!\\d)");
+  const isWhole = /\d$/.test(word) && [...answer.rows.values()].some(rows => rows.some(row => whole.test(row.text)));
+  return isWhole ? whole : new RegExp(escaped);
+}
+
+// arrange shows one tab. A search on the overview shows each table with a match, but not the forecast, which names each guest.
 function arrange(page) {
   const words = searchWords();
   const tabs = [...page.querySelectorAll(".tab")];
@@ -154,7 +164,8 @@ function arrange(page) {
     const count = link.querySelector("small");
     if (count && matching !== Number(count.textContent)) count.prepend(matching + " of ");
     const isFiltered = tab !== tabs[0] && [...choiceOf(tab.id).filters.values()].some(Boolean); // its menu must stay visible
-    tab.hidden = searchesAll ? matching === 0 && !isFiltered : tab !== current;
+    const isFound = tab.id !== "what-if" && (matching > 0 || isFiltered);
+    tab.hidden = searchesAll ? !isFound : tab !== current;
   }
   page.querySelector("#nothing").hidden = tabs.some(tab => !tab.hidden);
   page.querySelector("header").classList.toggle("short", tabs[0].hidden);
@@ -176,6 +187,7 @@ function arrangeHeader(page) {
   }
   for (const fold of page.querySelectorAll("header details")) fold.open = folds.get(fold.id) ?? fold.open;
   if (document.body.classList.contains("stale")) page.querySelector("h1").textContent = page.querySelector("#old").dataset.headline;
+  if (refusesLogin) page.querySelector("#old").textContent = "The exporter refuses the login. The values below are outdated. Reload the page to log in again.";
 }
 
 // withHost returns a URL with another host, or null if the name is not that of a host.
@@ -192,8 +204,9 @@ function interfaceURL(node) {
   return node ? withHost("https://node:8006", isDirect ? location.hostname : node) : null;
 }
 
-// addLinks completes the links to the pages of other nodes and into Proxmox VE.
+// addLinks completes the links to the exporter's own pages, to the pages of other nodes and into Proxmox VE.
 function addLinks(page) {
+  for (const link of page.querySelectorAll('a[href^="/"]')) link.href = pageURL + link.getAttribute("href").slice(1);
   for (const link of page.querySelectorAll("a[data-page]")) {
     const url = withHost(location.href, link.dataset.page);
     if (url) link.href = url;
@@ -224,7 +237,7 @@ function update(shown, next) {
 function draw() {
   const page = answer.page.cloneNode(true);
   arrange(page);
-  for (const part of ["#old", "nav", "main"]) update(document.querySelector(part), page.querySelector(part));
+  for (const part of ["#old", "nav", "main", "footer"]) update(document.querySelector(part), page.querySelector(part));
   for (const menu of document.querySelectorAll("select")) {
     const chosen = choiceOf(menu.closest(".list").id).filters.get(menu.name) ?? "";
     if (menu.value !== chosen) menu.value = chosen;
@@ -244,19 +257,22 @@ function refreshDelay() {
 // outdated values, and stays marked as outdated: a wall display can change its tab sooner than the exporter answers.
 async function refresh(signal) {
   if (signal.aborted) return;
+  let response;
   try {
-    const response = await fetch("/", {cache: "no-store", signal: AbortSignal.timeout(20000)});
+    response = await fetch(pageURL, {cache: "no-store", signal: AbortSignal.timeout(20000)});
     if (!response.ok) throw new Error(response.statusText);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
     if (signal.aborted && !document.body.classList.contains("paused")) return;
     if (!page.querySelector("main #overview")) throw new Error("not the status page");
     answer = readAnswer(page.body, page.title);
+    refusesLogin = false;
     if (!signal.aborted) document.body.classList.remove("stale");
     draw();
     if (signal.aborted) return;
     document.title = answer.title;
   } catch {
     if (signal.aborted) return;
+    refusesLogin = response?.status === 401;
     replaceVerdict("OUTDATED");
     document.body.classList.add("stale");
     draw();

@@ -224,6 +224,6 @@ func TestBrowserWithoutJavaScriptShowsAllTables(t *testing.T) {
 	b := newBrowser(t)
 	b.call("Emulation.setScriptExecutionDisabled", `{"value":true}`)
 	b.open(servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now())).url, desk())
-	b.expect(texts(".list h2, #search"), "Nodes,Guests,Storages,OSDs,Backups,Alerts,History")
+	b.expect(texts(".list h2, #search"), "Nodes,Guests,Storages,OSDs,Backups,What-if,Alerts,History")
 	b.expect(texts(".box, #history tbody tr")+".length", "24")
 }

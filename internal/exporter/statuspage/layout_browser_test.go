@@ -50,7 +50,7 @@ func TestBrowserLayout(t *testing.T) {
 			b.setScheme("dark")
 			b.draw("dark/" + name)
 			b.setScheme("light")
-			b.checkEachTab(name, c.nodes == 3 && c.faults)
+			b.checkTabs(name, allTabs, c.nodes == 3 && c.faults)
 		}
 	}
 }
@@ -77,9 +77,7 @@ func (b *browser) checkFirstScreen(name string, c sample) {
 	}
 }
 
-func (b *browser) checkEachTab(name string, draws bool) {
-	b.checkTabs(name, "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware,Alerts,History", draws)
-}
+const allTabs = "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware,What-if,Alerts,History"
 
 // checkTabs checks that the page has these tabs, separated by commas, and that each fits the screen.
 func (b *browser) checkTabs(name, tabs string, draws bool) {
@@ -143,17 +141,18 @@ func TestBrowserLayoutOfAnOutage(t *testing.T) {
 	for name, c := range map[string]struct {
 		changes []string
 		want    string
+		tabs    string
 	}{
-		"blocked": {[]string{`ceph_pg_active{pool_id="1"} 100`, `quorate_source_up{source="qemu"} 0`}, "vm:100 (gateway1)"},
+		"blocked": {[]string{`ceph_pg_active{pool_id="1"} 100`, `quorate_source_up{source="qemu"} 0`}, "vm:100 (gateway1)", allTabs},
 		"no-quorum": {[]string{`pve_cluster_quorum 0`, `corosync_member_up{node="pve2"} 0`, `corosync_link_connected{peer="pve2",link="0"} 0`,
-			`quorate_source_up{source="pve"} 0`}, "pve1 has no quorum"},
+			`quorate_source_up{source="pve"} 0`}, "pve1 has no quorum", strings.Replace(allTabs, "What-if,", "", 1)},
 	} {
 		url := servePage(t, sample{nodes: 3, guests: 12, faults: true}.fullView(t, time.Now(), c.changes...)).url
 		for device, s := range map[string]screen{"desk": desk(), "tablet": {1024, 768}, "phone": phone()} {
 			b.open(url, s)
 			b.draw("outage/" + name + "-" + device)
 			b.expect(readableText("innerHeight")+".includes("+quoted(c.want)+")", "true")
-			b.checkEachTab(name+"-"+device, false)
+			b.checkTabs(name+"-"+device, c.tabs, false)
 		}
 	}
 }

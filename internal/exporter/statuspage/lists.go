@@ -60,25 +60,27 @@ func (l loads) cpuCell(id string) cell {
 }
 
 // ofNode returns the CPU and memory cells of a node. Both are empty if the values are not current.
-func (l loads) ofNode(name string, state verdict.Condition) (cpu, memory cell) {
+func (l loads) ofNode(name string, state verdict.Condition, faulty faultIndex) (cpu, memory cell) {
 	id := "node/" + name
 	if !l.areCurrent(id, state) {
 		return cell{}, cell{}
 	}
-	return l.cpuCell(id), fullnessCell(l.memory[id], l.memorySize[id])
+	memory = fullnessCell(l.memory[id], l.memorySize[id])
+	memory.Severity = faulty.severity(name, cluster.NodeMemoryLow)
+	return l.cpuCell(id), memory
 }
 
-func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest history.Latest) table {
+func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest history.Latest, faulty faultIndex) table {
 	t := table{
 		Title:   "Nodes",
-		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
+		Columns: []string{"Node", "State", "Faults", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
 		Filters: []string{"State"},
 	}
 
 	byName := func(a, b cluster.Node) int { return human.CompareNames(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
 		state := verdict.NodeCondition(s, n)
-		cpu, memory := load.ofNode(n.Name, state)
+		cpu, memory := load.ofNode(n.Name, state, faulty)
 		name := plain(n.Name).at(placeOfNode(s, n.Name, anyTab))
 		if mayHavePage(s, n) {
 			name.Node = n.Name
@@ -109,6 +111,7 @@ func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest histor
 		t.Rows = append(t.Rows, []cell{
 			name,
 			condition(state),
+			faulty.cell(n.Name, state),
 			cpu,
 			memory,
 			root,
@@ -140,10 +143,10 @@ func mayHavePage(s cluster.State, n cluster.Node) bool {
 }
 
 // guestTable lists the guests, grouped by node. ha has the HA state of each guest, by guest ID.
-func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]string, load loads) table {
+func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]string, load loads, faulty faultIndex) table {
 	t := table{
 		Title:   "Guests",
-		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
+		Columns: []string{"Guest", "Type", "Node", "State", "Faults", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
 		Filters: []string{"Type", "Node", "State", "HA"},
 	}
 
@@ -160,13 +163,14 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 		if g.IsOn() && load.areCurrent(id, g.Condition) {
 			cpu = load.cpuCell(id)
 			memory = usedBytesCell(load.memory[id], load.memorySize[id])
+			memory.Severity = faulty.severity(g.SID(), cluster.ContainerMemoryLow)
 			uptime = durationCell(load.uptime[id])
 			if used := load.disk[id]; used > 0 { // always 0 for a VM, because Proxmox VE does not read its file systems
 				disk.Note = human.Size(used) + " used"
 			}
 		}
-		if root := load.containerRoot(g); verdict.ContainerDiskSeverity(s, g.Guest, root) != "" {
-			disk.Severity = cluster.Warning
+		root := load.containerRoot(g)
+		if disk.Severity = verdict.ContainerDiskSeverity(s, g.Guest, root); disk.Severity != "" {
 			disk.Note = fmt.Sprintf("%.0f %% used", 100*root.Used)
 		}
 
@@ -175,6 +179,7 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 			plain(kind),
 			plain(g.Node),
 			condition(g.Condition),
+			faulty.cell(g.SID(), g.Condition),
 			cpu,
 			memory,
 			disk,

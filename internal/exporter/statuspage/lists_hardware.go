@@ -3,6 +3,8 @@ package statuspage
 import (
 	"cmp"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
@@ -21,6 +23,17 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 		if d.Wear.Known {
 			wear = percentCell(d.Wear.V, 1, "")
 		}
+		for _, risk := range verdict.DiskRisks(s, d) {
+			switch risk.Code {
+			case cluster.DiskHot:
+				temperature.Severity = risk.Severity
+			case cluster.DiskWearOut:
+				wear.Severity = risk.Severity
+			}
+		}
+
+		model := plain(d.Model)
+		model.Note = diskNote(d, s.At)
 		device := d.Device
 		if s.Remote {
 			device = d.Node + " " + d.Device
@@ -32,7 +45,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 			plain(d.Use),
 			temperature,
 			wear,
-			plain(d.Model),
+			model,
 		})
 	}
 
@@ -55,6 +68,18 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 	return t
 }
 
+// diskNote has the serial number of a disk and the age of its values, by which a reader recognizes a disk that was replaced.
+func diskNote(d cluster.Disk, now time.Time) string {
+	var parts []string
+	if d.Serial != "" {
+		parts = append(parts, "serial "+d.Serial)
+	}
+	if !d.ReadAt.IsZero() {
+		parts = append(parts, "read "+ago(float64(d.ReadAt.Unix()), now).Text)
+	}
+	return strings.Join(parts, ", ")
+}
+
 func celsius(v float64) cell { return number(fmt.Sprintf("%.0f °C", v), v) }
 
 func diskCondition(s cluster.State, d cluster.Disk) verdict.Condition {
@@ -62,7 +87,7 @@ func diskCondition(s cluster.State, d cluster.Disk) verdict.Condition {
 		return verdict.Condition{Severity: cluster.Warning, Text: "missing or not readable"}
 	}
 	c := verdict.Condition{Severity: cluster.OK, Text: "no fault reported"}
-	if d.NoHealth {
+	if d.NoHealth || s.LastAnswer != nil {
 		c = verdict.Condition{Severity: cluster.Unknown, Text: "no health data"}
 	}
 	for _, risk := range verdict.DiskRisks(s, d) {

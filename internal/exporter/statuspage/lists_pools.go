@@ -13,7 +13,7 @@ import (
 )
 
 // poolTable lists the Ceph pools. Sizes count the data once, not each replica, like STORED and MAX AVAIL in `ceph df`.
-func poolTable(f collector.Facts, s cluster.State) table {
+func poolTable(f collector.Facts, s cluster.State, faulty faultIndex) table {
 	t := table{Title: "Pools", Columns: []string{"Pool", "Type", "State", "Copies", "Placement groups", "Used", "Free", "Quota"}}
 	if cephIsUnknown(s) {
 		t.Note = cephNotRead
@@ -39,6 +39,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 		}
 		if ratio, known := ratios[id]; known {
 			used = percentCell(ratio, 1, sizeCell(stored[id]).Text)
+			used.Severity = faulty.severity("pool "+pool.Label("name"), cluster.CephPoolNearFull)
 		}
 		if bytes, known := available[id]; known {
 			free = number(human.Size(bytes), bytes)

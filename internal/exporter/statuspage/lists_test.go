@@ -42,10 +42,10 @@ func TestTablesHaveAbsoluteValuesAndFaultsFirst(t *testing.T) {
 	v := sample{nodes: 3, guests: 5, faults: true}.view(t, time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC))
 	for title, want := range map[string][]string{
 		"Nodes": {
-			"Node|State|CPU|Memory|Root disk|Running guests|Up for",
-			"pve3|offline|||||",
-			"pve1|online|27 % of 32 CPUs|10 % 25.6 GiB of 256.0 GiB|20 % 18.6 GiB of 93.1 GiB|2|1d 1h",
-			"pve2|online|44 % of 32 CPUs|16 % 41.4 GiB of 256.0 GiB|20 % 18.6 GiB of 93.1 GiB|2|2d 2h",
+			"Node|State|Faults|CPU|Memory|Root disk|Running guests|Up for",
+			"pve3|offline||||||",
+			"pve2|online|CephOSDDown, CorosyncLinkDown|44 % of 32 CPUs|16 % 41.4 GiB of 256.0 GiB|20 % 18.6 GiB of 93.1 GiB|2|2d 2h",
+			"pve1|online||27 % of 32 CPUs|10 % 25.6 GiB of 256.0 GiB|20 % 18.6 GiB of 93.1 GiB|2|1d 1h",
 		},
 		"Guests": {
 			"Guest|Type|Node|State|CPU|Memory|Disk|Up for|Tags",
@@ -153,7 +153,7 @@ func TestAPausedVMIsNotAmongTheRunningGuestsOfItsNode(t *testing.T) {
 		{VMID: 101, Kind: "qemu", Name: "db", Node: "pve1", Status: "paused"},
 	})
 
-	nodes := nodeTable(s, verdict.Verdict{}, loads{}, history.Latest{})
+	nodes := nodeTable(s, verdict.Verdict{}, loads{}, history.Latest{}, nil)
 	got := nodes.Rows[0][slices.Index(nodes.Columns, "Running guests")]
 	if got.Text != "1" || got.Note != "paused: vm:101 (db)" {
 		t.Errorf("got %q with the note %q", got.Text, got.Note)

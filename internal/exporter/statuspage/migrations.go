@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
@@ -33,6 +34,34 @@ func (m migrations) progress() (all []migration.Progress) {
 		all = append(all, row.Progress)
 	}
 	return all
+}
+
+// withoutFalseSuccesses leaves out the finished migration of a guest that has a problem. HA also migrates a guest after its start has
+// failed, and that task succeeds.
+func (m migrations) withoutFalseSuccesses(problems []cluster.Problem) migrations {
+	named := verdict.GuestsNamedBy(problems)
+	m.All = slices.DeleteFunc(slices.Clone(m.All), func(row migrationRow) bool {
+		return row.Phase == migration.Done && named[row.Guest.String()]
+	})
+	return m
+}
+
+// readMigrations returns the migrations for the state and the metrics of a recent scrape.
+//
+// The scrape of a remote exporter has read their logs. That of a node has not, so the page follows a migration itself while one runs.
+func (h home) readMigrations(ctx context.Context, s cluster.State, f collector.Facts) (shown migrations) {
+	if s.Remote {
+		for _, p := range s.Migrations {
+			shown.All = append(shown.All, migrationRow{p})
+		}
+		return shown
+	}
+
+	if s.MayMigrate() || len(migration.Samples(s.Reader, f)) > 0 {
+		families, _ := h.cfg.Scraper.Scrape(ctx, collector.Filter{Collect: []string{"migration"}}).Gather() // never fails
+		f = collector.NewFacts(families)
+	}
+	return h.migrations.read(ctx, s, f)
 }
 
 type migrationRow struct{ migration.Progress }

@@ -35,11 +35,16 @@ func (b backups) card() card {
 		fault := b.fault(g)
 		faults[fault]++
 
+		severity := cluster.Warning
+		if fault == noBackupJob && b.state.Remote && !b.unsaved[g.VMID] { // the guest is new, or the user has excused it
+			severity = cluster.Info
+		}
+
 		switch {
 		case fault != "" && isKnown:
-			c.add(cluster.Warning, g.Guest.String(), fault+"; last good one "+ago(at, b.state.At).Text)
+			c.add(severity, g.Guest.String(), fault+"; last good one "+ago(at, b.state.At).Text)
 		case fault != "":
-			c.add(cluster.Warning, g.Guest.String(), fault)
+			c.add(severity, g.Guest.String(), fault)
 		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
 		case !b.hasJob(g) && cluster.HasNoBackupTag(g.Guest):
 		case !b.agesJudged: // the note gives the reason for all guests
@@ -80,6 +85,9 @@ func (b backups) card() card {
 
 	if len(c.lines) > 0 {
 		c.Severity = c.lines[0].Severity
+	}
+	if len(b.unsaved) > 0 {
+		c.Severity = cluster.Warning
 	}
 	c.Note = b.cardNote(recent)
 	if n := faults[noBackupJob]; n > 0 && c.More() > 0 {

@@ -59,6 +59,11 @@ func (c *card) addContainers(containers []containerSpace) {
 	}
 
 	c.lines = slices.Insert(c.lines, min(len(c.lines), maxCardLines-1), line)
+
+	answer := human.Count(len(names), "container") + " low on space"
+	if isFault(c.Severity) { // otherwise the storage would get the color of the containers
+		answer = c.Answer + "; " + answer
+	}
+	c.Answer = answer
 	c.Severity = cluster.Worst(c.Severity, line.Severity)
-	c.Answer += "; " + human.Count(len(names), "container") + " low on space"
 }

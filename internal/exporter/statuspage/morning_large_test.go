@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/quorate/quorate/internal/cluster"
 )
 
 // neglectedMorning is the page of 5 nodes and 120 guests. A third of the guests have no backup job, half of the
@@ -45,18 +43,18 @@ No backup job: 35 running guests. Recent backups: 71 guests, the oldest 9h 0m ag
 
 func TestTheTableOfGuestsMarksEachContainerThatTheCardCounts(t *testing.T) {
 	v := neglectedMorning(t, sevenOClock())
-	if got, want := v.Cards[ofSpace].Answer, "backups: full in 9 days; 11 containers low on space"; got != want {
+	if got, want := v.Cards[ofSpace].Answer, "11 containers low on space"; got != want {
 		t.Errorf("the card says %q, want %q", got, want)
 	}
 
 	guests := v.Lists[slices.IndexFunc(v.Lists, func(l table) bool { return l.Title == "Guests" })]
 	var marked []string
 	for _, row := range guests.Rows {
-		if disk := row[slices.Index(guests.Columns, "Disk")]; disk.Severity == cluster.Warning {
+		if disk := row[slices.Index(guests.Columns, "Disk")]; isFault(disk.Severity) {
 			marked = append(marked, row[0].Text+": "+disk.Note)
 		}
 	}
-	if len(marked) != 11 || marked[0] != "ct:104 (dns1): 91 % used" {
+	if len(marked) != 11 || marked[0] != "ct:204 (ci-runner15): 98 % used" || marked[2] != "ct:104 (dns1): 91 % used" {
 		t.Errorf("the marked disks are %q", marked)
 	}
 }

@@ -199,7 +199,7 @@ From the growth of the last two days.`},
 		"one of two containers is nearly full": {
 			metrics: []string{`pve_disk_usage_bytes{id="lxc/104"} 1.3e11`, `pve_disk_usage_bytes{id="lxc/109"} 1.2e11`},
 			want: `
-[warning] no forecast; the fullest is rbd; 1 container low on space
+[warning] 1 container low on space
 rbd: 38 % used` + roots + `[warning] ct:104 (dns1): root disk 95 % used
 From the growth of the last two days.`},
 		"root disks count as in df, and this node's own value is newer": {

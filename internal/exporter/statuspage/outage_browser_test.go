@@ -93,7 +93,7 @@ func TestBrowserShowsAFailedFailoverOnEachTabOfAPhone(t *testing.T) {
 	}
 	b.open(servePage(t, v).url+"/#nodes", phone())
 	b.draw("outage/other-tab-phone")
-	b.expect(texts("header li, header li a")+`.map(text => text.split("\n")[0])`, "pve2 is offline,runbook,failover failed")
+	b.expect(texts("header li, header li a")+`.map(text => text.split("\n")[0])`, "pve2 is offline,runbook,failover failed,runbook")
 }
 
 func TestBrowserShowsThePageWithOnlyAToken(t *testing.T) {
@@ -105,7 +105,7 @@ func TestBrowserShowsThePageWithOnlyAToken(t *testing.T) {
 		for _, text := range []string{"lab: NOT HEALTHY", "seen from the API", "pve3 is offline", "vm:102 (db1)"} {
 			b.expect(readableText("innerHeight")+".includes("+quoted(text)+")", "true")
 		}
-		b.checkTabs("token-"+device, "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups", false)
+		b.checkTabs("token-"+device, "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,What-if", false)
 	}
 
 	b.click("nav a", "Overview")

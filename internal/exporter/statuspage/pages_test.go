@@ -34,7 +34,7 @@ func TestWithoutAPagerTheTrackerSaysWhichGuestsAreMissing(t *testing.T) {
 
 	state, _ := Config{Scraper: scraper}.readState(t.Context())
 	slices.SortFunc(state.Missing, func(a, b cluster.GuestEnd) int { return a.VMID - b.VMID })
-	want := []cluster.GuestEnd{{VMID: 100, At: time.Unix(500, 0)}, {VMID: 101, At: time.Unix(600, 0)}}
+	want := []cluster.GuestEnd{{VMID: 100, At: time.Unix(500, 0)}, {VMID: 101, At: time.Unix(600, 0), IsInterrupted: true}}
 	if !slices.Equal(state.Missing, want) {
 		t.Errorf("the missing guests are %v, want %v", state.Missing, want)
 	}

@@ -42,8 +42,9 @@ type cell struct {
 
 // folded holds collapsed lines below the text of a cell, which the user can expand.
 type folded struct {
-	ID    string // stable across refreshes, so that the script can keep the lines expanded
-	Lines []string
+	ID     string // stable across refreshes, so that the script can keep the lines expanded
+	Lines  []string
+	IsOpen bool // until the user folds them
 }
 
 // ID is the fragment of the table's URL.
@@ -56,6 +57,7 @@ func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters,
 func (table) SortsDown(column string) bool {
 	return slices.Contains([]string{
 		"CPU", "Memory", "Disk", "Root disk", "Used", "Temperature", "Wear", "Updates", "Running guests", "Last backup task", "For", "Duration",
+		"Stay off", "Uncertain", "Restarted by HA",
 	}, column)
 }
 
@@ -112,6 +114,9 @@ func (c cell) write(b *strings.Builder) {
 	if c.Folded != nil {
 		b.WriteString("<details")
 		writeAttribute(b, "id", c.Folded.ID)
+		if c.Folded.IsOpen {
+			b.WriteString(" open")
+		}
 		b.WriteString("><summary>")
 	}
 

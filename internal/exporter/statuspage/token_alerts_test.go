@@ -37,7 +37,7 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 	}
 
 	for code := range strings.FieldsSeq(`BackupFailed CephHealthError CephHealthWarning CephMonDown CephMonitorsUnreachable CephOSDDown
-		CephOSDNearFull CephPGsDegraded CephPGsInactive ClusterQuorumAtRisk ClusterQuorumLost CorosyncQdeviceLost GuestBackupOld GuestDown
+		CephOSDNearFull CephPGsDegraded CephPGsInactive ClusterQuorumAtRisk ClusterQuorumLost ClusterUnreachable CorosyncQdeviceLost GuestBackupOld GuestDown
 		GuestStorageLost HAFailoverFailed HAManagerDead HAMigrationFailed NodeDown NodeNotBack NodeRebootedUnexpectedly NodeStatusUnknown
 		QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires

@@ -27,7 +27,8 @@ type view struct {
 	Migrations    migrations
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without risks of severity Info, which follow from how the cluster was built
-	Affected      []verdict.Line    // guests that do not work, by their state
+	LastAnswer    *lastAnswer
+	Affected      []verdict.Line // guests that do not work, by their state
 	Normal        normalView
 	Unjudged      *unjudgedGuests
 	UnknownDisks  []string // the nodes whose pools or disks are not read yet
@@ -37,6 +38,8 @@ type view struct {
 	Diagram       diagram
 	Charts        []history.Chart
 	Lists         []table
+
+	disks []cluster.Disk
 }
 
 // Verdict returns the words of the headline.
@@ -46,18 +49,18 @@ func (v view) Verdict() string {
 		return "NOT HEALTHY"
 	case v.Unjudged != nil:
 		return "healthy, but " + v.Unjudged.Summary()
-	case v.Remote && v.alertingRisks() > 0:
-		return "healthy, but with " + human.Count(v.alertingRisks(), "warning")
+	case v.warnings() > 0:
+		return "healthy, but with " + human.Count(v.warnings(), "warning")
 	case v.UnknownDisks != nil:
 		return "healthy, but the disks of " + human.ShortList(v.UnknownDisks) + " are not read yet"
 	}
 	return "healthy"
 }
 
-// alertingRisks counts the risks for which there is an alert. The page of a remote exporter has no list of alerts.
-func (v view) alertingRisks() (count int) {
+// warnings counts the risks for which there is an alert.
+func (v view) warnings() (count int) {
 	for _, p := range v.Risks {
-		if p.Runbook != "" {
+		if isWarning(p) {
 			count++
 		}
 	}
@@ -72,9 +75,15 @@ func (v view) Origin() string {
 	return cmp.Or(v.Node, "this node")
 }
 
-// Worst returns the highest severity among the problems.
+// Worst returns the color of the headline.
 func (v view) Worst() cluster.Severity {
 	worst := cluster.OK
+	if v.Unjudged != nil {
+		worst = cluster.Info
+	}
+	if v.warnings() > 0 {
+		worst = cluster.Warning
+	}
 	for _, p := range v.Problems {
 		worst = cluster.Worst(worst, p.Severity)
 	}
@@ -91,10 +100,11 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	latest := day.Latest
 	s.RootUse = withOwnValue(latest.RootUse, f, s, metricname.RootUsedRatio)
 	found := verdict.Of(s)
-	v := view{Node: s.Reader, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems}
+	v := view{Node: s.Reader, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems, disks: s.Disks}
+	losses := forecast.Losses(s)
 	for _, p := range found.Risks {
 		// No exporter can read the files of another node, and no user can change that. The tile "Node loss" still says "unknown".
-		isCheckedElsewhere := p.Code == cluster.FailoverUnknown && forecast.OtherExportersCheck(forecast.Losses(s))
+		isCheckedElsewhere := p.Code == cluster.FailoverUnknown && forecast.OtherExportersCheck(losses)
 		if p.Severity != cluster.Info && !isCheckedElsewhere {
 			v.Risks = append(v.Risks, p)
 		}
@@ -109,28 +119,36 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 	}
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
+	faulty := newFaultIndex(found)
+	v.LastAnswer = newLastAnswer(s)
 	v.Affected = affectedGuests(v.Problems, guests)
 	v.Unjudged = newUnjudgedGuests(s, v.Problems)
 	v.UnknownDisks = s.UnknownDisks
 	v.Normal = newNormalView(s)
 	v.Tiles = append(verdict.Tiles(s, v.Problems, guests), saved.replicationTile(), unreadTile(f))
 	v.Tiles = slices.DeleteFunc(v.Tiles, func(t verdict.Tile) bool { return t.Value == "" })
+	faulty.colorTiles(v.Tiles, s, guests)
 
-	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
+	v.Diagram = newDiagram(f, s, v.Problems, guests, load, faulty)
 	v.Diagram.listLostGuests(s, saved)
 
-	guestList := guestTable(s, guests, f.States(metricname.PVEHAState), load)
-	if s.Guests == nil {
+	guestList := guestTable(s, guests, f.States(metricname.PVEHAState), load, faulty)
+	switch {
+	case v.LastAnswer != nil:
+		v.Diagram = v.LastAnswer.diagram(s.LastSeen)
+		guestList = v.LastAnswer.guestTable(s.LastSeen)
+	case s.Guests == nil:
 		guestList = lastKnownGuests(s, v.Problems)
 	}
 	v.Lists = shownTables(
-		unlessUnread(s, nodeTable(s, found, load, latest)),
+		unlessUnread(s, nodeTable(s, found, load, latest, faulty)),
 		guestList,
 		unlessUnread(s, storageTable(s, latest)),
-		poolTable(f, s),
+		poolTable(f, s, faulty),
 		osdTable(f, s),
 		unlessUnread(s, saved.table()),
 		hardwareTable(f, s),
+		whatIfTable(s, losses),
 		alertTable(s),
 	)
 	v.addHistory(day, dayErr)

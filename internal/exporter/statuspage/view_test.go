@@ -32,7 +32,7 @@ func TestAHealthyClusterHasTilesWithoutDetails(t *testing.T) {
 		"Guests":    "ok: 11 running, 1 stopped",
 		"HA":        "ok: 8 of 8, as requested, armed",
 		"Ceph":      "ok: HEALTH_OK, 6 of 6 OSDs up",
-		"Node loss": "ok: survives, the loss of any one node",
+		"Node loss": "info: 1 guest stays off, at worst, if pve1 fails",
 		"Alerts":    "ok: 0 firing, ",
 	}
 	if d := cmp.Diff(want, tilesOf(sample{nodes: 3, guests: 12}.fullView(t, time.Now()))); d != "" {
@@ -132,7 +132,7 @@ func TestLinksIntoProxmoxVELeaveOutALostNode(t *testing.T) {
 	v := sample{nodes: 3, guests: 3, faults: true}.fullView(t, time.Now())
 	const osds1, osds2 = "v1:0:=node%2Fpve1:4:=ceph-osdtree", "v1:0:=node%2Fpve2:4:=ceph-osdtree"
 	for title, want := range map[string][]place{
-		"Nodes":    {"", "v1:0:=node%2Fpve1", "v1:0:=node%2Fpve2"},
+		"Nodes":    {"", "v1:0:=node%2Fpve2", "v1:0:=node%2Fpve1"},
 		"Guests":   {"", "v1:0:=qemu%2F100", "v1:0:=qemu%2F101"},
 		"Storages": {"v1:0:=storage%2Fpve1%2Frbd"},
 		"Pools":    {"v1:0:=node%2Fpve1:4:=ceph-pools"},

@@ -24,6 +24,7 @@ const (
 	nodeFacts    = "nodeFacts"
 	guestOwners  = "owners"
 	alertsFile   = "alertsFile"
+	lastAnswer   = "lastAnswer"
 )
 
 // A restorable is a part that exists before its state is read. After an error of Restore, it must work without that state.
@@ -51,6 +52,10 @@ func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 
 	if api.Silences != nil {
 		errs = append(errs, s.keep(silences, api.Silences))
+	}
+	if api.Nodes != nil {
+		src.LastAnswers = &collector.LastAnswers{}
+		errs = append(errs, s.keep(lastAnswer, src.LastAnswers))
 	}
 	if api.Nodes != nil && api.Nodes.Watch != nil {
 		errs = append(errs, s.keep(nodeBackups, api.Nodes.Watch))

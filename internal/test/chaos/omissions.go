@@ -192,7 +192,7 @@ func (a announcement) endsOutageOf(g *guest) bool {
 }
 
 var (
-	pageRisk     = regexp.MustCompile(`(?s)<li class="risk">.*?</li>`)
+	pageRisk     = regexp.MustCompile(`(?s)<li class="risk(?: warning)?">.*?</li>`)
 	pageAffected = regexp.MustCompile(`(?s)<section class="affected">.*?</section>`)
 )
 

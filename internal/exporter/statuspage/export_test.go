@@ -1,0 +1,45 @@
+package statuspage
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/quorate/quorate/internal/test/smallpng"
+)
+
+// A Browser is a browser for the tests with a whole exporter. They are in another package, because the exporter imports this one.
+type Browser struct{ b *browser }
+
+func NewBrowser(t *testing.T) Browser {
+	t.Helper()
+	return Browser{newBrowser(t)}
+}
+
+// Open shows a page on the device "desk" or "phone".
+func (b Browser) Open(url, device string) {
+	b.b.t.Helper()
+	b.b.open(url, map[string]screen{"desk": desk(), "phone": phone()}[device])
+}
+
+func (b Browser) Eval(expr string) string       { return b.b.eval(expr) }
+func (b Browser) Click(selector, prefix string) { b.b.click(selector, prefix) }
+func (b Browser) Search(text string)            { b.b.search(text) }
+func (b Browser) Draw(name string)              { b.b.draw(name) }
+func (b Browser) CheckTabs(name, tabs string)   { b.b.checkTabs(name, tabs, true) }
+
+func (b Browser) Expect(expr, want string) {
+	b.b.t.Helper()
+	b.b.expect(expr, want)
+}
+
+// FirstScreen returns the text that can be read without scrolling.
+func (b Browser) FirstScreen() string { return b.b.eval(readableText("innerHeight")) }
+
+// DrawTop writes the top of the page, down to the end of an element, as a picture for the manual.
+func (b Browser) DrawTop(file, selector string) {
+	height := b.b.eval(`Math.ceil(document.querySelector(` + quoted(selector) + `).getBoundingClientRect().bottom) + 8`)
+	clip := fmt.Sprintf(`{"x":0,"y":0,"width":%d,"height":%s,"scale":1}`, desk().width, height)
+	b.b.must(smallpng.Write(file, b.b.call("Page.captureScreenshot", `{"captureBeyondViewport":true,"clip":`+clip+`}`).Data))
+}
+
+func Texts(selector string) string { return texts(selector) }

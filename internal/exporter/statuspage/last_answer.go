@@ -1,0 +1,66 @@
+package statuspage
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A lastAnswer is what the header shows of the past while no node answers. It has only faults: that something worked says nothing now.
+type lastAnswer struct {
+	cluster.LastAnswer
+	When string
+}
+
+// newLastAnswer returns nil while a node answers.
+func newLastAnswer(s cluster.State) *lastAnswer {
+	if s.LastAnswer == nil {
+		return nil
+	}
+	at := s.LastAnswer.At
+	return &lastAnswer{*s.LastAnswer, human.ExactClock(at, s.At) + ", " + ago(float64(at.Unix()), s.At).Text}
+}
+
+// RunbookOf returns the path of the runbook of a problem.
+func (lastAnswer) RunbookOf(p cluster.PastProblem) string {
+	return runbookOf(cluster.Problem{Code: p.Code})
+}
+
+// pastCondition is the state of a guest while no node answers.
+func pastCondition(g cluster.LastSeen) verdict.Condition {
+	if g.Ran {
+		return verdict.Condition{Severity: cluster.Unknown, Text: "may be off"}
+	}
+	return verdict.Condition{Text: "was off"}
+}
+
+// guestTable lists the guests of the last answer.
+func (l lastAnswer) guestTable(guests []cluster.LastSeen) table {
+	t := table{Title: "Guests", Columns: []string{"Guest", "Node", "State"}, Filters: []string{"Node", "State"}, Unknown: true}
+	t.Note = "Unknown: no node answers. These are the guests and their nodes at " + l.When + "."
+	for _, g := range guests {
+		t.Rows = append(t.Rows, []cell{number(g.Guest().String(), float64(g.VMID)), plain(g.Node), condition(pastCondition(g))})
+	}
+	return t
+}
+
+// diagram has the nodes of the last answer, and their guests.
+func (l lastAnswer) diagram(guests []cluster.LastSeen) diagram {
+	names := slices.Clone(l.Nodes)
+	onNode := map[string]marks{}
+	for _, g := range guests {
+		if !slices.Contains(names, g.Node) {
+			names = append(names, g.Node)
+		}
+		onNode[g.Node] = append(onNode[g.Node], mark{Name: g.Guest().String(), Condition: pastCondition(g), table: "#guests", column: "Guest"})
+	}
+
+	d := diagram{Dense: len(guests) > maxNamedGuests || len(names) > maxNamedNodes}
+	state := verdict.Condition{Severity: cluster.Unknown, Text: "unknown"}
+	for _, name := range slices.SortedFunc(slices.Values(names), human.CompareNames) {
+		d.Boxes = append(d.Boxes, &box{Name: name, State: state, Severity: state.Severity, IsNode: true, Guests: onNode[name]})
+	}
+	return d
+}
