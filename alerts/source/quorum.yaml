@@ -97,7 +97,6 @@ groups:
         # 8 scrapes. A router between Prometheus and the cluster can restart in this time.
         for: 2m
         severity: critical
-        no_problem: 'without a node there is no state: the page does not load, and status fails'
         short: No node answers Prometheus
         title: 'No node of the cluster answers'
         end: the nodes answer again
