@@ -83,7 +83,8 @@ func (a Answer) ClusterLines() (lines []string) {
 	return lines
 }
 
-// ResultOf returns the Result of one of the guests, without the reasons that ClusterLines has.
+// ResultOf returns the Result of one of the guests, without the reasons that ClusterLines has. What is unknown about the
+// cluster is no reason why a guest stays off.
 func (a Answer) ResultOf(g Guest) string {
 	ofCluster := map[string]bool{}
 	for _, p := range a.Reasons {
@@ -95,7 +96,8 @@ func (a Answer) ResultOf(g Guest) string {
 	all := g.Reasons
 	g.Reasons = nil
 	for _, r := range all {
-		if !ofCluster[r.Text] {
+		isOnlyUnknown := r.Code == cluster.NotRead && !r.IsOwn() && g.Outcome == StaysOff
+		if !ofCluster[r.Text] && !isOnlyUnknown {
 			g.Reasons = append(g.Reasons, r)
 		}
 	}

@@ -223,6 +223,8 @@ func TestBrowserShowsALostNodeAsInTheReadme(t *testing.T) {
 		}
 		b.CheckTabs("token-5-lost-"+device, tokenTabs)
 	}
+	b.Expect(statuspage.Texts("#what-if details div")+".slice(0, 3)", "the Ceph monitors would lose quorum: 1 of 3 would remain, and 2 are needed,"+
+		"Ceph: data is NOT available until the cause above is corrected,ct:110 (ldap) stays off")
 
 	if file := os.Getenv("QUORATE_README_PICTURE"); file != "" {
 		b.Open(page.url, "desk")

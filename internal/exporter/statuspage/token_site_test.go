@@ -125,15 +125,15 @@ func (s *site) addGuests(c shape) {
 		g.Storage = "vm-storage"
 		s.must(s.AddVM(g))
 		vmids = append(vmids, g.VMID)
-		backupLogs[g.Node] = append(backupLogs[g.Node],
-			fmt.Sprintf("INFO: Starting Backup of VM %d (qemu)", g.VMID), fmt.Sprintf("INFO: Finished Backup of VM %d (00:00:20)", g.VMID))
 
-		sid := fmt.Sprint("vm:", g.VMID)
+		id := pve.GuestID{Kind: pve.KindVM, VMID: g.VMID}
 		if g.Container {
-			sid = fmt.Sprint("ct:", g.VMID)
+			id.Kind = pve.KindContainer
 		}
+		backupLogs[g.Node] = append(backupLogs[g.Node],
+			fmt.Sprintf("INFO: Starting Backup of VM %d (%s)", g.VMID, id.Kind), fmt.Sprintf("INFO: Finished Backup of VM %d (00:00:20)", g.VMID))
 		if i/c.nodes%2 == 0 {
-			s.must(s.AddHAResource(pvesim.HAResource{SID: sid}))
+			s.must(s.AddHAResource(pvesim.HAResource{SID: id.String()}))
 		}
 	}
 
