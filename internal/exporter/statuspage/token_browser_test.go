@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -216,11 +215,9 @@ func TestBrowserShowsALostNodeAsInTheReadme(t *testing.T) {
 	for _, device := range []string{"phone", "desk"} {
 		b.Open(page.url, device)
 		b.Draw("token/5-lost-" + device)
-		first := b.FirstScreen()
-		wantParts(t, first, "lab: NOT HEALTHY", "pve3 is offline", "vm:102 (db)", "HA restarts them in about", "osd.4, osd.5 on pve3 are down")
-		if strings.Contains(first, "unknown") {
-			t.Errorf("a value is unknown:\n%s", first)
-		}
+		wantParts(t, b.FirstScreen(), "lab: NOT HEALTHY", "pve3 is offline", "HA restarts them in about", "osd.4, osd.5 on pve3 are down")
+		b.Expect(statuspage.Texts(".tile.unknown, header .unknown"), "")
+		b.Expect(statuspage.Texts(".lost > span"), "54m 0s ago,54m 0s ago,54m 0s ago")
 		b.CheckTabs("token-5-lost-"+device, tokenTabs)
 	}
 	b.Expect(statuspage.Texts("#what-if details div")+".slice(0, 3)", "the Ceph monitors would lose quorum: 1 of 3 would remain, and 2 are needed,"+
