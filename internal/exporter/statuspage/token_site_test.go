@@ -206,7 +206,7 @@ func (s *site) startExporter() {
 
 // run lets time pass, and scrapes at the end of each interval.
 func (s *site) run(d time.Duration) {
-	for end := time.Now().Add(d); time.Now().Before(end); {
+	for range d / scrapeInterval {
 		time.Sleep(time.Until(time.Now().Truncate(scrapeInterval).Add(scrapeInterval)))
 		synctest.Wait()
 		s.get("/metrics")

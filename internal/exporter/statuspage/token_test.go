@@ -88,7 +88,8 @@ func TestTheLastAnswerCostsOneWriteInAnHourAndOneInAnOutage(t *testing.T) {
 				at, _, _ := strings.Cut(text, `"quorumAt"`)
 				return at
 			}
-			for end, last := time.Now().Add(d), section(); time.Now().Before(end); last = section() {
+			for range d / time.Minute {
+				last := section()
 				s.run(time.Minute)
 				time.Sleep(2 * time.Second)
 				if section() != last {
