@@ -80,6 +80,7 @@ func TestOnlyWhatRanAgainUnderHAWasRestarted(t *testing.T) {
 02:11  15m 0s       alert CephOSDDown for pve1
 02:12               HA moved vm:103 (db) away from pve3, but the start failed or was late
 02:12               HA restarted vm:100 (web) on pve1
+02:20               vm:103 (db) ran again on pve1
 `)
 }
 

@@ -249,7 +249,11 @@ func absenceIn(outage span, guest lostGuest, facts *guestFacts) absence {
 // guests of a lost node as running for some minutes.
 func (b *builder) extendAbsence(a *absence, off []span, nodeMayBeOff bool, facts *guestFacts) (others []span, err error) {
 	for _, s := range off {
-		if !facts.continues(*a, s) {
+		continues, err := b.continues(*a, s, facts)
+		if err != nil {
+			return nil, err
+		}
+		if !continues {
 			others = append(others, s)
 			continue
 		}

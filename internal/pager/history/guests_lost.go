@@ -39,14 +39,11 @@ func (b *builder) addLostGuests(outage span, guests []absence) {
 		}
 	}
 
-	// Each group is one event, which lasts until the last of its guests is back.
-	report := func(group []absence, kind, text string) {
-		if len(group) == 0 {
-			return
+	report := func(guests []absence, kind, text string) {
+		for _, group := range groupByEnd(guests) {
+			b.add(kind, group[len(group)-1].span, text, namesOf(group))
+			b.lastEvent().lostAt = outage.from
 		}
-		longest := slices.MaxFunc(group, func(a, b absence) int { return a.to.Compare(b.to) })
-		b.add(kind, longest.span, text, namesOf(group))
-		b.lastEvent().lostAt = outage.from
 	}
 
 	state := "guests off"
@@ -63,6 +60,31 @@ func (b *builder) addLostGuests(outage span, guests []absence) {
 	report(haFailed, "ha", "guests off: %s (under HA)")
 
 	b.addFailovers(outage, restarted, haFailed)
+	b.addLateStarts(outage, slices.Concat(haFailed, othersNotHA))
+}
+
+// groupByEnd groups the guests that were back at about the same time. Each group is sorted by that time.
+func groupByEnd(guests []absence) (groups [][]absence) {
+	for _, a := range slices.SortedStableFunc(slices.Values(guests), func(x, y absence) int { return x.to.Compare(y.to) }) {
+		last := len(groups) - 1
+		if last < 0 || a.to.Sub(groups[last][0].to) > accuracy || a.lasts != groups[last][0].lasts {
+			groups = append(groups, nil)
+			last++
+		}
+		groups[last] = append(groups[last], a)
+	}
+	return groups
+}
+
+// addLateStarts adds where guests ran again that had left a lost node without a successful failover.
+func (b *builder) addLateStarts(outage span, guests []absence) {
+	started := slices.DeleteFunc(guests, func(a absence) bool { return a.ranAt.IsZero() || a.lasts })
+	for _, step := range groupSteps(started, func(a absence) failoverStep { return failoverStep{at: a.ranAt, node: a.toNode} }) {
+		e := newFailoverStep(outage, step.at, fmt.Sprintf("%s ran again on %s", namesOf(step.guests), step.node))
+		e.Kind = "guest"
+		e.lostAt = outage.from
+		b.events = append(b.events, e)
+	}
 }
 
 // addFailovers adds what HA did with the guests of a lost node, each step at its own time.

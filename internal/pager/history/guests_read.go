@@ -187,16 +187,29 @@ func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found b
 const maxStatusDelay = 5 * time.Minute
 
 // continues reports whether the span off, in which Proxmox VE reported a guest as stopped, continues the absence a of the same guest. The
-// span must begin at most maxStatusDelay after the end of the absence. If the guest was reported as running in between, the limit is the
-// shorter detectionDelay.
-func (f *guestFacts) continues(a absence, off span) bool {
+// span must begin at most maxStatusDelay after the end of the absence. If the guest was reported as running in between, that status must
+// be one from before the absence, which Proxmox VE repeats for at most detectionDelay.
+func (b *builder) continues(a absence, off span, f *guestFacts) (bool, error) {
 	if off.label("id") != a.id || off.from.Before(a.from) {
-		return false
+		return false, nil
 	}
-	if f.lastRun(a.id, off.from).After(a.to) {
-		return off.from.Sub(a.to) <= detectionDelay
+
+	lastRun := f.lastRun(a.id, off.from)
+	switch {
+	case !lastRun.After(a.to):
+		return off.from.Sub(a.to) <= maxStatusDelay, nil
+	case off.from.Sub(a.to) > detectionDelay:
+		return false, nil
 	}
-	return off.from.Sub(a.to) <= maxStatusDelay
+	hasRun, err := b.hasRestarted(a, lastRun.Add(-b.step))
+	return !hasRun, err
+}
+
+// hasRestarted reports whether a guest runs at a time, and was started during its absence. The uptime of an old status does not advance.
+func (b *builder) hasRestarted(a absence, at time.Time) (bool, error) {
+	uptime := fmt.Sprintf(`%s{cluster=%q, id=%q}`, metricname.PVEUptimeSeconds, b.cluster, a.id)
+	found, err := b.vector(b.ctx, fmt.Sprintf(`%s < %.0f and idelta(%[1]s[135s]) > 0`, uptime, at.Sub(a.from).Seconds()), at)
+	return len(found) > 0, err
 }
 
 // firstRunAfter returns the first time from t on at which a guest was seen running, or zero if that was not soon.

@@ -21,7 +21,8 @@ func TestTheFenceIsAboveTheRestartsAndEachHasItsOwnTime(t *testing.T) {
 	}
 	n.expect(t, `
 02:10  20m 0s       pve3 lost contact with the cluster
-02:10  5m 0s          guests off or unreachable: vm:100 (web), vm:101 (db) (under HA)
+02:10  3m 45s         guests off or unreachable: vm:100 (web) (under HA)
+02:10  5m 0s          guests off or unreachable: vm:101 (db) (under HA)
 02:13                 HA fenced pve3
 02:13                 HA restarted vm:100 (web) on pve1
 02:15                 HA restarted vm:101 (db) on pve1

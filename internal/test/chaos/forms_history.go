@@ -44,6 +44,7 @@ func historyForms() []form {
 		says(`{G} on {N} was off or unreachable`, guestsAreOn, guestsWereUnreachable, guestsShouldRun),
 		says(`{G} on {N} did not run, and no task had stopped it`, guestsHave(guestOff, guestLost)),
 		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, guestsAreOn),
+		says(`{G} ran again on {N}`, guestsRanAgain, guestsAreOn),
 		says(`HA moved {G} away from {N}, but the start failed or was late`, underHA(true), guestsAreOff),
 		says(`HA restarted {G} on {N}( several times)? after it had ended without a task`, underHA(true), guestsAreOn, guestsStartedThen),
 		says(`{G} moved from {N} to {N}`, guestsHaveMoved),

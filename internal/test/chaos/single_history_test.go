@@ -139,7 +139,7 @@ func (r *rowResult) trueTimesOfNode(e history.Event, n *node) (all []time.Durati
 
 func (r *rowResult) trueTimesOfGuest(e history.Event, g *guest) (all []time.Duration) {
 	switch {
-	case strings.HasPrefix(e.Text, "HA restarted "):
+	case strings.HasPrefix(e.Text, "HA restarted "), strings.Contains(e.Text, " ran again on "):
 		return g.runs
 	case isRecovery(e), e.Kind == "migration":
 		for _, n := range r.world.nodes {
